@@ -123,6 +123,7 @@
               <excludes>
                 <exclude>**/dev/millrace/api/*.java</exclude>
                 <exclude>**/NotIdempotent.java</exclude>
+                <exclude>**/OutboxSql.java</exclude>
               </excludes>
               <googleJavaFormat>
                 <version>1.28.0</version>

@@ -78,7 +78,9 @@ test('with sealed texts, clients, relays and workers refuse a sealed value in wh
     await expect(send()).rejects.toThrow(REFUSAL);
   expect(await client.enqueueAll([{ job: 'pay', variables, id }])).toMatchObject([{ failure: 'malformed' }]);
   const row = { id: 'a', kind: 'job', name: 'pay', variables: JSON.stringify(secret), options: JSON.stringify({ id }), tries: 1 };
-  expect((await deliver(client, { ...row, age_ms: 0, unsure_ms: null }, Date.now() + 60_000))?.error).toContain(REFUSAL);
+  expect(await deliver(client, { ...row, age_ms: 0, unsure_ms: null }, Date.now() + 60_000)).toMatchObject({
+    error: expect.stringContaining(REFUSAL),
+  });
   await expect(client.enqueue('pay', { customerId: 17, iban: '1234' }, { id: '1234' })).rejects.toThrow(REFUSAL);
   const workers = broker
     .worker()

@@ -258,7 +258,7 @@ test('jobs stay on the disk while subscriptions to a signal fill the memory, and
   expect(await completeAll(partition)).toBe(450);
 });
 
-test('large calls wait when they have used up a part of the reserve, and steps and small calls go on', async () => {
+test('large calls wait when they have used up a part of the reserve, and steps and small calls go on for longer', async () => {
   const { partition } = await start(newRemains(32 * MIB));
   const files = { tableBytes: 0, temporaryBytes: () => 0 };
   Object.assign(partition.store, { files });
@@ -274,6 +274,7 @@ test('large calls wait when they have used up a part of the reserve, and steps a
   };
   expect(await refusedAt(21)).toEqual([true, false, false, false]);
   expect(await refusedAt(28)).toEqual([true, true, false, false]);
+  expect(await refusedAt(32)).toEqual([true, true, true, true]);
   expect(await refusedAt(21)).toEqual([true, false, false, false]);
 });
 

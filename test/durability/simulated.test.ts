@@ -131,6 +131,7 @@ describe('the checker', () => {
     announceSilence: () => sound.announceSilence(),
     append: (batch) => sound.append(batch),
     commit: () => sound.commit(),
+    confirmLead: () => sound.confirmLead(),
     ...changes,
   });
   const answersBeforeCommit = (sound: Replication) =>

@@ -1,16 +1,14 @@
-/** The outbox with a real PostgreSQL, and a broker whose clock the test moves. */
+/** What only TypeScript's outbox has. relays.long.test.ts has the rules of all relays. */
 import '@millrace/broker/in-process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createClient, defineJob } from '@millrace/client';
+import { defineJob } from '@millrace/client';
 import { outbox, outboxSchema, type Queryable, type RelayOptions, relayOutbox } from '@millrace/outbox';
 import { createTestBroker, type TestBroker } from '@millrace/worker/testing';
 import Postgres from 'pg';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { straightProcess } from '../bench/load/straight-process.ts';
-import { freePort } from '../exporters/target.ts';
 import { ask, type PostgresServer, postgresPrograms, startPostgres } from '../postgres-server.ts';
 import { deployProcesses, effects, WAIT, write } from './setting.ts';
 
@@ -59,20 +57,6 @@ describe.skipIf(postgresPrograms === undefined)('with PostgreSQL', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test('a relay that comes hours after a dead one repeats nothing, although all has ended', async () => {
-    for (const n of [0, 1, 2]) await write(direct, n);
-    await relayAndDie();
-    for await (const { key } of broker.client.activateJobs({ type: 'mail', max: 1, lease: '1m' }))
-      await broker.client.completeJob({ jobKey: key });
-    // These were claimed, but never sent.
-    for (const n of [3, 4, 5]) await write(direct, n);
-    await pool.query('UPDATE millrace_outbox SET unsure_since = now()');
-    await pass(20);
-    expect([await newEffects(), (await rows()).length]).toEqual([[0, 1, 2], 6]);
-    await relayOnce();
-    expect([await newEffects(), await rows()]).toEqual([[0, 1, 2, 3, 4, 5], []]);
-  });
-
   test('beyond the bound, a row is kept and not sent again', async () => {
     for (const n of [10, 11]) await write(direct, n);
     await relayAndDie();
@@ -88,31 +72,6 @@ describe.skipIf(postgresPrograms === undefined)('with PostgreSQL', () => {
       [10, 11],
       [held, held, held],
     ]);
-  });
-
-  test('an outage of the broker causes no doubt, however long it is', async () => {
-    for (const n of [21, 22, 23]) await write(direct, n);
-    const away = createClient({ address: `127.0.0.1:${await freePort()}` });
-    await relayOnce({ client: away });
-    await away.close();
-    await pass(100);
-    await relayOnce();
-    expect([await newEffects(), await rows()]).toEqual([[21, 22, 23], []]);
-  });
-
-  test('refused rows keep their errors and block no other', async () => {
-    await outbox(direct).createInstance({ processId: 'later', variables: { n: 31 } });
-    await outbox(direct).enqueue('mail', { text: 'x'.repeat(5e6) });
-    await pool.query(
-      `INSERT INTO millrace_outbox (kind, name, variables, options) VALUES ('job', 'mail', '[]', '{}'), ('job', 'a', '{}', '{"\\u0000":1}')`,
-    );
-    await outbox(direct).enqueue('mail', { n: 30, text: '\0\ud800' });
-    await relayOnce();
-    const final = { error: expect.any(String), failed_at: expect.any(Date) };
-    expect(await rows()).toMatchObject([{ error: expect.stringContaining('NOT_FOUND'), failed_at: null }, final, final, final]);
-    await broker.client.deploy({ name: 'later.bpmn', content: straightProcess('later', []) });
-    await relayOnce();
-    await expect.poll(newEffects, WAIT).toEqual([30, 31]);
   });
 
   test('a relay reports a connection that the server has ended, and its process lives on', async () => {
@@ -161,43 +120,6 @@ describe.skipIf(postgresPrograms === undefined)('with PostgreSQL', () => {
     });
     await outbox(direct).enqueue('report', {}, { onExhausted: 'incident', ifExists: 'keep' });
     expect((await rows()).map(({ options }) => options)).toEqual([{}]);
-  });
-
-  test('a run whose id tells no repeat starts once, whether or not a dead relay has sent it', async () => {
-    const writeAll = async (n: number): Promise<void> => {
-      await outbox(direct).enqueue('once', { n }, { onExhausted: 'fail' });
-      await outbox(direct).enqueue('once', { n: n + 1 }, { id: `id-${n}`, ifExists: 'replace' });
-      await outbox(direct).enqueue('once', { n: n + 2 }, { sequence: `line-${n}` });
-    };
-    const started = async () => (await effects(broker.client)).filter((n) => n >= 40);
-    await writeAll(40);
-    await relayAndDie();
-    for await (const { key } of broker.client.activateJobs({ type: 'once', max: 3, lease: '1m' }))
-      await broker.client.failJob({ jobKey: key, retries: 0 });
-    await writeAll(43);
-    await outbox(direct).enqueue('once', { n: 46 }, { id: 'joined', ifExists: 'after' });
-    await outbox(direct).enqueue('once', { n: 47 }, { onExhausted: 'fail', keep: { failed: '1m' } });
-    // A time in the future keeps these tries young on a slow machine.
-    await pool.query(`UPDATE millrace_outbox SET unsure_since = now() + interval '1 hour'`);
-    await relayOnce();
-    await relayOnce();
-    expect([await started(), (await rows()).length]).toEqual([[40, 41, 42], 5]);
-    await pool.query(`UPDATE millrace_outbox SET unsure_since = now() - interval '2 minutes'`);
-    await relayOnce();
-    await relayOnce();
-    const held = { error: expect.stringContaining('IN_DOUBT'), failed_at: expect.any(Date) };
-    expect([await started(), await rows()]).toMatchObject([
-      [40, 41, 42, 43, 44, 45],
-      [held, held],
-    ]);
-  });
-
-  test('a row of a sequence waits for the earlier ones, and for no others', async () => {
-    for (const [at, sequence] of ['a"1', 'a"1', 'a"2', 'a"1'].entries()) await outbox(direct).enqueue('line', { at }, { sequence });
-    for (const left of [[1, 3], [3], []]) {
-      await relayOnce();
-      expect(await rows()).toMatchObject(left.map((at) => ({ variables: { at }, tries: 0 })));
-    }
   });
 
   test('what cannot work is refused before a row is written', async () => {

@@ -20,7 +20,7 @@ test.each([
   [{ id: 'a', sequence: 'b' }, 'both'],
   [{ keep: '1h' }, 'Expected keep'],
   [{ at: '2030-01-01T00:00' }, "'at'"],
-  [{ tags: ['a b'] }, 'Expected tags'],
+  [{ tags: ['a\nb'] }, 'Expected tags'],
   [{ tags: Array(10).fill('a'), onExhausted: 'fail' }, 'at most 9 tags'],
   [{ queue: '' }, '1 to 100'],
 ])('the options %j of a run are refused before the commit', async (options, text) => {

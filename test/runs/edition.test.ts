@@ -50,6 +50,35 @@ test.each([
     expect(await endOf(key)).toBe('incident');
 });
 
+test.each([
+  [2027, { jobType: 'report' }, 'skip', 1],
+  [2027, { queue: 'reports' }, 'skip', 1],
+  [2027, { queue: 'reports' }, 'queue', 3],
+  [2027, { jobType: 'report' }, 'allow', 3],
+  [undefined, { jobType: 'report' }, 'skip', 0],
+  [undefined, { queue: 'reports' }, 'allow', 0],
+] as const)(
+  'with the edition %s, three times in a suspension of %j with the overlap %s give %i runs',
+  async (edition, what, overlap, runs) => {
+    const { broker, client } = await start(edition);
+    let handled = 0;
+    const running = broker
+      .worker()
+      .task('report', () => void handled++)
+      .run();
+    onTestFinished(() => running.drain().then(() => {}));
+    await client.schedules.set({ id: 'daily', job: 'report', queue: 'reports', every: '1d', overlap });
+    await client.suspend(what);
+    await broker.advance('3d');
+    expect(handled).toBe(0);
+    await client.resume(what);
+    await broker.untilIdle();
+    await expect.poll(() => handled).toBe(runs);
+    await broker.advance('1d');
+    expect(handled).toBe(runs + 1);
+  },
+);
+
 test('a schedule of a process gets no options of a job', async () => {
   const { client } = await start(2027);
   const { processes } = await client.deploy('test/models/user-task-native.bpmn');

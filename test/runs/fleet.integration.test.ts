@@ -5,8 +5,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { runCommand } from '../../broker/src/cli/run-command.ts';
+import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
 import { partitionOfMessage } from '../../broker/src/core/protocol/partition-of-message.ts';
 import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
+import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 import { startCluster } from '../cluster/cluster.ts';
 import { connect } from '../cluster/connect.ts';
 import { Fleet } from '../cluster/fleet.ts';
@@ -56,6 +58,21 @@ describe('through a proxy', () => {
     for (const id of IDS) expect(await ada.runs.cancel({ job: 'sync', id })).toMatchObject({ input: { n: 2 } });
   });
 
+  test('reading runs adds nothing to any log', async () => {
+    const ada = as('ada');
+    const runs = await Promise.all(IDS.map((id) => ada.enqueue('read', { id }, { id })));
+    const records = async (): Promise<number> => {
+      const logs = await Promise.all(fleet.brokers.map((broker) => all(connect(broker, { auth: authOf('ada') }).followRecords())));
+      return logs.flat().filter(({ valueType }) => valueType === 'RUN').length;
+    };
+    const before = await records();
+    for (const [at, id] of IDS.entries())
+      for (const ref of [runs[at] ?? 0n, { job: 'read', id }]) expect(await ada.runs.get(ref)).toMatchObject({ input: { id } });
+    expect(await ada.runs.get({ job: 'read', id: 'none' })).toBeUndefined();
+    await ada.runs.cancelAll({ job: 'read' });
+    expect(await records()).toBe(before + IDS.length);
+  });
+
   test('a caller changes only what it may operate, and sees only what it may read', async () => {
     const [ada, bo] = [as('ada', 't'), as('bo', 't')];
     const [own, shown, foreign] = [
@@ -67,6 +84,7 @@ describe('through a proxy', () => {
     expect(await codeOf(bo.runs.cancel({ job: 'shown', id: 'a' }))).toBe('PERMISSION_DENIED');
     expect(await bo.runs.get(shown)).toMatchObject({ input: { n: 2 } });
     expect(await all(bo.runs.list())).toMatchObject([{ key: shown.key }]);
+    expect(await all(bo.runs.list({}, { withData: true }))).toMatchObject([{ input: { n: 2 } }]);
     expect(await bo.runs.cancel(own)).toMatchObject({ state: 'canceled', input: undefined });
     expect(await bo.runs.get(own)).toBeUndefined();
     expect(await bo.runs.retry(own)).toMatchObject({ state: 'waiting', input: undefined, tenantId: 't' });
@@ -74,25 +92,29 @@ describe('through a proxy', () => {
     const forbidden = [{ job: 'shown' }, { job: ['mail', 'shown'] }, { state: 'waiting' }, { job: 'mail', tenantId: 'u' }] as const;
     for (const filter of forbidden)
       for (const change of [bo.runs.cancelAll, bo.runs.retryAll]) expect(await codeOf(change(filter))).toBe('PERMISSION_DENIED');
+    for (const filter of forbidden.filter((one) => 'job' in one)) expect(await codeOf(bo.runs.deleteAll(filter))).toBe('PERMISSION_DENIED');
     const instances = { processDefinitionId: 'job.shown' };
     expect(await codeOf(bo.batchOperations.start({ type: 'CANCEL_PROCESS_INSTANCE', instances }))).toBe('PERMISSION_DENIED');
     expect(await bo.runs.cancelAll({ job: 'mail' })).toEqual({ count: 0, skipped: 0 });
     await ada.runs.cancel(shown);
     expect(await codeOf(bo.runs.retry(shown))).toBe('NOT_FOUND');
+    expect(await codeOf(bo.runs.delete(shown))).toBe('PERMISSION_DENIED');
+    await as('ada').runs.cancel(foreign);
+    expect([await bo.runs.delete(foreign), await bo.runs.delete(own), await ada.runs.get(own)]).toEqual([false, true, undefined]);
   });
 
   test('REST and the command have the same verbs', async () => {
-    const rest = async (path: string, body?: object): Promise<unknown> => {
+    const rest = async (path: string, body?: object, method = 'POST'): Promise<unknown> => {
       const request = {
         headers: { authorization: `Basic ${btoa('ada:secret')}` },
-        ...(body && { method: 'POST', body: JSON.stringify(body) }),
+        ...(body && { method, body: JSON.stringify(body) }),
       };
       return (await fetch(`http://${fleet.proxy.restAddress}/millrace/v1${path}`, request)).json();
     };
-    const command = async (action: string, options = {}): Promise<string> =>
+    const command = async (action: string, options = {}, json = false): Promise<string> =>
       JSON.stringify(
         await runCommand(
-          { name: 'runs', arguments: [action], options: { job: 'rest', ...options } },
+          { name: 'runs', arguments: [action], json, options: { job: 'rest', ...options } },
           { addresses: [fleet.proxy.gatewayAddress], auth: authOf('ada'), env: {} },
         ),
       );
@@ -108,11 +130,17 @@ describe('through a proxy', () => {
     expect(await rest('/runs/cancellation', ref)).toMatchObject({ run: { state: 'canceled' } });
     expect(await rest('/runs/count', { filter })).toMatchObject({ canceled: 1 });
     expect(await rest('/runs/search', { filter })).toMatchObject({ items: [ref] });
+    expect(await rest('/runs/search', { filter, withData: true })).toMatchObject({ items: [{ input: { n: 1 } }] });
+    await rest('/enqueued-jobs', { type: 'rest', variables: { city: 'Bonn' }, tags: ['Smith, Ada', '7'] });
+    expect(await command('list', { tags: '7,"Smith, Ada"', withData: true }, true)).toContain('Bonn');
+    const schedule = { id: 'tagged', jobType: 'rest', cron: '0 0 1 1 *', tags: ['a@b.org'] };
+    expect(await rest('/schedules', schedule, 'PUT')).toMatchObject({ schedule: { tags: ['a@b.org'] } });
   });
 });
 
-test('ids and sequences hold when a partition is added, and a repeated request starts no second run after a cancellation', async () => {
-  const cluster = await startCluster(inProcess(), { flags: { partitions: 1 } });
+test('at feature level 4, ids and sequences hold when a partition is added, and a repeat starts no run after a cancellation', async () => {
+  const platform = { ...systemPlatform, build: { id: 'old', levels: featureLevels({ min: 1, max: 4 }) } };
+  const cluster = await startCluster(inProcess({ platform }), { flags: { partitions: 1 } });
   onTestFinished(() => cluster.stop());
   const client = connect(cluster.broker(0), { deadline: '1m' });
   const moving = (prefix: string): string[] => 'abcdefghijklmnop'.split('').filter((text) => partitionOfMessage(prefix + text, 2) === 2);

@@ -1,6 +1,8 @@
 /** Three checked engines with one run, and the calls of its worker and its client. */
+
 import { JournalState } from '@millrace/proto/v1/journal';
 import { expect, onTestFinished } from 'vitest';
+import type { EngineConfig } from '../../broker/src/core/engine/processing.ts';
 import type { Job } from '../../broker/src/core/engine/testing/journal.suite.ts';
 import { ControlledCluster } from '../../broker/src/core/engine/testing/suspension.suite.ts';
 import { jobResource } from '../../broker/src/core/protocol/job-definition.ts';
@@ -62,12 +64,12 @@ export class RunEngines extends ControlledCluster {
   #partitionId = 1;
   readonly #mode: Mode;
 
-  constructor(mode: Mode, options: Partial<JobOptions> = {}, businessId = '') {
+  constructor(mode: Mode, options: Partial<JobOptions> = {}, businessId = '', limits: Partial<EngineConfig> = {}) {
     super([], businessId === '' ? 3 : 1);
     this.#mode = mode;
     for (const [index, { config }] of this.engines.entries()) {
       const { engine, faults } = createCheckedEngine(
-        { ...config, followUpsMax: 5 },
+        { ...config, followUpsMax: 5, ...limits },
         { restarts: mode === 'restarted', pagedOut: mode !== 'plain' },
       );
       onTestFinished(() => expect(faults).toEqual([]));

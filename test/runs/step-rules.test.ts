@@ -126,7 +126,8 @@ test('a full mailbox refuses, and a message that does not fit the journal stays'
 test('a message that may enqueue goes to a successor of a run that completes beside it, until one takes none', () => {
   const run = new RunEngines('restarted', {}, 'ada');
   const orEnqueue = { input: '{"second":1}', tags: [], options: jobOptions.complete({ idScope: 'job.work' }) };
-  const send = (n: number) => run.send(n, { bpmnProcessId: 'job.work', businessId: 'ada', requestId: `r${n}`, orEnqueue });
+  const byId = { bpmnProcessId: 'job.work', businessId: 'ada', messageName: 'a', orEnqueue };
+  const send = (n: number) => run.give('RUN', 'SEND', -1, { ...byId, variables: `{"n":${n}}`, requestId: `r${n}` });
   const first = run.attempt();
   expect([send(1), send(2)]).toMatchObject(Array(2).fill({ key: run.key, value: { isEnqueued: false } }));
   run.end(first, 'COMPLETE', { variables: '{"total":7}' });
@@ -215,6 +216,22 @@ describe.each(MODES)('a run that is %s', (mode) => {
       ['1', '2', '3', 'Failed', '5', '6'],
       [expect.stringContaining('another attempt')],
     ]);
+    run.end(last, 'COMPLETE');
+    expect(run.leftovers()).toEqual([]);
+  });
+
+  test('keeps the inputs and outcomes of a fan-out that is too large for a page', () => {
+    const run = new RunEngines(mode);
+    const inputs = [0, 1, 2, 3].map((n) => JSON.stringify({ n, text: 'x'.repeat(300_000) }));
+    run.park(run.attempt(), { ...part(4, 1), inputs });
+    for (const input of inputs) {
+      run.move();
+      const child = run.attempt('child');
+      expect(child.variables === input).toBe(true);
+      run.end(child, 'COMPLETE', { variables: input });
+    }
+    const last = run.attempt();
+    expect(textsOf(run.give('JOURNAL', 'READ', last.key, { known: 1, fanOutNumber: 1 }))).toEqual(['1', '2', '3']);
     run.end(last, 'COMPLETE');
     expect(run.leftovers()).toEqual([]);
   });

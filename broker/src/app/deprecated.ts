@@ -94,7 +94,11 @@ type LaterField =
   | 'pausesOnFailure'
   | 'queue'
   | 'startAtMs'
-  | 'isAsking';
+  | 'isAsking'
+  | 'lastingDigest'
+  | 'waitsWhenSuspended'
+  | 'latestWins'
+  | 'inSequence';
 
 /** Other values had these names before jobs, their options and the entries of journals got them. */
 type LaterFieldOf<T> =
@@ -102,6 +106,7 @@ type LaterFieldOf<T> =
   | (T extends { readonly retries: number } ? 'attempt' : never)
   | (T extends { readonly outcome: unknown; readonly scopes: unknown } ? keyof T : never)
   | (T extends { readonly ifExists: unknown } ? 'atMs' : never)
+  | (T extends { readonly pausesOnFailure: unknown } ? 'tags' : never)
   | (T extends { readonly messageNames: unknown } ? 'tags' | 'timeoutMs' | 'offset' | 'inputs' : never);
 
 /** A value as a program of that release writes it. */

@@ -179,7 +179,7 @@ test('a malformed entry is refused', { timeout }, async () => {
     { callAll: { call: { jobType: 'a' }, total: 1, inputs: ['1'] } },
     { callAll: { call: { jobType: 'a' }, inputs: ['{}'] } },
     { callAll: { call: { jobType: 'a' }, concurrency: 1_001 } },
-    { call: { jobType: 'a', tags: { values: ['no tag'] } } },
+    { call: { jobType: 'a', tags: { values: ['no\ntag'] } } },
     { call: { jobType: 'a', attempts: -1 } },
     { call: { processId: 'missing' } },
     { call: { processId: 'malformed', variables: '[]' } },

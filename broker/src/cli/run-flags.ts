@@ -1,5 +1,6 @@
 /** The flags for the queue and the end of a run, which `millrace enqueue` and `millrace schedule set` share. */
 import type { Duration, JobDefaults } from '@millrace/client';
+import { readCommaList } from '../summaries/comma-list.ts';
 import type { CommandOptions } from './rpc-command.ts';
 
 export const RUN_FLAGS = [
@@ -24,8 +25,6 @@ export function runOptionsOf(options: CommandOptions): Pick<JobDefaults, 'onExha
 
 /** The values of a flag that takes several, with commas between them. */
 export function listOf(options: CommandOptions, name: string): string[] | undefined {
-  return options
-    .text(name)
-    ?.split(',')
-    .map((value) => value.trim());
+  const text = options.text(name);
+  return text === undefined ? undefined : readCommaList(text);
 }

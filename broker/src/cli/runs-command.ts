@@ -1,6 +1,6 @@
 /** `millrace runs`: the verbs of `client.runs`. */
-import type { ChangedRuns, RunFilter, RunRef, RunState, RunSummary } from '@millrace/client';
-import { keyOf, positiveNumber } from './arguments.ts';
+import type { ChangedRuns, RunFilter, RunRef, RunState, RunSummary, Variables } from '@millrace/client';
+import { jsonObject, keyOf, positiveNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { isConfirmed } from './confirmation.ts';
 import { UsageError } from './exit.ts';
@@ -53,7 +53,9 @@ function rowOf({ key, job, id, state, hasIncident, attempt, times, error = '', p
 async function list(call: CommandCall): Promise<boolean> {
   const limit = positiveNumber(call.options.text('limit'), '--limit') ?? LISTED_DEFAULT;
   const runs: RunSummary[] = [];
-  for await (const run of call.client.runs.list(filterOf(call))) if (runs.push(run) > limit) break;
+  const withData = call.options.isSet('withData');
+  if (withData && !call.json) throw new UsageError('a table has no room for inputs and results: add --json to --with-data');
+  for await (const run of call.client.runs.list(filterOf(call), { limit: limit + 1, withData })) runs.push(run);
   const shown = runs.slice(0, limit);
   if (call.json) for (const run of shown) printResult(run, true);
   else if (shown.length === 0) print('No run matches.');
@@ -80,14 +82,39 @@ async function countAll(call: CommandCall): Promise<boolean> {
   return true;
 }
 
-async function changeAll(verb: 'cancel' | 'retry', call: CommandCall): Promise<boolean> {
+const DONE = { cancel: 'Canceled', retry: 'Retried', delete: 'Deleted' };
+
+async function retry(call: CommandCall): Promise<boolean> {
+  const { client, options } = call;
+  const run = await client.runs.retry(refOf(call), {
+    fromStep: options.text('fromStep'),
+    input: jsonObject(options.text('variables'), '--variables') as Variables | undefined,
+    ifState: listOf(options, 'ifState') as RunState[] | undefined,
+  });
+  return printRun(run, call);
+}
+
+async function deleteOne(call: CommandCall): Promise<boolean> {
+  const deleted = await call.client.runs.delete(refOf(call));
+  if (call.json) printResult({ deleted }, true);
+  else if (deleted) print('Deleted the run.');
+  else printError('There is no such run.');
+  return deleted;
+}
+
+async function extentOf(verb: keyof typeof DONE, filter: RunFilter, { client }: CommandCall): Promise<string> {
+  const counts = await client.runs.count(verb === 'retry' ? { ...filter, state: filter.state ?? 'failed' } : filter);
+  const [all, over] = [Object.values(counts).reduce((sum, some) => sum + some), counts.completed + counts.canceled];
+  if (verb !== 'delete') return `up to ${count(verb === 'cancel' ? all - over : all, 'run')}`;
+  return `up to ${count(over + counts.failed, 'run')}, and any matching failed runs that the history no longer has`;
+}
+
+async function changeAll(verb: keyof typeof DONE, call: CommandCall): Promise<boolean> {
   const { client, options, json } = call;
   const filter = filterOf(call);
   const rate = positiveNumber(options.text('rate'), '--rate');
   if (!options.isSet('yes')) {
-    const counts = await client.runs.count(verb === 'retry' ? { ...filter, state: filter.state ?? 'failed' } : filter);
-    const total = Object.values(counts).reduce((sum, some) => sum + some, verb === 'cancel' ? -counts.completed - counts.canceled : 0);
-    const effect = `This would ${verb} up to ${count(total, 'run')}`;
+    const effect = `This would ${verb} ${await extentOf(verb, filter, call)}`;
     if (!(await isConfirmed(`${effect}. Go on?`, json))) {
       printError(`${effect}. Nothing was changed: add --yes to do it.`);
       return false;
@@ -101,10 +128,7 @@ async function changeAll(verb: 'cancel' | 'retry', call: CommandCall): Promise<b
   };
   const done = await client.runs[`${verb}All`](filter, { rate, onProgress });
   if (json) printResult(done, true);
-  else
-    print(
-      `${verb === 'cancel' ? 'Canceled' : 'Retried'} ${count(done.count, 'run')}${done.skipped > 0 ? `, and skipped ${done.skipped}` : ''}.`,
-    );
+  else print(`${DONE[verb]} ${count(done.count, 'run')}${done.skipped > 0 ? `, and skipped ${done.skipped}` : ''}.`);
   return true;
 }
 
@@ -115,18 +139,17 @@ const ACTIONS: Readonly<Record<string, readonly [takes: readonly string[], run: 
   watch: [MANY, watch],
   get: [ONE, async (call) => printRun(await call.client.runs.get(refOf(call)), call)],
   cancel: [ONE, async (call) => printRun(await call.client.runs.cancel(refOf(call)), call, 'There is no such run, or it has ended.')],
-  retry: [
-    [...ONE, 'fromStep'],
-    async (call) => printRun(await call.client.runs.retry(refOf(call), { fromStep: call.options.text('fromStep') }), call),
-  ],
+  retry: [[...ONE, 'fromStep', 'variables', 'ifState'], retry],
+  delete: [ONE, deleteOne],
   'cancel-all': [[...MANY, 'rate'], (call) => changeAll('cancel', call)],
   'retry-all': [[...MANY, 'rate'], (call) => changeAll('retry', call)],
+  'delete-all': [[...MANY, 'rate'], (call) => changeAll('delete', call)],
 };
 
 export const runsCommand: ClientCommand = {
   name: 'runs',
   isBulk: true,
-  description: 'list (default), count, watch, get, cancel, retry, cancel-all or retry-all runs of jobs',
+  description: 'list (default), count, watch, get, cancel, retry, delete, cancel-all, retry-all or delete-all runs of jobs',
   arguments: '[action] [key]',
   options: [
     ['--job <type>', 'only runs of this job type'],
@@ -136,17 +159,21 @@ export const runsCommand: ClientCommand = {
     ['--tags <list>', 'only runs with all of these tags, with commas between them'],
     ['--before <time>', 'only runs that were enqueued before, such as 2030-03-01T08:00:00Z'],
     ['--limit <n>', `most runs of a list; default ${LISTED_DEFAULT}`],
+    ['--with-data', 'of list, with --json: include inputs and results'],
     ['--from-step <name>', 'of retry: run this step and all later ones again'],
-    ['--rate <n>', 'of cancel-all and retry-all: at most n runs per second'],
-    ['--yes', 'of cancel-all and retry-all: do not ask'],
+    ['--variables <json>', 'of retry: a new input, as a JSON object or @FILE'],
+    ['--if-state <list>', 'of retry: only if the run is in one of these states'],
+    ['--rate <n>', 'of cancel-all, retry-all and delete-all: at most n runs per second'],
+    ['--yes', 'of cancel-all, retry-all and delete-all: do not ask'],
   ],
   run(call) {
     const [name = 'list', key] = call.positional;
     const [takes, run] = (Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined) ?? [];
     if (takes === undefined || run === undefined)
       throw new UsageError(`'${name}' is not an action: use ${Object.keys(ACTIONS).join(', ')}`);
-    if (key !== undefined && !takes.includes('key')) throw new UsageError(`${name} takes no key: use get, cancel or retry for one run`);
-    const unused = [...MANY, 'id', 'limit', 'fromStep', 'rate'].find(
+    if (key !== undefined && !takes.includes('key'))
+      throw new UsageError(`${name} takes no key: use get, cancel, retry or delete for one run`);
+    const unused = [...MANY, 'id', 'limit', 'fromStep', 'variables', 'ifState', 'rate'].find(
       (option) => !takes.includes(option) && call.options.text(option) !== undefined,
     );
     if (unused !== undefined) throw new UsageError(`--${unused.replace(/[A-Z]/, '-$&').toLowerCase()} is not an option of ${name}`);

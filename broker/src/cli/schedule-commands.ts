@@ -5,7 +5,7 @@ import type { ClientCommand, CommandCall } from './client-command.ts';
 import { UsageError } from './exit.ts';
 import { print, printError, printResult, printTable } from './output.ts';
 import { clockTime, count } from './questions/text.ts';
-import { RUN_FLAGS, runOptionsOf } from './run-flags.ts';
+import { listOf, RUN_FLAGS, runOptionsOf } from './run-flags.ts';
 
 const LISTED_DEFAULT = 100;
 const DEFAULT_TENANT = '<default>';
@@ -27,6 +27,7 @@ const SETTINGS = [
   ['--backoff-from <duration>', 'of a job: wait after the first failure; default 1s'],
   ['--backoff-to <duration>', 'of a job: longest wait after a failure; default 1h'],
   ['--priority <n>', 'of a job: those with a higher number come first; default 0'],
+  ['--tags <list>', 'of a job: the tags of its runs, with commas between them'],
   ...RUN_FLAGS,
 ] as const;
 
@@ -51,6 +52,7 @@ function settingsOf(id: string, { options }: CommandCall): ScheduleSettings {
     attempts: positiveNumber(options.text('attempts'), '--attempts'),
     backoff: (from ?? to) === undefined ? undefined : { from, to },
     priority: wholeNumber(options.text('priority'), '--priority'),
+    tags: listOf(options, 'tags'),
     ...runOptionsOf(options),
   };
 }

@@ -823,7 +823,34 @@ func (client Client) RetryRun(ctx context.Context, request RetryRunRequest) (Ret
 	return retryRunResponseFrom(c, answer), nil
 }
 
-// ListRuns lists runs without their inputs and results, the newest first.
+// RetryRunWith does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
+// own so that an older gateway refuses it.
+//
+// Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
+// run is waiting, running, sleeping or being undone.
+func (client Client) RetryRunWith(ctx context.Context, request RetryRunWithRequest) (RetryRunWithResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.RetryRunWithResponse{}
+	if err := c.call("/millrace.v1.Runs/RetryRunWith", w, answer, 0); err != nil {
+		return RetryRunWithResponse{}, err
+	}
+	return retryRunWithResponseFrom(c, answer), nil
+}
+
+// DeleteRun deletes a run that has ended, with its data, its former keys and all that it has called. Its id
+// stays taken as long as it would have. From feature level 5.
+//
+// Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
+func (client Client) DeleteRun(ctx context.Context, request DeleteRunRequest) (DeleteRunResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.DeleteRunResponse{}
+	if err := c.call("/millrace.v1.Runs/DeleteRun", w, answer, 0); err != nil {
+		return DeleteRunResponse{}, err
+	}
+	return deleteRunResponseFrom(c, answer), nil
+}
+
+// ListRuns lists runs, the newest first.
 func (client Client) ListRuns(ctx context.Context, request ListRunsRequest) (ListRunsResponse, error) {
 	c := client.converter(ctx)
 	w, answer := request.toWire(c), &millracepb.ListRunsResponse{}
@@ -873,6 +900,19 @@ func (client Client) RetryRuns(ctx context.Context, request RetryRunsRequest) (R
 		return RetryRunsResponse{}, err
 	}
 	return retryRunsResponseFrom(c, answer), nil
+}
+
+// DeleteRuns deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
+// next page. From feature level 5.
+//
+// Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
+func (client Client) DeleteRuns(ctx context.Context, request DeleteRunsRequest) (DeleteRunsResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.DeleteRunsResponse{}
+	if err := c.call("/millrace.v1.Runs/DeleteRuns", w, answer, 0); err != nil {
+		return DeleteRunsResponse{}, err
+	}
+	return deleteRunsResponseFrom(c, answer), nil
 }
 
 // SendToRun adds a message to the mailbox of a run, where it stays until the handler receives it. It needs the

@@ -2256,7 +2256,8 @@ type JobOptions struct {
 type RunTags struct {
 	_ extensible
 
-	// At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter.
+	// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+	// letters, digits, '_', '-', ':' and '.', beginning with a letter.
 	Values []string
 }
 
@@ -2300,7 +2301,8 @@ type EnqueueJobRequest struct {
 	// that an older gateway, which would ignore the field, refuses it.
 	RequestPart int32
 
-	// Needs an id, and no debounce. From feature level 4, as are the following fields.
+	// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+	// debounce: the id then has one pending run, whose input, time and options the latest call sets.
 	IfExists IfExists
 
 	// When workers get the job. A time in the past means now. With Delay, the later time counts.
@@ -2310,15 +2312,29 @@ type EnqueueJobRequest struct {
 	Tags *RunTags
 
 	// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-	// confirmation. 1 to 200 characters. It excludes an id.
+	// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
 	Sequence *string
 
-	// Needs a debounce. Further calls delay the job until at most so long after the first.
+	// Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+	// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
 	DebounceMax *time.Duration
 
 	// The runs of a queue share a limit and a suspension, which are set as those of the job type
 	// millrace:queue:<name>. 1 to 100 characters. Default (absent): none.
 	Queue *string
+
+	// true: the cluster remembers the request id for 24 hours, together with the type, the id and the
+	// sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+	// and not 1000.
+	LastingRequest *bool
+
+	// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+	// disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+	CallerJobKey int64
+
+	// The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+	// is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+	CallerLeaseToken *string
 }
 
 // EnqueueJobResponse is the run of the job.
@@ -3008,10 +3024,10 @@ type Run struct {
 	// Empty if it is in none.
 	Sequence string
 
-	// An object. Absent in lists, and for a caller who may not read it.
+	// An object. Absent in lists without WithData, and for a caller who may not read it.
 	Input Variables
 
-	// An object. Only of a completed run, and not in lists.
+	// An object. Only of a completed run, and in lists only with WithData.
 	Result Variables
 
 	// The message of its last failure, unless it has completed.
@@ -3046,6 +3062,9 @@ type Run struct {
 
 	// The messages in its mailbox, if it has any. Not in lists.
 	UnreadMessages *int32
+
+	// When a worker first got it. Only from GetRun and in lists, and only with the history.
+	StartedAt time.Time
 }
 
 // GetRunResponse is the run.
@@ -3091,17 +3110,59 @@ type RetryRunResponse struct {
 	Run Run
 }
 
+// RetryRunWithRequest is the run to retry, and how.
+type RetryRunWithRequest struct {
+	_ extensible
+
+	// Required.
+	Ref RunRef
+
+	// As in RetryRunRequest.
+	FromStep string
+
+	// An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
+	// input stays.
+	Input any
+
+	// The run must be in one of these states. Default (empty): in any.
+	IfStates []RunState
+}
+
+// RetryRunWithResponse is the retried run.
+type RetryRunWithResponse struct {
+	_ extensible
+
+	// As it is after the retry.
+	Run Run
+}
+
+// DeleteRunRequest is the run to delete.
+type DeleteRunRequest struct {
+	_ extensible
+
+	// Required.
+	Ref RunRef
+}
+
+// DeleteRunResponse: whether there was a run.
+type DeleteRunResponse struct {
+	_ extensible
+
+	// false: there was none, or it was deleted before.
+	Deleted bool
+}
+
 // RunFilter: selects runs. All conditions must hold, and an empty field is none.
 type RunFilter struct {
 	_ extensible
 
-	// Any of these job types.
+	// Any of these job types, at most 1,000.
 	Types []string
 
 	// Any of these states.
 	States []RunState
 
-	// All of these tags.
+	// All of these tags, at most 10.
 	Tags []string
 
 	// Enqueued before this time.
@@ -3129,6 +3190,10 @@ type ListRunsRequest struct {
 
 	// Only runs whose ChangedAt is at least this.
 	ChangedSince time.Time
+
+	// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
+	// least one run. An older gateway returns runs without an input.
+	WithData *bool
 }
 
 // ListRunsResponse is one page of runs.
@@ -3236,6 +3301,35 @@ type RetryRunsResponse struct {
 	NextPageToken string
 }
 
+// DeleteRunsRequest is the runs to delete.
+type DeleteRunsRequest struct {
+	_ extensible
+
+	// It must have a condition.
+	// Required.
+	Filter RunFilter
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+
+	// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
+	PageSize uint32
+}
+
+// DeleteRunsResponse: what became of one page.
+type DeleteRunsResponse struct {
+	_ extensible
+
+	// Runs that were deleted.
+	Count int32
+
+	// Runs with a child that has not ended.
+	Skipped int32
+
+	// Empty after the last page.
+	NextPageToken string
+}
+
 // SendToRunRequest is a message for a run.
 type SendToRunRequest struct {
 	_ extensible
@@ -3266,6 +3360,14 @@ type SendToRunResponse struct {
 
 	// true: this call has started it.
 	Enqueued bool
+}
+
+// ScheduleTags is the tags of a schedule's runs.
+type ScheduleTags struct {
+	_ extensible
+
+	// As in RunTags.
+	Values []string
 }
 
 // ScheduleSettings: what a schedule starts, and when. It needs one of JobType and ProcessID, and one of Cron and
@@ -3323,6 +3425,13 @@ type ScheduleSettings struct {
 
 	// Only with JobType: the queue of its runs, as in EnqueueJobRequest.
 	Queue *string
+
+	// Only with JobType: the tags of its runs. From feature level 5. Default (absent): none.
+	Tags *ScheduleTags
+
+	// Only with JobType. true: while that type or its queue is suspended, a run starts and waits like
+	// an enqueued one. From feature level 5. Default: the time is dropped.
+	WaitWhenSuspended *bool
 }
 
 // SetScheduleRequest is the schedule to set.

@@ -996,6 +996,15 @@ func (m EnqueueJobRequest) toWire(c converter) *millracepb.EnqueueJobRequest {
 	if m.Queue != nil {
 		w.Queue = Ptr(*m.Queue)
 	}
+	if m.LastingRequest != nil {
+		w.LastingRequest = Ptr(*m.LastingRequest)
+	}
+	if m.CallerJobKey != 0 {
+		w.CallerJobKey = Ptr(m.CallerJobKey)
+	}
+	if m.CallerLeaseToken != nil {
+		w.CallerLeaseToken = Ptr(*m.CallerLeaseToken)
+	}
 	c.tenantID = w.GetTenantId()
 	c.keys = append(c.keys, w.GetRequestId())
 	c.keys = append(c.keys, w.GetId())
@@ -1214,6 +1223,27 @@ func (m RetryRunRequest) toWire(c converter) *millracepb.RetryRunRequest {
 	return w
 }
 
+func (m RetryRunWithRequest) toWire(c converter) *millracepb.RetryRunWithRequest {
+	w := &millracepb.RetryRunWithRequest{}
+	w.Ref = m.Ref.toWire(c)
+	w.FromStep = m.FromStep
+	for _, item := range m.IfStates {
+		w.IfStates = append(w.IfStates, runStateNames.toWire(c, item))
+	}
+	c.keys = append(c.keys, w.GetRef().GetId())
+	c.tenantID = w.GetRef().GetTenantId()
+	if m.Input != nil {
+		w.Input = Ptr(c.encode(m.Input))
+	}
+	return w
+}
+
+func (m DeleteRunRequest) toWire(c converter) *millracepb.DeleteRunRequest {
+	w := &millracepb.DeleteRunRequest{}
+	w.Ref = m.Ref.toWire(c)
+	return w
+}
+
 func (m RunFilter) toWire(c converter) *millracepb.RunFilter {
 	w := &millracepb.RunFilter{}
 	w.Types = m.Types
@@ -1238,6 +1268,9 @@ func (m ListRunsRequest) toWire(c converter) *millracepb.ListRunsRequest {
 	w.PageToken = m.PageToken
 	if !m.ChangedSince.IsZero() {
 		w.ChangedSinceMs = Ptr(m.ChangedSince.UnixMilli())
+	}
+	if m.WithData != nil {
+		w.WithData = Ptr(*m.WithData)
 	}
 	return w
 }
@@ -1264,6 +1297,14 @@ func (m RetryRunsRequest) toWire(c converter) *millracepb.RetryRunsRequest {
 	return w
 }
 
+func (m DeleteRunsRequest) toWire(c converter) *millracepb.DeleteRunsRequest {
+	w := &millracepb.DeleteRunsRequest{}
+	w.Filter = m.Filter.toWire(c)
+	w.PageToken = m.PageToken
+	w.PageSize = m.PageSize
+	return w
+}
+
 func (m SendToRunRequest) toWire(c converter) *millracepb.SendToRunRequest {
 	w := &millracepb.SendToRunRequest{}
 	w.Ref = m.Ref.toWire(c)
@@ -1277,6 +1318,12 @@ func (m SendToRunRequest) toWire(c converter) *millracepb.SendToRunRequest {
 	if m.OrEnqueue != nil {
 		w.OrEnqueue = m.OrEnqueue.toWire(c)
 	}
+	return w
+}
+
+func (m ScheduleTags) toWire(c converter) *millracepb.ScheduleTags {
+	w := &millracepb.ScheduleTags{}
+	w.Values = m.Values
 	return w
 }
 
@@ -1311,7 +1358,14 @@ func (m ScheduleSettings) toWire(c converter) *millracepb.ScheduleSettings {
 	if m.Queue != nil {
 		w.Queue = Ptr(*m.Queue)
 	}
+	if m.Tags != nil {
+		w.Tags = m.Tags.toWire(c)
+	}
+	if m.WaitWhenSuspended != nil {
+		w.WaitWhenSuspended = Ptr(*m.WaitWhenSuspended)
+	}
 	c.keys = append(c.keys, w.GetQueue())
+	c.keys = append(c.keys, w.GetTags().GetValues()...)
 	w.Variables = c.encode(m.Variables)
 	return w
 }
@@ -2761,6 +2815,9 @@ func runFrom(c converter, w *millracepb.Run) (m Run) {
 	if has(w, "unread_messages") {
 		m.UnreadMessages = Ptr(w.GetUnreadMessages())
 	}
+	if has(w, "started_at_ms") {
+		m.StartedAt = time.UnixMilli(w.GetStartedAtMs())
+	}
 	return m
 }
 
@@ -2780,6 +2837,16 @@ func cancelRunResponseFrom(c converter, w *millracepb.CancelRunResponse) (m Canc
 
 func retryRunResponseFrom(c converter, w *millracepb.RetryRunResponse) (m RetryRunResponse) {
 	m.Run = runFrom(c, w.GetRun())
+	return m
+}
+
+func retryRunWithResponseFrom(c converter, w *millracepb.RetryRunWithResponse) (m RetryRunWithResponse) {
+	m.Run = runFrom(c, w.GetRun())
+	return m
+}
+
+func deleteRunResponseFrom(c converter, w *millracepb.DeleteRunResponse) (m DeleteRunResponse) {
+	m.Deleted = w.GetDeleted()
 	return m
 }
 
@@ -2817,9 +2884,21 @@ func retryRunsResponseFrom(c converter, w *millracepb.RetryRunsResponse) (m Retr
 	return m
 }
 
+func deleteRunsResponseFrom(c converter, w *millracepb.DeleteRunsResponse) (m DeleteRunsResponse) {
+	m.Count = w.GetCount()
+	m.Skipped = w.GetSkipped()
+	m.NextPageToken = w.GetNextPageToken()
+	return m
+}
+
 func sendToRunResponseFrom(c converter, w *millracepb.SendToRunResponse) (m SendToRunResponse) {
 	m.Key = w.GetKey()
 	m.Enqueued = w.GetEnqueued()
+	return m
+}
+
+func scheduleTagsFrom(c converter, w *millracepb.ScheduleTags) (m ScheduleTags) {
+	m.Values = w.GetValues()
 	return m
 }
 
@@ -2855,6 +2934,12 @@ func scheduleSettingsFrom(c converter, w *millracepb.ScheduleSettings) (m Schedu
 	}
 	if has(w, "queue") {
 		m.Queue = Ptr(w.GetQueue())
+	}
+	if has(w, "tags") {
+		m.Tags = Ptr(scheduleTagsFrom(c, w.GetTags()))
+	}
+	if has(w, "wait_when_suspended") {
+		m.WaitWhenSuspended = Ptr(w.GetWaitWhenSuspended())
 	}
 	return m
 }

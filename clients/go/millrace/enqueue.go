@@ -76,7 +76,7 @@ const (
 	IfExistsAfter IfExists = "after"
 )
 
-// Tags are up to 10 texts by which a run can be found. Each has 1 to 100 letters, digits and "_-:.", and begins with a letter.
+// Tags are up to 10 texts by which a run can be found. Each has 1 to 100 characters, none of them a control character.
 type Tags []string
 
 // Values returns a copy of the tags, which may be nil.
@@ -107,7 +107,7 @@ type EnqueueRequest struct {
 	Debounce time.Duration
 	TenantID string
 
-	// IfExists needs an ID, and no Debounce. Default: IfExistsKeep. It needs feature level 4, as do the following fields.
+	// IfExists needs an ID. Only IfExistsAfter goes with a Debounce. Default: IfExistsKeep. It needs feature level 4, as do the following fields.
 	IfExists IfExists
 	// At is when workers get the job. With a Delay, the later time counts. Default: now.
 	At time.Time
@@ -115,7 +115,7 @@ type EnqueueRequest struct {
 	DebounceMax time.Duration
 	// Tags is a pointer so that requests can be compared: &millrace.Tags{"eu"}.
 	Tags *Tags
-	// Sequence: the runs of a tenant with the same one run one at a time, in order. At most 200 characters. It excludes an ID.
+	// Sequence: the runs of a tenant with the same one run one at a time, in order. At most 200 characters. An ID counts within it.
 	Sequence string
 	// Queue names the runs with which it shares a limit and a suspension. At most 100 characters.
 	Queue string
@@ -138,9 +138,13 @@ type EnqueueResult struct {
 // Enqueue starts a job. Its own retries never start a second one. It needs Millrace at feature level
 // 3, and fails with InvalidArgument for a type, variables or options that are not valid.
 func (c *Client) Enqueue(ctx context.Context, request EnqueueRequest) (Run, error) {
-	job, err := request.typed(c.Edition())
+	ofWorker, _ := ctx.Value(hooks.Edition{}).(int)
+	job, err := request.typed(cmp.Or(ofWorker, c.Edition()))
 	if err != nil {
 		return Run{}, err
+	}
+	if caller, ok := ctx.Value(hooks.Caller{}).(hooks.Caller); ok {
+		job.CallerJobKey, job.CallerLeaseToken = caller.JobKey, &caller.LeaseToken
 	}
 	return c.enqueueOne(ctx, *job, true)
 }
@@ -210,7 +214,20 @@ func (r EnqueueRequest) typed(edition int) (*api.EnqueueJobRequest, error) {
 	default:
 		return nil, invalid("expected IfExists to be keep, replace, fail or after, but got %q", r.IfExists)
 	}
+	if edition != 0 {
+		letLatestWin(job)
+	}
 	return job, nil
+}
+
+// letLatestWin asks for one pending run, which the broker has for "after" with a debounce. That may take no time.
+func letLatestWin(job *api.EnqueueJobRequest) {
+	after := api.IfExists(IfExistsAfter)
+	if job.Debounce > 0 {
+		job.IfExists = cmp.Or(job.IfExists, after)
+	} else if job.IfExists == after && job.DebounceMax == nil {
+		job.DebounceMax = new(time.Duration)
+	}
 }
 
 func unlessZero[T comparable](value T) *T {

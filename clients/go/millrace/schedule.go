@@ -96,11 +96,15 @@ func (s ScheduleSettings) typed(edition int) api.ScheduleSettings {
 	if s.JobType == "" {
 		edition = 0 // A process has no job options to fill in.
 	}
-	return api.ScheduleSettings{
+	typed := api.ScheduleSettings{
 		JobType: s.JobType, ProcessID: s.ProcessID, Cron: s.Cron, TimeZone: s.TimeZone, Every: s.Every, Variables: s.Variables, Jitter: s.Jitter,
 		Overlap: api.ScheduleOverlap(strings.ToLower(string(s.Overlap))), Missed: api.ScheduleMissed(strings.ToLower(string(s.Missed))),
 		JobOptions: s.JobOptions.typed(edition),
 	}
+	if waits := edition != 0; waits {
+		typed.WaitWhenSuspended = &waits
+	}
+	return typed
 }
 
 func valueOf[T any](pointer *T) T { return *cmp.Or(pointer, new(T)) }

@@ -49,7 +49,11 @@ func (s Schedules) OfTenant(tenantID string) Schedules {
 // Set creates a schedule, or replaces its settings. The id has 1 to 200 characters. The same settings
 // change nothing, so a service may set them at each start. A paused schedule stays paused.
 func (s Schedules) Set(ctx context.Context, id string, settings ScheduleSettings) (schedule Schedule, changed bool, err error) {
-	answer, err := s.client.API().SetSchedule(ctx, api.SetScheduleRequest{ID: id, TenantID: s.tenantID, Settings: settings.typed(s.client.Edition())})
+	typed := settings.typed(s.client.Edition())
+	answer, err := s.client.API().SetSchedule(ctx, api.SetScheduleRequest{ID: id, TenantID: s.tenantID, Settings: typed})
+	if err == nil && valueOf(typed.WaitWhenSuspended) && !valueOf(answer.Schedule.Settings.WaitWhenSuspended) {
+		err = &Error{Code: Unimplemented, Reason: "expected a gateway that knows the edition, but it has set the schedule without that. Pause it, and upgrade"}
+	}
 	if err == nil {
 		schedule, err = s.opened(ctx, answer.Schedule)
 	}

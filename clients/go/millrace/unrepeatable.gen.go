@@ -19,8 +19,11 @@ var unrepeatable = []string{
 	"/millrace.v1.Progress/ReportProgress",
 	"/millrace.v1.Runs/CancelRun",
 	"/millrace.v1.Runs/RetryRun",
+	"/millrace.v1.Runs/RetryRunWith",
+	"/millrace.v1.Runs/DeleteRun",
 	"/millrace.v1.Runs/CancelRuns",
 	"/millrace.v1.Runs/RetryRuns",
+	"/millrace.v1.Runs/DeleteRuns",
 	"/millrace.v1.Suspensions/SuspendProcessInstance",
 	"/millrace.v1.Suspensions/ResumeProcessInstance",
 }

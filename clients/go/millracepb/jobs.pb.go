@@ -258,7 +258,8 @@ func (x *JobOptions) GetKeepFailedMs() int64 {
 // The tags of a run.
 type RunTags struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter.
+	// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+	// letters, digits, '_', '-', ':' and '.', beginning with a letter.
 	Values        []string `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -329,7 +330,8 @@ type EnqueueJobRequest struct {
 	// tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
 	// that an older gateway, which would ignore the field, refuses it.
 	RequestPart int32 `protobuf:"varint,10,opt,name=request_part,json=requestPart,proto3" json:"request_part,omitempty"`
-	// Needs an id, and no debounce. From feature level 4, as are the following fields.
+	// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a debounce:
+	// the id then has one pending run, whose input, time and options the latest call sets.
 	IfExists *IfExists `protobuf:"varint,11,opt,name=if_exists,json=ifExists,proto3,enum=millrace.v1.IfExists,oneof" json:"if_exists,omitempty"`
 	// When workers get the job, ms since the epoch. A time in the past means now. With `delay_ms`, the later
 	// time counts.
@@ -337,15 +339,25 @@ type EnqueueJobRequest struct {
 	// Runs can be found by them. Default (absent): none.
 	Tags *RunTags `protobuf:"bytes,13,opt,name=tags,proto3,oneof" json:"tags,omitempty"`
 	// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-	// confirmation. 1 to 200 characters. It excludes an id.
+	// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
 	Sequence *string `protobuf:"bytes,14,opt,name=sequence,proto3,oneof" json:"sequence,omitempty"`
-	// Needs a debounce. Further calls delay the job until at most so long after the first, ms.
+	// Further calls delay the job until at most so long after the first, ms. Needs a debounce, except that 0
+	// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
 	DebounceMaxMs *int64 `protobuf:"varint,15,opt,name=debounce_max_ms,json=debounceMaxMs,proto3,oneof" json:"debounce_max_ms,omitempty"`
 	// The runs of a queue share a limit and a suspension, which are set as those of the job type
 	// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
-	Queue         *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Queue *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
+	// true: the cluster remembers the request id for 24 hours, together with the type, the id and the sequence.
+	// It must be one that the caller keeps. From feature level 5: add 2000 to the request part, and not 1000.
+	LastingRequest *bool `protobuf:"varint,17,opt,name=lasting_request,json=lastingRequest,proto3,oneof" json:"lasting_request,omitempty"`
+	// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or disk
+	// space then admits it within the allowance of accepted work. Default (absent): it is new work.
+	CallerJobKey *int64 `protobuf:"varint,30,opt,name=caller_job_key,json=callerJobKey,proto3,oneof" json:"caller_job_key,omitempty"`
+	// The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and is
+	// refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+	CallerLeaseToken *string `protobuf:"bytes,31,opt,name=caller_lease_token,json=callerLeaseToken,proto3,oneof" json:"caller_lease_token,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *EnqueueJobRequest) Reset() {
@@ -486,6 +498,27 @@ func (x *EnqueueJobRequest) GetDebounceMaxMs() int64 {
 func (x *EnqueueJobRequest) GetQueue() string {
 	if x != nil && x.Queue != nil {
 		return *x.Queue
+	}
+	return ""
+}
+
+func (x *EnqueueJobRequest) GetLastingRequest() bool {
+	if x != nil && x.LastingRequest != nil {
+		return *x.LastingRequest
+	}
+	return false
+}
+
+func (x *EnqueueJobRequest) GetCallerJobKey() int64 {
+	if x != nil && x.CallerJobKey != nil {
+		return *x.CallerJobKey
+	}
+	return 0
+}
+
+func (x *EnqueueJobRequest) GetCallerLeaseToken() string {
+	if x != nil && x.CallerLeaseToken != nil {
+		return *x.CallerLeaseToken
 	}
 	return ""
 }
@@ -1008,7 +1041,7 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x12_keep_completed_msB\x11\n" +
 	"\x0f_keep_failed_ms\"!\n" +
 	"\aRunTags\x12\x16\n" +
-	"\x06values\x18\x01 \x03(\tR\x06values\"\x8c\x05\n" +
+	"\x06values\x18\x01 \x03(\tR\x06values\"\xd6\x06\n" +
 	"\x11EnqueueJobRequest\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x1c\n" +
 	"\tvariables\x18\x02 \x01(\tR\tvariables\x12\x1b\n" +
@@ -1029,7 +1062,10 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x04tags\x18\r \x01(\v2\x14.millrace.v1.RunTagsH\x03R\x04tags\x88\x01\x01\x12\x1f\n" +
 	"\bsequence\x18\x0e \x01(\tH\x04R\bsequence\x88\x01\x01\x12+\n" +
 	"\x0fdebounce_max_ms\x18\x0f \x01(\x03H\x05R\rdebounceMaxMs\x88\x01\x01\x12\x19\n" +
-	"\x05queue\x18\x10 \x01(\tH\x06R\x05queue\x88\x01\x01B\r\n" +
+	"\x05queue\x18\x10 \x01(\tH\x06R\x05queue\x88\x01\x01\x12,\n" +
+	"\x0flasting_request\x18\x11 \x01(\bH\aR\x0elastingRequest\x88\x01\x01\x12)\n" +
+	"\x0ecaller_job_key\x18\x1e \x01(\x03H\bR\fcallerJobKey\x88\x01\x01\x121\n" +
+	"\x12caller_lease_token\x18\x1f \x01(\tH\tR\x10callerLeaseToken\x88\x01\x01B\r\n" +
 	"\v_keep_id_msB\f\n" +
 	"\n" +
 	"_if_existsB\b\n" +
@@ -1037,7 +1073,10 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x05_tagsB\v\n" +
 	"\t_sequenceB\x12\n" +
 	"\x10_debounce_max_msB\b\n" +
-	"\x06_queue\"\xc7\x01\n" +
+	"\x06_queueB\x12\n" +
+	"\x10_lasting_requestB\x11\n" +
+	"\x0f_caller_job_keyB\x15\n" +
+	"\x13_caller_lease_token\"\xc7\x01\n" +
 	"\x12EnqueueJobResponse\x120\n" +
 	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12\x1a\n" +
 	"\brepeated\x18\x02 \x01(\bR\brepeated\x128\n" +

@@ -193,9 +193,9 @@ type Run struct {
 	Tags []string `protobuf:"bytes,7,rep,name=tags,proto3" json:"tags,omitempty"`
 	// Empty if it is in none.
 	Sequence string `protobuf:"bytes,8,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// JSON text of an object. Absent in lists, and for a caller who may not read it.
+	// JSON text of an object. Absent in lists without `with_data`, and for a caller who may not read it.
 	Input *string `protobuf:"bytes,9,opt,name=input,proto3,oneof" json:"input,omitempty"`
-	// JSON text of an object. Only of a completed run, and not in lists.
+	// JSON text of an object. Only of a completed run, and in lists only with `with_data`.
 	Result *string `protobuf:"bytes,10,opt,name=result,proto3,oneof" json:"result,omitempty"`
 	// The message of its last failure, unless it has completed.
 	Error *string `protobuf:"bytes,11,opt,name=error,proto3,oneof" json:"error,omitempty"`
@@ -219,8 +219,10 @@ type Run struct {
 	Undoing *bool `protobuf:"varint,20,opt,name=undoing,proto3,oneof" json:"undoing,omitempty"`
 	// The messages in its mailbox, if it has any. Not in lists.
 	UnreadMessages *int32 `protobuf:"varint,21,opt,name=unread_messages,json=unreadMessages,proto3,oneof" json:"unread_messages,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// When a worker first got it. Only from GetRun and in lists, and only with the history.
+	StartedAtMs   *int64 `protobuf:"varint,22,opt,name=started_at_ms,json=startedAtMs,proto3,oneof" json:"started_at_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Run) Reset() {
@@ -400,6 +402,13 @@ func (x *Run) GetUnreadMessages() int32 {
 	return 0
 }
 
+func (x *Run) GetStartedAtMs() int64 {
+	if x != nil && x.StartedAtMs != nil {
+		return *x.StartedAtMs
+	}
+	return 0
+}
+
 // How far a handler has come.
 type RunProgress struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -467,11 +476,11 @@ func (x *RunProgress) GetMessage() string {
 // Selects runs. All conditions must hold, and an empty field is none.
 type RunFilter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Any of these job types.
+	// Any of these job types, at most 1,000.
 	Types []string `protobuf:"bytes,1,rep,name=types,proto3" json:"types,omitempty"`
 	// Any of these states.
 	States []RunState `protobuf:"varint,2,rep,packed,name=states,proto3,enum=millrace.v1.RunState" json:"states,omitempty"`
-	// All of these tags.
+	// All of these tags, at most 10.
 	Tags []string `protobuf:"bytes,3,rep,name=tags,proto3" json:"tags,omitempty"`
 	// Enqueued before this time, ms since the epoch.
 	BeforeMs *int64 `protobuf:"varint,4,opt,name=before_ms,json=beforeMs,proto3,oneof" json:"before_ms,omitempty"`
@@ -840,6 +849,218 @@ func (x *RetryRunResponse) GetRun() *Run {
 	return nil
 }
 
+// The run to retry, and how.
+type RetryRunWithRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Ref *RunRef `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	// As in RetryRunRequest.
+	FromStep string `protobuf:"bytes,2,opt,name=from_step,json=fromStep,proto3" json:"from_step,omitempty"`
+	// JSON text of an object, which replaces the whole input. Finished steps keep their results.
+	// Default (absent): the input stays.
+	Input *string `protobuf:"bytes,3,opt,name=input,proto3,oneof" json:"input,omitempty"`
+	// The run must be in one of these states. Default (empty): in any.
+	IfStates      []RunState `protobuf:"varint,4,rep,packed,name=if_states,json=ifStates,proto3,enum=millrace.v1.RunState" json:"if_states,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryRunWithRequest) Reset() {
+	*x = RetryRunWithRequest{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryRunWithRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryRunWithRequest) ProtoMessage() {}
+
+func (x *RetryRunWithRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryRunWithRequest.ProtoReflect.Descriptor instead.
+func (*RetryRunWithRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *RetryRunWithRequest) GetRef() *RunRef {
+	if x != nil {
+		return x.Ref
+	}
+	return nil
+}
+
+func (x *RetryRunWithRequest) GetFromStep() string {
+	if x != nil {
+		return x.FromStep
+	}
+	return ""
+}
+
+func (x *RetryRunWithRequest) GetInput() string {
+	if x != nil && x.Input != nil {
+		return *x.Input
+	}
+	return ""
+}
+
+func (x *RetryRunWithRequest) GetIfStates() []RunState {
+	if x != nil {
+		return x.IfStates
+	}
+	return nil
+}
+
+// The retried run.
+type RetryRunWithResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As it is after the retry.
+	Run           *Run `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryRunWithResponse) Reset() {
+	*x = RetryRunWithResponse{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryRunWithResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryRunWithResponse) ProtoMessage() {}
+
+func (x *RetryRunWithResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryRunWithResponse.ProtoReflect.Descriptor instead.
+func (*RetryRunWithResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *RetryRunWithResponse) GetRun() *Run {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+// The run to delete.
+type DeleteRunRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Ref           *RunRef `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteRunRequest) Reset() {
+	*x = DeleteRunRequest{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteRunRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteRunRequest) ProtoMessage() {}
+
+func (x *DeleteRunRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteRunRequest.ProtoReflect.Descriptor instead.
+func (*DeleteRunRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *DeleteRunRequest) GetRef() *RunRef {
+	if x != nil {
+		return x.Ref
+	}
+	return nil
+}
+
+// Whether there was a run.
+type DeleteRunResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// false: there was none, or it was deleted before.
+	Deleted       bool `protobuf:"varint,1,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteRunResponse) Reset() {
+	*x = DeleteRunResponse{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteRunResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteRunResponse) ProtoMessage() {}
+
+func (x *DeleteRunResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteRunResponse.ProtoReflect.Descriptor instead.
+func (*DeleteRunResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *DeleteRunResponse) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
 // The runs to list.
 type ListRunsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -851,13 +1072,16 @@ type ListRunsRequest struct {
 	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Only runs whose `changed_at_ms` is at least this.
 	ChangedSinceMs *int64 `protobuf:"varint,4,opt,name=changed_since_ms,json=changedSinceMs,proto3,oneof" json:"changed_since_ms,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has
+	// at least one run. An older gateway returns runs without an input.
+	WithData      *bool `protobuf:"varint,5,opt,name=with_data,json=withData,proto3,oneof" json:"with_data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[10]
+	mi := &file_millrace_v1_runs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -869,7 +1093,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[10]
+	mi := &file_millrace_v1_runs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -882,7 +1106,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{10}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListRunsRequest) GetFilter() *RunFilter {
@@ -913,6 +1137,13 @@ func (x *ListRunsRequest) GetChangedSinceMs() int64 {
 	return 0
 }
 
+func (x *ListRunsRequest) GetWithData() bool {
+	if x != nil && x.WithData != nil {
+		return *x.WithData
+	}
+	return false
+}
+
 // One page of runs.
 type ListRunsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -926,7 +1157,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[11]
+	mi := &file_millrace_v1_runs_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -938,7 +1169,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[11]
+	mi := &file_millrace_v1_runs_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -951,7 +1182,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{11}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListRunsResponse) GetRuns() []*Run {
@@ -979,7 +1210,7 @@ type CountRunsRequest struct {
 
 func (x *CountRunsRequest) Reset() {
 	*x = CountRunsRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[12]
+	mi := &file_millrace_v1_runs_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -991,7 +1222,7 @@ func (x *CountRunsRequest) String() string {
 func (*CountRunsRequest) ProtoMessage() {}
 
 func (x *CountRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[12]
+	mi := &file_millrace_v1_runs_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1004,7 +1235,7 @@ func (x *CountRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRunsRequest.ProtoReflect.Descriptor instead.
 func (*CountRunsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{12}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CountRunsRequest) GetFilter() *RunFilter {
@@ -1039,7 +1270,7 @@ type CountRunsResponse struct {
 
 func (x *CountRunsResponse) Reset() {
 	*x = CountRunsResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[13]
+	mi := &file_millrace_v1_runs_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1282,7 @@ func (x *CountRunsResponse) String() string {
 func (*CountRunsResponse) ProtoMessage() {}
 
 func (x *CountRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[13]
+	mi := &file_millrace_v1_runs_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1295,7 @@ func (x *CountRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRunsResponse.ProtoReflect.Descriptor instead.
 func (*CountRunsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{13}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CountRunsResponse) GetDelayed() int64 {
@@ -1138,7 +1369,7 @@ type CancelRunsRequest struct {
 
 func (x *CancelRunsRequest) Reset() {
 	*x = CancelRunsRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[14]
+	mi := &file_millrace_v1_runs_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1150,7 +1381,7 @@ func (x *CancelRunsRequest) String() string {
 func (*CancelRunsRequest) ProtoMessage() {}
 
 func (x *CancelRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[14]
+	mi := &file_millrace_v1_runs_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1163,7 +1394,7 @@ func (x *CancelRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRunsRequest.ProtoReflect.Descriptor instead.
 func (*CancelRunsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{14}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CancelRunsRequest) GetFilter() *RunFilter {
@@ -1202,7 +1433,7 @@ type CancelRunsResponse struct {
 
 func (x *CancelRunsResponse) Reset() {
 	*x = CancelRunsResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[15]
+	mi := &file_millrace_v1_runs_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1214,7 +1445,7 @@ func (x *CancelRunsResponse) String() string {
 func (*CancelRunsResponse) ProtoMessage() {}
 
 func (x *CancelRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[15]
+	mi := &file_millrace_v1_runs_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1227,7 +1458,7 @@ func (x *CancelRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRunsResponse.ProtoReflect.Descriptor instead.
 func (*CancelRunsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{15}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CancelRunsResponse) GetCount() int32 {
@@ -1266,7 +1497,7 @@ type RetryRunsRequest struct {
 
 func (x *RetryRunsRequest) Reset() {
 	*x = RetryRunsRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[16]
+	mi := &file_millrace_v1_runs_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1278,7 +1509,7 @@ func (x *RetryRunsRequest) String() string {
 func (*RetryRunsRequest) ProtoMessage() {}
 
 func (x *RetryRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[16]
+	mi := &file_millrace_v1_runs_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1291,7 +1522,7 @@ func (x *RetryRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryRunsRequest.ProtoReflect.Descriptor instead.
 func (*RetryRunsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{16}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RetryRunsRequest) GetFilter() *RunFilter {
@@ -1330,7 +1561,7 @@ type RetryRunsResponse struct {
 
 func (x *RetryRunsResponse) Reset() {
 	*x = RetryRunsResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[17]
+	mi := &file_millrace_v1_runs_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +1573,7 @@ func (x *RetryRunsResponse) String() string {
 func (*RetryRunsResponse) ProtoMessage() {}
 
 func (x *RetryRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[17]
+	mi := &file_millrace_v1_runs_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +1586,7 @@ func (x *RetryRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryRunsResponse.ProtoReflect.Descriptor instead.
 func (*RetryRunsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{17}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RetryRunsResponse) GetCount() int32 {
@@ -1373,6 +1604,134 @@ func (x *RetryRunsResponse) GetSkipped() int32 {
 }
 
 func (x *RetryRunsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+// The runs to delete.
+type DeleteRunsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// It must have a condition.
+	Filter *RunFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// The `next_page_token` of the last response. Default (empty): the first page.
+	PageToken string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
+	PageSize      uint32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteRunsRequest) Reset() {
+	*x = DeleteRunsRequest{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteRunsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteRunsRequest) ProtoMessage() {}
+
+func (x *DeleteRunsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteRunsRequest.ProtoReflect.Descriptor instead.
+func (*DeleteRunsRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *DeleteRunsRequest) GetFilter() *RunFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *DeleteRunsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+func (x *DeleteRunsRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+// What became of one page.
+type DeleteRunsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Runs that were deleted.
+	Count int32 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
+	// Runs with a child that has not ended.
+	Skipped int32 `protobuf:"varint,2,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// Empty after the last page.
+	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteRunsResponse) Reset() {
+	*x = DeleteRunsResponse{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteRunsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteRunsResponse) ProtoMessage() {}
+
+func (x *DeleteRunsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteRunsResponse.ProtoReflect.Descriptor instead.
+func (*DeleteRunsResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *DeleteRunsResponse) GetCount() int32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *DeleteRunsResponse) GetSkipped() int32 {
+	if x != nil {
+		return x.Skipped
+	}
+	return 0
+}
+
+func (x *DeleteRunsResponse) GetNextPageToken() string {
 	if x != nil {
 		return x.NextPageToken
 	}
@@ -1399,7 +1758,7 @@ type SendToRunRequest struct {
 
 func (x *SendToRunRequest) Reset() {
 	*x = SendToRunRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[18]
+	mi := &file_millrace_v1_runs_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1411,7 +1770,7 @@ func (x *SendToRunRequest) String() string {
 func (*SendToRunRequest) ProtoMessage() {}
 
 func (x *SendToRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[18]
+	mi := &file_millrace_v1_runs_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1424,7 +1783,7 @@ func (x *SendToRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendToRunRequest.ProtoReflect.Descriptor instead.
 func (*SendToRunRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{18}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SendToRunRequest) GetRef() *RunRef {
@@ -1475,7 +1834,7 @@ type SendToRunResponse struct {
 
 func (x *SendToRunResponse) Reset() {
 	*x = SendToRunResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[19]
+	mi := &file_millrace_v1_runs_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1487,7 +1846,7 @@ func (x *SendToRunResponse) String() string {
 func (*SendToRunResponse) ProtoMessage() {}
 
 func (x *SendToRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[19]
+	mi := &file_millrace_v1_runs_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1500,7 +1859,7 @@ func (x *SendToRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendToRunResponse.ProtoReflect.Descriptor instead.
 func (*SendToRunResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{19}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SendToRunResponse) GetKey() int64 {
@@ -1528,7 +1887,7 @@ type GetRunJournalRequest struct {
 
 func (x *GetRunJournalRequest) Reset() {
 	*x = GetRunJournalRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[20]
+	mi := &file_millrace_v1_runs_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1540,7 +1899,7 @@ func (x *GetRunJournalRequest) String() string {
 func (*GetRunJournalRequest) ProtoMessage() {}
 
 func (x *GetRunJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[20]
+	mi := &file_millrace_v1_runs_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1553,7 +1912,7 @@ func (x *GetRunJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRunJournalRequest.ProtoReflect.Descriptor instead.
 func (*GetRunJournalRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{20}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetRunJournalRequest) GetRef() *RunRef {
@@ -1578,7 +1937,7 @@ type GetRunJournalResponse struct {
 
 func (x *GetRunJournalResponse) Reset() {
 	*x = GetRunJournalResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[21]
+	mi := &file_millrace_v1_runs_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1590,7 +1949,7 @@ func (x *GetRunJournalResponse) String() string {
 func (*GetRunJournalResponse) ProtoMessage() {}
 
 func (x *GetRunJournalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[21]
+	mi := &file_millrace_v1_runs_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1603,7 +1962,7 @@ func (x *GetRunJournalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRunJournalResponse.ProtoReflect.Descriptor instead.
 func (*GetRunJournalResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{21}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GetRunJournalResponse) GetJobKey() int64 {
@@ -1636,7 +1995,7 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n" +
-	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\xce\x06\n" +
+	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\x89\a\n" +
 	"\x03Run\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
@@ -1661,7 +2020,8 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x05queue\x18\x13 \x01(\tH\tR\x05queue\x88\x01\x01\x12\x1d\n" +
 	"\aundoing\x18\x14 \x01(\bH\n" +
 	"R\aundoing\x88\x01\x01\x12,\n" +
-	"\x0funread_messages\x18\x15 \x01(\x05H\vR\x0eunreadMessages\x88\x01\x01B\b\n" +
+	"\x0funread_messages\x18\x15 \x01(\x05H\vR\x0eunreadMessages\x88\x01\x01\x12'\n" +
+	"\rstarted_at_ms\x18\x16 \x01(\x03H\fR\vstartedAtMs\x88\x01\x01B\b\n" +
 	"\x06_inputB\t\n" +
 	"\a_resultB\b\n" +
 	"\x06_errorB\v\n" +
@@ -1675,7 +2035,8 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x06_queueB\n" +
 	"\n" +
 	"\b_undoingB\x12\n" +
-	"\x10_unread_messages\"v\n" +
+	"\x10_unread_messagesB\x10\n" +
+	"\x0e_started_at_ms\"v\n" +
 	"\vRunProgress\x12\x17\n" +
 	"\x04done\x18\x01 \x01(\x03H\x00R\x04done\x88\x01\x01\x12\x13\n" +
 	"\x02of\x18\x02 \x01(\x03H\x01R\x02of\x88\x01\x01\x12\x1d\n" +
@@ -1708,14 +2069,29 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x03ref\x18\x01 \x01(\v2\x13.millrace.v1.RunRefR\x03ref\x12\x1b\n" +
 	"\tfrom_step\x18\x02 \x01(\tR\bfromStep\"6\n" +
 	"\x10RetryRunResponse\x12\"\n" +
-	"\x03run\x18\x01 \x01(\v2\x10.millrace.v1.RunR\x03run\"\xc1\x01\n" +
+	"\x03run\x18\x01 \x01(\v2\x10.millrace.v1.RunR\x03run\"\xb2\x01\n" +
+	"\x13RetryRunWithRequest\x12%\n" +
+	"\x03ref\x18\x01 \x01(\v2\x13.millrace.v1.RunRefR\x03ref\x12\x1b\n" +
+	"\tfrom_step\x18\x02 \x01(\tR\bfromStep\x12\x19\n" +
+	"\x05input\x18\x03 \x01(\tH\x00R\x05input\x88\x01\x01\x122\n" +
+	"\tif_states\x18\x04 \x03(\x0e2\x15.millrace.v1.RunStateR\bifStatesB\b\n" +
+	"\x06_input\":\n" +
+	"\x14RetryRunWithResponse\x12\"\n" +
+	"\x03run\x18\x01 \x01(\v2\x10.millrace.v1.RunR\x03run\"9\n" +
+	"\x10DeleteRunRequest\x12%\n" +
+	"\x03ref\x18\x01 \x01(\v2\x13.millrace.v1.RunRefR\x03ref\"-\n" +
+	"\x11DeleteRunResponse\x12\x18\n" +
+	"\adeleted\x18\x01 \x01(\bR\adeleted\"\xf1\x01\n" +
 	"\x0fListRunsRequest\x12.\n" +
 	"\x06filter\x18\x01 \x01(\v2\x16.millrace.v1.RunFilterR\x06filter\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tR\tpageToken\x12-\n" +
-	"\x10changed_since_ms\x18\x04 \x01(\x03H\x00R\x0echangedSinceMs\x88\x01\x01B\x13\n" +
-	"\x11_changed_since_ms\"`\n" +
+	"\x10changed_since_ms\x18\x04 \x01(\x03H\x00R\x0echangedSinceMs\x88\x01\x01\x12 \n" +
+	"\twith_data\x18\x05 \x01(\bH\x01R\bwithData\x88\x01\x01B\x13\n" +
+	"\x11_changed_since_msB\f\n" +
+	"\n" +
+	"_with_data\"`\n" +
 	"\x10ListRunsResponse\x12$\n" +
 	"\x04runs\x18\x01 \x03(\v2\x10.millrace.v1.RunR\x04runs\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"B\n" +
@@ -1747,6 +2123,15 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x11RetryRunsResponse\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x05R\x05count\x12\x18\n" +
 	"\askipped\x18\x02 \x01(\x05R\askipped\x12&\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\x7f\n" +
+	"\x11DeleteRunsRequest\x12.\n" +
+	"\x06filter\x18\x01 \x01(\v2\x16.millrace.v1.RunFilterR\x06filter\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\rR\bpageSize\"l\n" +
+	"\x12DeleteRunsResponse\x12\x14\n" +
+	"\x05count\x18\x01 \x01(\x05R\x05count\x12\x18\n" +
+	"\askipped\x18\x02 \x01(\x05R\askipped\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xd3\x01\n" +
 	"\x10SendToRunRequest\x12%\n" +
 	"\x03ref\x18\x01 \x01(\v2\x13.millrace.v1.RunRefR\x03ref\x12\x12\n" +
@@ -1775,16 +2160,20 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x12RUN_STATE_RETRYING\x10\x05\x12\x17\n" +
 	"\x13RUN_STATE_COMPLETED\x10\x06\x12\x14\n" +
 	"\x10RUN_STATE_FAILED\x10\a\x12\x16\n" +
-	"\x12RUN_STATE_CANCELED\x10\b2\xb2\x05\n" +
+	"\x12RUN_STATE_CANCELED\x10\b2\xa2\a\n" +
 	"\x04Runs\x12A\n" +
 	"\x06GetRun\x12\x1a.millrace.v1.GetRunRequest\x1a\x1b.millrace.v1.GetRunResponse\x12J\n" +
 	"\tCancelRun\x12\x1d.millrace.v1.CancelRunRequest\x1a\x1e.millrace.v1.CancelRunResponse\x12G\n" +
-	"\bRetryRun\x12\x1c.millrace.v1.RetryRunRequest\x1a\x1d.millrace.v1.RetryRunResponse\x12G\n" +
+	"\bRetryRun\x12\x1c.millrace.v1.RetryRunRequest\x1a\x1d.millrace.v1.RetryRunResponse\x12S\n" +
+	"\fRetryRunWith\x12 .millrace.v1.RetryRunWithRequest\x1a!.millrace.v1.RetryRunWithResponse\x12J\n" +
+	"\tDeleteRun\x12\x1d.millrace.v1.DeleteRunRequest\x1a\x1e.millrace.v1.DeleteRunResponse\x12G\n" +
 	"\bListRuns\x12\x1c.millrace.v1.ListRunsRequest\x1a\x1d.millrace.v1.ListRunsResponse\x12J\n" +
 	"\tCountRuns\x12\x1d.millrace.v1.CountRunsRequest\x1a\x1e.millrace.v1.CountRunsResponse\x12M\n" +
 	"\n" +
 	"CancelRuns\x12\x1e.millrace.v1.CancelRunsRequest\x1a\x1f.millrace.v1.CancelRunsResponse\x12J\n" +
-	"\tRetryRuns\x12\x1d.millrace.v1.RetryRunsRequest\x1a\x1e.millrace.v1.RetryRunsResponse\x12J\n" +
+	"\tRetryRuns\x12\x1d.millrace.v1.RetryRunsRequest\x1a\x1e.millrace.v1.RetryRunsResponse\x12M\n" +
+	"\n" +
+	"DeleteRuns\x12\x1e.millrace.v1.DeleteRunsRequest\x1a\x1f.millrace.v1.DeleteRunsResponse\x12J\n" +
 	"\tSendToRun\x12\x1d.millrace.v1.SendToRunRequest\x1a\x1e.millrace.v1.SendToRunResponse\x12V\n" +
 	"\rGetRunJournal\x12!.millrace.v1.GetRunJournalRequest\x1a\".millrace.v1.GetRunJournalResponseB\x8d\x01\n" +
 	"\x0fcom.millrace.v1B\tRunsProtoP\x01Z\"millrace.dev/clients/go/millracepb\xa2\x02\x03MXX\xaa\x02\vMillrace.V1\xca\x02\vMillrace\\V1\xe2\x02\x17Millrace\\V1\\GPBMetadata\xea\x02\fMillrace::V1b\x06proto3"
@@ -1802,7 +2191,7 @@ func file_millrace_v1_runs_proto_rawDescGZIP() []byte {
 }
 
 var file_millrace_v1_runs_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_millrace_v1_runs_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_millrace_v1_runs_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_millrace_v1_runs_proto_goTypes = []any{
 	(RunState)(0),                 // 0: millrace.v1.RunState
 	(*RunRef)(nil),                // 1: millrace.v1.RunRef
@@ -1815,20 +2204,26 @@ var file_millrace_v1_runs_proto_goTypes = []any{
 	(*CancelRunResponse)(nil),     // 8: millrace.v1.CancelRunResponse
 	(*RetryRunRequest)(nil),       // 9: millrace.v1.RetryRunRequest
 	(*RetryRunResponse)(nil),      // 10: millrace.v1.RetryRunResponse
-	(*ListRunsRequest)(nil),       // 11: millrace.v1.ListRunsRequest
-	(*ListRunsResponse)(nil),      // 12: millrace.v1.ListRunsResponse
-	(*CountRunsRequest)(nil),      // 13: millrace.v1.CountRunsRequest
-	(*CountRunsResponse)(nil),     // 14: millrace.v1.CountRunsResponse
-	(*CancelRunsRequest)(nil),     // 15: millrace.v1.CancelRunsRequest
-	(*CancelRunsResponse)(nil),    // 16: millrace.v1.CancelRunsResponse
-	(*RetryRunsRequest)(nil),      // 17: millrace.v1.RetryRunsRequest
-	(*RetryRunsResponse)(nil),     // 18: millrace.v1.RetryRunsResponse
-	(*SendToRunRequest)(nil),      // 19: millrace.v1.SendToRunRequest
-	(*SendToRunResponse)(nil),     // 20: millrace.v1.SendToRunResponse
-	(*GetRunJournalRequest)(nil),  // 21: millrace.v1.GetRunJournalRequest
-	(*GetRunJournalResponse)(nil), // 22: millrace.v1.GetRunJournalResponse
-	(*EnqueueJobRequest)(nil),     // 23: millrace.v1.EnqueueJobRequest
-	(*JournalState)(nil),          // 24: millrace.v1.JournalState
+	(*RetryRunWithRequest)(nil),   // 11: millrace.v1.RetryRunWithRequest
+	(*RetryRunWithResponse)(nil),  // 12: millrace.v1.RetryRunWithResponse
+	(*DeleteRunRequest)(nil),      // 13: millrace.v1.DeleteRunRequest
+	(*DeleteRunResponse)(nil),     // 14: millrace.v1.DeleteRunResponse
+	(*ListRunsRequest)(nil),       // 15: millrace.v1.ListRunsRequest
+	(*ListRunsResponse)(nil),      // 16: millrace.v1.ListRunsResponse
+	(*CountRunsRequest)(nil),      // 17: millrace.v1.CountRunsRequest
+	(*CountRunsResponse)(nil),     // 18: millrace.v1.CountRunsResponse
+	(*CancelRunsRequest)(nil),     // 19: millrace.v1.CancelRunsRequest
+	(*CancelRunsResponse)(nil),    // 20: millrace.v1.CancelRunsResponse
+	(*RetryRunsRequest)(nil),      // 21: millrace.v1.RetryRunsRequest
+	(*RetryRunsResponse)(nil),     // 22: millrace.v1.RetryRunsResponse
+	(*DeleteRunsRequest)(nil),     // 23: millrace.v1.DeleteRunsRequest
+	(*DeleteRunsResponse)(nil),    // 24: millrace.v1.DeleteRunsResponse
+	(*SendToRunRequest)(nil),      // 25: millrace.v1.SendToRunRequest
+	(*SendToRunResponse)(nil),     // 26: millrace.v1.SendToRunResponse
+	(*GetRunJournalRequest)(nil),  // 27: millrace.v1.GetRunJournalRequest
+	(*GetRunJournalResponse)(nil), // 28: millrace.v1.GetRunJournalResponse
+	(*EnqueueJobRequest)(nil),     // 29: millrace.v1.EnqueueJobRequest
+	(*JournalState)(nil),          // 30: millrace.v1.JournalState
 }
 var file_millrace_v1_runs_proto_depIdxs = []int32{
 	0,  // 0: millrace.v1.Run.state:type_name -> millrace.v1.RunState
@@ -1840,38 +2235,49 @@ var file_millrace_v1_runs_proto_depIdxs = []int32{
 	2,  // 6: millrace.v1.CancelRunResponse.run:type_name -> millrace.v1.Run
 	1,  // 7: millrace.v1.RetryRunRequest.ref:type_name -> millrace.v1.RunRef
 	2,  // 8: millrace.v1.RetryRunResponse.run:type_name -> millrace.v1.Run
-	4,  // 9: millrace.v1.ListRunsRequest.filter:type_name -> millrace.v1.RunFilter
-	2,  // 10: millrace.v1.ListRunsResponse.runs:type_name -> millrace.v1.Run
-	4,  // 11: millrace.v1.CountRunsRequest.filter:type_name -> millrace.v1.RunFilter
-	4,  // 12: millrace.v1.CancelRunsRequest.filter:type_name -> millrace.v1.RunFilter
-	4,  // 13: millrace.v1.RetryRunsRequest.filter:type_name -> millrace.v1.RunFilter
-	1,  // 14: millrace.v1.SendToRunRequest.ref:type_name -> millrace.v1.RunRef
-	23, // 15: millrace.v1.SendToRunRequest.or_enqueue:type_name -> millrace.v1.EnqueueJobRequest
-	1,  // 16: millrace.v1.GetRunJournalRequest.ref:type_name -> millrace.v1.RunRef
-	24, // 17: millrace.v1.GetRunJournalResponse.journal:type_name -> millrace.v1.JournalState
-	5,  // 18: millrace.v1.Runs.GetRun:input_type -> millrace.v1.GetRunRequest
-	7,  // 19: millrace.v1.Runs.CancelRun:input_type -> millrace.v1.CancelRunRequest
-	9,  // 20: millrace.v1.Runs.RetryRun:input_type -> millrace.v1.RetryRunRequest
-	11, // 21: millrace.v1.Runs.ListRuns:input_type -> millrace.v1.ListRunsRequest
-	13, // 22: millrace.v1.Runs.CountRuns:input_type -> millrace.v1.CountRunsRequest
-	15, // 23: millrace.v1.Runs.CancelRuns:input_type -> millrace.v1.CancelRunsRequest
-	17, // 24: millrace.v1.Runs.RetryRuns:input_type -> millrace.v1.RetryRunsRequest
-	19, // 25: millrace.v1.Runs.SendToRun:input_type -> millrace.v1.SendToRunRequest
-	21, // 26: millrace.v1.Runs.GetRunJournal:input_type -> millrace.v1.GetRunJournalRequest
-	6,  // 27: millrace.v1.Runs.GetRun:output_type -> millrace.v1.GetRunResponse
-	8,  // 28: millrace.v1.Runs.CancelRun:output_type -> millrace.v1.CancelRunResponse
-	10, // 29: millrace.v1.Runs.RetryRun:output_type -> millrace.v1.RetryRunResponse
-	12, // 30: millrace.v1.Runs.ListRuns:output_type -> millrace.v1.ListRunsResponse
-	14, // 31: millrace.v1.Runs.CountRuns:output_type -> millrace.v1.CountRunsResponse
-	16, // 32: millrace.v1.Runs.CancelRuns:output_type -> millrace.v1.CancelRunsResponse
-	18, // 33: millrace.v1.Runs.RetryRuns:output_type -> millrace.v1.RetryRunsResponse
-	20, // 34: millrace.v1.Runs.SendToRun:output_type -> millrace.v1.SendToRunResponse
-	22, // 35: millrace.v1.Runs.GetRunJournal:output_type -> millrace.v1.GetRunJournalResponse
-	27, // [27:36] is the sub-list for method output_type
-	18, // [18:27] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	1,  // 9: millrace.v1.RetryRunWithRequest.ref:type_name -> millrace.v1.RunRef
+	0,  // 10: millrace.v1.RetryRunWithRequest.if_states:type_name -> millrace.v1.RunState
+	2,  // 11: millrace.v1.RetryRunWithResponse.run:type_name -> millrace.v1.Run
+	1,  // 12: millrace.v1.DeleteRunRequest.ref:type_name -> millrace.v1.RunRef
+	4,  // 13: millrace.v1.ListRunsRequest.filter:type_name -> millrace.v1.RunFilter
+	2,  // 14: millrace.v1.ListRunsResponse.runs:type_name -> millrace.v1.Run
+	4,  // 15: millrace.v1.CountRunsRequest.filter:type_name -> millrace.v1.RunFilter
+	4,  // 16: millrace.v1.CancelRunsRequest.filter:type_name -> millrace.v1.RunFilter
+	4,  // 17: millrace.v1.RetryRunsRequest.filter:type_name -> millrace.v1.RunFilter
+	4,  // 18: millrace.v1.DeleteRunsRequest.filter:type_name -> millrace.v1.RunFilter
+	1,  // 19: millrace.v1.SendToRunRequest.ref:type_name -> millrace.v1.RunRef
+	29, // 20: millrace.v1.SendToRunRequest.or_enqueue:type_name -> millrace.v1.EnqueueJobRequest
+	1,  // 21: millrace.v1.GetRunJournalRequest.ref:type_name -> millrace.v1.RunRef
+	30, // 22: millrace.v1.GetRunJournalResponse.journal:type_name -> millrace.v1.JournalState
+	5,  // 23: millrace.v1.Runs.GetRun:input_type -> millrace.v1.GetRunRequest
+	7,  // 24: millrace.v1.Runs.CancelRun:input_type -> millrace.v1.CancelRunRequest
+	9,  // 25: millrace.v1.Runs.RetryRun:input_type -> millrace.v1.RetryRunRequest
+	11, // 26: millrace.v1.Runs.RetryRunWith:input_type -> millrace.v1.RetryRunWithRequest
+	13, // 27: millrace.v1.Runs.DeleteRun:input_type -> millrace.v1.DeleteRunRequest
+	15, // 28: millrace.v1.Runs.ListRuns:input_type -> millrace.v1.ListRunsRequest
+	17, // 29: millrace.v1.Runs.CountRuns:input_type -> millrace.v1.CountRunsRequest
+	19, // 30: millrace.v1.Runs.CancelRuns:input_type -> millrace.v1.CancelRunsRequest
+	21, // 31: millrace.v1.Runs.RetryRuns:input_type -> millrace.v1.RetryRunsRequest
+	23, // 32: millrace.v1.Runs.DeleteRuns:input_type -> millrace.v1.DeleteRunsRequest
+	25, // 33: millrace.v1.Runs.SendToRun:input_type -> millrace.v1.SendToRunRequest
+	27, // 34: millrace.v1.Runs.GetRunJournal:input_type -> millrace.v1.GetRunJournalRequest
+	6,  // 35: millrace.v1.Runs.GetRun:output_type -> millrace.v1.GetRunResponse
+	8,  // 36: millrace.v1.Runs.CancelRun:output_type -> millrace.v1.CancelRunResponse
+	10, // 37: millrace.v1.Runs.RetryRun:output_type -> millrace.v1.RetryRunResponse
+	12, // 38: millrace.v1.Runs.RetryRunWith:output_type -> millrace.v1.RetryRunWithResponse
+	14, // 39: millrace.v1.Runs.DeleteRun:output_type -> millrace.v1.DeleteRunResponse
+	16, // 40: millrace.v1.Runs.ListRuns:output_type -> millrace.v1.ListRunsResponse
+	18, // 41: millrace.v1.Runs.CountRuns:output_type -> millrace.v1.CountRunsResponse
+	20, // 42: millrace.v1.Runs.CancelRuns:output_type -> millrace.v1.CancelRunsResponse
+	22, // 43: millrace.v1.Runs.RetryRuns:output_type -> millrace.v1.RetryRunsResponse
+	24, // 44: millrace.v1.Runs.DeleteRuns:output_type -> millrace.v1.DeleteRunsResponse
+	26, // 45: millrace.v1.Runs.SendToRun:output_type -> millrace.v1.SendToRunResponse
+	28, // 46: millrace.v1.Runs.GetRunJournal:output_type -> millrace.v1.GetRunJournalResponse
+	35, // [35:47] is the sub-list for method output_type
+	23, // [23:35] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_runs_proto_init() }
@@ -1887,7 +2293,8 @@ func file_millrace_v1_runs_proto_init() {
 	file_millrace_v1_runs_proto_msgTypes[5].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[7].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[10].OneofWrappers = []any{}
-	file_millrace_v1_runs_proto_msgTypes[18].OneofWrappers = []any{}
+	file_millrace_v1_runs_proto_msgTypes[14].OneofWrappers = []any{}
+	file_millrace_v1_runs_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -1896,7 +2303,7 @@ func file_millrace_v1_runs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_runs_proto_rawDesc), len(file_millrace_v1_runs_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   22,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -24,10 +24,13 @@ const (
 	Runs_GetRun_FullMethodName        = "/millrace.v1.Runs/GetRun"
 	Runs_CancelRun_FullMethodName     = "/millrace.v1.Runs/CancelRun"
 	Runs_RetryRun_FullMethodName      = "/millrace.v1.Runs/RetryRun"
+	Runs_RetryRunWith_FullMethodName  = "/millrace.v1.Runs/RetryRunWith"
+	Runs_DeleteRun_FullMethodName     = "/millrace.v1.Runs/DeleteRun"
 	Runs_ListRuns_FullMethodName      = "/millrace.v1.Runs/ListRuns"
 	Runs_CountRuns_FullMethodName     = "/millrace.v1.Runs/CountRuns"
 	Runs_CancelRuns_FullMethodName    = "/millrace.v1.Runs/CancelRuns"
 	Runs_RetryRuns_FullMethodName     = "/millrace.v1.Runs/RetryRuns"
+	Runs_DeleteRuns_FullMethodName    = "/millrace.v1.Runs/DeleteRuns"
 	Runs_SendToRun_FullMethodName     = "/millrace.v1.Runs/SendToRun"
 	Runs_GetRunJournal_FullMethodName = "/millrace.v1.Runs/GetRunJournal"
 )
@@ -36,8 +39,8 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Finds, cancels and retries runs. Each call sees all writes that were confirmed before it. Lists, counts
-// and runs that have ended need the history: UNIMPLEMENTED when the broker keeps none.
+// Finds, cancels, retries and deletes runs. Each call sees all writes that were confirmed before it. Lists,
+// counts, and completed or canceled runs need the history: UNIMPLEMENTED when the broker keeps none.
 type RunsClient interface {
 	// Gets a run with its input and result. It needs the permission to read.
 	GetRun(ctx context.Context, in *GetRunRequest, opts ...grpc.CallOption) (*GetRunResponse, error)
@@ -51,7 +54,18 @@ type RunsClient interface {
 	// Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION for
 	// a called run that has ended, and when it cannot go on from `from_step`.
 	RetryRun(ctx context.Context, in *RetryRunRequest, opts ...grpc.CallOption) (*RetryRunResponse, error)
-	// Lists runs without their inputs and results, the newest first.
+	// Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
+	// own so that an older gateway refuses it.
+	//
+	// Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the run
+	// is waiting, running, sleeping or being undone.
+	RetryRunWith(ctx context.Context, in *RetryRunWithRequest, opts ...grpc.CallOption) (*RetryRunWithResponse, error)
+	// Deletes a run that has ended, with its data, its former keys and all that it has called. Its id stays
+	// taken as long as it would have. From feature level 5.
+	//
+	// Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
+	DeleteRun(ctx context.Context, in *DeleteRunRequest, opts ...grpc.CallOption) (*DeleteRunResponse, error)
+	// Lists runs, the newest first.
 	ListRuns(ctx context.Context, in *ListRunsRequest, opts ...grpc.CallOption) (*ListRunsResponse, error)
 	// Counts runs by state.
 	CountRuns(ctx context.Context, in *CountRunsRequest, opts ...grpc.CallOption) (*CountRunsResponse, error)
@@ -61,6 +75,11 @@ type RunsClient interface {
 	CancelRuns(ctx context.Context, in *CancelRunsRequest, opts ...grpc.CallOption) (*CancelRunsResponse, error)
 	// Retries one page of the runs that match, the oldest first. Repeat it until there is no next page.
 	RetryRuns(ctx context.Context, in *RetryRunsRequest, opts ...grpc.CallOption) (*RetryRunsResponse, error)
+	// Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
+	// next page. From feature level 5.
+	//
+	// Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
+	DeleteRuns(ctx context.Context, in *DeleteRunsRequest, opts ...grpc.CallOption) (*DeleteRunsResponse, error)
 	// Adds a message to the mailbox of a run, where it stays until the handler receives it. It needs the
 	// permission to operate.
 	//
@@ -111,6 +130,26 @@ func (c *runsClient) RetryRun(ctx context.Context, in *RetryRunRequest, opts ...
 	return out, nil
 }
 
+func (c *runsClient) RetryRunWith(ctx context.Context, in *RetryRunWithRequest, opts ...grpc.CallOption) (*RetryRunWithResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RetryRunWithResponse)
+	err := c.cc.Invoke(ctx, Runs_RetryRunWith_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *runsClient) DeleteRun(ctx context.Context, in *DeleteRunRequest, opts ...grpc.CallOption) (*DeleteRunResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DeleteRunResponse)
+	err := c.cc.Invoke(ctx, Runs_DeleteRun_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *runsClient) ListRuns(ctx context.Context, in *ListRunsRequest, opts ...grpc.CallOption) (*ListRunsResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ListRunsResponse)
@@ -151,6 +190,16 @@ func (c *runsClient) RetryRuns(ctx context.Context, in *RetryRunsRequest, opts .
 	return out, nil
 }
 
+func (c *runsClient) DeleteRuns(ctx context.Context, in *DeleteRunsRequest, opts ...grpc.CallOption) (*DeleteRunsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DeleteRunsResponse)
+	err := c.cc.Invoke(ctx, Runs_DeleteRuns_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *runsClient) SendToRun(ctx context.Context, in *SendToRunRequest, opts ...grpc.CallOption) (*SendToRunResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(SendToRunResponse)
@@ -175,8 +224,8 @@ func (c *runsClient) GetRunJournal(ctx context.Context, in *GetRunJournalRequest
 // All implementations must embed UnimplementedRunsServer
 // for forward compatibility.
 //
-// Finds, cancels and retries runs. Each call sees all writes that were confirmed before it. Lists, counts
-// and runs that have ended need the history: UNIMPLEMENTED when the broker keeps none.
+// Finds, cancels, retries and deletes runs. Each call sees all writes that were confirmed before it. Lists,
+// counts, and completed or canceled runs need the history: UNIMPLEMENTED when the broker keeps none.
 type RunsServer interface {
 	// Gets a run with its input and result. It needs the permission to read.
 	GetRun(context.Context, *GetRunRequest) (*GetRunResponse, error)
@@ -190,7 +239,18 @@ type RunsServer interface {
 	// Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION for
 	// a called run that has ended, and when it cannot go on from `from_step`.
 	RetryRun(context.Context, *RetryRunRequest) (*RetryRunResponse, error)
-	// Lists runs without their inputs and results, the newest first.
+	// Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
+	// own so that an older gateway refuses it.
+	//
+	// Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the run
+	// is waiting, running, sleeping or being undone.
+	RetryRunWith(context.Context, *RetryRunWithRequest) (*RetryRunWithResponse, error)
+	// Deletes a run that has ended, with its data, its former keys and all that it has called. Its id stays
+	// taken as long as it would have. From feature level 5.
+	//
+	// Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
+	DeleteRun(context.Context, *DeleteRunRequest) (*DeleteRunResponse, error)
+	// Lists runs, the newest first.
 	ListRuns(context.Context, *ListRunsRequest) (*ListRunsResponse, error)
 	// Counts runs by state.
 	CountRuns(context.Context, *CountRunsRequest) (*CountRunsResponse, error)
@@ -200,6 +260,11 @@ type RunsServer interface {
 	CancelRuns(context.Context, *CancelRunsRequest) (*CancelRunsResponse, error)
 	// Retries one page of the runs that match, the oldest first. Repeat it until there is no next page.
 	RetryRuns(context.Context, *RetryRunsRequest) (*RetryRunsResponse, error)
+	// Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
+	// next page. From feature level 5.
+	//
+	// Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
+	DeleteRuns(context.Context, *DeleteRunsRequest) (*DeleteRunsResponse, error)
 	// Adds a message to the mailbox of a run, where it stays until the handler receives it. It needs the
 	// permission to operate.
 	//
@@ -229,6 +294,12 @@ func (UnimplementedRunsServer) CancelRun(context.Context, *CancelRunRequest) (*C
 func (UnimplementedRunsServer) RetryRun(context.Context, *RetryRunRequest) (*RetryRunResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RetryRun not implemented")
 }
+func (UnimplementedRunsServer) RetryRunWith(context.Context, *RetryRunWithRequest) (*RetryRunWithResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method RetryRunWith not implemented")
+}
+func (UnimplementedRunsServer) DeleteRun(context.Context, *DeleteRunRequest) (*DeleteRunResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteRun not implemented")
+}
 func (UnimplementedRunsServer) ListRuns(context.Context, *ListRunsRequest) (*ListRunsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListRuns not implemented")
 }
@@ -240,6 +311,9 @@ func (UnimplementedRunsServer) CancelRuns(context.Context, *CancelRunsRequest) (
 }
 func (UnimplementedRunsServer) RetryRuns(context.Context, *RetryRunsRequest) (*RetryRunsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RetryRuns not implemented")
+}
+func (UnimplementedRunsServer) DeleteRuns(context.Context, *DeleteRunsRequest) (*DeleteRunsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteRuns not implemented")
 }
 func (UnimplementedRunsServer) SendToRun(context.Context, *SendToRunRequest) (*SendToRunResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SendToRun not implemented")
@@ -322,6 +396,42 @@ func _Runs_RetryRun_Handler(srv interface{}, ctx context.Context, dec func(inter
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Runs_RetryRunWith_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RetryRunWithRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RunsServer).RetryRunWith(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Runs_RetryRunWith_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RunsServer).RetryRunWith(ctx, req.(*RetryRunWithRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Runs_DeleteRun_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteRunRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RunsServer).DeleteRun(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Runs_DeleteRun_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RunsServer).DeleteRun(ctx, req.(*DeleteRunRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Runs_ListRuns_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ListRunsRequest)
 	if err := dec(in); err != nil {
@@ -394,6 +504,24 @@ func _Runs_RetryRuns_Handler(srv interface{}, ctx context.Context, dec func(inte
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Runs_DeleteRuns_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteRunsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RunsServer).DeleteRuns(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Runs_DeleteRuns_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RunsServer).DeleteRuns(ctx, req.(*DeleteRunsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Runs_SendToRun_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(SendToRunRequest)
 	if err := dec(in); err != nil {
@@ -450,6 +578,14 @@ var Runs_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Runs_RetryRun_Handler,
 		},
 		{
+			MethodName: "RetryRunWith",
+			Handler:    _Runs_RetryRunWith_Handler,
+		},
+		{
+			MethodName: "DeleteRun",
+			Handler:    _Runs_DeleteRun_Handler,
+		},
+		{
 			MethodName: "ListRuns",
 			Handler:    _Runs_ListRuns_Handler,
 		},
@@ -464,6 +600,10 @@ var Runs_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RetryRuns",
 			Handler:    _Runs_RetryRuns_Handler,
+		},
+		{
+			MethodName: "DeleteRuns",
+			Handler:    _Runs_DeleteRuns_Handler,
 		},
 		{
 			MethodName: "SendToRun",

@@ -248,9 +248,14 @@ type ScheduleSettings struct {
 	// Pauses the schedule when a run fails for good. Default: it goes on.
 	PauseOnFailure *bool `protobuf:"varint,15,opt,name=pause_on_failure,json=pauseOnFailure,proto3,oneof" json:"pause_on_failure,omitempty"`
 	// Only with `job_type`: the queue of its runs, as in EnqueueJobRequest.
-	Queue         *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Queue *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
+	// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
+	Tags *ScheduleTags `protobuf:"bytes,17,opt,name=tags,proto3,oneof" json:"tags,omitempty"`
+	// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like an enqueued
+	// one. From feature level 5. Default: the time is dropped.
+	WaitWhenSuspended *bool `protobuf:"varint,18,opt,name=wait_when_suspended,json=waitWhenSuspended,proto3,oneof" json:"wait_when_suspended,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ScheduleSettings) Reset() {
@@ -395,6 +400,66 @@ func (x *ScheduleSettings) GetQueue() string {
 	return ""
 }
 
+func (x *ScheduleSettings) GetTags() *ScheduleTags {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *ScheduleSettings) GetWaitWhenSuspended() bool {
+	if x != nil && x.WaitWhenSuspended != nil {
+		return *x.WaitWhenSuspended
+	}
+	return false
+}
+
+// The tags of a schedule's runs.
+type ScheduleTags struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in RunTags.
+	Values        []string `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduleTags) Reset() {
+	*x = ScheduleTags{}
+	mi := &file_millrace_v1_schedules_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduleTags) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduleTags) ProtoMessage() {}
+
+func (x *ScheduleTags) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_schedules_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduleTags.ProtoReflect.Descriptor instead.
+func (*ScheduleTags) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ScheduleTags) GetValues() []string {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
 // A schedule and its state.
 type Schedule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -422,7 +487,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[1]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -434,7 +499,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[1]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -447,7 +512,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{1}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Schedule) GetId() string {
@@ -534,7 +599,7 @@ type ScheduleRun struct {
 
 func (x *ScheduleRun) Reset() {
 	*x = ScheduleRun{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[2]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +611,7 @@ func (x *ScheduleRun) String() string {
 func (*ScheduleRun) ProtoMessage() {}
 
 func (x *ScheduleRun) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[2]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +624,7 @@ func (x *ScheduleRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleRun.ProtoReflect.Descriptor instead.
 func (*ScheduleRun) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{2}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ScheduleRun) GetScheduledAtMs() int64 {
@@ -623,7 +688,7 @@ type StartTimer struct {
 
 func (x *StartTimer) Reset() {
 	*x = StartTimer{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[3]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -635,7 +700,7 @@ func (x *StartTimer) String() string {
 func (*StartTimer) ProtoMessage() {}
 
 func (x *StartTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[3]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -648,7 +713,7 @@ func (x *StartTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartTimer.ProtoReflect.Descriptor instead.
 func (*StartTimer) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{3}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StartTimer) GetProcessId() string {
@@ -701,7 +766,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[4]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -713,7 +778,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[4]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -726,7 +791,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{4}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SetScheduleRequest) GetId() string {
@@ -767,7 +832,7 @@ type SetScheduleResponse struct {
 
 func (x *SetScheduleResponse) Reset() {
 	*x = SetScheduleResponse{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[5]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -779,7 +844,7 @@ func (x *SetScheduleResponse) String() string {
 func (*SetScheduleResponse) ProtoMessage() {}
 
 func (x *SetScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[5]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -792,7 +857,7 @@ func (x *SetScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleResponse.ProtoReflect.Descriptor instead.
 func (*SetScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{5}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SetScheduleResponse) GetSchedule() *Schedule {
@@ -836,7 +901,7 @@ type GetScheduleRequest struct {
 
 func (x *GetScheduleRequest) Reset() {
 	*x = GetScheduleRequest{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[6]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +913,7 @@ func (x *GetScheduleRequest) String() string {
 func (*GetScheduleRequest) ProtoMessage() {}
 
 func (x *GetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[6]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +926,7 @@ func (x *GetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*GetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{6}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetScheduleRequest) GetId() string {
@@ -889,7 +954,7 @@ type GetScheduleResponse struct {
 
 func (x *GetScheduleResponse) Reset() {
 	*x = GetScheduleResponse{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[7]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -901,7 +966,7 @@ func (x *GetScheduleResponse) String() string {
 func (*GetScheduleResponse) ProtoMessage() {}
 
 func (x *GetScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[7]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -914,7 +979,7 @@ func (x *GetScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetScheduleResponse.ProtoReflect.Descriptor instead.
 func (*GetScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{7}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetScheduleResponse) GetSchedule() *Schedule {
@@ -942,7 +1007,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[8]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -954,7 +1019,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[8]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -967,7 +1032,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{8}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListSchedulesRequest) GetTenantId() string {
@@ -1017,7 +1082,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[9]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1029,7 +1094,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[9]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1042,7 +1107,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{9}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*Schedule {
@@ -1093,7 +1158,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[10]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1105,7 +1170,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[10]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1118,7 +1183,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{10}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PauseScheduleRequest) GetId() string {
@@ -1148,7 +1213,7 @@ type PauseScheduleResponse struct {
 
 func (x *PauseScheduleResponse) Reset() {
 	*x = PauseScheduleResponse{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[11]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1160,7 +1225,7 @@ func (x *PauseScheduleResponse) String() string {
 func (*PauseScheduleResponse) ProtoMessage() {}
 
 func (x *PauseScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[11]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1173,7 +1238,7 @@ func (x *PauseScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleResponse.ProtoReflect.Descriptor instead.
 func (*PauseScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{11}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PauseScheduleResponse) GetSchedule() *Schedule {
@@ -1203,7 +1268,7 @@ type ResumeScheduleRequest struct {
 
 func (x *ResumeScheduleRequest) Reset() {
 	*x = ResumeScheduleRequest{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[12]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1215,7 +1280,7 @@ func (x *ResumeScheduleRequest) String() string {
 func (*ResumeScheduleRequest) ProtoMessage() {}
 
 func (x *ResumeScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[12]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1228,7 +1293,7 @@ func (x *ResumeScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeScheduleRequest.ProtoReflect.Descriptor instead.
 func (*ResumeScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{12}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ResumeScheduleRequest) GetId() string {
@@ -1258,7 +1323,7 @@ type ResumeScheduleResponse struct {
 
 func (x *ResumeScheduleResponse) Reset() {
 	*x = ResumeScheduleResponse{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[13]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1270,7 +1335,7 @@ func (x *ResumeScheduleResponse) String() string {
 func (*ResumeScheduleResponse) ProtoMessage() {}
 
 func (x *ResumeScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[13]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1283,7 +1348,7 @@ func (x *ResumeScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeScheduleResponse.ProtoReflect.Descriptor instead.
 func (*ResumeScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{13}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ResumeScheduleResponse) GetSchedule() *Schedule {
@@ -1316,7 +1381,7 @@ type RunScheduleRequest struct {
 
 func (x *RunScheduleRequest) Reset() {
 	*x = RunScheduleRequest{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[14]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1328,7 +1393,7 @@ func (x *RunScheduleRequest) String() string {
 func (*RunScheduleRequest) ProtoMessage() {}
 
 func (x *RunScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[14]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1341,7 +1406,7 @@ func (x *RunScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunScheduleRequest.ProtoReflect.Descriptor instead.
 func (*RunScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{14}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RunScheduleRequest) GetId() string {
@@ -1378,7 +1443,7 @@ type RunScheduleResponse struct {
 
 func (x *RunScheduleResponse) Reset() {
 	*x = RunScheduleResponse{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[15]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1390,7 +1455,7 @@ func (x *RunScheduleResponse) String() string {
 func (*RunScheduleResponse) ProtoMessage() {}
 
 func (x *RunScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[15]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1403,7 +1468,7 @@ func (x *RunScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunScheduleResponse.ProtoReflect.Descriptor instead.
 func (*RunScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{15}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RunScheduleResponse) GetScheduledAtMs() int64 {
@@ -1442,7 +1507,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[16]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1454,7 +1519,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[16]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1467,7 +1532,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{16}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *BackfillScheduleRequest) GetId() string {
@@ -1525,7 +1590,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[17]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1537,7 +1602,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[17]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1550,7 +1615,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{17}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BackfillScheduleResponse) GetAdded() int32 {
@@ -1580,7 +1645,7 @@ type RemoveScheduleRequest struct {
 
 func (x *RemoveScheduleRequest) Reset() {
 	*x = RemoveScheduleRequest{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[18]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1592,7 +1657,7 @@ func (x *RemoveScheduleRequest) String() string {
 func (*RemoveScheduleRequest) ProtoMessage() {}
 
 func (x *RemoveScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[18]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1605,7 +1670,7 @@ func (x *RemoveScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveScheduleRequest.ProtoReflect.Descriptor instead.
 func (*RemoveScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{18}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RemoveScheduleRequest) GetId() string {
@@ -1633,7 +1698,7 @@ type RemoveScheduleResponse struct {
 
 func (x *RemoveScheduleResponse) Reset() {
 	*x = RemoveScheduleResponse{}
-	mi := &file_millrace_v1_schedules_proto_msgTypes[19]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1645,7 +1710,7 @@ func (x *RemoveScheduleResponse) String() string {
 func (*RemoveScheduleResponse) ProtoMessage() {}
 
 func (x *RemoveScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_schedules_proto_msgTypes[19]
+	mi := &file_millrace_v1_schedules_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1658,7 +1723,7 @@ func (x *RemoveScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveScheduleResponse.ProtoReflect.Descriptor instead.
 func (*RemoveScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{19}
+	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RemoveScheduleResponse) GetRemoved() bool {
@@ -1672,7 +1737,7 @@ var File_millrace_v1_schedules_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\n" +
-	"\x1bmillrace/v1/schedules.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\"\xb7\x05\n" +
+	"\x1bmillrace/v1/schedules.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\"\xc1\x06\n" +
 	"\x10ScheduleSettings\x12\x19\n" +
 	"\bjob_type\x18\x01 \x01(\tR\ajobType\x128\n" +
 	"\vjob_options\x18\x02 \x01(\v2\x17.millrace.v1.JobOptionsR\n" +
@@ -1692,14 +1757,20 @@ const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\rstart_is_date\x18\r \x01(\bH\x02R\vstartIsDate\x88\x01\x01\x12#\n" +
 	"\vend_is_date\x18\x0e \x01(\bH\x03R\tendIsDate\x88\x01\x01\x12-\n" +
 	"\x10pause_on_failure\x18\x0f \x01(\bH\x04R\x0epauseOnFailure\x88\x01\x01\x12\x19\n" +
-	"\x05queue\x18\x10 \x01(\tH\x05R\x05queue\x88\x01\x01B\x0e\n" +
+	"\x05queue\x18\x10 \x01(\tH\x05R\x05queue\x88\x01\x01\x122\n" +
+	"\x04tags\x18\x11 \x01(\v2\x19.millrace.v1.ScheduleTagsH\x06R\x04tags\x88\x01\x01\x123\n" +
+	"\x13wait_when_suspended\x18\x12 \x01(\bH\aR\x11waitWhenSuspended\x88\x01\x01B\x0e\n" +
 	"\f_start_at_msB\f\n" +
 	"\n" +
 	"_end_at_msB\x10\n" +
 	"\x0e_start_is_dateB\x0e\n" +
 	"\f_end_is_dateB\x13\n" +
 	"\x11_pause_on_failureB\b\n" +
-	"\x06_queue\"\xfb\x02\n" +
+	"\x06_queueB\a\n" +
+	"\x05_tagsB\x16\n" +
+	"\x14_wait_when_suspended\"&\n" +
+	"\fScheduleTags\x12\x16\n" +
+	"\x06values\x18\x01 \x03(\tR\x06values\"\xfb\x02\n" +
 	"\bSchedule\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\ttenant_id\x18\x02 \x01(\tR\btenantId\x129\n" +
@@ -1839,68 +1910,70 @@ func file_millrace_v1_schedules_proto_rawDescGZIP() []byte {
 }
 
 var file_millrace_v1_schedules_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_millrace_v1_schedules_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_millrace_v1_schedules_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_millrace_v1_schedules_proto_goTypes = []any{
 	(ScheduleOverlap)(0),             // 0: millrace.v1.ScheduleOverlap
 	(ScheduleMissed)(0),              // 1: millrace.v1.ScheduleMissed
 	(ScheduleRunState)(0),            // 2: millrace.v1.ScheduleRunState
 	(*ScheduleSettings)(nil),         // 3: millrace.v1.ScheduleSettings
-	(*Schedule)(nil),                 // 4: millrace.v1.Schedule
-	(*ScheduleRun)(nil),              // 5: millrace.v1.ScheduleRun
-	(*StartTimer)(nil),               // 6: millrace.v1.StartTimer
-	(*SetScheduleRequest)(nil),       // 7: millrace.v1.SetScheduleRequest
-	(*SetScheduleResponse)(nil),      // 8: millrace.v1.SetScheduleResponse
-	(*GetScheduleRequest)(nil),       // 9: millrace.v1.GetScheduleRequest
-	(*GetScheduleResponse)(nil),      // 10: millrace.v1.GetScheduleResponse
-	(*ListSchedulesRequest)(nil),     // 11: millrace.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),    // 12: millrace.v1.ListSchedulesResponse
-	(*PauseScheduleRequest)(nil),     // 13: millrace.v1.PauseScheduleRequest
-	(*PauseScheduleResponse)(nil),    // 14: millrace.v1.PauseScheduleResponse
-	(*ResumeScheduleRequest)(nil),    // 15: millrace.v1.ResumeScheduleRequest
-	(*ResumeScheduleResponse)(nil),   // 16: millrace.v1.ResumeScheduleResponse
-	(*RunScheduleRequest)(nil),       // 17: millrace.v1.RunScheduleRequest
-	(*RunScheduleResponse)(nil),      // 18: millrace.v1.RunScheduleResponse
-	(*BackfillScheduleRequest)(nil),  // 19: millrace.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil), // 20: millrace.v1.BackfillScheduleResponse
-	(*RemoveScheduleRequest)(nil),    // 21: millrace.v1.RemoveScheduleRequest
-	(*RemoveScheduleResponse)(nil),   // 22: millrace.v1.RemoveScheduleResponse
-	(*JobOptions)(nil),               // 23: millrace.v1.JobOptions
+	(*ScheduleTags)(nil),             // 4: millrace.v1.ScheduleTags
+	(*Schedule)(nil),                 // 5: millrace.v1.Schedule
+	(*ScheduleRun)(nil),              // 6: millrace.v1.ScheduleRun
+	(*StartTimer)(nil),               // 7: millrace.v1.StartTimer
+	(*SetScheduleRequest)(nil),       // 8: millrace.v1.SetScheduleRequest
+	(*SetScheduleResponse)(nil),      // 9: millrace.v1.SetScheduleResponse
+	(*GetScheduleRequest)(nil),       // 10: millrace.v1.GetScheduleRequest
+	(*GetScheduleResponse)(nil),      // 11: millrace.v1.GetScheduleResponse
+	(*ListSchedulesRequest)(nil),     // 12: millrace.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),    // 13: millrace.v1.ListSchedulesResponse
+	(*PauseScheduleRequest)(nil),     // 14: millrace.v1.PauseScheduleRequest
+	(*PauseScheduleResponse)(nil),    // 15: millrace.v1.PauseScheduleResponse
+	(*ResumeScheduleRequest)(nil),    // 16: millrace.v1.ResumeScheduleRequest
+	(*ResumeScheduleResponse)(nil),   // 17: millrace.v1.ResumeScheduleResponse
+	(*RunScheduleRequest)(nil),       // 18: millrace.v1.RunScheduleRequest
+	(*RunScheduleResponse)(nil),      // 19: millrace.v1.RunScheduleResponse
+	(*BackfillScheduleRequest)(nil),  // 20: millrace.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil), // 21: millrace.v1.BackfillScheduleResponse
+	(*RemoveScheduleRequest)(nil),    // 22: millrace.v1.RemoveScheduleRequest
+	(*RemoveScheduleResponse)(nil),   // 23: millrace.v1.RemoveScheduleResponse
+	(*JobOptions)(nil),               // 24: millrace.v1.JobOptions
 }
 var file_millrace_v1_schedules_proto_depIdxs = []int32{
-	23, // 0: millrace.v1.ScheduleSettings.job_options:type_name -> millrace.v1.JobOptions
+	24, // 0: millrace.v1.ScheduleSettings.job_options:type_name -> millrace.v1.JobOptions
 	0,  // 1: millrace.v1.ScheduleSettings.overlap:type_name -> millrace.v1.ScheduleOverlap
 	1,  // 2: millrace.v1.ScheduleSettings.missed:type_name -> millrace.v1.ScheduleMissed
-	3,  // 3: millrace.v1.Schedule.settings:type_name -> millrace.v1.ScheduleSettings
-	5,  // 4: millrace.v1.Schedule.last_run:type_name -> millrace.v1.ScheduleRun
-	2,  // 5: millrace.v1.ScheduleRun.state:type_name -> millrace.v1.ScheduleRunState
-	3,  // 6: millrace.v1.SetScheduleRequest.settings:type_name -> millrace.v1.ScheduleSettings
-	4,  // 7: millrace.v1.SetScheduleResponse.schedule:type_name -> millrace.v1.Schedule
-	4,  // 8: millrace.v1.GetScheduleResponse.schedule:type_name -> millrace.v1.Schedule
-	4,  // 9: millrace.v1.ListSchedulesResponse.schedules:type_name -> millrace.v1.Schedule
-	6,  // 10: millrace.v1.ListSchedulesResponse.start_timers:type_name -> millrace.v1.StartTimer
-	4,  // 11: millrace.v1.PauseScheduleResponse.schedule:type_name -> millrace.v1.Schedule
-	4,  // 12: millrace.v1.ResumeScheduleResponse.schedule:type_name -> millrace.v1.Schedule
-	7,  // 13: millrace.v1.Schedules.SetSchedule:input_type -> millrace.v1.SetScheduleRequest
-	9,  // 14: millrace.v1.Schedules.GetSchedule:input_type -> millrace.v1.GetScheduleRequest
-	11, // 15: millrace.v1.Schedules.ListSchedules:input_type -> millrace.v1.ListSchedulesRequest
-	13, // 16: millrace.v1.Schedules.PauseSchedule:input_type -> millrace.v1.PauseScheduleRequest
-	15, // 17: millrace.v1.Schedules.ResumeSchedule:input_type -> millrace.v1.ResumeScheduleRequest
-	17, // 18: millrace.v1.Schedules.RunSchedule:input_type -> millrace.v1.RunScheduleRequest
-	19, // 19: millrace.v1.Schedules.BackfillSchedule:input_type -> millrace.v1.BackfillScheduleRequest
-	21, // 20: millrace.v1.Schedules.RemoveSchedule:input_type -> millrace.v1.RemoveScheduleRequest
-	8,  // 21: millrace.v1.Schedules.SetSchedule:output_type -> millrace.v1.SetScheduleResponse
-	10, // 22: millrace.v1.Schedules.GetSchedule:output_type -> millrace.v1.GetScheduleResponse
-	12, // 23: millrace.v1.Schedules.ListSchedules:output_type -> millrace.v1.ListSchedulesResponse
-	14, // 24: millrace.v1.Schedules.PauseSchedule:output_type -> millrace.v1.PauseScheduleResponse
-	16, // 25: millrace.v1.Schedules.ResumeSchedule:output_type -> millrace.v1.ResumeScheduleResponse
-	18, // 26: millrace.v1.Schedules.RunSchedule:output_type -> millrace.v1.RunScheduleResponse
-	20, // 27: millrace.v1.Schedules.BackfillSchedule:output_type -> millrace.v1.BackfillScheduleResponse
-	22, // 28: millrace.v1.Schedules.RemoveSchedule:output_type -> millrace.v1.RemoveScheduleResponse
-	21, // [21:29] is the sub-list for method output_type
-	13, // [13:21] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	4,  // 3: millrace.v1.ScheduleSettings.tags:type_name -> millrace.v1.ScheduleTags
+	3,  // 4: millrace.v1.Schedule.settings:type_name -> millrace.v1.ScheduleSettings
+	6,  // 5: millrace.v1.Schedule.last_run:type_name -> millrace.v1.ScheduleRun
+	2,  // 6: millrace.v1.ScheduleRun.state:type_name -> millrace.v1.ScheduleRunState
+	3,  // 7: millrace.v1.SetScheduleRequest.settings:type_name -> millrace.v1.ScheduleSettings
+	5,  // 8: millrace.v1.SetScheduleResponse.schedule:type_name -> millrace.v1.Schedule
+	5,  // 9: millrace.v1.GetScheduleResponse.schedule:type_name -> millrace.v1.Schedule
+	5,  // 10: millrace.v1.ListSchedulesResponse.schedules:type_name -> millrace.v1.Schedule
+	7,  // 11: millrace.v1.ListSchedulesResponse.start_timers:type_name -> millrace.v1.StartTimer
+	5,  // 12: millrace.v1.PauseScheduleResponse.schedule:type_name -> millrace.v1.Schedule
+	5,  // 13: millrace.v1.ResumeScheduleResponse.schedule:type_name -> millrace.v1.Schedule
+	8,  // 14: millrace.v1.Schedules.SetSchedule:input_type -> millrace.v1.SetScheduleRequest
+	10, // 15: millrace.v1.Schedules.GetSchedule:input_type -> millrace.v1.GetScheduleRequest
+	12, // 16: millrace.v1.Schedules.ListSchedules:input_type -> millrace.v1.ListSchedulesRequest
+	14, // 17: millrace.v1.Schedules.PauseSchedule:input_type -> millrace.v1.PauseScheduleRequest
+	16, // 18: millrace.v1.Schedules.ResumeSchedule:input_type -> millrace.v1.ResumeScheduleRequest
+	18, // 19: millrace.v1.Schedules.RunSchedule:input_type -> millrace.v1.RunScheduleRequest
+	20, // 20: millrace.v1.Schedules.BackfillSchedule:input_type -> millrace.v1.BackfillScheduleRequest
+	22, // 21: millrace.v1.Schedules.RemoveSchedule:input_type -> millrace.v1.RemoveScheduleRequest
+	9,  // 22: millrace.v1.Schedules.SetSchedule:output_type -> millrace.v1.SetScheduleResponse
+	11, // 23: millrace.v1.Schedules.GetSchedule:output_type -> millrace.v1.GetScheduleResponse
+	13, // 24: millrace.v1.Schedules.ListSchedules:output_type -> millrace.v1.ListSchedulesResponse
+	15, // 25: millrace.v1.Schedules.PauseSchedule:output_type -> millrace.v1.PauseScheduleResponse
+	17, // 26: millrace.v1.Schedules.ResumeSchedule:output_type -> millrace.v1.ResumeScheduleResponse
+	19, // 27: millrace.v1.Schedules.RunSchedule:output_type -> millrace.v1.RunScheduleResponse
+	21, // 28: millrace.v1.Schedules.BackfillSchedule:output_type -> millrace.v1.BackfillScheduleResponse
+	23, // 29: millrace.v1.Schedules.RemoveSchedule:output_type -> millrace.v1.RemoveScheduleResponse
+	22, // [22:30] is the sub-list for method output_type
+	14, // [14:22] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_schedules_proto_init() }
@@ -1910,10 +1983,10 @@ func file_millrace_v1_schedules_proto_init() {
 	}
 	file_millrace_v1_jobs_proto_init()
 	file_millrace_v1_schedules_proto_msgTypes[0].OneofWrappers = []any{}
-	file_millrace_v1_schedules_proto_msgTypes[1].OneofWrappers = []any{}
 	file_millrace_v1_schedules_proto_msgTypes[2].OneofWrappers = []any{}
-	file_millrace_v1_schedules_proto_msgTypes[15].OneofWrappers = []any{}
+	file_millrace_v1_schedules_proto_msgTypes[3].OneofWrappers = []any{}
 	file_millrace_v1_schedules_proto_msgTypes[16].OneofWrappers = []any{}
+	file_millrace_v1_schedules_proto_msgTypes[17].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -1922,7 +1995,7 @@ func file_millrace_v1_schedules_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_schedules_proto_rawDesc), len(file_millrace_v1_schedules_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

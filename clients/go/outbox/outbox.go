@@ -88,7 +88,9 @@ func (o Outbox) Enqueue(ctx context.Context, request millrace.EnqueueRequest) (i
 	if err := checkJob(&request); err != nil {
 		return "", err
 	}
-	return o.insert(ctx, "job", request.Type, request.Variables, jobOptions(&request))
+	options := jobOptions(&request)
+	options.LatestWins = year != 0 && request.IfExists == millrace.IfExistsAfter
+	return o.insert(ctx, "job", request.Type, request.Variables, options)
 }
 
 // CreateInstance writes the start of a process, whose instance gets the tag "outbox:" + id. The request can have no
@@ -128,9 +130,7 @@ func (o Outbox) insert(ctx context.Context, kind, name string, values any, optio
 	case strings.Contains(text, variables.EnvelopeMember) && strings.Contains(text, `"sha256":`):
 		return "", invalid("expected no stored value in a row, where millrace sweep would not see it. Encode with a codec that only seals")
 	}
-	// Texts pass through every driver and mode of PgBouncer.
-	statement := `INSERT INTO "` + strings.Replace(o.table, ".", `"."`, 1) + `" (id, kind, name, variables, options) ` +
-		`VALUES ($1::text::uuid, $2::text, $3::text, $4::text::json, $5::text::json)`
+	statement := insertSQL(`"` + strings.Replace(o.table, ".", `"."`, 1) + `"`)
 	id := randomUUID()
 	if err := o.exec(ctx, statement, id, kind, name, cmp.Or(text, "{}"), optionsText); err != nil {
 		return "", fmt.Errorf("the %s %q was not written to the outbox: %w", kind, name, err)

@@ -22,11 +22,11 @@ func (brokenTx) ExecContext(context.Context, string, ...any) (sql.Result, error)
 
 func TestBadRowsAreRefusedBeforeTheStatement(t *testing.T) {
 	box := outbox.SQL(brokenTx{})
-	ten := slices.Repeat(millrace.Tags{"a"}, 10)
+	ten := slices.Repeat(millrace.Tags{"7 köln/a@b.org"}, 10)
 	for _, request := range []millrace.EnqueueRequest{
 		{Variables: 1}, {ID: "\xff"}, {ID: "a", Debounce: time.Second}, {KeepID: -1}, {KeepID: time.Minute}, {Delay: -time.Second},
 		{ID: "a", Sequence: "s"}, {IfExists: millrace.IfExistsFail}, {ID: "a", IfExists: "drop"}, {Queue: "a\n"},
-		{Tags: &millrace.Tags{"1"}}, {Tags: &ten, Sequence: "s"}, {At: time.Unix(time.Now().UnixMilli(), 0)},
+		{Tags: &millrace.Tags{"\n"}}, {Tags: &millrace.Tags{"\xff"}}, {Tags: &ten, Sequence: "s"}, {At: time.Unix(time.Now().UnixMilli(), 0)},
 		{Options: millrace.JobOptions{Backoff: millrace.Backoff{From: time.Hour, To: time.Second}}},
 		{Variables: json.RawMessage(`{"scan":{"millrace:codec":{"sha256":"00"}}}`)},
 	} {

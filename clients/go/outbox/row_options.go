@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"millrace.dev/clients/go/internal/millis"
 	"millrace.dev/clients/go/millrace"
@@ -19,7 +20,7 @@ const (
 )
 
 var (
-	tagForm      = regexp.MustCompile(`^[A-Za-z][\w\-:.]{0,99}$`)
+	tagForm      = regexp.MustCompile(`^\P{Cc}{1,100}$`)
 	sequenceForm = regexp.MustCompile(`^\P{Cc}{0,200}$`)
 	queueForm    = regexp.MustCompile(`^\P{Cc}{0,100}$`)
 	overrides    = []millrace.IfExists{millrace.IfExistsReplace, millrace.IfExistsFail, millrace.IfExistsAfter}
@@ -39,6 +40,7 @@ type rowOptions struct {
 	KeepCompletedMs *int64            `json:"keepCompletedMs,omitempty"`
 	KeepFailedMs    *int64            `json:"keepFailedMs,omitempty"`
 	IfExists        millrace.IfExists `json:"ifExists,omitempty"`
+	LatestWins      bool              `json:"latestWins,omitempty"`
 	AtMs            int64             `json:"atMs,omitempty"`
 	Tags            []string          `json:"tags,omitempty"`
 	Sequence        string            `json:"sequence,omitempty"`
@@ -89,8 +91,8 @@ func checkJob(request *millrace.EnqueueRequest) error {
 		return invalid("expected a Sequence of up to 200 characters and a Queue of up to 100, without control characters")
 	case request.At.Year() > yearMax:
 		return invalid("expected a time up to the year %d, but got %s", yearMax, request.At)
-	case len(tags) > room || slices.ContainsFunc(tags, func(tag string) bool { return !tagForm.MatchString(tag) }):
-		return invalid(`expected up to %d tags of up to 100 letters, digits and "_-:.", each beginning with a letter, but got %q`, room, tags)
+	case len(tags) > room || slices.ContainsFunc(tags, func(tag string) bool { return !utf8.ValidString(tag) || !tagForm.MatchString(tag) }):
+		return invalid("expected up to %d tags of 1 to 100 characters without control characters, but got %q", room, tags)
 	}
 	return nil
 }

@@ -127,7 +127,8 @@ func Enqueue(ctx context.Context, name string, request millrace.EnqueueRequest) 
 			request.ID, request.KeepID = "step:"+base64.RawURLEncoding.EncodeToString(hash[:]), 0
 		}
 		request.Variables, request.TenantID = hooks.Encoded(text), cmp.Or(request.TenantID, h.wire.TenantId)
-		run, err := h.session.worker.client.Enqueue(ctx, request)
+		ctx = context.WithValue(ctx, hooks.Caller{}, hooks.Caller{JobKey: h.wire.Key, LeaseToken: h.delivery().GetJobLeaseToken()})
+		run, err := h.session.worker.client.Enqueue(context.WithValue(ctx, hooks.Edition{}, h.session.worker.options.Edition), request)
 		if errors.Is(err, millrace.InvalidArgument) {
 			err = Permanent(err)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"millrace.dev/clients/go/api"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/worker"
 )
@@ -49,6 +50,9 @@ func testEdition(r *rig) {
 	schedule, _, err := client.Schedules().Set(r.ctx, bad.Type, millrace.ScheduleSettings{JobType: bad.Type, Every: 24 * time.Hour})
 	r.must(err)
 	r.equal(schedule.Settings.JobOptions.OnExhausted, millrace.ExhaustedFail)
+	stored, err := client.API().GetSchedule(r.ctx, api.GetScheduleRequest{ID: bad.Type})
+	r.must(err)
+	r.equal(stored.Schedule.Settings.WaitWhenSuspended != nil, true)
 	_, err = client.Schedules().Remove(r.ctx, bad.Type)
 	r.must(err)
 

@@ -1,10 +1,12 @@
 """The edition sets the defaults at every entrance, and an explicit option wins."""
 
 import json
+from datetime import timedelta
 
 import pytest
 
 from millrace import Client, JobDefinition, MillraceError, NewJob, RunId, StepFailedError, Worker
+from millrace.jobs import request_of
 from millrace.outbox import Outbox
 
 BAD = JobDefinition("bad", attempts=1)
@@ -35,6 +37,8 @@ async def test_the_callers_edition_decides(broker):
     worker.task("parent")(parent)
     async with worker, Client(broker.address, edition=2027) as client:
         await client.schedules.set("nightly", job=BAD, every=86_400)
+        stored = (await client.api.get_schedule("nightly")).schedule.settings
+        assert stored.wait_when_suspended is True
         runs = [
             await client.enqueue(BAD, {}),
             *await client.enqueue_all([NewJob("bad", attempts=1)]),
@@ -61,3 +65,24 @@ def test_the_environment_sets_it_too(monkeypatch):
     monkeypatch.setenv("MILLRACE_EDITION", "2030")
     with pytest.raises(MillraceError, match="MILLRACE_EDITION to be 2027, but got '2030'"):
         Client()
+
+
+@pytest.mark.parametrize(
+    ("options", "edition", "sent"),
+    [
+        ({"debounce": 1}, 2027, ("after", None)),
+        ({"if_exists": "after"}, 2027, ("after", timedelta(0))),
+        ({"if_exists": "replace"}, 2027, ("replace", None)),
+        ({"debounce": 1}, None, (None, None)),
+        ({"if_exists": "after"}, None, ("after", None)),
+    ],
+)
+def test_the_edition_lets_the_latest_call_win(options, edition, sent):
+    request = request_of(NewJob("poll", id="a", **options), edition)
+    assert (request.if_exists, request.debounce_max) == sent
+
+
+@pytest.mark.parametrize(("edition", "written"), [(2027, True), (None, None)])
+def test_a_row_tells_that_the_latest_call_wins(edition, written):
+    box = Outbox(lambda values: json.loads(values[-1]).get("latestWins"), edition)
+    assert box.enqueue("poll", id="a", if_exists="after") is written

@@ -34,6 +34,17 @@ class Receipt(TypedDict):
 SEND = JobDefinition[Mail, Receipt]("send-mail", attempts=1)
 
 
+async def test_a_request_id_gets_its_first_answer(broker: TestBroker) -> None:
+    client = broker.client
+    jobs = [NewJob("again", id="a", if_exists="replace", request_id=name) for name in ("x", "y")]
+    first = await client.enqueue_all([NewJob("again"), *jobs])
+    await broker.advance(3_600)
+    assert await client.enqueue_all(jobs[::-1]) == first[:0:-1]
+    assert await client.enqueue("again", id="a", if_exists="replace", request_id="x") == first[1]
+    with pytest.raises(MillraceError, match="a request_id that is a text"):
+        await client.enqueue("again", request_id="")
+
+
 async def test_a_job_gives_its_result_or_its_incident(broker: TestBroker) -> None:
     client, worker = broker.client, Worker(broker.client)
 

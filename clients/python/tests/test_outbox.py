@@ -1,4 +1,7 @@
-"""The outbox with a real PostgreSQL, through psycopg, asyncpg and a plain DB-API connection."""
+"""The outbox with a real PostgreSQL, through psycopg, asyncpg and a plain DB-API connection.
+
+test/outbox/relays.long.test.ts has the rules that the relays of all languages share.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,6 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
@@ -23,10 +25,8 @@ import pytest
 from conftest import ROOT
 
 from millrace import JobDefinition, MillraceError
-from millrace._outbox.deliver import deliver
 from millrace._outbox.drivers import is_async, run, run_async
-from millrace._outbox.history import has_started_instance
-from millrace._outbox.table import TABLE, Row, claim_sql
+from millrace._outbox.table import TABLE
 from millrace._outbox.transaction import _warn_once
 from millrace.outbox import async_outbox, outbox, outbox_schema, relay_outbox
 
@@ -169,39 +169,6 @@ async def test_only_commits_take_effect(driver: str, url: str, broker: TestBroke
     assert error.startswith("INVALID_ARGUMENT")
 
 
-async def test_a_late_relay_repeats_nothing(url: str, broker: TestBroker) -> None:
-    database = Libpq(url)
-    box = outbox(database)
-    box.create_instance("order")
-    box.enqueue("mail")
-    box.publish_message("paid", "late")
-    box.publish_message("paid", "too late", time_to_live=3_600)
-    # This relay dies after the answers of the broker.
-    connection = broker.client._connection
-    rows = [Row(*values) for values in run(database, claim_sql(TABLE, 10, 1_000), [])]
-    with answers(broker) as first:
-        for row in rows:
-            assert await deliver(connection, row, time.time() + 60) is None
-    await broker.client.cancel_instance(first[0].process_instance_key)
-    box.create_instance("order")  # It was claimed, but never sent.
-    await broker.advance(7_200)
-    run(database, f"UPDATE {TABLE} SET due_at = now(), unsure_since = now() - interval '2h'", [])
-    # The clock has jumped, but the history needs its moment.
-    for _ in range(600):
-        with contextlib.suppress(RuntimeError):
-            if await has_started_instance(connection, rows[0], 60):
-                break
-        await asyncio.sleep(0.1)
-    with answers(broker) as second:
-        await relay_all(lambda: database, url, broker)
-    assert sorted((type(answer).__name__, answer.repeated) for answer in second) == [
-        ("CreateProcessInstanceResponse", False),
-        ("EnqueueJobResponse", True),
-    ]
-    ((error,),) = run(database, f"DELETE FROM {TABLE} RETURNING error || failed_at", [])
-    assert error.startswith("IN_DOUBT")
-
-
 async def test_a_silent_connection_is_replaced(
     broker: TestBroker, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -272,23 +239,3 @@ async def test_no_row_outlives_a_rollback_in_silence(
             await async_outbox(connection).enqueue("committed")
     names = run(database, f"DELETE FROM {TABLE} RETURNING name", [])
     assert sorted(names) == [("autocommit",), ("committed",), ("meant",), ("warned",)]
-
-
-async def test_a_job_without_an_id_is_known_by_its_tag(url: str, broker: TestBroker) -> None:
-    database, client = Libpq(url), broker.client
-    with pytest.raises(MillraceError, match="an id or a sequence"):
-        outbox(database).enqueue("lined", id="a", sequence="s")
-    id = outbox(database).enqueue(
-        "lined", sequence="s", queue="q", tags=["vip"], on_exhausted="fail"
-    )
-    await relay_all(lambda: Libpq(url), url, broker)
-    row = Row(id, "job", "lined", "{}", '{"sequence":"s"}', 2, 0, 0)
-
-    async def again(row: Row) -> Any:
-        return await deliver(client._connection, row, time.time() + 60)
-
-    assert await again(row) is None
-    assert "may still take effect" in (await again(row._replace(id="unsent")))["error"]
-    assert (await again(row._replace(id="unsent", unsure_ms=61_000)))["is_unwritten"]
-    (found,) = [one async for one in client.runs.list("lined")]
-    assert (found.queue, set(found.tags)) == ("q", {"vip", f"outbox:{id}"})

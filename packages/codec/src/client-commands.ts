@@ -59,7 +59,9 @@ export function wrapCommands<C extends Commands>(client: C, open: Open): C {
     ...enqueueCommands(client, open),
     createInstance: creating(sending(client.createInstance.bind(client) as Send), open) as Commands['createInstance'],
     schedules: schedulesOf(client, open),
-    ...(client.runs && { runs: { ...runsOf(client.runs, open), send: sendingToRun(client.runs, open) } }),
+    ...(client.runs && {
+      runs: { ...runsOf({ ...client.runs, retry: retrying(client.runs, open) }, open), send: sendingToRun(client.runs, open) },
+    }),
     ...(client.api && { api: client.api.withCodec(apiCodecOf(open)) }),
     batchOperations: {
       ...client.batchOperations,
@@ -192,6 +194,17 @@ function sendingToRun(runs: Runs, open: Open): Runs['send'] {
     const { variables } = await unlessAborted(message, options);
     if (!start) return runs.send(ref, name, variables, options);
     return runs.send({ ...named, job: start.job }, name, variables, { ...options, orEnqueue: start.variables as never });
+  };
+}
+
+function retrying(runs: Runs, open: Open): Runs['retry'] {
+  return async (ref, given) => {
+    const options = { ...given };
+    const input = options.input as object | undefined;
+    if (!input) return runs.retry(ref, options);
+    const named = typeof ref === 'object' && ref !== null && !('key' in ref) ? ref : undefined;
+    const item = await unlessAborted(prepareItem({ job: undefined, ...named, variables: input }, input, open), options);
+    return runs.retry(named ? { ...named, job: item.job as typeof named.job } : ref, { ...options, input: item.variables as never });
   };
 }
 

@@ -4,7 +4,7 @@ import type { Session } from './session.ts';
 
 export function runsOf(runs: Runs, open: () => Session): Runs {
   /** A run of a deleted subject can still be canceled: only reading its data throws. */
-  const decoded = async <R extends { readonly input: unknown; readonly result: unknown } | undefined>(run: R): Promise<R> => {
+  const decoded = async <R extends { readonly input?: unknown; readonly result?: unknown } | undefined>(run: R): Promise<R> => {
     if (run === undefined) return run;
     const copy = { ...run };
     for (const name of ['input', 'result'] as const) {
@@ -23,6 +23,9 @@ export function runsOf(runs: Runs, open: () => Session): Runs {
   return {
     ...runs,
     get: async (ref, options) => decoded(await runs.get(ref, options)),
+    async *list(filter, options) {
+      for await (const run of runs.list(filter, options)) yield await decoded(run);
+    },
     cancel: async (ref, options) => decoded(await runs.cancel(ref, options)),
     retry: async (ref, options) => decoded(await runs.retry(ref, options)),
   };

@@ -275,6 +275,7 @@ const writing: readonly CommandTool[] = [
       startAt: text('No run before this time or date'),
       endAt: text('No run after this time or date'),
       pauseOnFailure: { type: 'boolean' },
+      tags: text('Tags of its runs, with commas between them'),
       attempts: { type: 'integer' },
       backoffFrom: text('Wait after the first failure'),
       backoffTo: text('Longest wait after a failure'),

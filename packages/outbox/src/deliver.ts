@@ -1,6 +1,7 @@
 /** Sends one row, so that it takes effect once however often it was tried before. */
 import { type Client, type EnqueueOptions, exponentialBackoffMs, MillraceError } from '@millrace/client';
-import { hasStartedInstance, hasStartedRun, InDoubt, MARGIN_MS, tagOf } from './earlier-tries.ts';
+import { hasStartedInstance, InDoubt, MARGIN_MS, tagOf } from './earlier-tries.ts';
+import { hasStartedRun } from './legacy/tag-search.ts';
 import { checkedOptions, isKnownByTag, KEEP_MS_DEFAULT, type RowOptions } from './row-options.ts';
 import { RowVariables } from './row-variables.ts';
 import type { Failure, Row } from './table.ts';
@@ -10,21 +11,31 @@ export type Commands = Pick<Client, 'enqueue' | 'createInstance' | 'publishMessa
 
 /** Half of the time for which the broker remembers a request id. After it, the history is asked too. */
 const REQUEST_ID_TRUSTED_MS = 300_000;
+/** How long the broker remembers the lasting request id of a job. */
+const LASTING_MS = 24 * 3_600_000;
 const BACKOFF = { firstMs: 250, maxMs: 60_000 };
 const ERROR_LENGTH_MAX = 2_000;
 /** With these codes, a single attempt has certainly had no effect. */
 const REFUSALS = new Set(['INVALID_ARGUMENT', 'NOT_FOUND', 'ALREADY_EXISTS', 'FAILED_PRECONDITION', 'RESOURCE_EXHAUSTED']);
 const DENIALS = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED', 'UNIMPLEMENTED']);
 
+/** The broker, or the client, may not know lasting request ids, or has no room for one. The row needs a try without it. */
+export const REFUSED_REQUEST_ID = Symbol('refused request id');
+
 /** Resolves with undefined when the row has taken effect. Nothing is sent after `untilMs`, a time of `Date.now`. */
-export async function deliver(client: Commands, row: Row, untilMs: number): Promise<Failure | undefined> {
+export async function deliver(client: Commands, row: Row, untilMs: number): Promise<Failure | typeof REFUSED_REQUEST_ID | undefined> {
+  let isLasting = false;
   try {
     const options = checkedOptions(row.kind, JSON.parse(row.options));
-    if (row.unsure_ms !== null && isKnownByTag(options)) return await clarify(client, row, options, untilMs);
-    await send(client, row, options, untilMs);
+    // Other jobs have the id of their row, which the broker keeps anyway.
+    const needsRequestId = options.id !== undefined || isKnownByTag(options);
+    isLasting = needsRequestId && Boolean(row.lasting) && (row.unsure_ms ?? 0) < LASTING_MS - MARGIN_MS;
+    if (!isLasting && row.unsure_ms !== null && isKnownByTag(options)) return await clarify(client, row, options, untilMs);
+    await send(client, row, options, untilMs, isLasting);
     return undefined;
   } catch (error) {
-    return failureOf(row, error);
+    const { code } = MillraceError.from(error);
+    return isLasting && (code === 'INVALID_ARGUMENT' || code === 'FAILED_PRECONDITION') ? REFUSED_REQUEST_ID : failureOf(row, error);
   }
 }
 
@@ -36,7 +47,7 @@ async function clarify(client: Commands, row: Row, options: RowOptions, untilMs:
   return { ...failureOf(row, new Error('An earlier try has had no effect, so the row is sent again')), is_unwritten: true, wait_ms: 0 };
 }
 
-async function send(client: Commands, row: Row, options: RowOptions, untilMs: number): Promise<void> {
+async function send(client: Commands, row: Row, options: RowOptions, untilMs: number, isLasting: boolean): Promise<void> {
   const { tenantId, id = row.id, keepMs = KEEP_MS_DEFAULT } = options;
   const variables = await variablesOf(client).of(row, tenantId);
   const unsureMs = row.unsure_ms ?? 0;
@@ -49,16 +60,18 @@ async function send(client: Commands, row: Row, options: RowOptions, untilMs: nu
     await client.createInstance({ processId: row.name, version, businessId, tenantId, variables, tags, requestId: row.id }, call());
     return;
   }
-  if (unsureMs > keepMs - MARGIN_MS) throw new InDoubt('the broker may have forgotten its id');
+  if (!isLasting && unsureMs > keepMs - MARGIN_MS) throw new InDoubt('the broker may have forgotten its id');
   if (row.kind === 'job') {
     const { sequence } = options;
     const name = sequence === undefined ? { id, keepId: keepMs } : { sequence };
     await client.enqueue(row.name, variables, {
       // The writer's edition has decided the row's options.
       ...(client.edition && { onExhausted: 'incident' }),
+      ...((options.latestWins ?? client.edition) && { [Symbol.for('millrace.latestWins')]: options.latestWins === true }),
       ...jobOptionsOf(row, options),
       ...runOptionsOf(row, options),
       ...name,
+      ...(isLasting && { requestId: row.id }),
       tenantId,
       ...call(),
     });
@@ -87,6 +100,7 @@ function jobOptionsOf(row: Row, { attempts, priority, backoffFromMs: from, backo
 /** Names only what the row has, because the client of an earlier release refuses these names. */
 function runOptionsOf(row: Row, options: RowOptions): EnqueueOptions {
   const { onExhausted, ifExists, queue, atMs: at, keepCompletedMs: completed, keepFailedMs: failed } = options;
+  // Also with a lasting request id: a relay of an earlier release may get the row next.
   const tags = isKnownByTag(options) ? [...(options.tags ?? []), tagOf(row)] : options.tags;
   const keep = (completed ?? failed) === undefined ? undefined : { completed, failed };
   return Object.fromEntries(Object.entries({ onExhausted, ifExists, queue, at, tags, keep }).filter(([, value]) => value !== undefined));

@@ -13,10 +13,11 @@ import {
   parseJson,
   resolveEdition,
 } from '@millrace/client';
+import { insertSql } from './gen/sql.ts';
 import { asQueryable, type Database } from './libraries.ts';
 import { checkedOptions, type RowOptions } from './row-options.ts';
 import { markStoredValues } from './stored-values.ts';
-import { insertSql, invalid, type TableOptions, tableOf } from './table.ts';
+import { invalid, type TableOptions, tableOf } from './table.ts';
 import { insertChecked, requirementOf } from './transaction.ts';
 
 export interface OutboxOptions extends TableOptions {
@@ -139,12 +140,8 @@ export function outbox(transaction: Database, settings: OutboxOptions = {}): Out
       // Without a schema nothing is awaited, so the row is written before a COMMIT that follows.
       const issues = input && (await input['~standard'].validate(parseJson(text || '{}'))).issues;
       if (issues) throw invalid(`Expected variables whose JSON fits the input schema of '${type}', but ${describeIssues(issues)}`);
-      return insert(
-        'job',
-        type ?? '',
-        text,
-        jobOptionsOf(options, { ...defaults, onExhausted: defaults.onExhausted ?? (edition && 'fail') }),
-      );
+      const row = jobOptionsOf(options, { ...defaults, onExhausted: defaults.onExhausted ?? (edition && 'fail') });
+      return insert('job', type ?? '', text, edition && row.ifExists === 'after' ? { ...row, latestWins: true } : row);
     },
     async createInstance(request) {
       checkNames('members of createInstance in an outbox', request, INSTANCE_NAMES);

@@ -4,8 +4,8 @@ import type { EventEmitter } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkNames, type Duration, parseDuration } from '@millrace/client';
 import pRetry from 'p-retry';
-import { type Commands, deliver } from './deliver.ts';
-import { claim, invalid, type Queryable, settle, type TableOptions, tableOf } from './table.ts';
+import { type Commands, deliver, REFUSED_REQUEST_ID } from './deliver.ts';
+import { claim, type Failure, invalid, type Queryable, type Row, settle, type TableOptions, tableOf, unmark } from './table.ts';
 import { withTimeLimit } from './time-limit.ts';
 
 export interface RelayOptions extends TableOptions {
@@ -59,7 +59,7 @@ export function relayOutbox(options: RelayOptions): Relay {
     const untilMs = Date.now() + leaseMs / 2;
     const rows = await claim(database, table, batchSize, leaseMs);
     if (rows.length === 0) return pollMs;
-    const outcomes = await Promise.all(rows.map((row) => deliver(client, row, untilMs)));
+    const outcomes = await deliverAll(rows, untilMs);
     const done = rows.filter((_, index) => outcomes[index] === undefined).map(({ id }) => id);
     const failures = outcomes.filter((failure) => failure !== undefined);
     await settle(database, table, done, failures);
@@ -67,6 +67,14 @@ export function relayOutbox(options: RelayOptions): Relay {
     if (worst !== undefined)
       report(new Error(`${failures.length} of ${rows.length} rows of ${table} failed. Row ${worst.id}: ${worst.error}`));
     return done.length > 0 || failures.some((failure) => failure.is_own_fault) ? 0 : pollMs;
+  }
+
+  async function deliverAll(rows: readonly Row[], untilMs: number): Promise<readonly (Failure | undefined)[]> {
+    const outcomes = await Promise.all(rows.map((row) => deliver(client, row, untilMs)));
+    const refused = rows.filter((_, index) => outcomes[index] === REFUSED_REQUEST_ID).map((row) => ({ ...row, lasting: 0 }));
+    if (refused.length > 0) await unmark(database, table, refused);
+    const again = (refused.length > 0 ? await deliverAll(refused, untilMs) : []).values();
+    return outcomes.map((outcome) => (outcome === REFUSED_REQUEST_ID ? again.next().value : outcome));
   }
 
   function report(error: unknown): void {

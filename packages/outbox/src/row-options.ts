@@ -18,6 +18,8 @@ export interface RowOptions extends Pick<EnqueueOptions, 'onExhausted' | 'ifExis
   readonly atMs?: number | undefined;
   readonly keepCompletedMs?: number | undefined;
   readonly keepFailedMs?: number | undefined;
+  /** With `ifExists: 'after'`: the writer had the edition. */
+  readonly latestWins?: true | undefined;
   readonly version?: number | undefined;
   readonly businessId?: string | undefined;
   readonly correlationKey?: string | undefined;
@@ -29,7 +31,7 @@ const KEEP_MS_MIN = 600_000;
 
 /** Limits of the broker, which would refuse a row only after the commit. */
 const TAGS_MAX = 10;
-const TAG = /^[A-Za-z][\w\-:.]{0,99}$/;
+const TAG = /^[^\p{Cc}\p{Cs}]{1,100}$/u;
 const SEQUENCE_LENGTH_MAX = 200;
 const QUEUE_LENGTH_MAX = 100;
 const TIME_MS_MAX = Date.UTC(10_000, 0) - 1;
@@ -46,11 +48,12 @@ const nameOf = (lengthMax: number): Type => [
 const RUN: Readonly<Record<string, Type>> = {
   onExhausted: oneOf('incident', 'fail'),
   ifExists: oneOf('keep', 'replace', 'fail', 'after'),
+  latestWins: ['true', (value) => value === true],
   keepCompletedMs: NUMBER,
   keepFailedMs: NUMBER,
   atMs: NUMBER,
   tags: [
-    "a list of texts, each of up to 100 letters, digits and '_-:.', beginning with a letter",
+    'a list of texts, each of 1 to 100 characters without control characters',
     (value) => Array.isArray(value) && value.every((tag) => typeof tag === 'string' && TAG.test(tag)),
   ],
   sequence: nameOf(SEQUENCE_LENGTH_MAX),

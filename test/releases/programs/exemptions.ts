@@ -7,6 +7,11 @@ const INTERCEPTORS = 'workers/src/interceptors/interceptors.test.ts';
 export const exemptions: readonly Exemption[] = [
   {
     until: '66f18899',
+    reason: 'It expects the refusal of a tag that begins with a digit, which runs may now have.',
+    tests: ['release/clients/go/outbox > TestBadRowsAreRefusedBeforeTheStatement'],
+  },
+  {
+    until: '66f18899',
     reason: "It reads the release's own sources, which are deleted here, and runs nothing of this build.",
     tests: ['clients/typescript/src/loading.test.ts > no module is loaded on demand, which Jest cannot do by default'],
   },

@@ -1,4 +1,4 @@
-/** A broker or a proxy on a simulated machine. It is built from the real parts, but for the ports and the history. */
+/** A broker or a proxy on a simulated machine. It is built from the real parts, but for the ports and the exporters. */
 
 import { Assembly, type Part } from '../../../broker/src/app/assembly.ts';
 import { type Config, type ConfigSources, resolveConfig } from '../../../broker/src/app/config/config.ts';
@@ -22,6 +22,7 @@ import { createSimClock } from '../../../broker/src/shell/platform/simulated/sim
 import { createSimDisk, type SimDisk } from '../../../broker/src/shell/platform/simulated/sim-disk.ts';
 import type { SimNetwork } from '../../../broker/src/shell/platform/simulated/sim-network.ts';
 import { createSimPlatform, type SimPlatform } from '../../../broker/src/shell/platform/simulated/sim-platform.ts';
+import type { ExportingReplica } from '../world/sim-history.ts';
 import { type SimGrpc, SimServer } from './sim-grpc.ts';
 import type { Endpoint } from './sim-lines.ts';
 import type { StrayCommands } from './stray-commands.ts';
@@ -46,6 +47,7 @@ interface Run {
   readonly platform: SimPlatform;
   readonly clock: ControlledClock;
   readonly assembly: Assembly;
+  readonly replicas: ExportingReplica[];
 }
 
 export class SimProcess {
@@ -57,6 +59,8 @@ export class SimProcess {
   readonly freezes: { readonly fromMs: number; untilMs: number }[] = [];
   /** The service layer of a broker that is ready. */
   gateway: GatewayContext | undefined;
+  /** The history that a broker queries, from its next start on. */
+  readModel: GatewayContext['readModel'];
   /** Is asked at each start. */
   changeParts: (usual: readonly Part[], openStore: OpenStore) => readonly Part[] = (usual) => usual;
   readonly #kind: 'broker' | 'proxy';
@@ -89,6 +93,11 @@ export class SimProcess {
     return this.#run?.assembly.phase === 'running';
   }
 
+  /** The replicas of this broker, with their logs. */
+  get exporting(): readonly ExportingReplica[] {
+    return this.#run?.replicas ?? [];
+  }
+
   /** The replicas that this broker leads. */
   get leaders(): readonly LocalReplica[] {
     const local = this.#run?.assembly.find('member')?.replicas;
@@ -107,22 +116,28 @@ export class SimProcess {
     const clock = createControlledClock(platform.clock);
     // The promises of a process that was killed go on.
     const log = (_: unknown, text: string): void => void (endpoint.state === 'dead' || tell(this.host, text));
+    const exporting: ExportingReplica[] = [];
     const assembly = new Assembly({
       config: this.#config(),
       platform: { ...platform, clock },
       log: { info: log, warn: log, error: log },
       controlledClock: clock,
-      openPartition: (options) =>
-        openPartition({ ...this.#around.strays.of(options), segmentBytes: SEGMENT_BYTES }, (folder) => stores.open(folder)),
+      openPartition: async (options) => {
+        const opened = await openPartition({ ...this.#around.strays.of(options), segmentBytes: SEGMENT_BYTES }, (folder) =>
+          stores.open(folder),
+        );
+        if ('exportSource' in opened) exporting.push({ partition: opened.partition, source: opened.exportSource });
+        return opened;
+      },
       openChannel: (addresses) => grpc.channel(endpoint, addresses),
     });
-    this.#run = { endpoint, platform, clock, assembly };
+    this.#run = { endpoint, platform, clock, assembly, replicas: exporting };
     const server = new SimServer(endpoint);
     const serves = (gateway: GatewayContext): void => {
       if (endpoint.state !== 'dead') this.gateway = gateway;
     };
     const listen = (): void => void (endpoint.state === 'dead' || grpc.servers.set(this.address, server));
-    const usual = this.#kind === 'broker' ? brokerParts(server, this.address, serves) : proxyParts(server);
+    const usual = this.#kind === 'broker' ? brokerParts(server, this, serves) : proxyParts(server);
     assembly
       .start([...this.changeParts(usual, (folder) => stores.open(folder)), listen])
       .catch((error: unknown) => log({}, `FAULT: it cannot start: ${error instanceof Error ? error.stack : String(error)}`));
@@ -191,7 +206,7 @@ export class SimProcess {
   }
 }
 
-function brokerParts(server: SimServer, address: string, serves: (gateway: GatewayContext) => void): readonly Part[] {
+function brokerParts(server: SimServer, { address, readModel }: SimProcess, serves: (gateway: GatewayContext) => void): readonly Part[] {
   const serve: Part = (assembly) => {
     const { config, platform, log } = assembly.environment;
     const member = assembly.get('member');
@@ -202,6 +217,7 @@ function brokerParts(server: SimServer, address: string, serves: (gateway: Gatew
       timers: platform.timers,
       random: platform.random,
       log,
+      readModel,
       ...fleetServices(assembly),
     };
     const gateway = createGatewayContext(options, createSharedAbort().signal);

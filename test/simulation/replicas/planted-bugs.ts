@@ -55,6 +55,7 @@ export const plantedBugs: readonly PlantedReplicaBug[] = [
       isAwaited: sound.isAwaited,
       announceSilence: () => sound.announceSilence(),
       append: (batch) => sound.append(batch),
+      confirmLead: () => sound.confirmLead(),
       commit: () => {
         void sound.commit();
         return Promise.resolve(undefined);

@@ -6,15 +6,22 @@ import { Jobs } from '../../../broker/src/core/engine/state/jobs.ts';
 import { Messages } from '../../../broker/src/core/engine/state/messages.ts';
 import { Schedules } from '../../../broker/src/core/engine/state/schedules.ts';
 import type { JobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
+import { RunHistory } from '../../../broker/src/shell/gateway/service/runs/run-history.ts';
+import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { method, type PlantedMember, replacing, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';
-import type { StageName } from './stages.ts';
-import { runSeed } from './world.ts';
+import type { Cell } from './table.ts';
+import type { WalkPlan } from './walk.ts';
+import { calmWalks } from './walk-stages.ts';
+import { runSeed, type StageName } from './world.ts';
 
 interface PlantedRunBug extends Bug {
-  readonly stage: StageName;
+  /** A stage with faults, or one with a calm broker. */
+  readonly stage: StageName | ((random: Random) => Promise<Outcome>);
   readonly member: PlantedMember;
 }
+
+const WALKS = 10;
 
 function misreading(change: (options: JobOptions) => Partial<JobOptions>): PlantedMember {
   return method(Engine.prototype, 'process', (sound, command, ...rest) => {
@@ -23,6 +30,17 @@ function misreading(change: (options: JobOptions) => Partial<JobOptions>): Plant
     return sound({ ...command, value: { ...command.value, enqueued: { ...enqueued, ...change(enqueued) } } }, ...rest);
   });
 }
+
+/** Several, because a walk draws its filters and options. */
+function walksTo(first: Cell, earlier?: WalkPlan['earlier']): PlantedRunBug['stage'] {
+  const plans = Array.from({ length: WALKS }, () => ({ earlier, first, randomSteps: 0, pauseMsMax: 0 }));
+  return (random) => calmWalks(random, plans);
+}
+
+/** The search for the later runs of an id finds none. */
+const seesNoLaterRun = method(RunHistory.prototype, 'search', (sound, search, ...rest) =>
+  sound(search.filter?.$and === undefined ? search : { ...search, filter: { type: 'no such type' } }, ...rest),
+);
 
 export const plantedBugs: readonly PlantedRunBug[] = [
   {
@@ -79,10 +97,38 @@ export const plantedBugs: readonly PlantedRunBug[] = [
       sound(command.valueType === 'RUN' && command.intent === 'RETRY' ? { ...command, intent: 'GET' } : command, ...rest),
     ),
   },
+  {
+    name: 'retryAll repeats work that has since completed',
+    stage: walksTo({ call: 'retryAll', state: 'completed' }, 'failed'),
+    breaks: /^wrong count: retryAll .* expected 0, but found 1/,
+    member: seesNoLaterRun,
+  },
+  {
+    name: 'retryAll picks the oldest input of an id',
+    stage: walksTo({ call: 'retryAll', state: 'failed' }, 'failed'),
+    breaks: /^wrong run: retryAll on failed/,
+    member: seesNoLaterRun,
+  },
+  {
+    name: 'cancelAll takes the children before their callers',
+    stage: walksTo({ call: 'cancelAll', state: 'sleeping' }),
+    breaks: /^caller woken/,
+    member: method(RunHistory.prototype, 'search', (sound, search, ...rest) =>
+      sound({ ...search, filter: { ...search.filter, parentProcessInstanceKey: undefined } }, ...rest),
+    ),
+  },
+  {
+    name: 'a successor does not get its turn',
+    stage: walksTo({ call: 'after', state: 'running' }),
+    breaks: /^work stops/,
+    member: method(Jobs.prototype, 'put', function stayParked(sound, key, state, value, bucket) {
+      sound(key, this.get(key)?.state === 'PARKED' && state === 'ACTIVATABLE' ? 'PARKED' : state, value, bucket);
+    }),
+  },
 ];
 
 export function runSound({ stage }: PlantedRunBug, seed: number): Promise<Outcome> {
-  return runSeed(seed, stage);
+  return typeof stage === 'string' ? runSeed(seed, stage) : stage(createSeededRandom(seed));
 }
 
 export function runPlanted(bug: PlantedRunBug, seed: number): Promise<Outcome> {

@@ -2,7 +2,7 @@
 import { RUNS_LEVEL } from '../../../broker/src/core/protocol/job-definition.ts';
 import { type Build, featureLevels, LEVELS } from '../../../broker/src/core/protocol/levels.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
-import { createActors } from '../fleet/actors.ts';
+import { type Actors, createActors } from '../fleet/actors.ts';
 import { Recovery } from '../fleet/recovery.ts';
 import { startProcesses, workWithFaults } from '../fleet/world.ts';
 import { createRestores } from '../restores/world.ts';
@@ -27,59 +27,64 @@ const MOVE_RATE = 4;
 const FORMER_LEVELS = [LEVELS.max - 1, RUNS_LEVEL - 1];
 const PRESENT: Build = { id: 'present', levels: LEVELS };
 
-interface Cluster {
+export interface Cluster {
   readonly world: World<SimBrokers>;
   readonly knobs: Knobs;
   readonly faults: Faults;
   readonly replicas: ReplicaChecks;
-  readonly workload: Workload;
 }
 
-function createCluster(random: Random): Cluster {
-  const knobs = { ...drawKnobs(random), brokers: 3, clockStepShare: 0, partitions: 1 + random.integer(2) };
-  const cluster = new SimBrokers(random.uint32(), { ...knobs, syncMs: () => random.integer(knobs.syncMsMax) });
+/** `fixed`: what the seed does not draw. */
+export function createCluster(random: Random, fixed: Partial<Knobs> = {}): Cluster {
+  const knobs = { ...drawKnobs(random), brokers: 3, clockStepShare: 0, partitions: 1 + random.integer(2), ...fixed };
+  const cluster = new SimBrokers(random.uint32(), {
+    ...knobs,
+    replicationFactor: knobs.brokers,
+    syncMs: () => random.integer(knobs.syncMsMax),
+  });
   const world = new World(cluster, random, { workMs: () => STEP_MS, pollMs: STEP_MS, waitMsMax: 90_000 });
-  const faults = world.add(new Faults(world, knobs));
-  return {
-    world,
-    knobs,
-    faults,
-    workload: world.add(new Workload(world, clusterChannels(world))),
-    replicas: world.add(new ReplicaChecks(world)),
-  };
+  return { world, knobs, faults: world.add(new Faults(world, knobs)), replicas: new ReplicaChecks(world) };
 }
 
-function runCluster({ world, knobs, faults, replicas, workload }: Cluster, script: () => Promise<void>): Promise<Outcome> {
+/** The replicas are compared last, when the workloads have ended. */
+export function runCluster({ world, knobs, faults, replicas }: Cluster, script: () => Promise<void>): Promise<Outcome> {
+  world.add(replicas);
   return world.run(knobs, async () => {
     faults.begin(0);
     world.cluster.start(...world.cluster.members);
     await replicas.whole();
-    await workload.begin();
     await script();
   });
 }
 
 /** Added partitions take ids and schedules over. */
+export async function crashAndGrow({ world, knobs, faults, replicas }: Cluster): Promise<void> {
+  const adder = world.add(new PartitionAdder(world));
+  adder.plan(replicas.partitions + knobs.added, world.nowMs + FAULTS_MS * knobs.addedAt);
+  await faults.storm(FAULTS_MS);
+  replicas.partitions = await adder.finish();
+}
+
 function crashes(random: Random): Promise<Outcome> {
   const cluster = createCluster(random);
-  const { world, knobs, faults, replicas } = cluster;
-  const adder = world.add(new PartitionAdder(world));
+  const workload = cluster.world.add(new Workload(cluster.world, clusterChannels(cluster.world)));
   return runCluster(cluster, async () => {
-    adder.plan(replicas.partitions + knobs.added, world.nowMs + FAULTS_MS * knobs.addedAt);
-    await faults.storm(FAULTS_MS);
-    replicas.partitions = await adder.finish();
+    await workload.begin();
+    await crashAndGrow(cluster);
   });
 }
 
 function upgrade(random: Random): Promise<Outcome> {
   const cluster = createCluster(random);
-  const { world, faults, replicas, workload } = cluster;
+  const { world, faults, replicas } = cluster;
+  const workload = world.add(new Workload(world, clusterChannels(world)));
   const knobs = { route: world.anyOf(ROUTES) ?? 'forward', losesPower: false, setsClockBack: false, isInOrder: false, mistakes: [] };
   const former: Build = { id: 'former', levels: featureLevels({ min: LEVELS.min, max: world.anyOf(FORMER_LEVELS) ?? LEVELS.min }) };
   const operator = world.add(new Operator(world, faults, replicas, knobs, former, PRESENT));
   workload.hasRunsLevel = former.levels.max >= RUNS_LEVEL;
   workload.confirmed = () => operator.afterAnswer?.();
   return runCluster(cluster, async () => {
+    await workload.begin();
     await operator.upgrade();
     workload.hasRunsLevel ||= knobs.route !== 'back';
     await world.work(AFTERWARDS_MS);
@@ -105,11 +110,11 @@ function restore(random: Random): Promise<Outcome> {
 }
 
 /** Behind proxies, while runs move, and clusters are added, drained and weighed. */
-function fleet(random: Random): Promise<Outcome> {
+export function createFleet(random: Random): Actors {
   const size = { clusters: 2 + random.integer(2), founders: 1 + random.integer(2), isReplicated: false };
   const withoutOthers = { callRate: 0, changeRate: 0, weighRate: 0, moveRate: 0, forces: false, loses: false, mistakes: [] };
   const actors = createActors(random.uint32(), { ...size, ...withoutOthers });
-  const { world, knobs, operator, mover } = actors;
+  const { world, operator, mover } = actors;
   const changeRate = world.anyOf([0.5, 1.5]) ?? 0;
   world.add({
     act(stepMs) {
@@ -118,6 +123,12 @@ function fleet(random: Random): Promise<Outcome> {
     },
   });
   world.add(new Recovery(actors));
+  return actors;
+}
+
+function fleet(random: Random): Promise<Outcome> {
+  const actors = createFleet(random);
+  const { world, knobs, mover } = actors;
   const workload = world.add(new Workload(world, () => actors.fleet.anyProxy()));
   workload.formerKeys = mover.formerKeys;
   return world.run(knobs, async () => {
@@ -128,4 +139,3 @@ function fleet(random: Random): Promise<Outcome> {
 }
 
 export const stages = { crashes, fleet, upgrade, restore } as const;
-export type StageName = keyof typeof stages;

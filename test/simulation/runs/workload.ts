@@ -1,6 +1,6 @@
 /** Clients that enqueue jobs and control schedules, and a worker. They use the public contract, and tell the model all that they see. */
 
-import { type ActivatedJob, ActivateJobsRequest, CompleteJobRequest, FailJobRequest, GatewayService } from '@millrace/proto/gateway';
+import { type ActivatedJob, CompleteJobRequest, FailJobRequest, GatewayService } from '@millrace/proto/gateway';
 import { EnqueueJobRequest, IfExists, JobsService } from '@millrace/proto/v1/jobs';
 import { RunRef, RunState, RunsService } from '@millrace/proto/v1/runs';
 import {
@@ -11,20 +11,15 @@ import {
   SetScheduleRequest,
 } from '@millrace/proto/v1/schedules';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
-import { status } from '../../../broker/src/core/protocol/status.ts';
 import { JOB_ID_HEADER } from '../../../broker/src/core/protocol/values/job.ts';
-import type { CallFailure, Channel, ChannelMethod } from '../../../broker/src/shell/gateway/fleet/channel.ts';
-import { SIM_EPOCH_MS } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
+import type { CallFailure, Channel } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import type { Part, World } from '../world/world.ts';
+import { Client, PASSING } from './client.ts';
 import { type Answer, type Ask, type Plan, type Run, RunModel, type Work } from './model.ts';
 
 const TYPE = 'run';
 /** Virtual milliseconds. */
-const CALL_MS_MAX = 20_000;
-const REPEAT_MS = 300;
 const RETRY_MS = 1_000;
-const LEASE_MS = 3_000n;
-const POLL_MS = 2_000n;
 const JOB_MS_MAX = 2_000;
 const DELAY_MS_MAX = 2_000;
 const BACKFILL_MS_MAX = 6_000;
@@ -35,7 +30,6 @@ const BACKFILL_RATE = 0.3;
 /** Of the attempts: those that fail, and those of scheduled runs that raise an incident. */
 const FAILURE_SHARE = 0.15;
 const INCIDENT_SHARE = 0.15;
-const POLLED_JOBS = 20;
 /** So few that calls compete for them. */
 const KEPT_IDS = ['kept-a', 'kept-b', 'kept-c', 'kept-d', 'kept-e'];
 const FREED_IDS = ['freed-a', 'freed-b'];
@@ -57,8 +51,6 @@ const NEWER: readonly Options[] = [
   { onExhausted: 'incident' },
   FAILING,
 ];
-/** A client repeats a call after these. */
-const PASSING: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.RESOURCE_EXHAUSTED]);
 
 export class Workload implements Part {
   /** Is called when a job was confirmed. */
@@ -68,7 +60,7 @@ export class Workload implements Part {
   /** Of the runs that have moved. */
   formerKeys: ReadonlyMap<bigint, bigint> = new Map();
   readonly #world: World;
-  readonly #anyChannel: () => Channel | undefined;
+  readonly #client: Client;
   readonly #model: RunModel;
   #phase: 'offline' | 'quiet' | 'busy' = 'offline';
   #label = 0;
@@ -80,13 +72,13 @@ export class Workload implements Part {
 
   constructor(world: World, anyChannel: () => Channel | undefined) {
     this.#world = world;
-    this.#anyChannel = anyChannel;
+    this.#client = new Client(world, () => (this.#phase === 'offline' ? undefined : anyChannel()));
     const plans = (['ALLOW', 'QUEUE', 'SKIP'] as const).map((overlap): Plan => {
       const missed = overlap === 'ALLOW' ? 'ALL' : (world.anyOf(['ONCE', 'SKIP', 'ALL'] as const) ?? 'ALL');
       return { id: `${overlap}-${missed}-${world.random.integer(100)}`, everyMs: 1_000 * (1 + world.random.integer(3)), overlap, missed };
     });
     this.#model = new RunModel(plans);
-    this.#spawn(this.#poll());
+    this.#client.spawn(this.#client.work(TYPE, (job) => this.#work(job)));
   }
 
   /** Sets the schedules, as a service does at each start, and begins to work. */
@@ -95,9 +87,9 @@ export class Workload implements Part {
     await this.#forEachPlan(({ id, everyMs, overlap, missed }) => {
       const rules = { overlap: ScheduleOverlap[`SCHEDULE_OVERLAP_${overlap}`], missed: ScheduleMissed[`SCHEDULE_MISSED_${missed}`] };
       const settings = { jobType: TYPE, everyMs: BigInt(everyMs), variables: JSON.stringify({ schedule: id }), ...rules };
-      return this.#insist(SchedulesService.setSchedule, SetScheduleRequest.fromPartial({ id, settings }));
+      return this.#client.insist(SchedulesService.setSchedule, SetScheduleRequest.fromPartial({ id, settings }));
     });
-    this.#setAtMs = this.#nowMs + 1;
+    this.#setAtMs = this.#client.nowMs + 1;
     this.#phase = 'busy';
   }
 
@@ -106,19 +98,22 @@ export class Workload implements Part {
     this.#phase = 'offline';
     this.#model.restored(await restore());
     // A backfill would start the times of the lost work again, as it is meant to.
-    this.#backfillsFromMs = this.#nowMs;
+    this.#backfillsFromMs = this.#client.nowMs;
     await this.begin();
-    for (const [run, ref] of this.#stopped) this.#spawn(this.#retry(run, ref));
+    for (const [run, ref] of this.#stopped) this.#client.spawn(this.#retry(run, ref));
   }
 
   act(stepMs: number): void {
     const world = this.#world;
     const happens = (rate: number): boolean => this.#phase === 'busy' && world.random.fraction() < (rate * stepMs) / 1_000;
-    if (happens(ENQUEUE_RATE)) this.#spawn(this.#enqueue({ id: world.anyOf(world.anyOf([[], KEPT_IDS, FREED_IDS]) ?? []) ?? '' }));
-    if (this.hasRunsLevel && happens(NEWER_RATE)) this.#spawn(this.#enqueue(world.anyOf(NEWER) ?? {}));
+    if (happens(ENQUEUE_RATE)) this.#client.spawn(this.#enqueue({ id: world.anyOf(world.anyOf([[], KEPT_IDS, FREED_IDS]) ?? []) ?? '' }));
+    if (this.hasRunsLevel && happens(NEWER_RATE)) this.#client.spawn(this.#enqueue(world.anyOf(NEWER) ?? {}));
     if (!happens(BACKFILL_RATE)) return;
-    const fromMs = Math.max(this.#backfillsFromMs, this.#nowMs - world.random.integer(BACKFILL_MS_MAX));
-    void this.#call(SchedulesService.backfillSchedule, backfillOf(world.anyOf(this.#model.plans) as Plan, fromMs, this.#nowMs));
+    const fromMs = Math.max(this.#backfillsFromMs, this.#client.nowMs - world.random.integer(BACKFILL_MS_MAX));
+    void this.#client.call(
+      SchedulesService.backfillSchedule,
+      backfillOf(world.anyOf(this.#model.plans) as Plan, fromMs, this.#client.nowMs),
+    );
   }
 
   heal(): void {
@@ -139,12 +134,12 @@ export class Workload implements Part {
 
   /** A schedule that may leave nothing out runs all its times by itself. For the others, a backfill starts exactly the rest. */
   async #checkTimes(): Promise<void> {
-    const [world, model, fromMs, toMs] = [this.#world, this.#model, this.#setAtMs, this.#nowMs];
+    const [world, model, fromMs, toMs] = [this.#world, this.#model, this.#setAtMs, this.#client.nowMs];
     const complete = model.plans.filter(({ overlap, missed }) => overlap !== 'SKIP' && missed === 'ALL');
     for (const plan of complete) await world.retry(() => model.missingTime(plan, fromMs, toMs));
     await this.#forEachPlan(async (plan) => {
-      await this.#insist(SchedulesService.pauseSchedule, { id: plan.id, tenantId: '' });
-      world.mark('backfilled', (await this.#insist(SchedulesService.backfillSchedule, backfillOf(plan, fromMs, toMs))).added);
+      await this.#client.insist(SchedulesService.pauseSchedule, { id: plan.id, tenantId: '' });
+      world.mark('backfilled', (await this.#client.insist(SchedulesService.backfillSchedule, backfillOf(plan, fromMs, toMs))).added);
     });
     for (const plan of model.plans) await world.retry(() => model.missingTime(plan, fromMs, toMs));
   }
@@ -154,7 +149,7 @@ export class Workload implements Part {
     const { random } = this.#world;
     // A run that waits with AFTER gets a new input, and keeps its time.
     const [label, delayMs] = [++this.#label, ifExists !== 'AFTER' && random.integer(3) === 0 ? random.integer(DELAY_MS_MAX) : 0];
-    const ask = { ...given, label, id, keepsId: KEPT_IDS.includes(id), dueMs: this.#nowMs + delayMs };
+    const ask = { ...given, label, id, keepsId: KEPT_IDS.includes(id), dueMs: this.#client.nowMs + delayMs };
     const options = { id, requestId: `request-${label}`, delayMs: BigInt(delayMs), keepIdMs: FREED_IDS.includes(id) ? 0n : undefined };
     const newer = {
       sequence,
@@ -163,54 +158,35 @@ export class Workload implements Part {
     };
     const request = EnqueueJobRequest.fromPartial({ type: TYPE, variables: JSON.stringify({ label }), ...options, ...newer });
     this.#model.asked(ask);
-    const first = await this.#call(JobsService.enqueueJob, request);
+    const first = await this.#client.call(JobsService.enqueueJob, request);
     const { processInstanceKey: key, repeated } = isProblem<CallFailure>(first)
-      ? await this.#insist(JobsService.enqueueJob, request, { processInstanceKey: undefined, repeated: true })
+      ? await this.#client.insist(JobsService.enqueueJob, request, { processInstanceKey: undefined, repeated: true })
       : first;
     const answer = { key, repeated, wasResent: isProblem(first) };
-    this.#tell(`job ${label} ${JSON.stringify(given)} ${repeated ? 'repeats' : 'is'} ${key}${answer.wasResent ? ', sent again' : ''}`);
+    this.#client.tell(
+      `job ${label} ${JSON.stringify(given)} ${repeated ? 'repeats' : 'is'} ${key}${answer.wasResent ? ', sent again' : ''}`,
+    );
     this.#world.mark(repeated ? 'repeated' : 'enqueued');
     this.#model.answered(ask, answer);
     this.confirmed();
     return answer;
   }
 
-  async #poll(): Promise<void> {
-    const request = ActivateJobsRequest.fromPartial({
-      type: TYPE,
-      timeout: LEASE_MS,
-      maxJobsToActivate: POLLED_JOBS,
-      requestTimeout: POLL_MS,
-    });
-    for (;;) {
-      await new Promise<unknown>((ended) => {
-        const stream = this.#channel()?.stream(GatewayService.activateJobs, {
-          message: ({ jobs }) => this.#spawn(Promise.all(jobs.map((job) => this.#work(job)))),
-          ended,
-        });
-        if (stream === undefined) return ended(undefined);
-        stream.write(request);
-        stream.end();
-      });
-      await this.#pause(this.#world.random.integer(REPEAT_MS));
-    }
-  }
-
   /** An outcome is sent once. If it is lost, the job comes again after its lease. */
   async #work({ key: jobKey, processInstanceKey, variables, customHeaders, retries }: ActivatedJob): Promise<void> {
     const { random } = this.#world;
     const jobId = (JSON.parse(customHeaders) as Record<string, string>)[JOB_ID_HEADER] ?? String(jobKey);
-    this.#tell(`gets ${variables} as job ${jobKey}`);
+    this.#client.tell(`gets ${variables} as job ${jobKey}`);
     const work = JSON.parse(variables) as Work;
-    const run = this.#model.delivered(work, jobId, this.#nowMs);
+    const run = this.#model.delivered(work, jobId, this.#client.nowMs);
     this.#world.mark(jobId === String(jobKey) ? 'delivered' : 'deliveredAfterMove');
     if (this.#phase === 'busy') {
-      await this.#pause(JOB_MS_MAX ** random.fraction());
+      await this.#client.pause(JOB_MS_MAX ** random.fraction());
       if (random.fraction() < FAILURE_SHARE)
-        return void (await this.#call(GatewayService.failJob, FailJobRequest.fromPartial({ jobKey, retries, retryBackOff: 200n })));
+        return void (await this.#client.call(GatewayService.failJob, FailJobRequest.fromPartial({ jobKey, retries, retryBackOff: 200n })));
     }
     const ref = RunRef.create({ key: processInstanceKey });
-    const giveUp = (): Promise<unknown> => this.#call(GatewayService.failJob, FailJobRequest.fromPartial({ jobKey, retries: 0 }));
+    const giveUp = (): Promise<unknown> => this.#client.call(GatewayService.failJob, FailJobRequest.fromPartial({ jobKey, retries: 0 }));
     if (run.ask?.onExhausted === 'incident' && !this.#stopped.has(run)) {
       this.#stopped.set(run, ref);
       await giveUp();
@@ -222,21 +198,22 @@ export class Workload implements Part {
       return void (await giveUp());
     }
     const [fails, wasReplaced] = [run.ask?.onExhausted === 'fail', this.#model.isReplaced(run)];
-    if (isProblem(await (fails ? giveUp() : this.#call(GatewayService.completeJob, CompleteJobRequest.fromPartial({ jobKey }))))) return;
+    if (isProblem(await (fails ? giveUp() : this.#client.call(GatewayService.completeJob, CompleteJobRequest.fromPartial({ jobKey })))))
+      return;
     this.#model.ended(run, wasReplaced);
     if (fails) await this.#checkEnded(run, ref);
   }
 
   async #checkEnded({ name }: Run, ref: RunRef): Promise<void> {
     this.#world.mark('failed');
-    const found = await this.#call(RunsService.getRun, { ref });
+    const found = await this.#client.call(RunsService.getRun, { ref });
     if (!isProblem<CallFailure>(found) && found.run?.hasIncident) throw new Error(`not ended: ${name} has an incident`);
   }
 
   /** Goes on until the engine no longer has the run, because the failure may arrive late. No history could start it again. */
   async #retry({ name }: Run, ref: RunRef): Promise<void> {
-    for (; ; await this.#pause(RETRY_MS)) {
-      const result = await this.#call(RunsService.retryRun, { ref, fromStep: '' });
+    for (; ; await this.#client.pause(RETRY_MS)) {
+      const result = await this.#client.call(RunsService.retryRun, { ref, fromStep: '' });
       if (isProblem<CallFailure>(result)) {
         if (!PASSING.has(result.code)) return;
       } else if (result.run?.state === RunState.RUN_STATE_FAILED) throw new Error(`not retried: ${name} keeps its incident`);
@@ -246,46 +223,6 @@ export class Workload implements Part {
 
   async #forEachPlan(call: (plan: Plan) => Promise<unknown>): Promise<void> {
     await this.#world.settled(Promise.all(this.#model.plans.map(call)), 'no answer: a call about a schedule');
-  }
-
-  /** Repeats a call until it is confirmed. The waits of the world limit that. `taken` is returned for ALREADY_EXISTS. */
-  async #insist<Request, Response, Taken = never>(
-    method: ChannelMethod<Request, Response>,
-    request: Request,
-    taken?: Taken,
-  ): Promise<Response | Taken> {
-    for (; ; await this.#pause(REPEAT_MS)) {
-      const result = await this.#call(method, request);
-      if (!isProblem<CallFailure>(result)) return result;
-      if (result.code === status.ALREADY_EXISTS && taken !== undefined) return taken;
-      if (!PASSING.has(result.code)) throw new Error(`refused: ${method.path}: ${result.problem}`);
-    }
-  }
-
-  async #call<Request, Response>(method: ChannelMethod<Request, Response>, request: Request): Promise<Response | CallFailure> {
-    const result = await this.#channel()?.call(method, request, { timeoutMs: CALL_MS_MAX });
-    if (isProblem<CallFailure>(result)) this.#tell(`${method.path}: ${result.problem}`);
-    return result ?? { code: status.UNAVAILABLE, problem: 'no gateway is ready', isUnwritten: true, isAnswer: false };
-  }
-
-  #channel(): Channel | undefined {
-    return this.#phase === 'offline' ? undefined : this.#anyChannel();
-  }
-
-  get #nowMs(): number {
-    return SIM_EPOCH_MS + Math.floor(this.#world.nowMs);
-  }
-
-  #pause(forMs: number): Promise<void> {
-    return new Promise((resolve) => void this.#world.cluster.scheduler.at(this.#world.nowMs + forMs, resolve));
-  }
-
-  #spawn(work: Promise<unknown>): void {
-    work.catch((error: Error) => this.#world.fail(error));
-  }
-
-  #tell(text: string): void {
-    this.#world.cluster.story.push(`${Math.round(this.#world.nowMs)} client: ${text}`);
   }
 }
 

@@ -1,11 +1,18 @@
-/** Checks jobs, ids and schedules against their model. Seeds take the stages in turn. */
+/** Checks jobs, ids, schedules and the calls of runs against their models. Seeds take the stages in turn. */
 import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
 import type { Outcome } from '../simulation.ts';
-import { type StageName, stages } from './stages.ts';
+import { stages } from './stages.ts';
+import { walkStages } from './walk-stages.ts';
 
-const STAGE_NAMES = Object.keys(stages) as readonly StageName[];
+const { fleet, ...others } = stages;
+/** The fixed seed of the tests takes the last one. */
+const STAGES = { ...others, ...walkStages, fleet };
+
+export type StageName = keyof typeof STAGES;
+
+const STAGE_NAMES = Object.keys(STAGES) as readonly StageName[];
 
 /** Equal seeds go the same way. */
 export function runSeed(seed: number, stage = STAGE_NAMES[seed % STAGE_NAMES.length] as StageName): Promise<Outcome> {
-  return stages[stage](createSeededRandom(seed));
+  return STAGES[stage](createSeededRandom(seed));
 }

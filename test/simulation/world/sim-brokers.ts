@@ -23,6 +23,7 @@ import { createSimDisk, type SimDisk } from '../../../broker/src/shell/platform/
 import { createSimNetwork, type SimNetwork } from '../../../broker/src/shell/platform/simulated/sim-network.ts';
 import { createSimPlatform, type SimPlatform } from '../../../broker/src/shell/platform/simulated/sim-platform.ts';
 import { createSimScheduler, type SimScheduler } from '../../../broker/src/shell/platform/simulated/sim-scheduler.ts';
+import type { ExportingReplica } from './sim-history.ts';
 import { StoreSpace } from './store-space.ts';
 import type { Machines } from './world.ts';
 
@@ -97,6 +98,8 @@ export class SimBrokers implements Machines {
   partsOf: (member: number) => readonly Part[] = () => [];
   /** Called when a process refuses to start, or stops for good. Returns whether that is expected; then the member is switched off. */
   refused: (member: number, reason: string) => boolean = () => false;
+  /** The history that the gateways query, from their next start on. */
+  readModel: GatewayContext['readModel'];
   /** Members that do not start. */
   readonly switchedOff = new Set<number>();
   readonly #random: Random;
@@ -172,6 +175,16 @@ export class SimBrokers implements Machines {
   /** The replicas of a broker. */
   replicas(node: number): readonly Partition[] {
     return this.#machine(node).member?.replicas.partitions ?? [];
+  }
+
+  /** The replicas of all brokers, with their logs. */
+  get exporting(): readonly ExportingReplica[] {
+    return this.nodes.flatMap((node) =>
+      this.replicas(node).flatMap((partition) => {
+        const source = this.#machine(node).sources.get(partition.id);
+        return source === undefined ? [] : { partition, source };
+      }),
+    );
   }
 
   /**
@@ -376,6 +389,7 @@ export class SimBrokers implements Machines {
       clock,
       timers,
       random,
+      readModel: this.readModel,
     };
     return createGatewayContext(options, createSharedAbort().signal);
   }

@@ -19,6 +19,9 @@ import { JobReporter, type LogLevel, warnOfSentFields } from './job-reporter.ts'
 import type { Lease } from './lease.ts';
 import { ProgressWriter } from './progress-writer.ts';
 
+/** The client sends what options have under this key, so that a full broker knows the job as a part of accepted work. */
+const CALLER = Symbol.for('millrace.caller');
+
 /** How long a waiting handler stays in the worker at most, in milliseconds. */
 const STAY_MS_MAX = 2_000;
 
@@ -97,7 +100,14 @@ export class JobRun implements AttemptScope {
 
   get enqueue(): AttemptScope['enqueue'] {
     const client = clients.get(this.gateway);
-    return client?.enqueue.bind(client);
+    if (client === undefined) return undefined;
+    // The worker's edition decides, also if its client has none.
+    const ofEdition = this.stepRules.edition === undefined ? {} : { [Symbol.for('millrace.latestWins')]: true };
+    return (job, variables, options) => {
+      const caller = { callerJobKey: BigInt(this.#raw.key), callerLeaseToken: this.#held.lease.token };
+      const ofHandler = { ...options, ...ofEdition, [CALLER]: caller };
+      return client.enqueue(job, variables, ofHandler);
+    };
   }
 
   get stepRules(): StepRules {

@@ -40,7 +40,7 @@ export function enqueueStep(
 function optionsOf(stepId: string, given: EnqueueOptions, defaults: EnqueueOptions, ofCaller: EnqueueOptions): EnqueueOptions {
   // The step may run twice. A hash has a fixed length, and does not show the step's key.
   const once = { id: `step:${createHash('sha256').update(stepId).digest('base64url')}`, ifExists: 'keep', keepId: '24h' } as const;
-  const isNamed = (given.id ?? given.sequence ?? given.ifExists ?? given.debounce ?? defaults.debounce) !== undefined;
+  const isNamed = (given.id ?? given.requestId ?? given.sequence ?? given.ifExists ?? given.debounce ?? defaults.debounce) !== undefined;
   const end = ofCaller.onExhausted && { onExhausted: given.onExhausted ?? defaults.onExhausted ?? ofCaller.onExhausted };
   return { ...given, ...end, ...(!isNamed && once), tenantId: given.tenantId ?? defaults.tenantId ?? ofCaller.tenantId };
 }

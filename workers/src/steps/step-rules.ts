@@ -10,10 +10,12 @@ export class StepRules {
   readonly trial: 'replay each step' | 'dry' | undefined;
   /** The default for the jobs that the handler calls or enqueues. */
   readonly onExhausted: 'fail' | undefined;
+  readonly edition: Edition | undefined;
 
   constructor({ isStrict, trial, edition }: { isStrict: boolean; trial?: StepRules['trial']; edition?: Edition | undefined }) {
     this.isStrict = isStrict;
     this.trial = trial;
+    this.edition = edition;
     this.onExhausted = edition && 'fail';
   }
 

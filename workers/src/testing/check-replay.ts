@@ -1,5 +1,5 @@
 /** Replays the journals of open runs against new code, before that is deployed. */
-import { type Client, type JobDefinition, MillraceError, parseJson, type RunSummary, type Runs } from '@millrace/client';
+import { type JobDefinition, MillraceError, parseJson, type RunSummary, type Runs } from '@millrace/client';
 import { GatewayError } from '../connection/gateway.ts';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { codecInterceptor } from '../interceptors/codec.ts';
@@ -43,7 +43,7 @@ export interface ReplayReport {
  * const { departures } = await checkReplay(client, 'charge-card', chargeCard);
  */
 export async function checkReplay<V = Variables, C extends object = DurableContext>(
-  { runs }: Pick<Client, 'runs'>,
+  { runs }: { readonly runs: Omit<Runs, 'delete' | 'deleteAll'> },
   job: string | JobDefinition<V, unknown, unknown>,
   handler: AcceptedHandler<V, object, C>,
   { use = [], codec, timeout = '1m' }: CheckReplayOptions = {},
@@ -79,7 +79,7 @@ function unlessEnded(error: unknown): undefined {
 }
 
 function deliveryOf(
-  runs: Runs,
+  runs: Pick<Runs, 'outcomes'>,
   run: RunSummary,
   stored: Awaited<ReturnType<Runs['journal']>>,
   hasCodec: boolean,

@@ -82,6 +82,7 @@ class LoggedOutcomes {
     else if (valueType === 'PROCESS_INSTANCE' && key === value.processInstanceKey)
       this.#instances.set(key, { state: stateAfter(intent), isJob: this.#jobDefinitions.has(value.processDefinitionKey) });
     else if (valueType === 'RUN' && intent === 'FAILED') this.#failures.set(key, value.errorMessage);
+    else if (valueType === 'RUN' && (intent === 'LINKED' || intent === 'DELETED')) this.#instances.delete(key);
     else if (valueType === 'INCIDENT') void (intent === 'RESOLVED' ? this.#incidents.delete(key) : this.#incidents.set(key, value));
     else if (valueType === 'VARIABLE' && value.scopeKey === value.processInstanceKey) this.#applyVariable(intent, value);
   }

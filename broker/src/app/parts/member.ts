@@ -130,6 +130,7 @@ function localReplicas(
     platform,
     timeZone: config.timeZone,
     resetsLogTime: config.resetLogTime === 'on',
+    failedRunKeepMs: config.keep.keepMs,
     instanceLimits: instanceLimitsOf(config),
     budgets: limits && { memory: new MemoryBudget(memoryBudgetBytes(limits, processes), log), disk: new DiskClaims(processes) },
     onClockMove: controlledClock && ((listener: () => void) => controlledClock.onMove(listener)),

@@ -2,7 +2,9 @@
  * Finds the commands that are due: timers, job time-outs, retry backoffs, the end of buffered
  * messages and of remembered requests, repeated requests to other partitions, and the end of a change of the routing.
  */
+
 import type { AnyCommand } from '../protocol/record.ts';
+import { lastingRequest } from '../protocol/values/lasting-request.ts';
 import { dueCommand } from './state/resending.ts';
 import type { State } from './state/state.ts';
 
@@ -34,10 +36,14 @@ export function dueCommands(
     for (const key of index.due(untilMs, max)) commands.push(dueCommand('JOB', 'RECUR_AFTER_BACKOFF', key));
   const messageKeys = state.messages.deadlines.due(untilMs, max);
   if (messageKeys.length > 0) commands.push({ valueType: 'MESSAGE_BATCH', intent: 'EXPIRE', key: -1, value: { messageKeys } });
+  const keys = state.lastingRequests.deadlines.due(untilMs, max);
+  if (keys.length > 0)
+    commands.push({ valueType: 'LASTING_REQUEST', intent: 'FORGET', key: -1, value: lastingRequest.codec.complete({ keys }) });
   if ([state.jobs.lanes.returns, state.permitPools.schedule].some((due) => (due.next() ?? Number.POSITIVE_INFINITY) <= untilMs))
     commands.push(dueCommand('JOB_PERMIT', 'SETTLE', -1));
   for (const index of state.repeatIndexes) commands.push(...index.commands(nowMs, max, lostBeforeMs));
   if (state.routing.settling.due(untilMs, 1).length > 0) commands.push(dueCommand('ROUTING', 'SETTLE', -1));
+  if ((state.failedRuns.expiries.next() ?? Number.POSITIVE_INFINITY) <= untilMs) commands.push(dueCommand('FAILED_RUN', 'EXPIRE', -1));
   if (state.requestAges.some((ages) => (ages.next() ?? Number.POSITIVE_INFINITY) <= untilMs))
     commands.push({ valueType: 'REQUEST_BATCH', intent: 'EXPIRE', key: -1, value: { atMs: nowMs } });
   return commands;

@@ -108,6 +108,25 @@ export class Engine {
     return undefined;
   }
 
+  /** Answers a command that `isRead`. The state stays as it is, also in its stored form, and the step has no records. */
+  read(command: AnyRecord): Step {
+    this.#models.trim(this.#modelBytesMax);
+    const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
+    this.state.undoLog.begin();
+    try {
+      this.#run(p);
+      this.state.residency.check();
+    } catch (fault) {
+      const missing = this.state.residency.takeMissing();
+      p.answers.length = 0;
+      if (missing !== undefined) return { records: [], followUps: [], answers: [], effects: [], missing };
+      p.reject(unexpected(command, fault instanceof Error ? fault.message : String(fault)));
+    } finally {
+      this.#undo();
+    }
+    return { records: [], followUps: [], answers: p.answers, effects: [], missing: undefined };
+  }
+
   /**
    * Returns the rejection of a command that the feature level does not allow. Such a command must not be appended,
    * because a replica with an older build could not read it. `comingLevel`: that of a PARTITION CONFIGURE which will be
@@ -250,9 +269,8 @@ export class Engine {
     });
     if (command.valueType === 'SCHEDULE' && command.intent === 'TRIGGER') skipFailedTime(p, command.key, message);
     this.state.partition.commitKeys();
-    const unexpected = `Expected to process command '${command.intent}' without errors, but an unexpected error occurred: ${message}`;
     if (fault instanceof OversizedRecord) p.reject(rejection('EXCEEDED_BATCH_RECORD_SIZE', message));
-    else p.reject(fault instanceof RecordAboveLevel ? rejection('INVALID_STATE', message) : rejection('PROCESSING_ERROR', unexpected));
+    else p.reject(fault instanceof RecordAboveLevel ? rejection('INVALID_STATE', message) : unexpected(command, message));
     return {
       records: p.records,
       followUps: [],
@@ -261,6 +279,13 @@ export class Engine {
       missing: undefined,
     };
   }
+}
+
+function unexpected({ intent }: AnyRecord, message: string): Rejection {
+  return rejection(
+    'PROCESSING_ERROR',
+    `Expected to process command '${intent}' without errors, but an unexpected error occurred: ${message}`,
+  );
 }
 
 function followUpRecord(p: Processing, command: AnyCommand): AnyRecord {

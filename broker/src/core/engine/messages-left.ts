@@ -31,7 +31,7 @@ const UNKNOWN = { searchedEra: 0, heldHashes: [] };
 export class MessagesLeft {
   readonly #state: State;
   readonly #config: EngineConfig;
-  #texts: { readonly era: number; readonly search: HeldTextSearch } | undefined;
+  #texts: { readonly era: number; readonly search: ReturnType<typeof searchTextsOfOthers> } | undefined;
   #strays: { readonly list: FleetList; readonly search: HeldTextSearch } | undefined;
 
   constructor({ state, config }: { readonly state: State; readonly config: EngineConfig }) {

@@ -16,8 +16,8 @@ export function missingRowsOf(state: State, records: readonly AnyRecord[]): Miss
 }
 
 /** Returns the first `max` paged-out rows of each table that are due. They become commands only when they are in memory. */
-export function missingDueRows({ timers, jobs, messages }: State, nowMs: number, max: number): MissingRows | undefined {
-  const rows = [timers.paged, jobs.pagedDelays, messages.paged]
+export function missingDueRows({ timers, jobs, messages, lastingRequests }: State, nowMs: number, max: number): MissingRows | undefined {
+  const rows = [timers.paged, jobs.pagedDelays, messages.paged, lastingRequests.paged]
     .filter(({ dates }) => dates.firstRank <= nowMs)
     .map(({ table, dates }) => ({ table: table.id, keys: dates.range(Number.NEGATIVE_INFINITY, nowMs, max) }));
   return rows.length === 0 ? undefined : { keys: [], queues: [], rows };

@@ -35,6 +35,10 @@ export interface EngineConfig {
   readonly callDepthMax: number;
   /** Whether new runs are plain where they can be; see `enqueue/README.md`. Brokers set it. Without it, an engine is their oracle. */
   readonly hasPlainRuns?: boolean;
+  /** The longest time that a failed run stays, ms. Default: 30 days. */
+  readonly failedRunKeepMs?: number | undefined;
+  /** What the failed runs may weigh. Default: see `enqueue/failed-runs.ts`. */
+  readonly failedRunBytesMax?: number;
   /** The feature levels of the build. Default: those of this one. */
   readonly levels?: FeatureLevels | undefined;
 }
@@ -111,6 +115,8 @@ export class Processing {
   #evaluationSteps = 0;
   readonly queue: AnyCommand[] = [];
   readonly answers: EngineAnswer[] = [];
+  /** The latest answer to a command, also if nobody waits for it, as after a change of the leader. */
+  lastAnswer: unknown;
   readonly effects: Effect[] = [];
   /** The command of the log that started this step. */
   readonly command: AnyRecord;
@@ -253,6 +259,7 @@ export class Processing {
 
   /** Answers the client that sent the current command, if there is one. The client of the step may wait for another answer. */
   answer<T extends ValueTypeName>(record: RecordOf<T>): void {
+    this.lastAnswer = record;
     this.answerTo(this.#requestId, record);
   }
 

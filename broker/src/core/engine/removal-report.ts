@@ -6,6 +6,8 @@ import type { State } from './state/state.ts';
 export interface RemovalReport {
   readonly instances: number;
   readonly messages: number;
+  /** A broker of an earlier release reports none. */
+  readonly failedRuns?: number;
   /** Whether it hashes correlation keys only over the partitions that stay, asks no former one, and sends no start to one. */
   readonly isSettled: boolean;
   readonly isClosed: boolean;
@@ -41,6 +43,7 @@ export function removalReport(state: State, partition: number): RemovalReport {
   return {
     instances: instanceCount(state),
     messages: state.messages.table.size,
+    failedRuns: state.failedRuns.totals.count,
     isSettled: open !== undefined && isSettled(state, open),
     isClosed: open?.isClosed === true,
     hasOpenRequests: open !== undefined && hasOpenRequests(state, partition, open.partitionCount),

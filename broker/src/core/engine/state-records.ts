@@ -89,6 +89,7 @@ export function pageRecords(rows: readonly PageRow[], moment: Moment): Records {
 const ROW_EVENTS = new Map<number, readonly [ValueTypeName, string]>([
   [TABLES.creations, ['PROCESS_INSTANCE_CREATION', 'CREATED']],
   [TABLES.incidents, ['INCIDENT', 'CREATED']],
+  [TABLES['journal-entries'], ['JOURNAL_ENTRY', 'SETTLED']],
   [TABLES.timers, ['TIMER', 'CREATED']],
   [TABLES.messages, ['MESSAGE', 'PUBLISHED']],
   [TABLES['message-subscriptions'], ['MESSAGE_SUBSCRIPTION', 'CREATED']],

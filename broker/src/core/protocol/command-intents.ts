@@ -33,7 +33,7 @@ export const commandIntents = {
   VARIABLE_DOCUMENT: ['UPDATE'],
   PROCESS_INSTANCE_CREATION: ['CREATE', 'CREATE_WITH_AWAITING_RESULT', 'ENQUEUE'],
   INSTANCE_WATCH: ['WATCH', 'GET'],
-  RUN: ['GET', 'CANCEL', 'RETRY', 'FREE', 'LINK', 'ADVANCE', 'SEND', 'GET_JOURNAL'],
+  RUN: ['GET', 'CANCEL', 'RETRY', 'FREE', 'LINK', 'ADVANCE', 'SEND', 'GET_JOURNAL', 'REFER', 'DELETE'],
   ERROR: [],
   PROCESS_INSTANCE_RESULT: [],
   PROCESS: [],
@@ -43,6 +43,7 @@ export const commandIntents = {
   DECISION_EVALUATION: ['EVALUATE'],
   PROCESS_INSTANCE_MODIFICATION: ['MODIFY'],
   ESCALATION: [],
+  FAILED_RUN: ['EXPIRE', 'GET'],
   OBJECT_REFERENCE: [],
   PLAIN_RUN: [],
   SIGNAL_SUBSCRIPTION: [],
@@ -79,6 +80,7 @@ export const commandIntents = {
   LINKED_CLUSTER: ['CONTINUE'],
   FLEET_DELIVERY: ['RETRY', 'RECEIVE', 'ACKNOWLEDGE', 'HAND_OVER', 'MOVE_BUFFER', 'ASK', 'INVITE', 'DECLINE', 'START_ELSEWHERE'],
   REQUEST_BATCH: ['EXPIRE'],
+  LASTING_REQUEST: ['FORGET'],
   TIMELINE: ['NOTE_CAUSES', 'RESUME', 'QUIESCE'],
   JOB_LIMIT: ['SET', 'REMOVE', 'DISTRIBUTE_SET', 'DISTRIBUTE_REMOVE'],
   JOB_LIMIT_KEY: [],
@@ -118,3 +120,8 @@ export const commandIntents = {
 export type CommandIntent<T extends ValueTypeName> = (typeof commandIntents)[T][number];
 /** What can be stated of a value type. */
 export type EventIntent<T extends ValueTypeName> = Exclude<Intent<T>, CommandIntent<T>>;
+
+/** Whether a command changes nothing, so that the leader answers it without the log. Older leaders write it all the same. */
+export function isRead({ valueType, intent }: { readonly valueType: string; readonly intent: string }): boolean {
+  return valueType === 'RUN' || valueType === 'FAILED_RUN' ? intent === 'GET' || intent === 'GET_JOURNAL' : valueType === 'KEY_LOOKUP';
+}

@@ -45,6 +45,9 @@ export function jobTypeOfProcess(processId: string): string {
 /** The feature level of runs that can fail, be replaced, wait for each other, and be addressed. */
 export const RUNS_LEVEL = 4;
 
+/** The feature level from which a call follows the runs of its id or sequence to a former partition. */
+export const LINES_LEVEL = 5;
+
 /** The runs of a sequence share a business id, which begins with this. It is also their `idScope`, so a sequence spans job types. */
 export const SEQUENCE_PREFIX = 'millrace:sequence:';
 

@@ -60,8 +60,10 @@ export function withoutMoveRemark(problem: string): string {
 }
 
 /** Zeebe's protocol cannot give a job back, so our workers send a failure with this message when they have no job stream. */
+export const GIVEN_BACK = 'given back by the worker';
+
 export function saysGivenBack(errorMessage: string): boolean {
-  return errorMessage === 'given back by the worker';
+  return errorMessage === GIVEN_BACK;
 }
 
 /** A target of a move that cannot read the rows, because its level is lower, answers as if the move had been called off. */

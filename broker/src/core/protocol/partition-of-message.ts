@@ -9,6 +9,14 @@
  * from which it differs for everything beyond ASCII. The empty key belongs to partition 1.
  */
 export function partitionOfMessage(correlationKey: string, partitionCount: number): number {
+  return partitionOfHash(messageHash(correlationKey), partitionCount);
+}
+
+export function partitionOfHash(hash: number, partitionCount: number): number {
+  return Math.abs(hash % partitionCount) + 1;
+}
+
+export function messageHash(correlationKey: string): number {
   let hash = 0;
   for (let index = 0; index < correlationKey.length; index++) {
     const point = correlationKey.codePointAt(index) ?? 0;
@@ -19,7 +27,7 @@ export function partitionOfMessage(correlationKey: string, partitionCount: numbe
     if (point > 0xffff) index++;
     hash = hashBytes(hash, isLoneSurrogate(point) ? REPLACEMENT : point);
   }
-  return Math.abs(hash % partitionCount) + 1;
+  return hash;
 }
 
 /** What encoders put in the place of half a surrogate pair. */

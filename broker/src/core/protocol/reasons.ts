@@ -21,6 +21,7 @@ export type Reason =
   | { readonly name: 'FLEET_CHANGED' }
   | { readonly name: 'NO_LEADERS' }
   | { readonly name: 'NOT_WRITTEN' }
+  | { readonly name: 'ALLOWANCE_USED_UP' }
   | { readonly name: 'HELD_ELSEWHERE' }
   | { readonly name: 'PAUSED' | 'OTHER_SETTINGS' }
   | { readonly name: 'OLD_EPOCH' | 'NEW_EPOCH'; readonly epoch?: number }

@@ -37,8 +37,19 @@ export const HELD_HASHES_MAX = 2_000;
 const WEIGHTED_ERAS = 2 ** 30;
 const NAMED_CLUSTER = /^@(\d|1[0-5]):/;
 
+/** All of a text that decides about its owner. */
+export interface HashedText {
+  readonly hash: number;
+  /** -1: it names none. */
+  readonly namedCluster: number;
+}
+
+export function hashed(text: string | HashedText): HashedText {
+  return typeof text === 'string' ? { hash: hashOf(text), namedCluster: Number(NAMED_CLUSTER.exec(text)?.[1] ?? -1) } : text;
+}
+
 /** The id of the cluster that owns a text; -1 if no cluster is active. A text such as `@3:a7f2` belongs to cluster 3 while that is active. */
-export function ownerOf(list: TextHolders, text: string): number {
+export function ownerOf(list: TextHolders, text: string | HashedText): number {
   return ownerIn(ownerSet(list), list.ownerWeights, text);
 }
 
@@ -141,7 +152,7 @@ function has(set: number, clusterId: number): boolean {
 }
 
 /** Rendezvous hashing (Thaler and Ravishankar, 1998): a change of the set moves only texts of the clusters that come or go. */
-function ownerIn(set: number, weights: Weights, text: string): number {
+function ownerIn(set: number, weights: Weights, text: string | HashedText): number {
   const order = orderOf(text, weights);
   let owner = -1;
   for (let id = 0; set >>> id > 0; id++) if (has(set, id) && (owner < 0 || order(id, owner) < 0)) owner = id;
@@ -149,9 +160,8 @@ function ownerIn(set: number, weights: Weights, text: string): number {
 }
 
 /** Returns a function that sorts cluster ids for a text, the owner first. No two are level, and the one that the text names leads. */
-export function orderOf(text: string, weights: Weights): (oneId: number, otherId: number) => number {
-  const named = Number(NAMED_CLUSTER.exec(text)?.[1] ?? -1);
-  const hash = hashOf(text);
+export function orderOf(text: string | HashedText, weights: Weights): (oneId: number, otherId: number) => number {
+  const { hash, namedCluster: named } = hashed(text);
   const scoreOf = (id: number): number => mix(hash ^ mix(id + 1));
   return (one, other) =>
     Number(other === named) - Number(one === named) ||

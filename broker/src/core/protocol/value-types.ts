@@ -7,6 +7,7 @@ import type { Field, FieldValue } from './field.ts';
 import { batchOperation } from './values/batch-operation.ts';
 import { decision, decisionEvaluation, decisionRequirements } from './values/decision.ts';
 import { deployment, form, process, resource, resourceDeletion } from './values/deployment.ts';
+import { failedRun } from './values/failed-run.ts';
 import { fleet, fleetCopy } from './values/fleet.ts';
 import { historyDeletion } from './values/history-deletion.ts';
 import { error, incident } from './values/incident.ts';
@@ -16,6 +17,7 @@ import { job, jobBatch, jobGiveBack, userTask } from './values/job.ts';
 import { jobLimit, jobLimitKey, jobLimitUse, jobPermit } from './values/job-limit.ts';
 import { jobProgress } from './values/job-progress.ts';
 import { journal, journalEntry } from './values/journal.ts';
+import { lastingRequest } from './values/lasting-request.ts';
 import { fleetDelivery, linkedCluster } from './values/linked-cluster.ts';
 import {
   forwardedCommand,
@@ -100,6 +102,7 @@ export const valueTypes = {
   KEY_LOOKUP: keyLookup,
   INSTANCE_WATCH: instanceWatch,
   RUN: run,
+  FAILED_RUN: failedRun,
   PLAIN_RUN: plainRun,
   OBJECT_REFERENCE: objectReference,
   RESOURCE: resource,
@@ -118,6 +121,7 @@ export const valueTypes = {
   LINKED_CLUSTER: linkedCluster,
   FLEET_DELIVERY: fleetDelivery,
   REQUEST_BATCH: requestBatch,
+  LASTING_REQUEST: lastingRequest,
   TIMELINE: timeline,
   JOURNAL: journal,
   JOURNAL_ENTRY: journalEntry,

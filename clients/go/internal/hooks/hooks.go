@@ -12,6 +12,9 @@ import (
 // ReplayEachStep is a key in the context of a worker's Run. With any value, handlers are replayed between two steps.
 type ReplayEachStep struct{}
 
+// Edition is a key in the context of a step that enqueues. Its value is the edition of the worker, which may not be that of its client.
+type Edition struct{}
+
 // Workers has a [Worker] as the value for each one that runs in this process. The test kit waits for them.
 var Workers sync.Map
 
@@ -44,6 +47,12 @@ type Pinned struct {
 
 // Encoded are variables that the codec of a job has written, so the client sends them as they are.
 type Encoded string
+
+// Caller is the job whose handler enqueues another. Its zero value is its key in the context of that call.
+type Caller struct {
+	JobKey     int64
+	LeaseToken string
+}
 
 // Later is the result of a handler whose job another program completes.
 type Later struct{}

@@ -82,6 +82,8 @@ __all__ = [
     "DecisionRequirementsInfo",
     "DecisionRequirementsMetadata",
     "DeleteResourceResponse",
+    "DeleteRunResponse",
+    "DeleteRunsResponse",
     "DeployResourceResponse",
     "Deployment",
     "DeploymentWarning",
@@ -197,6 +199,7 @@ __all__ = [
     "ResumeProcessResponse",
     "ResumeScheduleResponse",
     "RetryRunResponse",
+    "RetryRunWithResponse",
     "RetryRunsResponse",
     "Run",
     "RunFilter",
@@ -211,6 +214,7 @@ __all__ = [
     "ScheduleRun",
     "ScheduleRunState",
     "ScheduleSettings",
+    "ScheduleTags",
     "SearchBatchOperationItemsResponse",
     "SearchBatchOperationsResponse",
     "SearchCorrelatedMessageSubscriptionsResponse",
@@ -1514,7 +1518,9 @@ class RunTags:
     """The tags of a run."""
 
     values: Sequence[str] = ()
-    """At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter."""
+    """At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+    letters, digits, '_', '-', ':' and '.', beginning with a letter.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -1552,20 +1558,37 @@ class EnqueueJobRequest:
     that an older gateway, which would ignore the field, refuses it.
     """
     if_exists: IfExists | None = None
-    """Needs an id, and no debounce. From feature level 4, as are the following fields."""
+    """Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+    debounce: the id then has one pending run, whose input, time and options the latest call sets.
+    """
     at: datetime | None = None
     """When workers get the job. A time in the past means now. With `delay`, the later time counts."""
     tags: RunTags | None = None
     """Runs can be found by them. Default (absent): none."""
     sequence: str | None = None
     """Runs of a tenant with the same value, of any type, run one at a time in the order of their
-    confirmation. 1 to 200 characters. It excludes an id.
+    confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
     """
     debounce_max: Duration | None = None
-    """Needs a debounce. Further calls delay the job until at most so long after the first."""
+    """Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+    with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+    """
     queue: str | None = None
     """The runs of a queue share a limit and a suspension, which are set as those of the job type
     `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
+    """
+    lasting_request: bool | None = None
+    """True: the cluster remembers the request id for 24 hours, together with the type, the id and the
+    sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+    and not 1000.
+    """
+    caller_job_key: int | None = None
+    """For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+    disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+    """
+    caller_lease_token: str | None = None
+    """The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+    is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
     """
 
 
@@ -1994,9 +2017,9 @@ class Run:
     sequence: str
     """Empty if it is in none."""
     input: dict[str, Any] | None = None
-    """An object. Absent in lists, and for a caller who may not read it."""
+    """An object. Absent in lists without `with_data`, and for a caller who may not read it."""
     result: dict[str, Any] | None = None
-    """An object. Only of a completed run, and not in lists."""
+    """An object. Only of a completed run, and in lists only with `with_data`."""
     error: str | None = None
     """The message of its last failure, unless it has completed."""
     has_incident: bool
@@ -2019,6 +2042,8 @@ class Run:
     """True: it was canceled or has failed for good, and ends when its steps are undone. Not in lists."""
     unread_messages: int | None = None
     """The messages in its mailbox, if it has any. Not in lists."""
+    started_at: datetime | None = None
+    """When a worker first got it. Only from GetRun and in lists, and only with the history."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2046,15 +2071,31 @@ class RetryRunResponse:
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
+class RetryRunWithResponse:
+    """The retried run."""
+
+    run: Run
+    """As it is after the retry."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class DeleteRunResponse:
+    """Whether there was a run."""
+
+    deleted: bool
+    """False: there was none, or it was deleted before."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
 class RunFilter:
     """Selects runs. All conditions must hold, and an empty field is none."""
 
     types: Sequence[str] = ()
-    """Any of these job types."""
+    """Any of these job types, at most 1,000."""
     states: Sequence[RunState] = ()
     """Any of these states."""
     tags: Sequence[str] = ()
-    """All of these tags."""
+    """All of these tags, at most 10."""
     before: datetime | None = None
     """Enqueued before this time."""
     tenant_id: str | None = None
@@ -2120,6 +2161,18 @@ class RetryRunsResponse:
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
+class DeleteRunsResponse:
+    """What became of one page."""
+
+    count: int
+    """Runs that were deleted."""
+    skipped: int
+    """Runs with a child that has not ended."""
+    next_page_token: str
+    """Empty after the last page."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
 class SendToRunResponse:
     """The run that has got the message."""
 
@@ -2127,6 +2180,14 @@ class SendToRunResponse:
     """Its key."""
     enqueued: bool
     """True: this call has started it."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ScheduleTags:
+    """The tags of a schedule's runs."""
+
+    values: tuple[str, ...] = ()
+    """As in RunTags."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2173,6 +2234,12 @@ class ScheduleSettings:
     """Pauses the schedule when a run fails for good. Default: it goes on."""
     queue: str | None = None
     """Only with `job_type`: the queue of its runs, as in EnqueueJobRequest."""
+    tags: ScheduleTags | None = None
+    """Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none."""
+    wait_when_suspended: bool | None = None
+    """Only with `job_type`. True: while that type or its queue is suspended, a run starts and waits like
+    an enqueued one. From feature level 5. Default: the time is dropped.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -4630,6 +4697,9 @@ class Api:
         sequence: str | None = None,
         debounce_max: Duration | None = None,
         queue: str | None = None,
+        lasting_request: bool | None = None,
+        caller_job_key: int | None = None,
+        caller_lease_token: str | None = None,
     ) -> EnqueueJobResponse:
         """Enqueues a job. The first job of a type deploys its process, which needs no permission to deploy.
 
@@ -4655,16 +4725,25 @@ class Api:
             request_part: Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
                 tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
                 that an older gateway, which would ignore the field, refuses it.
-            if_exists: Needs an id, and no debounce. From feature level 4, as are the following fields.
+            if_exists: Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+                debounce: the id then has one pending run, whose input, time and options the latest call sets.
             at: When workers get the job. A time in the past means now. With `delay`, the later time counts.
             tags: Runs can be found by them. Default (absent): none.
             sequence: Runs of a tenant with the same value, of any type, run one at a time in the order of their
-                confirmation. 1 to 200 characters. It excludes an id.
-            debounce_max: Needs a debounce. Further calls delay the job until at most so long after the first.
+                confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
+            debounce_max: Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+                with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
             queue: The runs of a queue share a limit and a suspension, which are set as those of the job type
                 `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
+            lasting_request: True: the cluster remembers the request id for 24 hours, together with the type, the id and the
+                sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+                and not 1000.
+            caller_job_key: For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+                disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+            caller_lease_token: The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+                is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
         """
-        return await self._caller.call(_CALL_ENQUEUE_JOB, type, variables, tenant_id, request_id, id, keep_id, delay, debounce, options, request_part, if_exists, at, tags, sequence, debounce_max, queue)
+        return await self._caller.call(_CALL_ENQUEUE_JOB, type, variables, tenant_id, request_id, id, keep_id, delay, debounce, options, request_part, if_exists, at, tags, sequence, debounce_max, queue, lasting_request, caller_job_key, caller_lease_token)
 
     async def enqueue_jobs(
         self,
@@ -4947,6 +5026,43 @@ class Api:
         """
         return await self._caller.call(_CALL_RETRY_RUN, ref, from_step)
 
+    async def retry_run_with(
+        self,
+        ref: RunRef,
+        *,
+        from_step: str | None = None,
+        input: Record | None = None,
+        if_states: Sequence[RunState] = (),
+    ) -> RetryRunWithResponse:
+        """Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
+        own so that an older gateway refuses it.
+
+        Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
+        run is waiting, running, sleeping or being undone.
+
+        Args:
+            ref: Required.
+            from_step: As in RetryRunRequest.
+            input: An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
+                input stays.
+            if_states: The run must be in one of these states. Default (empty): in any.
+        """
+        return await self._caller.call(_CALL_RETRY_RUN_WITH, ref, from_step, input, if_states)
+
+    async def delete_run(
+        self,
+        ref: RunRef,
+    ) -> DeleteRunResponse:
+        """Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
+        stays taken as long as it would have. From feature level 5.
+
+        Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
+
+        Args:
+            ref: Required.
+        """
+        return await self._caller.call(_CALL_DELETE_RUN, ref)
+
     async def list_runs(
         self,
         *,
@@ -4954,16 +5070,19 @@ class Api:
         page_size: int | None = None,
         page_token: str | None = None,
         changed_since: datetime | None = None,
+        with_data: bool | None = None,
     ) -> ListRunsResponse:
-        """Lists runs without their inputs and results, the newest first.
+        """Lists runs, the newest first.
 
         Args:
             filter: Default (absent): all of the default tenant.
             page_size: At most 500. Default (0): 100.
             page_token: The `next_page_token` of the last response. Default (empty): the first page.
             changed_since: Only runs whose `changed_at` is at least this.
+            with_data: True: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
+                least one run. An older gateway returns runs without an input.
         """
-        return await self._caller.call(_CALL_LIST_RUNS, filter, page_size, page_token, changed_since)
+        return await self._caller.call(_CALL_LIST_RUNS, filter, page_size, page_token, changed_since, with_data)
 
     def iter_runs(
         self,
@@ -4971,9 +5090,10 @@ class Api:
         filter: RunFilter | None = None,
         page_size: int | None = None,
         changed_since: datetime | None = None,
+        with_data: bool | None = None,
     ) -> AsyncIterator[Run]:
         """Iterates over the `runs` of all pages of `list_runs`. Each page is fetched when it is needed."""
-        return items_of(functools.partial(self.list_runs, filter=filter, page_size=page_size, changed_since=changed_since), "runs", "page_token", "next_page_token")
+        return items_of(functools.partial(self.list_runs, filter=filter, page_size=page_size, changed_since=changed_since, with_data=with_data), "runs", "page_token", "next_page_token")
 
     async def count_runs(
         self,
@@ -5020,6 +5140,25 @@ class Api:
             page_size: The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
         """
         return await self._caller.call(_CALL_RETRY_RUNS, filter, page_token, page_size)
+
+    async def delete_runs(
+        self,
+        filter: RunFilter,
+        *,
+        page_token: str | None = None,
+        page_size: int | None = None,
+    ) -> DeleteRunsResponse:
+        """Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
+        next page. From feature level 5.
+
+        Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
+
+        Args:
+            filter: It must have a condition.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+            page_size: The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
+        """
+        return await self._caller.call(_CALL_DELETE_RUNS, filter, page_token, page_size)
 
     async def send_to_run(
         self,
@@ -6663,6 +6802,9 @@ _ENQUEUE_JOB_REQUEST = Shape(
     Field("sequence", "sequence", "scalar", "optional"),
     Field("debounce_max", "debounce_max_ms", "duration", "optional"),
     Field("queue", "queue", "scalar", "optional"),
+    Field("lasting_request", "lasting_request", "scalar", "optional"),
+    Field("caller_job_key", "caller_job_key", "scalar", "optional"),
+    Field("caller_lease_token", "caller_lease_token", "scalar", "optional"),
 )
 _ENQUEUE_JOB_RESPONSE = Shape(
     EnqueueJobResponse,
@@ -6881,6 +7023,7 @@ _RUN = Shape(
     Field("queue", "queue", "scalar", "optional"),
     Field("undoing", "undoing", "scalar", "optional"),
     Field("unread_messages", "unread_messages", "scalar", "optional"),
+    Field("started_at", "started_at_ms", "time", "optional"),
 )
 _GET_RUN_RESPONSE = Shape(
     GetRunResponse,
@@ -6893,6 +7036,14 @@ _CANCEL_RUN_RESPONSE = Shape(
 _RETRY_RUN_RESPONSE = Shape(
     RetryRunResponse,
     Field("run", "run", _RUN, "required"),
+)
+_RETRY_RUN_WITH_RESPONSE = Shape(
+    RetryRunWithResponse,
+    Field("run", "run", _RUN, "required"),
+)
+_DELETE_RUN_RESPONSE = Shape(
+    DeleteRunResponse,
+    Field("deleted", "deleted", "scalar", "plain"),
 )
 _RUN_FILTER = Shape(
     RunFilter,
@@ -6931,10 +7082,20 @@ _RETRY_RUNS_RESPONSE = Shape(
     Field("skipped", "skipped", "scalar", "plain"),
     Field("next_page_token", "next_page_token", "scalar", "plain"),
 )
+_DELETE_RUNS_RESPONSE = Shape(
+    DeleteRunsResponse,
+    Field("count", "count", "scalar", "plain"),
+    Field("skipped", "skipped", "scalar", "plain"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+)
 _SEND_TO_RUN_RESPONSE = Shape(
     SendToRunResponse,
     Field("key", "key", "scalar", "plain"),
     Field("enqueued", "enqueued", "scalar", "plain"),
+)
+_SCHEDULE_TAGS = Shape(
+    ScheduleTags,
+    Field("values", "values", "scalar", "list"),
 )
 _SCHEDULE_SETTINGS = Shape(
     ScheduleSettings,
@@ -6954,6 +7115,8 @@ _SCHEDULE_SETTINGS = Shape(
     Field("end_is_date", "end_is_date", "scalar", "optional"),
     Field("pause_on_failure", "pause_on_failure", "scalar", "optional"),
     Field("queue", "queue", "scalar", "optional"),
+    Field("tags", "tags", _SCHEDULE_TAGS, "optional"),
+    Field("wait_when_suspended", "wait_when_suspended", "scalar", "optional"),
 )
 _SCHEDULE_RUN = Shape(
     ScheduleRun,
@@ -8189,6 +8352,9 @@ _CALL_ENQUEUE_JOB: Call[EnqueueJobResponse] = Call(
         Field("sequence", "sequence", "scalar", "optional"),
         Field("debounce_max", "debounce_max_ms", "duration", "optional"),
         Field("queue", "queue", "scalar", "optional"),
+        Field("lasting_request", "lasting_request", "scalar", "optional"),
+        Field("caller_job_key", "caller_job_key", "scalar", "optional"),
+        Field("caller_lease_token", "caller_lease_token", "scalar", "optional"),
     ),
     _ENQUEUE_JOB_RESPONSE,
     is_idempotent=True,
@@ -8334,6 +8500,23 @@ _CALL_RETRY_RUN: Call[RetryRunResponse] = Call(
     ),
     _RETRY_RUN_RESPONSE,
 )
+_CALL_RETRY_RUN_WITH: Call[RetryRunWithResponse] = Call(
+    Method(runs_pb2, "Runs", "RetryRunWith", runs_pb2.RetryRunWithRequest, runs_pb2.RetryRunWithResponse),
+    (
+        Field("ref", "ref", _RUN_REF, "required"),
+        Field("from_step", "from_step", "scalar", "plain"),
+        Field("input", "input", "variables", "optional"),
+        Field("if_states", "if_states", _RUN_STATE, "list"),
+    ),
+    _RETRY_RUN_WITH_RESPONSE,
+)
+_CALL_DELETE_RUN: Call[DeleteRunResponse] = Call(
+    Method(runs_pb2, "Runs", "DeleteRun", runs_pb2.DeleteRunRequest, runs_pb2.DeleteRunResponse),
+    (
+        Field("ref", "ref", _RUN_REF, "required"),
+    ),
+    _DELETE_RUN_RESPONSE,
+)
 _CALL_LIST_RUNS: Call[ListRunsResponse] = Call(
     Method(runs_pb2, "Runs", "ListRuns", runs_pb2.ListRunsRequest, runs_pb2.ListRunsResponse),
     (
@@ -8341,6 +8524,7 @@ _CALL_LIST_RUNS: Call[ListRunsResponse] = Call(
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
         Field("changed_since", "changed_since_ms", "time", "optional"),
+        Field("with_data", "with_data", "scalar", "optional"),
     ),
     _LIST_RUNS_RESPONSE,
     is_idempotent=True,
@@ -8370,6 +8554,15 @@ _CALL_RETRY_RUNS: Call[RetryRunsResponse] = Call(
         Field("page_size", "page_size", "scalar", "plain"),
     ),
     _RETRY_RUNS_RESPONSE,
+)
+_CALL_DELETE_RUNS: Call[DeleteRunsResponse] = Call(
+    Method(runs_pb2, "Runs", "DeleteRuns", runs_pb2.DeleteRunsRequest, runs_pb2.DeleteRunsResponse),
+    (
+        Field("filter", "filter", _RUN_FILTER, "required"),
+        Field("page_token", "page_token", "scalar", "plain"),
+        Field("page_size", "page_size", "scalar", "plain"),
+    ),
+    _DELETE_RUNS_RESPONSE,
 )
 _CALL_SEND_TO_RUN: Call[SendToRunResponse] = Call(
     Method(runs_pb2, "Runs", "SendToRun", runs_pb2.SendToRunRequest, runs_pb2.SendToRunResponse),

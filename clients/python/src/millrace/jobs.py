@@ -33,6 +33,8 @@ IfExists = Literal["keep", "replace", "fail", "after"]
 
 _NEWER_PARTS = 1_000
 """Added to the request part, so that an older gateway refuses options that it would ignore."""
+_LEVEL_5_PARTS = 2_000
+"""The same for options of feature level 5."""
 _ITEMS_MAX = 100
 """Jobs that share one call and its request id."""
 _VARIABLES_MAX = 256 * 1024
@@ -103,7 +105,10 @@ class NewJob(JobOptions):
     tags: Sequence[str] = field(default=(), kw_only=True)
     """Up to 10, for the filters of `Client.runs`: a letter, then letters, digits and `_-:.`."""
     sequence: str | None = field(default=None, kw_only=True)
-    """Runs with one value, of any job type, run one at a time and in order. It excludes an `id`."""
+    """Runs with one value, of any job type, run one at a time and in order."""
+    request_id: str | None = field(default=None, kw_only=True)
+    """For 24 hours, a call with this request id and the same type, `id` and `sequence` gets the
+    first answer and changes nothing. At most 128 characters. Needs feature level 5."""
 
 
 class EnqueueOptions(TypedDict, total=False):
@@ -126,6 +131,7 @@ class EnqueueOptions(TypedDict, total=False):
     at: datetime | None
     tags: Sequence[str]
     sequence: str | None
+    request_id: str | None
 
 
 @dataclass(frozen=True)
@@ -247,7 +253,7 @@ class JobCommands:
             nonlocal is_unwritten
             is_unwritten = is_unwritten and (error is None or _is_unwritten(error))
             if is_unwritten:
-                request.request_id, request.request_part = str(uuid.uuid4()), first_part(request)
+                _identify(request, str(uuid.uuid4()), 0)
 
         renew()
         try:
@@ -261,7 +267,7 @@ class JobCommands:
     ) -> list[JobRun[Any] | MillraceError]:
         request_id = str(uuid.uuid4())
         for part, item in enumerate(items):
-            item.request_id, item.request_part = request_id, first_part(item) + part
+            _identify(item, request_id, part)
         failures: list[MillraceError] = []
         request = pb.EnqueueJobsRequest(items=items)
         try:
@@ -349,16 +355,25 @@ def request_of(new: NewJob, edition: Edition | None = None) -> api.EnqueueJobReq
     if not isinstance(new, NewJob):
         raise invalid_argument(f"Expected a NewJob, but got {type(new).__name__}")
     job = definition_of(new.job, new, edition)
-    if new.id is not None and (not isinstance(new.id, str) or not new.id):
-        raise invalid_argument(f"Expected an id that is a text and not empty: {new.id!r}")
+    for name, text in (("an id", new.id), ("a request_id", new.request_id)):
+        if text is not None and (not isinstance(text, str) or not text):
+            raise invalid_argument(f"Expected {name} that is a text and not empty: {text!r}")
     rule = new.if_exists if new.id is None else job.if_exists
     check_word("if_exists", IfExists, rule)
+    debounce_max = (job if job.debounce else new).max_debounce
+    # The broker has one pending run for "after" with a debounce, which may take no time.
+    if edition and job.debounce and rule in (None, "keep"):
+        rule = "after"
+    elif edition and rule == "after" and not job.debounce and debounce_max is None:
+        debounce_max = timedelta(0)
     is_ancient = new.at is not None and epoch_ms("at", new.at) < 0
     return api.EnqueueJobRequest(
         type=job.type,
         variables=new.variables,
         tenant_id=job.tenant_id,
         id=new.id,
+        request_id=new.request_id,
+        lasting_request=None if new.request_id is None else True,
         keep_id=checked_delta("keep_id", job.keep_id),
         delay=checked_delta("delay", job.delay or None),
         debounce=checked_delta("debounce", job.debounce or None),
@@ -367,7 +382,7 @@ def request_of(new: NewJob, edition: Edition | None = None) -> api.EnqueueJobReq
         at=datetime.fromtimestamp(0, timezone.utc) if is_ancient else new.at,
         tags=api.RunTags(values=new.tags) if new.tags else None,
         sequence=new.sequence,
-        debounce_max=checked_delta("max_debounce", (job if job.debounce else new).max_debounce),
+        debounce_max=checked_delta("max_debounce", debounce_max),
         queue=job.queue,
     )
 
@@ -378,8 +393,17 @@ def check_word(name: str, kind: object, word: str | None) -> None:
         raise invalid_argument(f"Expected {name} to be one of {', '.join(words)}, but got {word!r}")
 
 
+def _identify(item: pb.EnqueueJobRequest, request_id: str, part: int) -> None:
+    """Leave a request id of the program as it is, with the job as its only part."""
+    if not item.lasting_request:
+        item.request_id = request_id
+    item.request_part = first_part(item) + (0 if item.lasting_request else part)
+
+
 def first_part(item: pb.EnqueueJobRequest) -> int:
     """Return the request part of a job that is alone in its call."""
+    if item.lasting_request:
+        return _LEVEL_5_PARTS
     own = ("if_exists", "at_ms", "tags", "sequence", "debounce_max_ms", "queue")
     ends = ("fail_when_exhausted", "keep_completed_ms", "keep_failed_ms")
     is_newer = any(map(item.HasField, own)) or any(map(item.options.HasField, ends))
@@ -422,8 +446,9 @@ def _is_unwritten(error: MillraceError) -> bool:
 def _final(
     error: MillraceError, item: pb.EnqueueJobRequest, *, is_unwritten: bool
 ) -> MillraceError:
-    """Only an id makes a new call harmless after an unknown outcome: it has a new request id."""
-    if is_unwritten or (item.id and not item.if_exists) or not error.retryable:
+    """After an unknown outcome, only an id or its own request id makes a new call harmless."""
+    is_known = item.lasting_request or (item.id and not item.if_exists)
+    if is_unwritten or is_known or not error.retryable:
         return error
     final = from_status(error.code, error.reason, error._details)
     final.retryable, final.maybe_written = False, True

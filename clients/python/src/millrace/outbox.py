@@ -20,18 +20,11 @@ from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
 from millrace._edition import Edition, resolve_edition
 from millrace._json import dump_variables
 from millrace._names import names
-from millrace._outbox.deliver import deliver
+from millrace._outbox.deliver import Failure, deliver
 from millrace._outbox.drivers import OwnConnection, is_async, is_sqlalchemy, run, run_async
+from millrace._outbox.sql import claim_sql, insert_sql, settle_sql, unmark_sql
 from millrace._outbox.stored_values import mark_stored_values
-from millrace._outbox.table import (
-    TABLE,
-    Row,
-    checked_options,
-    claim_sql,
-    insert_sql,
-    outbox_schema,
-    settle_sql,
-)
+from millrace._outbox.table import TABLE, Row, checked_options, outbox_schema, quoted
 from millrace._outbox.transaction import TRANSACTION_ID, refuse_or_warn
 from millrace._time import backoff_ms, checked_ms, epoch_ms, optional_ms
 from millrace.errors import invalid_argument
@@ -129,6 +122,7 @@ class Outbox(Generic[R]):
             # Defaults are left out, because an earlier relay refuses these names.
             onExhausted=None if one.on_exhausted == "incident" else one.on_exhausted,
             ifExists=None if rule == "keep" else rule,
+            latestWins=True if self._edition and rule == "after" else None,
             keepCompletedMs=optional_ms("keep_completed", one.keep_completed),
             keepFailedMs=optional_ms("keep_failed", one.keep_failed),
             queue=one.queue,
@@ -193,7 +187,7 @@ def outbox(
     """
     if is_async(connection) or not _is_connection(connection):
         _refuse(connection, "a DB-API connection", "async_outbox")
-    sql = insert_sql(table)
+    sql = insert_sql(quoted(table))
 
     def insert(values: list[str]) -> str:
         if require_transaction is not False:
@@ -220,7 +214,7 @@ def async_outbox(
     """
     if not is_async(connection) or not _is_connection(connection):
         _refuse(connection, "an asynchronous connection", "outbox")
-    sql = insert_sql(table)
+    sql = insert_sql(quoted(table))
 
     async def insert(values: list[str]) -> str:
         if require_transaction is not False:
@@ -256,16 +250,26 @@ async def relay_outbox(
         raise invalid_argument(f"Expected a batch_size from 1 to {_BATCH_SIZE_MAX}")
     if not _LEASE_MS_MIN <= lease_ms <= _LEASE_MS_MAX or pause == 0:
         raise invalid_argument("Expected a lease from 1 to 60 seconds, and a poll_interval above 0")
-    claim, settle = claim_sql(table, batch_size, lease_ms), settle_sql(table)
+    claim = claim_sql(quoted(table), str(batch_size), str(lease_ms))
+    settle, unmark = settle_sql(quoted(table)), unmark_sql(quoted(table))
     database = OwnConnection(connect, lease_ms / 1_000)
+
+    async def deliver_all(rows: list[Row], until: float) -> list[Failure | None]:
+        sending = (deliver(client._connection, row, until, client._codec) for row in rows)
+        outcomes = await asyncio.gather(*sending)
+        refused = [row for row, one in zip(rows, outcomes, strict=True) if isinstance(one, str)]
+        again = []
+        if refused:
+            await database.run(unmark, "{" + ",".join(row.id for row in refused) + "}")
+            again = await deliver_all([row._replace(lasting=0) for row in refused], until)
+        return [again.pop(0) if isinstance(one, str) else one for one in outcomes]
 
     async def relay_batch() -> bool:
         until = time.time() + lease_ms / 2_000
         rows = [Row(*values) for values in await database.run(claim)]
         if not rows:
             return False
-        sending = (deliver(client._connection, row, until, client._codec) for row in rows)
-        outcomes = await asyncio.gather(*sending)
+        outcomes = await deliver_all(rows, until)
         done = [row.id for row, failure in zip(rows, outcomes, strict=True) if failure is None]
         failures = [failure for failure in outcomes if failure is not None]
         await database.run(settle, "{" + ",".join(done) + "}", json.dumps(failures))

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Literal, cast
 from millrace._caller import Caller
 from millrace._lazy import api
 from millrace._time import Duration, checked_ms, epoch_ms
-from millrace.errors import invalid_argument
+from millrace.errors import MillraceError, invalid_argument
 from millrace.jobs import JobDefinition, JobOptions, check_word, definition_of, options_of
 
 if TYPE_CHECKING:
@@ -165,6 +165,7 @@ class Schedules:
             job_type=definition.type,
             job_options=options_of(definition),
             queue=definition.queue,
+            wait_when_suspended=True if job and self._edition else None,
             process_id=process or "",
             cron=cron or "",
             time_zone=time_zone or "",
@@ -175,6 +176,9 @@ class Schedules:
             jitter=_checked("jitter", jitter),
         )
         answer = await self._caller.api.set_schedule(id, settings, tenant_id=definition.tenant_id)
+        if settings.wait_when_suspended and not answer.schedule.settings.wait_when_suspended:
+            reason = "Expected a gateway that knows the edition, but it has set the schedule"
+            raise MillraceError("UNIMPLEMENTED", f"{reason} without that. Pause it, and upgrade")
         return _schedule_of(answer.schedule, changed=answer.changed, has_variables=True)
 
     async def get(self, id: str, *, tenant_id: str | None = None) -> Schedule:

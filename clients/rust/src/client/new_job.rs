@@ -285,7 +285,7 @@ impl<Out> NewJob<Out> {
         self
     }
 
-    /// Needs an id, and no debounce. Default: [`IfExists::Keep`].
+    /// Needs an id. Only [`IfExists::After`] goes with a debounce. Default: [`IfExists::Keep`].
     pub fn if_exists(mut self, choice: IfExists) -> Self {
         self.newer.if_exists = match choice {
             IfExists::Keep => None,
@@ -302,13 +302,13 @@ impl<Out> NewJob<Out> {
         self
     }
 
-    /// Up to 10 tags to find the run by. Each has up to 100 letters, digits, `_`, `-`, `:` and `.`, and begins with a letter.
+    /// Up to 10 tags to find the run by. Each has 1 to 100 characters, none of them a control character.
     pub fn tags<S: Into<String>>(mut self, tags: impl IntoIterator<Item = S>) -> Self {
         self.newer.tags = Some(wire::RunTags { values: tags.into_iter().map(Into::into).collect() });
         self
     }
 
-    /// Runs with the same value, of 1 to 200 characters, run one at a time in the order of their confirmation. It excludes an id.
+    /// Runs with the same value, of 1 to 200 characters, run one at a time in the order of their confirmation. An id counts within it.
     pub fn sequence(mut self, value: impl Into<String>) -> Self {
         self.newer.sequence = Some(value.into());
         self
@@ -329,6 +329,13 @@ impl<Out> NewJob<Out> {
     /// Fills in the defaults of the caller's edition.
     pub(crate) fn under(mut self, edition: Option<Edition>) -> Self {
         self.options.on_exhausted = self.options.on_exhausted.or(edition.map(|_| OnExhausted::Fail));
+        // The broker has one pending run for `After` with a debounce, which may take no time.
+        let after = Some(wire::IfExists::After.into());
+        if edition.is_some() && !self.debounce.is_zero() {
+            self.newer.if_exists = self.newer.if_exists.or(after);
+        } else if edition.is_some() && self.newer.if_exists == after {
+            self.newer.debounce_max_ms = self.newer.debounce_max_ms.or(Some(0));
+        }
         self
     }
 

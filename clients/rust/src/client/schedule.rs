@@ -113,6 +113,7 @@ impl<Out> NewSchedule<Out> {
                 return Err(Error::invalid(format!("expected a job without tags, but '{}' has some. A schedule takes none", job.r#type)));
             }
             settings.queue = job.queue;
+            settings.wait_when_suspended = edition.map(|_| true);
             (settings.job_type, settings.job_options, settings.variables) = (job.r#type, job.options, job.variables);
         }
         Ok(wire::SetScheduleRequest { id: self.id, tenant_id: tenant_id.to_owned(), settings: Some(settings) })

@@ -51,8 +51,14 @@ impl Schedules<'_> {
         if let Some(settings) = &mut request.settings {
             settings.variables = self.client.encode_for(&self.tenant_id, std::mem::take(&mut settings.variables), &[&request.id]).await?;
         }
-        let answer = self.client.send(rpcs::SET_SCHEDULE, request).await?;
-        Ok(Schedule::of(answer.schedule.unwrap_or_default()))
+        let waits = |settings: Option<&wire::ScheduleSettings>| settings.is_some_and(wire::ScheduleSettings::wait_when_suspended);
+        let should_wait = waits(request.settings.as_ref());
+        let stored = self.client.send(rpcs::SET_SCHEDULE, request).await?.schedule.unwrap_or_default();
+        if should_wait && !waits(stored.settings.as_ref()) {
+            let message = "expected a gateway that knows the edition, but it has set the schedule without that. Pause it, and upgrade";
+            return Err(Error::new(tonic::Code::Unimplemented, "SetSchedule", message));
+        }
+        Ok(Schedule::of(stored))
     }
 
     /// Returns a schedule.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use millrace::{Auth, Client, Edition, Job, JobError, NewJob, NewSchedule, OnExhausted, ResultError, Worker};
+use millrace::{Auth, Client, Edition, IfExists, Job, JobError, NewJob, NewSchedule, OnExhausted, ResultError, Worker};
 use serde_json::{Value, json};
 
 use crate::common::{WAIT_MAX, start, start_broker};
@@ -43,5 +43,10 @@ async fn the_edition_of_the_caller_decides() -> Result<(), Box<dyn std::error::E
     ] {
         assert!(matches!(client.result_of(&run, WAIT_MAX).await, Err(ResultError::Incident { .. })));
     }
+    let pending = || NewJob::of("unserved").id("a");
+    let key = plain.enqueue(pending()).await?.key;
+    assert_eq!(client.enqueue(pending().debounce(WAIT_MAX)).await?.key, key);
+    assert_eq!(client.enqueue(pending().if_exists(IfExists::After)).await?.key, key);
+    assert_ne!(plain.enqueue(pending().if_exists(IfExists::After)).await?.key, key);
     Ok(())
 }

@@ -48,13 +48,24 @@ const ENQUEUE_MANY = withFastWire(CALLS.enqueueJobs, EnqueueJobsRequest, Enqueue
 const IF_EXISTS = ['keep', 'replace', 'fail', 'after'];
 /** Is added to the request part of a job with options of feature level 4. An older gateway then refuses it, and does not ignore them. */
 const NEWER_PARTS = 1_000;
+/** The same for options of level 5. */
+const LEVEL_5_PARTS = 2_000;
 /** Groups of up to 100 jobs in one call of a list. Each call waits for a commit. */
 const GROUPS_PER_CALL_MAX = 5;
 
-const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, at: true, tags: true, sequence: true };
+const YEAR_MS = 365.25 * 86_400_000;
+/** Every present time in ms since the epoch is above this. */
+const LONG_DELAY_MS = 50 * YEAR_MS;
+
+const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, requestId: true, at: true, tags: true, sequence: true };
 const OPTION_NAMES = { ...OWN_NAMES, ...CALL_OPTION_NAMES };
 const ITEM_NAMES = { ...OWN_NAMES, job: true, variables: true };
 const NO_OPTIONS: EnqueueOptions = {};
+/** An option by which a worker or a relay says whether the edition counts for `after` and `debounce`, whatever its client has. */
+const LATEST_WINS = Symbol.for('millrace.latestWins');
+/** Under this key, the options of `ctx.enqueue` name the job of its handler. */
+const CALLER: unique symbol = Symbol.for('millrace.caller');
+type OfHandler = { readonly [CALLER]?: Pick<EnqueueJobRequest, 'callerJobKey' | 'callerLeaseToken'> };
 
 type Job = EnqueueItem['job'];
 type Run = JobRun<never>;
@@ -89,6 +100,7 @@ export function enqueueCalls(transport: Transport): EnqueueCommands {
       try {
         if (options !== undefined) checkNames('options of enqueue', options, OPTION_NAMES);
         const request = requestOf(job as Job, variables as object, options ?? NO_OPTIONS, transport);
+        if (options !== undefined && CALLER in options) Object.assign(request, (options as OfHandler)[CALLER]);
         const { deadline, signal, headers, retry } = options ?? {};
         const ofCall = (deadline ?? signal ?? headers ?? retry) === undefined ? undefined : { deadline, signal, headers, retry };
         return checkInput(job, request.variables)?.then(() => send(request, ofCall)) ?? send(request, ofCall);
@@ -166,8 +178,7 @@ async function sendGroups(transport: Transport, groups: readonly (readonly Waiti
   for (const group of groups) {
     const requestId = randomUUID();
     group.forEach(({ request }, part) => {
-      request.requestId = requestId;
-      request.requestPart = firstPartOf(request) + part;
+      identify(request, requestId, part);
       items.push(request);
     });
   }
@@ -201,7 +212,7 @@ async function sendGroups(transport: Transport, groups: readonly (readonly Waiti
 
 /** While no try can have been written, each has a new request id: that leads past a partition or a cluster that is down. */
 async function sendAlone(transport: Transport, request: EnqueueJobRequest, options?: CallOptions, isUnwritten = true): Promise<Run> {
-  const renew = (): void => void (isUnwritten && Object.assign(request, { requestId: randomUUID(), requestPart: firstPartOf(request) }));
+  const renew = (): void => void (isUnwritten && identify(request, randomUUID(), 0));
   const failed = (error: MillraceError): void => {
     isUnwritten &&= mayRetry(error, false);
     renew();
@@ -215,15 +226,22 @@ async function sendAlone(transport: Transport, request: EnqueueJobRequest, optio
   }
 }
 
-/** A new call of the program has a new request id. So only an id makes it harmless after an unknown outcome. */
+/** A job with a request id of the program keeps it, and is its only part. */
+function identify(request: EnqueueJobRequest, requestId: string, part: number): void {
+  if (request.lastingRequest !== true) request.requestId = requestId;
+  request.requestPart = firstPartOf(request) + (request.lastingRequest === true ? 0 : part);
+}
+
+/** A new call of the program has a new request id. So only an id, or a request id of its own, makes it harmless after an unknown outcome. */
 function finalError(thrown: unknown, request: EnqueueJobRequest, isUnwritten: boolean): MillraceError {
   const error = MillraceError.from(thrown);
-  return isUnwritten || (request.id !== '' && !overridesId(request)) || !error.retryable
+  return isUnwritten || request.lastingRequest === true || (request.id !== '' && !overridesId(request)) || !error.retryable
     ? error
     : withRetryable(error, false, { maybeWritten: true });
 }
 
 function firstPartOf(request: EnqueueJobRequest): number {
+  if (request.lastingRequest === true) return LEVEL_5_PARTS;
   const { options, atMs, tags, sequence, queue, debounceMaxMs } = request;
   const newer =
     atMs ?? tags ?? sequence ?? queue ?? debounceMaxMs ?? options?.failWhenExhausted ?? options?.keepCompletedMs ?? options?.keepFailedMs;
@@ -258,19 +276,19 @@ export function requestOf(
 ): EnqueueJobRequest {
   const [type, defaults = NO_OPTIONS] = typeof job === 'string' ? [job] : [job?.type, job?.defaults];
   if (typeof type !== 'string') throw invalidArgument(`Expected a job type or a definition of defineJob, but got ${typeof job}`);
-  const { id = '' } = own;
-  if (typeof id !== 'string' || own.id === '')
-    throw invalidArgument(`Expected an id that is a text and not empty, but got ${id === '' ? "''" : typeof id}`);
+  const id = optionalText('an id', own.id);
+  const requestId = optionalText('a requestId', own.requestId);
   const { sequence } = own;
   if (sequence !== undefined && typeof sequence !== 'string')
     throw invalidArgument(`Expected a sequence that is a text, but got ${typeof sequence}`);
   const { delayMs, atMs } = dueToWire(own.delay ?? (own.at === undefined ? defaults.delay : undefined), own.at);
   const debounceMs = msOf(own.debounce ?? defaults.debounce) ?? 0n;
-  return {
+  const request = {
     type,
     variables: encodeVariablesLeniently(variables),
     tenantId: own.tenantId ?? defaults.tenantId ?? tenantId,
-    requestId: '',
+    requestId,
+    lastingRequest: requestId === '' ? undefined : true,
     requestPart: 0,
     id,
     keepIdMs: msOf(own.keepId ?? defaults.keepId),
@@ -284,6 +302,32 @@ export function requestOf(
     queue: checkedQueue(own.queue ?? defaults.queue),
     debounceMaxMs: msOf(own.maxDebounce ?? (debounceMs > 0n ? defaults.maxDebounce : undefined)),
   };
+  return (Reflect.get(own, LATEST_WINS) ?? edition) ? withLatestWinning(request) : request;
+}
+
+/** The wire has an empty text for none, so an empty one is refused. */
+function optionalText(what: string, text: unknown): string {
+  if (text === undefined) return '';
+  if (typeof text === 'string' && text !== '') return text;
+  throw invalidArgument(`Expected ${what} that is a text and not empty, but got ${text === '' ? "''" : typeof text}`);
+}
+
+/** The broker has one pending run for AFTER with a debounce. A longest wait of 0 stands for a debounce that takes no time. */
+function withLatestWinning(request: EnqueueJobRequest): EnqueueJobRequest {
+  if (request.debounceMs > 0n) return overridesId(request) ? request : { ...request, ifExists: IfExists.IF_EXISTS_AFTER };
+  return request.ifExists === IfExists.IF_EXISTS_AFTER ? { ...request, debounceMaxMs: request.debounceMaxMs ?? 0n } : request;
+}
+
+let hasWarnedOfDelay = false;
+
+/** It is not refused, because a program may park a job for good, until somebody retries it. */
+function warnOfLongDelay(delayMs: number): void {
+  if (hasWarnedOfDelay) return;
+  hasWarnedOfDelay = true;
+  process.emitWarning(
+    `A job is delayed by ${Math.floor(delayMs / YEAR_MS)} years. If its 'delay' is a time, such as Date.now(), pass it as 'at'. A delay given as text, such as '36500d', causes no warning.`,
+    { code: 'millrace-long-delay' },
+  );
 }
 
 /** Programs calculate a delay as the due time minus now, which can be negative, or pass that time itself. */
@@ -291,6 +335,7 @@ function dueToWire(delay: EnqueueOptions['delay'], at: EnqueueOptions['at']): Pi
   const given: unknown = delay;
   if (given instanceof Date && at === undefined) return dueToWire(undefined, given);
   const delayMs = msOf(delay) ?? 0n;
+  if (typeof delay === 'number' && delay > LONG_DELAY_MS) warnOfLongDelay(delay);
   return { delayMs: delayMs < 0n ? 0n : delayMs, atMs: at === undefined ? undefined : timeToWire(at, 'at') };
 }
 

@@ -50,11 +50,16 @@ export interface JobDefaults {
 export interface EnqueueOptions extends JobDefaults {
   /** A second call with this id gets the first run. At most 256 characters; unique for each type and tenant. */
   readonly id?: string | undefined;
+  /**
+   * For 24 hours, a call with this request id and the same type, `id` and `sequence` gets the first answer and changes nothing, whatever
+   * has become of the run. At most 128 characters. Needs feature level 5. Default: only the client's own retries are recognized.
+   */
+  readonly requestId?: string | undefined;
   /** When workers get the job: a date, ms since the epoch, or ISO 8601 text with an offset. A time in the past means now. */
   readonly at?: Date | number | string | undefined;
-  /** For the filters of `client.runs`. At most 10, each of up to 100 letters, digits and `_-:.`, beginning with a letter. */
+  /** For the filters of `client.runs`. At most 10, each of 1 to 100 characters without control characters. */
   readonly tags?: readonly string[] | undefined;
-  /** Runs with one value, of any job type, run one at a time in the order of their confirmation. It excludes an `id`. */
+  /** Runs with one value, of any job type, run one at a time in the order of their confirmation. An `id` counts within it. */
   readonly sequence?: string | undefined;
 }
 

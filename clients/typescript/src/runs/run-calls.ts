@@ -8,7 +8,7 @@ import type { Api } from '../api/gen/api.ts';
 import { CALLS } from '../api/gen/calls.ts';
 import { sendCall } from '../api/send-call.ts';
 import type { Method, Transport } from '../calls/transport.ts';
-import { invalidArgument } from '../errors/errors.ts';
+import { invalidArgument, MillraceError } from '../errors/errors.ts';
 import { stateFromWire } from '../jobs/journal.ts';
 import type { CallOptions } from '../options.ts';
 import { keyFromWire, keyToWire, type ProcessInstanceKey } from '../values/keys.ts';
@@ -57,11 +57,19 @@ export function runCalls(transport: Transport, api: Api): Runs {
   return {
     get: async (ref, options) => runOf(await api.getRun({ ref: refToWire(ref, transport) }, options)) as never,
     cancel: async (ref, options) => runOf(await api.cancelRun({ ref: refToWire(ref, transport) }, options)) as never,
-    async retry(ref, { fromStep, ...options } = {}) {
+    async retry(ref, { fromStep, input, ifState, ...options } = {}) {
       if (fromStep !== undefined && (typeof fromStep !== 'string' || fromStep === ''))
         throw invalidArgument("Expected the name of a step in 'fromStep'");
-      return runOf(await api.retryRun({ ref: refToWire(ref, transport), fromStep }, options)) as never;
+      const request = { ref: refToWire(ref, transport), fromStep };
+      if (input === undefined && ifState === undefined) return runOf(await api.retryRun(request, options)) as never;
+      const ifStates = ifState === undefined ? [] : statesOf('ifState', ifState);
+      if (ifState !== undefined && ifStates.length === 0)
+        throw invalidArgument("Expected at least one value in 'ifState', but the list is empty");
+      if (input === null) throw invalidArgument("Expected an object in 'input', but got null");
+      if (input !== undefined && typeof ref === 'object' && 'job' in ref) await checkInput(ref.job, encodeVariables(input));
+      return runOf(await api.retryRunWith({ ...request, input, ifStates }, options)) as never;
     },
+    delete: async (ref, options) => (await api.deleteRun({ ref: refToWire(ref, transport) }, options)).deleted,
     send: (ref, name, data, options) => send(transport, ref, name, data, options),
     async journal(ref, options) {
       const { jobKey, variables, journal } = await read(service.getRunJournal, { ref: refToWire(ref, transport) }, options);
@@ -71,9 +79,7 @@ export function runCalls(transport: Transport, api: Api): Runs {
       const page = await read(FanOutsService.readOutcomes, { jobKey: keyToWire(jobKey), leaseToken, fanOut, offset }, options);
       return page.outcomes.map(({ value, failure }) => ({ value, failure }));
     },
-    async *list(filter = {}, options) {
-      for await (const run of pages({ filter: filterOf(filter, transport) }, options)) yield summaryOf(run);
-    },
+    list: (filter = {}, options = {}) => list(transport, api, filter, options),
     count: async (filter = {}, options) => api.countRuns({ filter: filterOf(filter, transport) }, options),
     async *watch(filter = {}, options) {
       for await (const run of watchRuns(filterOf(filter, transport), (request) => pages(request, options), options?.signal))
@@ -81,7 +87,33 @@ export function runCalls(transport: Transport, api: Api): Runs {
     },
     cancelAll: changeAll(api.cancelRuns),
     retryAll: changeAll(api.retryRuns),
+    deleteAll: changeAll(api.deleteRuns),
   };
+}
+
+async function* list(
+  transport: Transport,
+  api: Api,
+  filter: RunFilter,
+  given: NonNullable<Parameters<Runs['list']>[1]>,
+): ReturnType<Runs['list']> {
+  const { limit = Number.MAX_SAFE_INTEGER, withData, ...options } = given;
+  if (!Number.isSafeInteger(limit) || limit < 1) throw invalidArgument(`Expected a whole number from 1 in 'limit', but got ${limit}`);
+  if (withData !== undefined && typeof withData !== 'boolean')
+    throw invalidArgument(`Expected 'withData' to be true or false, but got ${typeof withData}`);
+  let count = 0;
+  for await (const run of api.listRunsAll(
+    { filter: filterOf(filter, transport), pageSize: Math.min(limit, PAGE_SIZE), withData },
+    options,
+  )) {
+    if (withData && run.input === undefined)
+      throw new MillraceError(
+        'UNIMPLEMENTED',
+        "Expected a gateway that knows 'withData', but it has listed a run without its input: upgrade it",
+      );
+    yield withData ? { ...summaryOf(run), input: run.input, result: run.result } : summaryOf(run);
+    if (++count === limit) return;
+  }
 }
 
 async function send(
@@ -133,12 +165,16 @@ function filterOf(filter: RunFilter, transport: Transport): Api.RunFilter & Pick
       'job',
       jobs.map((one) => (typeof one === 'string' ? one : one?.type)),
     ),
-    states: [state].flat().map((one) => STATES[numberOf('state', STATES, one) - 1] ?? 'unspecified'),
+    states: statesOf('state', state),
     tags: textsOf('tags', tags),
     queue: checkedQueue(filter.queue),
     before,
     tenantId,
   };
+}
+
+function statesOf(name: string, given: RunState | readonly RunState[]): Api.RunState[] {
+  return [given].flat().map((one) => STATES[numberOf(name, STATES, one) - 1] ?? 'unspecified');
 }
 
 function summaryOf(run: Api.Run): RunSummary {
@@ -156,7 +192,12 @@ function summaryOf(run: Api.Run): RunSummary {
     error,
     hasIncident,
     progress: progress && { done: progress.done, of: progress.of, message: progress.message },
-    times: { enqueuedAt: run.enqueuedAt?.toISOString(), dueAt: run.dueAt?.toISOString(), endedAt: run.endedAt?.toISOString() },
+    times: {
+      enqueuedAt: run.enqueuedAt?.toISOString(),
+      dueAt: run.dueAt?.toISOString(),
+      endedAt: run.endedAt?.toISOString(),
+      ...(run.startedAt && { startedAt: run.startedAt.toISOString() }),
+    },
     callerKey,
   };
 }

@@ -41,7 +41,10 @@ export interface RunSummary<Out = Variables> {
     | { readonly done: number | undefined; readonly of: number | undefined; readonly message: string | undefined }
     | undefined;
   /** ISO 8601 in UTC. `dueAt` is when a delayed run is offered; outside of lists, also a retrying one. */
-  readonly times: Readonly<Record<'enqueuedAt' | 'dueAt' | 'endedAt', string | undefined>>;
+  readonly times: Readonly<Record<'enqueuedAt' | 'dueAt' | 'endedAt', string | undefined>> & {
+    /** When a worker first got it. Only from `get`, `list` and `watch`, and only with the history. */
+    readonly startedAt?: string | undefined;
+  };
   /** The run or process instance that has called it. */
   readonly callerKey: ProcessInstanceKey | undefined;
 }
@@ -93,7 +96,7 @@ export interface ChangedRuns {
   readonly skipped: number;
 }
 
-/** The options of `cancelAll` and `retryAll`. `deadline` applies to each page. */
+/** The options of `cancelAll`, `retryAll` and `deleteAll`. `deadline` applies to each page. */
 export interface ChangeRunsOptions extends CallOptions {
   /** The most runs per second, a whole number from 1. Default: as many as the broker has room for. */
   readonly rate?: number | undefined;
@@ -102,8 +105,8 @@ export interface ChangeRunsOptions extends CallOptions {
 }
 
 /**
- * Finds, cancels and retries runs. Each call sees all that any client had confirmed before it. Filters, and runs that have ended, need
- * the history: UNIMPLEMENTED without one, as in a test broker without `history: true`.
+ * Finds, cancels, retries and deletes runs. Each call sees all that any client had confirmed before it. Filters, and completed or canceled
+ * runs, need the history: UNIMPLEMENTED without one, as in a test broker without `history: true`.
  */
 export interface Runs {
   /**
@@ -125,8 +128,22 @@ export interface Runs {
    */
   retry<Out = Variables, Given = Variables>(
     ref: RunRef<Out, Given>,
-    options?: CallOptions & { readonly fromStep?: string | undefined },
+    options?: CallOptions & {
+      readonly fromStep?: string | undefined;
+      /**
+       * Replaces the whole input. Finished steps keep their results. FAILED_PRECONDITION for a run that is waiting, running, sleeping or
+       * being undone.
+       */
+      readonly input?: NoInfer<Given> | undefined;
+      /** A state, or any of several. In another one, the call changes nothing and fails with FAILED_PRECONDITION. Default: any. */
+      readonly ifState?: RunState | readonly RunState[] | undefined;
+    },
   ): Promise<Run<Out, Given>>;
+  /**
+   * Deletes a run that has ended, with its data and all that it has called. Resolves with false if there is none. Its id stays taken as
+   * long as it would have. FAILED_PRECONDITION for a called run, and while the run or one of its children is open.
+   */
+  delete(ref: RunRef<unknown, unknown>, options?: CallOptions): Promise<boolean>;
   /**
    * Adds a message to the mailbox of a run, where it stays until `ctx.receive` takes it. `enqueued` says whether `orEnqueue` has started
    * the run. Errors: NOT_FOUND when no such run is open; FAILED_PRECONDITION when the mailbox is full.
@@ -151,12 +168,16 @@ export interface Runs {
     options?: CallOptions,
   ): Promise<readonly Pick<JournalEntry, 'value' | 'failure'>[]>;
   /**
-   * The newest first. It fetches page after page.
+   * The newest first. It fetches page after page, and ends after `limit` runs (a whole number from 1; default: all). With `withData`,
+   * they have their `input` and `result`, as from `get`.
    *
    * @example
    * for await (const run of client.runs.list({ job: 'send-mail', state: 'failed' })) console.log(run.id, run.error);
    */
-  list(filter?: RunFilter, options?: CallOptions): AsyncIterable<RunSummary>;
+  list(
+    filter?: RunFilter,
+    options?: CallOptions & { readonly limit?: number | undefined; readonly withData?: boolean | undefined },
+  ): AsyncIterable<RunSummary & Partial<Pick<Run, 'input' | 'result'>>>;
   /** The number of runs in each state. */
   count(filter?: RunFilter, options?: CallOptions): Promise<Readonly<Record<RunState, number>>>;
   /**
@@ -177,4 +198,12 @@ export interface Runs {
    * with its id is open, completed or failed.
    */
   retryAll(filter: RunFilter, options?: ChangeRunsOptions): Promise<ChangedRuns>;
+  /**
+   * Does `delete` for each run that matches, has ended and was not called. INVALID_ARGUMENT for a filter without a condition, or with a
+   * state of open runs; PERMISSION_DENIED for a forbidden job type. After another error, repeat it.
+   *
+   * @example
+   * const { count } = await client.runs.deleteAll({ job: 'send-mail', state: 'failed' });
+   */
+  deleteAll(filter: RunFilter, options?: ChangeRunsOptions): Promise<ChangedRuns>;
 }

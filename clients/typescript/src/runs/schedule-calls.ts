@@ -12,7 +12,7 @@ import type { CallOptions } from '../options.ts';
 import { checkNames, type NamesOf } from '../values/known-names.ts';
 import { CALL_OPTION_NAMES } from '../values/request-fields.ts';
 import { encodeVariablesLeniently } from '../values/variables.ts';
-import { numberOf, timeToWire } from '../values/wire-values.ts';
+import { numberOf, textsOf, timeToWire } from '../values/wire-values.ts';
 import { checkInput, jobOptionsToWire, msOf } from './enqueue-calls.ts';
 import { checkedQueue } from './queue-names.ts';
 import type { Schedule, ScheduleChange, ScheduleList, ScheduleName, ScheduleRun, ScheduleSettings, Schedules } from './schedules.ts';
@@ -30,7 +30,7 @@ const SETTINGS_FIELDS: NamesOf<ScheduleSettings> = {
   ...NAME_FIELDS,
   ...{ job: true, process: true, cron: true, timeZone: true, every: true, variables: true },
   ...{ overlap: true, missed: true, jitter: true, attempts: true, backoff: true, priority: true },
-  ...{ startAt: true, endAt: true, pauseOnFailure: true, onExhausted: true, keep: true, queue: true },
+  ...{ startAt: true, endAt: true, pauseOnFailure: true, onExhausted: true, keep: true, queue: true, tags: true },
 };
 
 export function scheduleCalls(transport: Transport, api: Api): Schedules {
@@ -103,11 +103,20 @@ function checkUnderstood(sent: wire.ScheduleSettings, stored: wire.ScheduleSetti
     );
 }
 
-/** The names of those that need feature level 4. */
+/** The names of those that need feature level 4 or 5. */
 function newerSettings(settings = wire.ScheduleSettings.create()): readonly string[] {
   const { startAtMs: startAt, endAtMs: endAt, pauseOnFailure, queue, jobOptions } = settings;
   const keep = (jobOptions?.keepCompletedMs ?? jobOptions?.keepFailedMs) !== undefined;
-  const all = { startAt, endAt, pauseOnFailure, queue, onExhausted: jobOptions?.failWhenExhausted, keep };
+  const all = {
+    startAt,
+    endAt,
+    pauseOnFailure,
+    queue,
+    onExhausted: jobOptions?.failWhenExhausted,
+    keep,
+    tags: settings.tags?.values.length,
+    'the edition': settings.waitWhenSuspended,
+  };
   return Object.entries(all).flatMap(([name, value]) => (value ? name : []));
 }
 
@@ -151,6 +160,8 @@ function settingsToWire(given: ScheduleSettings, edition: Edition | undefined): 
     ...(endAt !== undefined && { endAtMs: endToWire(endAt, 'endAt'), endIsDate: isDay(endAt) }),
     pauseOnFailure,
     queue: checkedQueue(given.queue ?? defaults.queue),
+    ...(given.tags !== undefined && { tags: { values: textsOf('tags', given.tags) } }),
+    waitWhenSuspended: edition && jobType !== '' ? true : undefined,
   };
 }
 
@@ -200,6 +211,7 @@ function scheduleOf({ settings: set, nextRunAt, lastRun, ...others }: Api.Schedu
     priority: options?.priority,
     ...(options && endOf(options)),
     ...(set.queue !== undefined && { queue: set.queue }),
+    ...(set.tags !== undefined && { tags: set.tags.values }),
     cron: set.cron || undefined,
     timeZone: set.timeZone || undefined,
     every: set.every || undefined,

@@ -45,6 +45,8 @@ export interface ScheduleSettings
   readonly endAt?: Date | number | string | undefined;
   /** Pauses the schedule when a run fails for good, until `resume`. Needs feature level 4. Default: false. */
   readonly pauseOnFailure?: boolean | undefined;
+  /** Only with `job`: the tags of its runs, as in `enqueue`. Needs feature level 5. Default: none. */
+  readonly tags?: readonly string[] | undefined;
 }
 
 /** One start of a job or a process, at a time or on request. */

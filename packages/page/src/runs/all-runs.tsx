@@ -1,6 +1,8 @@
 /** The view of runs: by job type and state, with tags and a search. */
+
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { commaList } from '../../../../broker/src/summaries/comma-list.ts';
 import { go, link, type Query } from '../address.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { Command } from '../parts/command.tsx';
@@ -49,7 +51,7 @@ function Filters({ selection, types }: { readonly selection: Selection; readonly
         </select>
       </label>
       <TextFilter label={t('Queue')} value={queue} onChange={(text) => set({ queue: text })} />
-      <TextFilter label={t('Tags, with commas')} value={tags.join(', ')} onChange={(text) => set({ tags: tagsIn(text) })} />
+      <TextFilter label={t('Tags, with commas')} value={commaList(tags, ', ')} onChange={(text) => set({ tags: tagsIn(text) })} />
       <TextFilter label={t('Id, key or field=value')} value={find} onChange={(text) => set({ find: text })} />
       {runsAddress(selection) !== runsAddress({ tenantId }) && <a href={runsAddress({ tenantId })}>{t('Clear')}</a>}
     </div>

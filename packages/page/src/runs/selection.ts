@@ -1,5 +1,7 @@
 /** Which runs an address selects. */
+
 import { namesOfRun, SEQUENCE_PREFIX } from '../../../../broker/src/core/protocol/job-definition.ts';
+import { commaList, readCommaList } from '../../../../broker/src/summaries/comma-list.ts';
 import { link, type Query } from '../address.ts';
 import type { Filter, Item } from '../api.ts';
 import type { ShownState } from '../parts/state.tsx';
@@ -38,10 +40,7 @@ function ownTenant(): string {
 }
 
 export function tagsIn(text = ''): readonly string[] {
-  return text
-    .split(',')
-    .map((tag) => tag.trim())
-    .filter(Boolean);
+  return readCommaList(text).filter(Boolean);
 }
 
 export function selectionOf({ tenant, type, queue, state, tags, error, find }: Query): Selection {
@@ -59,7 +58,15 @@ export function selectionOf({ tenant, type, queue, state, tags, error, find }: Q
 
 export function runsAddress({ tenantId, type, queue, state, tags, errorHashCode, find }: Selection): string {
   const tenant = tenantId === DEFAULT_TENANT && ownTenant() === DEFAULT_TENANT ? undefined : tenantId;
-  return link('/runs', { tenant, type, queue, state: state?.toLowerCase(), tags: tags?.join(), error: errorHashCode?.toString(), find });
+  return link('/runs', {
+    tenant,
+    type,
+    queue,
+    state: state?.toLowerCase(),
+    tags: tags && commaList(tags),
+    error: errorHashCode?.toString(),
+    find,
+  });
 }
 
 /** Each alternative has an index, which a pattern would not use. */

@@ -1,8 +1,10 @@
 /** Processor of HISTORY_DELETION. The gateway has checked in the history that the instance has ended, and what the caller may erase. */
+import { dropFailedRun } from '../enqueue/failed-runs.ts';
 import type { Processors } from '../processing.ts';
 
 export const historyDeletionCommands: Processors<'HISTORY_DELETION'> = {
   DELETE(p, { value }) {
+    dropFailedRun(p, value.processInstanceKey);
     p.answer(p.emit('HISTORY_DELETION', 'DELETED', p.nextKey(), value));
     return undefined;
   },

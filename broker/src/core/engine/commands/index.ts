@@ -5,6 +5,8 @@
 import { compileLookup } from '../../protocol/compile-lookup.ts';
 import { type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
 import type { ValueTypeName } from '../../protocol/value-types.ts';
+import { failedRunCommands } from '../enqueue/failed-runs.ts';
+import { lastingRequestCommands } from '../enqueue/lasting-requests.ts';
 import { instanceWatchCommands } from '../enqueue/watches.ts';
 import { keyLookupCommands } from '../move/old-keys.ts';
 import type { Processing, Processors } from '../processing.ts';
@@ -107,6 +109,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   CONDITIONAL_EVALUATION: conditionalEvaluationCommands,
   PARTITION: partitionCommands,
   BATCH_OPERATION: batchOperationCommands,
+  FAILED_RUN: failedRunCommands,
   HISTORY_DELETION: historyDeletionCommands,
   PARTITION_ADDITION: partitionAdditionCommands,
   PARTITION_REMOVAL: partitionRemovalCommands,
@@ -117,6 +120,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   LINKED_CLUSTER: linkedClusterCommands,
   FLEET_DELIVERY: fleetDeliveryCommands,
   REQUEST_BATCH: requestBatchCommands,
+  LASTING_REQUEST: lastingRequestCommands,
   TIMELINE: timelineCommands,
   JOB_LIMIT: jobLimitCommands,
   JOB_LIMIT_KEY: {},

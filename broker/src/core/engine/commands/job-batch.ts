@@ -27,6 +27,8 @@ type Offered = ReturnType<typeof leasedJob>;
  */
 const RESERVE_BYTES = 8 * 1024;
 const JOB_OVERHEAD_BYTES = 512;
+/** For one UTF-16 unit. */
+const UTF8_BYTES_MAX = 3;
 
 export const jobBatchCommands: Processors<'JOB_BATCH'> = { ACTIVATE: activateJobs };
 
@@ -92,6 +94,8 @@ function collect(p: Processing, command: Command): Collected {
       return collected;
     }
     room -= size;
+    // The reserve has room for the tags of the last job.
+    for (const tag of row.value.tags) room -= UTF8_BYTES_MAX * tag.length;
     collected.jobKeys.push(key);
     const offered = leasedJob(row.value, command.value, p.nowMs);
     offered.variables = variables;

@@ -1,7 +1,7 @@
 /** Processors of JOB: the commands of workers and operators, and those that time causes. */
 
 import { wireKey } from '../../protocol/key.ts';
-import { saysGivenBack } from '../../protocol/legacy-texts.ts';
+import { GIVEN_BACK, saysGivenBack } from '../../protocol/legacy-texts.ts';
 import { levelProblem } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -206,6 +206,9 @@ function yieldJob(p: Processing, command: Command): Rejection | undefined {
       `Expected to yield job ${command.key} with the deadline ${deadline}, but it has ${row.value.deadline}`,
     );
   if (isInterrupted(p, command.key, row.value)) return yieldForUndo(p, command, row);
+  // Unlike a plain yield, this ends the attempt, so the failure that its worker is about to report is refused.
+  if (command.intent === 'YIELD' && command.value.retryBackoff > 0)
+    return failJob(p, { ...command, value: { ...command.value, retries: row.value.retries, errorMessage: GIVEN_BACK } });
   if (command.value.lostLeases > 0 && row.value.lostLeasesMax > 0) p.answer(loseLease(p, 'YIELDED', command.key, row.value));
   else {
     // Only a broker names the deadline. Then no worker has seen the job.

@@ -2,6 +2,7 @@
 
 import { isProblem } from '../../protocol/problem.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
+import { runTagProblem, tagLevelProblem } from '../../protocol/tags.ts';
 import type { NewEntry } from '../../protocol/values/journal.ts';
 import { jobDefinitionWithId, startJob } from '../enqueue/start-job.ts';
 import type { ElementContext } from '../lifecycle/element-context.ts';
@@ -12,7 +13,6 @@ import { inheritVariable, setLocal } from '../lifecycle/variables.ts';
 import type { Processing } from '../processing.ts';
 import type { ProcessRow } from '../state/definitions.ts';
 import type { Entry } from '../state/journals.ts';
-import { tagProblem } from './process-instance-creation.ts';
 
 /** The variable in which the SDKs carry the context of a trace. */
 const TRACE_VARIABLE = '_trace';
@@ -47,8 +47,10 @@ export function calledDefinition({ p, instance }: ElementContext, call: NewEntry
   // The instances of earlier entries may still wait in the queue.
   const tooLarge = sizeProblem(p, instance.processInstanceKey, p.queue.length + 1);
   if (tooLarge !== undefined) return rejection('INVALID_STATE', tooLarge.problem);
-  const problem = call.tags.length === 0 ? undefined : tagProblem(withTagsOf(p, instance.processInstanceKey, call.tags));
-  return problem === undefined ? called : rejection('INVALID_ARGUMENT', `${problem}. A call also has the tags of its caller.`);
+  const problem = call.tags.length === 0 ? undefined : runTagProblem(withTagsOf(p, instance.processInstanceKey, call.tags));
+  if (problem !== undefined) return rejection('INVALID_ARGUMENT', `${problem}. A call also has the tags of its caller.`);
+  const tooEarly = tagLevelProblem(call.tags, p.state.partition.level);
+  return tooEarly === undefined ? called : rejection('INVALID_STATE', tooEarly);
 }
 
 function withTagsOf(p: Processing, callerKey: number, tags: readonly string[]): string[] {

@@ -1,4 +1,5 @@
 /** Takes the inputs of a fan-out, starts its children, and reads their outcomes. */
+
 import { joinValues, splitValues } from '../../protocol/entry-values.ts';
 import { jobTypeOfProcess } from '../../protocol/job-definition.ts';
 import { isProblem } from '../../protocol/problem.ts';
@@ -6,10 +7,11 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import { fanOutPlan, journalEntry, type NewEntry } from '../../protocol/values/journal.ts';
 import { jobDefinitionWithId } from '../enqueue/start-job.ts';
 import type { ElementContext } from '../lifecycle/element-context.ts';
-import { childOf, outcomesFull, outcomesOf, queueNextChild, settleChild } from '../lifecycle/fan-out.ts';
+import { childOf, outcomesFull, queueNextChild, settleChild } from '../lifecycle/fan-out.ts';
 import { sizeProblem } from '../lifecycle/instance-limits.ts';
 import { settleEntry } from '../lifecycle/journal.ts';
 import type { Processing } from '../processing.ts';
+import { outcomesOf } from '../state/fan-out-outcomes.ts';
 import type { FanOutRows } from '../state/fan-outs.ts';
 import { type Entry, entryBytes } from '../state/journals.ts';
 import { calledDefinition, startCalled } from './journal-call.ts';
@@ -146,7 +148,7 @@ export function readOutcomes(
     return rejection('NOT_FOUND', `Expected a fan-out ${fanOutNumber} that has settled, but the job has none`);
   const settled: Entry[] = [];
   let bytes = 0;
-  for (const outcome of outcomesOf(p, entry, known)) {
+  for (const outcome of outcomesOf(p.state.journals, entry, known)) {
     bytes += entryBytes(outcome);
     if (bytes > PAGE_BYTES && settled.length > 0) break;
     settled.push(outcome);

@@ -4,7 +4,7 @@ import { counterOfKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { ownerOf } from '../../protocol/text-owner.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
-import { shortenHold } from '../enqueue/held-ids.ts';
+import { changeHold, namesLatest } from '../enqueue/held-ids.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import { startElsewhere, startInCluster, takesStart } from '../lifecycle/event-starts.ts';
 import {
@@ -119,11 +119,12 @@ function arrive(p: Processing, delivery: Delivery): void {
   const message = valueTypes.MESSAGE.codec.complete(draft);
   if (delivery.isFree)
     return takesHere(p, correlationKey) ? void bufferMessage(p, message) : dispatchMessage(p, { ...delivery, asked: [] });
-  if (!isMoved && (isHeldId(message) ? shortenHold(p, message) : p.state.messages.hasId(message))) return;
+  if (!isMoved && (isHeldId(message) ? changeHold(p, message) : p.state.messages.hasId(message))) return;
   const ownId = clusterIdOf(p.config);
   const era = p.state.fleet.list?.era ?? 0;
   const asked = { ...delivery, era, asked: [...(era === delivery.era ? delivery.asked : []), ownId] };
-  if (p.state.messageStarts.isLocked(tenantId, onlyProcessId, correlationKey) || nextClusterOf(p, asked) === ownId)
-    (isMoved ? bufferMoved : bufferMessage)(p, message);
-  else dispatchMessage(p, asked);
+  if (!p.state.messageStarts.isLocked(tenantId, onlyProcessId, correlationKey) && nextClusterOf(p, asked) !== ownId)
+    dispatchMessage(p, asked);
+  else if (isMoved) bufferMoved(p, message);
+  else if (!namesLatest(message)) bufferMessage(p, message);
 }

@@ -9,6 +9,7 @@ import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { PROCESS_REQUESTS_MAX, type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { tagProblem } from '../../protocol/tags.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
 import { enqueue } from '../enqueue/enqueue.ts';
 import { refuseCreate } from '../fleet/membership.ts';
@@ -23,10 +24,6 @@ import type { ProcessRow } from '../state/definitions.ts';
 import type { RequestRow } from '../state/requests.ts';
 
 type Command = RecordOf<'PROCESS_INSTANCE_CREATION'>;
-
-/** Most tags of an instance, and the form of a tag, as in Zeebe from 8.8 on. */
-const TAGS_MAX = 10;
-const TAG = /^[A-Za-z][A-Za-z0-9_\-:.]{0,99}$/;
 
 const NO_NAMES: readonly string[] = [];
 
@@ -148,14 +145,6 @@ function refuse(p: Processing, value: Command['value'], model: ExecutableProcess
   if (value.startInstructions.length > 0) return refuseInstructions(value, model);
   if (noneStartOf(model) !== undefined) return undefined;
   return rejection('INVALID_STATE', 'Expected to create instance of process with none start event, but there is no such event');
-}
-
-/** Why an instance cannot have these tags; undefined if it can. */
-export function tagProblem(tags: readonly string[]): string | undefined {
-  if (tags.length > TAGS_MAX) return `Expected at most ${TAGS_MAX} tags, but there are ${tags.length}`;
-  const odd = tags.find((tag) => !TAG.test(tag));
-  if (odd === undefined) return undefined;
-  return `Expected a tag of 1 to 100 letters, digits, '_', '-', ':' and '.' that begins with a letter, but there is '${odd.slice(0, 200)}'`;
 }
 
 function refuseInstructions(value: Command['value'], model: ExecutableProcess): Rejection | undefined {

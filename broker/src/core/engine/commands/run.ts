@@ -2,16 +2,23 @@
 
 import { verdict } from '../../protocol/claim.ts';
 import { documentOfVariables } from '../../protocol/document.ts';
+import { SEQUENCE_PREFIX } from '../../protocol/job-definition.ts';
+import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { RunView } from '../../protocol/values/run.ts';
-import { creationWith, freeId, holderOf } from '../enqueue/held-ids.ts';
+import { dropFailedRun, linkFailedRun } from '../enqueue/failed-runs.ts';
+import { creationWith, freeId, holderOf, isShared } from '../enqueue/held-ids.ts';
 import { entriesBefore, withoutFinalFailures } from '../enqueue/kept-entries.ts';
-import { advanceLine } from '../enqueue/lines.ts';
+import { advanceLine, frozenOfLine } from '../enqueue/lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../enqueue/open-run.ts';
+import { endReferral, refer, referralOf } from '../enqueue/referrals.ts';
+import { refuseRetry } from '../enqueue/retry-conditions.ts';
 import { enqueueAndSend, recipientAmong, sendTo } from '../enqueue/send.ts';
+import { setInput } from '../enqueue/set-input.ts';
 import { refuseEra } from '../lifecycle/claims.ts';
+import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
 import { withdrawEntries } from '../lifecycle/journal.ts';
 import { journalHeader, openEntriesOf } from '../lifecycle/journal-header.ts';
@@ -35,20 +42,27 @@ export const runCommands: Processors<'RUN'> = {
   RETRY: withRuns((p, asked, newest, runs) => retry(p, asked, runs.findLast((run) => !waitsForTurn(run)) ?? newest)),
   SEND: send,
   GET_JOURNAL: withRuns((p, _asked, newest) => answerJournal(p, newest)),
-  FREE(p, { value }) {
-    const creation = creationWith(value, value.otherKey);
-    const refused = refuseCaller(value) ?? (holderOf(p, creation) ? redirectMessage(p, value.businessId) : notHere(p, value));
-    if (refused !== undefined) return refused;
-    freeId(p, creation);
-    p.answer(p.compose('RUN', 'ANSWERED', -1, {}));
-    return undefined;
-  },
+  FREE: (p, { value }) => refuseCaller(value) ?? free(p, value),
+  REFER: (p, { value }) => refuseCaller(value) ?? referToHolder(p, value),
   LINK(p, { key, value }) {
     const { tenantId, bpmnProcessId, otherKey } = value;
     if (key > p.state.partition.lastKey) return NO_RUN;
     const refused = refuseCaller(value);
-    if (refused === undefined) p.answer(p.emit('RUN', 'LINKED', key, { processInstanceKey: key, tenantId, bpmnProcessId, otherKey }));
-    return refused;
+    if (refused !== undefined) return refused;
+    linkFailedRun(p, key, otherKey);
+    p.answer(p.emit('RUN', 'LINKED', key, { processInstanceKey: key, tenantId, bpmnProcessId, otherKey }));
+    return undefined;
+  },
+  DELETE(p, { key, value }) {
+    const { tenantId, bpmnProcessId } = value;
+    const refused = refuseCaller(value);
+    if (refused !== undefined) return refused;
+    if (p.state.elements.get(key) !== undefined)
+      return rejection('INVALID_STATE', 'Expected to delete a run that has ended, but it has not: cancel it, or wait for its end');
+    dropFailedRun(p, key);
+    p.answer(p.emit('RUN', 'DELETED', key, { processInstanceKey: key, tenantId, bpmnProcessId }));
+    p.emit('HISTORY_DELETION', 'DELETED', p.nextKey(), { processInstanceKey: key });
+    return undefined;
   },
   ADVANCE(p, { value }) {
     advanceLine(p, value);
@@ -61,21 +75,41 @@ function withRuns(
   act: (p: Processing, asked: Asked, newest: OpenRun, runs: readonly OpenRun[]) => Rejection | undefined,
 ): Processor<'RUN'> {
   return (p, { key, value: asked }) => {
-    if (asked.businessId === '') {
-      const run = openRun(p, key);
-      if (run === undefined || !isAllowed(asked.scopes, run.instance.tenantId, run.instance.bpmnProcessId)) return NO_RUN;
-      return asked.states.length === 0 || asked.states.includes(stateOfRun(p, run)) ? act(p, asked, run, [run]) : NO_RUN;
+    if (asked.businessId !== '') {
+      const refused = refuseCaller(asked);
+      if (refused !== undefined) return refused;
+      const runs = openRunsWith(p, asked);
+      const newest = runs.at(-1);
+      if (newest !== undefined) return act(p, asked, newest, runs);
+      if (key < 0) return referToHolder(p, asked);
+      const frozen = frozenOfLine(p, creationWith(asked));
+      if (frozen !== undefined && frozen !== wireKey(p.config.partition, key)) return refer(p, asked, frozen);
     }
-    const refused = refuseCaller(asked);
-    if (refused !== undefined) return refused;
-    const runs = openRunsWith(p, asked);
-    const newest = runs.at(-1);
-    if (newest !== undefined) return act(p, asked, newest, runs);
-    const otherKey = holderOf(p, creationWith(asked))?.runKey;
-    if (otherKey === undefined) return notHere(p, asked);
-    p.answer(p.compose('RUN', 'ANSWERED', -1, { otherKey }));
-    return undefined;
+    const run = openRun(p, key);
+    if (run === undefined || !isAllowed(asked.scopes, run.instance.tenantId, run.instance.bpmnProcessId)) return NO_RUN;
+    return asked.states.length === 0 || asked.states.includes(stateOfRun(p, run)) ? act(p, asked, run, [run]) : NO_RUN;
   };
+}
+
+function lineOf(asked: Asked, runKey = -1n): Value<'PROCESS_INSTANCE_CREATION'> {
+  return creationWith(asked, runKey, asked.isSequence ? SEQUENCE_PREFIX : asked.bpmnProcessId);
+}
+
+function referToHolder(p: Processing, asked: Asked): Rejection | undefined {
+  const line = lineOf(asked);
+  const otherKey = referralOf(p, asked) ?? frozenOfLine(p, line) ?? holderOf(p, line)?.latestKey;
+  return otherKey === undefined ? notHere(p, asked) : refer(p, asked, otherKey);
+}
+
+function free(p: Processing, asked: Asked): Rejection | undefined {
+  const holder = holderOf(p, lineOf(asked));
+  const refused = holder === undefined ? notHere(p, asked) : redirectMessage(p, asked.businessId);
+  if (!endReferral(p, asked) && refused !== undefined) return refused;
+  const line = lineOf(asked, holder?.latestKey === asked.otherKey ? holder.runKey : asked.otherKey);
+  // A run may have moved here since the gateway has looked for it.
+  if (refused === undefined && !isShared(p, line)) freeId(p, line);
+  p.answer(p.compose('RUN', 'ANSWERED', -1, {}));
+  return undefined;
 }
 
 const sendToOpen = withRuns((p, asked, _newest, runs) => {
@@ -92,7 +126,9 @@ function send(p: Processing, command: Command): Rejection | undefined {
     p.answer(p.compose('RUN', 'SENT', earlier.key, { isEnqueued: earlier.isEnqueued }));
     return undefined;
   }
-  const starts = asked.businessId !== '' && asked.orEnqueue.input !== '' && recipientAmong(p, openRunsWith(p, asked)) === undefined;
+  const isById = command.key < 0 && asked.businessId !== '';
+  if (isById && referralOf(p, asked) !== undefined) return referToHolder(p, asked);
+  const starts = isById && asked.orEnqueue.input !== '' && recipientAmong(p, openRunsWith(p, asked)) === undefined;
   return starts ? enqueueAndSend(p, asked) : sendToOpen(p, command);
 }
 
@@ -142,6 +178,8 @@ function retry(p: Processing, asked: Asked, run: OpenRun): Rejection | undefined
   if (p.state.partition.isBanned(instance.key))
     return rejection('INVALID_STATE', 'Expected to retry a run, but it is banned after an error of the engine: cancel it first');
   const state = stateOfRun(p, run);
+  const unfit = refuseRetry(state, asked.ifStates) ?? (asked.newInput === '' ? undefined : changeInput(p, run, asked.newInput));
+  if (unfit !== undefined) return unfit;
   if (asked.fromStep !== '' && isUndoing(p, run))
     return rejection('INVALID_STATE', 'Expected to repeat steps of a run, but they are being undone: retry it without a step');
   if (asked.fromStep !== '' && state !== 'FAILED')
@@ -156,6 +194,21 @@ function retry(p: Processing, asked: Asked, run: OpenRun): Rejection | undefined
   } else if (job?.state === 'FAILED')
     announceJob(p, p.emit('JOB', 'RECURRED_AFTER_BACKOFF', jobKey, { ...job.value, recurringTime: -1 }).value);
   return answer(p, run, viewFor(p, asked, { ...run, job: p.state.jobs.get(jobKey) }));
+}
+
+/** A handler that runs, sleeps or undoes its steps has begun with the old input. */
+function changeInput(p: Processing, run: OpenRun, input: string): Rejection | undefined {
+  const state = isUndoing(p, run) ? 'being undone' : stateOfRun(p, run).toLowerCase();
+  if (!['delayed', 'retrying', 'failed'].includes(state))
+    return rejection(
+      'INVALID_STATE',
+      `Expected a delayed, retrying, failed or ended run for a new input, but it is ${state}: wait, or cancel it first`,
+    );
+  const { key } = run.instance;
+  const before = p.state.sizes.of(key).bytes;
+  setInput(p, run, input);
+  const tooLarge = p.state.sizes.of(key).bytes > before ? bytesProblem(p, key, 0) : undefined;
+  return tooLarge && rejection('INVALID_STATE', tooLarge.problem);
 }
 
 function resolve(p: Processing, jobKey: number, job: Value<'JOB'>): void {

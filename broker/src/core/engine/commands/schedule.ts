@@ -127,7 +127,8 @@ function isSame(one: ScheduleSettings, other: ScheduleSettings): boolean {
     (Object.keys(left) as (keyof T)[]).every((name) => but.includes(name) || left[name] === right[name]);
   const [variables, others] = [documentEntries(one.variables), documentEntries(other.variables)];
   return (
-    isSameIn(one, other, 'variables', 'jobOptions') &&
+    isSameIn(one, other, 'variables', 'jobOptions', 'tags') &&
+    JSON.stringify(one.tags) === JSON.stringify(other.tags) &&
     isSameIn(one.jobOptions, other.jobOptions) &&
     variables.size === others.size &&
     [...variables].every(([name, value]) => others.get(name) === value)

@@ -395,3 +395,67 @@ describe('the leader', () => {
     expect(outcomeOf(cluster, key)).toBe('UNKNOWN');
   });
 });
+
+describe('the pending run of an id whose latest call wins', () => {
+  const LATEST = { ifExists: 'AFTER', latestWins: true } as const;
+  const call = (cluster: Jobs, n: number, options: Partial<JobOptions> = {}, members: Creation = {}) =>
+    cluster.enqueue({ ...LATEST, ...options }, { businessId: 'a', variables: `{"n":${n}}`, requestId: `call-${n}`, ...members });
+  const OPTIONS = { waiting: {}, delayed: { delayMs: HOUR_MS }, debounced: { debounceMs: HOUR_MS } };
+  const cases = [false, true].flatMap((isBehind) =>
+    Object.keys(OPTIONS).flatMap((first) => Object.keys(OPTIONS).map((second) => [first, second, isBehind] as const)),
+  ) as [keyof typeof OPTIONS, keyof typeof OPTIONS, boolean][];
+
+  test.each(cases)('was %s and is now %s, with the latest options (behind a started run: %s)', (first, second, isBehind) => {
+    const cluster = new Jobs();
+    if (isBehind) call(cluster, 0);
+    const started = isBehind ? cluster.take('mail') : undefined;
+    const { key } = call(cluster, 1, { ...OPTIONS[first], attempts: 2, queue: 'old' });
+    expect(call(cluster, 2, { ...OPTIONS[second], attempts: 7, priority: 3, queue: 'new' })).toEqual({ key, repeated: true });
+    if (started !== undefined) {
+      expect(cluster.inputs()).toEqual([]);
+      cluster.ask('JOB', 'COMPLETE', started, {});
+    }
+    if (second !== 'waiting') {
+      cluster.skip(HOUR_MS - 1_000);
+      expect(cluster.inputs()).toEqual([]);
+      cluster.skip(2_000);
+    }
+    expect(cluster.activate('mail')).toMatchObject([{ variables: '{"n":2}', retries: 7, priority: 3, run: { queue: 'new' } }]);
+  });
+
+  test('waits for a run that backs off', () => {
+    const cluster = new Jobs();
+    const { key } = call(cluster, 1);
+    cluster.ask('JOB', 'FAIL', cluster.take('mail'), { retries: 1, retryBackoff: HOUR_MS });
+    expect(call(cluster, 2, { debounceMs: 1_000 }).key).not.toBe(key);
+    cluster.skip(5_000);
+    expect(cluster.inputs()).toEqual([]);
+    cluster.skip(HOUR_MS);
+    cluster.finish();
+    expect(cluster.inputs()).toEqual(['{"n":2}']);
+  });
+
+  test('is put off no longer than the longest debounce', () => {
+    const cluster = new Jobs();
+    for (const n of [1, 2, 3, 4]) {
+      call(cluster, n, { debounceMs: 5_000, debounceMaxMs: 10_000 });
+      expect(cluster.inputs()).toEqual([]);
+      cluster.skip(3_000);
+    }
+    expect(cluster.inputs()).toEqual(['{"n":4}']);
+  });
+
+  test.each([
+    [HOUR_MS, 0, false],
+    [0, HOUR_MS, true],
+  ])('keeps its id for %i ms and then for %i ms, and knows the first request either way', (first, second, repeated) => {
+    const cluster = new Jobs();
+    const { key } = call(cluster, 1, { keepIdMs: first });
+    call(cluster, 2, { keepIdMs: second });
+    cluster.finish();
+    cluster.ask('PROCESS_INSTANCE_CREATION', 'ENQUEUE', -1, creation(LATEST, { businessId: 'a', requestId: 'call-1' }));
+    expect(cluster.inputs()).toEqual([]);
+    const next = cluster.enqueue({}, { businessId: 'a' });
+    expect([next.repeated, next.key === key]).toEqual([repeated, repeated]);
+  });
+});

@@ -1,7 +1,7 @@
 /** Processes PROCESS_INSTANCE_CREATION ENQUEUE: starts a job, or answers with the run that has its id. */
 
 import { verdict } from '../../protocol/claim.ts';
-import { JOB_TASK_ID } from '../../protocol/job-definition.ts';
+import { LINES_LEVEL } from '../../protocol/job-definition.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -14,69 +14,94 @@ import { refuseEra } from '../lifecycle/claims.ts';
 import { unpackOutcomes } from '../lifecycle/fan-out.ts';
 import { storeMessage } from '../lifecycle/mailbox.ts';
 import { decides, redirectMessage, redirectRequest } from '../lifecycle/routing.ts';
+import { endRun } from '../lifecycle/run-end.ts';
 import { setLocal } from '../lifecycle/variables.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
-import { HELD_IDS, holdId } from './held-ids.ts';
-import { openRun } from './open-run.ts';
+import { HELD_IDS, holderOf, holdId, holdIdInSequence, shareHold } from './held-ids.ts';
+import { enqueueOnce } from './lasting-requests.ts';
+import { frozenOfLine, isAway, joinsAway, sharedKeyOf } from './lines.ts';
+import { openRun, openRunsWith } from './open-run.ts';
 import { plainInput, startPlainRun } from './plain-run.ts';
-import { jobDefinitionWithId, startJob } from './start-job.ts';
-import { admit } from './taken-id.ts';
+import { referralOf } from './referrals.ts';
+import { admitId } from './sequence-ids.ts';
+import { jobDefinitionWithId, refuseQueue, startJob } from './start-job.ts';
+import { admit, heldElsewhere } from './taken-id.ts';
 
 type Command = RecordOf<'PROCESS_INSTANCE_CREATION'>;
 type Creation = Command['value'];
 
-/** The queues in which runs of one type and tenant wait on a partition. Each activation looks at all of them. */
-const QUEUES_MAX = 100;
-
 export function enqueue(p: Processing, command: Command): Rejection | undefined {
-  const { value } = command;
+  if (command.value.lastingDigest !== '') return enqueueOnce(p, command, enqueue);
+  // A command with the key of a run was forwarded. Like one to a former owner, it begins no line.
+  const value: Creation = command.key < 0 ? command.value : { ...command.value, claim: 'IF_HELD' };
   const { businessId: id, enqueued: options } = value;
   if (options.requestPart > 0 ? answerPart(p, value) : answerRepeat(p, command)) return undefined;
-  const admission = id === '' ? 'free' : admit(p, value);
+  const admission = id === '' ? 'free' : (admitId(p, value, command.key >= 0) ?? refuseWay(p, value, command.key) ?? admit(p, value));
   if (admission === 'answered') return undefined;
   if (isProblem(admission)) return admission;
-  const created = startHere(p, value, admission === 'blocked');
+  const replaced = admission === 'replacing' ? openRunsWith(p, value) : undefined;
+  const created = startHere(p, value, admission !== 'free');
   if (isProblem<Rejection>(created)) return created;
+  if (replaced !== undefined) for (const { instance } of replaced) endRun(p, instance.key);
   p.answer(created);
   return undefined;
+}
+
+/** Refuses a command that must be forwarded once more, or that was forwarded to the run `key` and cannot join its line. */
+function refuseWay(p: Processing, value: Creation, key: number): Rejection | undefined {
+  if (key < 0) return referralOf(p, value) === undefined ? undefined : heldElsewhere(value);
+  if (joinsAway(p, value)) return undefined;
+  const frozen = frozenOfLine(p, value);
+  // The gateway waits for the move of the run whose key it has.
+  if (p.state.partition.level < LINES_LEVEL || (frozen !== undefined && frozen !== wireKey(p.config.partition, key)))
+    return heldElsewhere(value);
+  return rejection('NOT_FOUND', 'Expected an earlier run of the id or sequence that has not ended, but there is none');
 }
 
 /** Starts a run whose id is free or passes to it, unless that is up to another partition. Returns the event CREATED. */
 export function startHere(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
   const { businessId: id } = value;
+  if (joinsAway(p, value)) return start(p, value, isBlocked);
   // While held ids move to another partition, none decides about them.
   const elsewhere = (id === '' ? redirectRequest(p, value.requestId) : redirectMessage(p, id)) ?? refuseEra(p, value);
   const refused = elsewhere ?? (value.claim === 'IF_HELD' ? verdict('notHeld') : refuseCreate(p));
   return refused ?? start(p, value, isBlocked);
 }
 
-/** Only the successor of a run can start where its id does not belong, and then holds none. */
+/** Only the successor of a run can start where its id does not belong, and then takes no hold of its own. */
 export function start(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
   const { businessId: id, enqueued: options } = value;
   const row = jobDefinitionWithId(p, value.tenantId, value.bpmnProcessId);
   if (isProblem(row)) return row;
-  const crowded = options.queue === '' ? undefined : refuseQueue(p, value, row.value.processDefinitionKey);
+  const crowded = refuseQueue(p, value, row.value.processDefinitionKey);
   if (crowded !== undefined) return crowded;
-  // The runs of a sequence share the hold of the first.
-  const first = isInSequence(value) ? p.state.creations.get(p.state.creations.firstOfSequence(value) ?? -1)?.value : undefined;
-  const holdsId = id !== '' && options.debounceMs === 0 && first === undefined && decides(p, id);
-  if (holdsId && !p.state.messages.heldIds.hasRoom(HELD_IDS, value.tenantId, 1))
+  const sharedKey = sharedKeyOf(p, value);
+  const holdsId =
+    id !== '' && sharedKey === undefined && decides(p, id) && (options.debounceMs === 0 || options.latestWins || holdsDebounced(p, value));
+  if ((holdsId || options.inSequence.id !== '') && !p.state.messages.heldIds.hasRoom(HELD_IDS, value.tenantId, 1))
     return rejection(
       'INVALID_STATE',
       `Expected at most ${HELD_IDS.sharedMax} ids of jobs in partition ${p.config.partitionId}, but there would be more: use a shorter keepId, or add partitions`,
     );
-  return writeRun(p, value, row.value, { first, holdsId, isBlocked });
+  return writeRun(p, value, row.value, { sharedKey, holdsId, isBlocked });
+}
+
+/** A debounced run holds its id only so that later calls find it. It does not cut short the `keepId` of another run. */
+function holdsDebounced(p: Processing, value: Creation): boolean {
+  if (p.state.partition.level < LINES_LEVEL) return false;
+  const { creations } = p.state;
+  const [holder, last] = [holderOf(p, value), creations.get(creations.runningWith(value).at(-1) ?? -1)?.value.enqueued];
+  return holder === undefined || (last?.runKey === holder.runKey && last.debounceMs > 0);
 }
 
 interface Place {
-  /** The first run of its sequence. */
-  readonly first: Creation | undefined;
+  readonly sharedKey: bigint | undefined;
   readonly holdsId: boolean;
   readonly isBlocked: boolean;
 }
 
-function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, { first, holdsId, isBlocked }: Place): Command {
+function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, { sharedKey, holdsId, isBlocked }: Place): Command {
   const { businessId: id, enqueued: options } = value;
   const { bpmnProcessId, version, processDefinitionKey, tenantId } = definition;
   const instance = { processInstanceKey: p.nextKey(), processDefinitionKey, bpmnProcessId, version, tenantId };
@@ -89,28 +114,25 @@ function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, 
   created.version = version;
   created.variables = '{}';
   if (holdsId) created.enqueued = { ...options, runKey: wireKey(p.config.partition, instance.processInstanceKey) };
-  if (first !== undefined) created.enqueued = { ...options, runKey: first.enqueued.runKey };
+  if (sharedKey !== undefined) created.enqueued = { ...options, runKey: sharedKey };
+  if (options.inSequence.id !== '') {
+    const inSequence = { ...options.inSequence, runKey: wireKey(p.config.partition, instance.processInstanceKey) };
+    created.enqueued = { ...created.enqueued, inSequence };
+  }
   // Behind a run that is being undone, it waits whatever its rule was.
   if (isBlocked) created.enqueued = { ...created.enqueued, ifExists: 'AFTER' };
   const continues = value.jobId !== '' || value.journal.length > 0;
   if (continues) Object.assign(created, { journal: [], checkpoint: '' });
   const event = p[plain ? 'composeWhole' : 'emitWhole']('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), created);
   if (holdsId) holdId(p, created);
+  else if (created.enqueued.runKey >= 0n && isAway(p, value))
+    shareHold(p, created, wireKey(p.config.partition, instance.processInstanceKey));
+  if (options.inSequence.id !== '') holdIdInSequence(p, created);
   const run = { id: isInSequence(value) ? '' : id, isBlocked, jobId: value.jobId };
   if (plain === undefined) startJob(p, instance, options, run);
   else startPlainRun(p, created, plain, options, run);
   if (continues) continueJournal(p, instance.processInstanceKey, value);
   return event;
-}
-
-function refuseQueue(p: Processing, { tenantId, enqueued }: Creation, definitionKey: number): Rejection | undefined {
-  const type = p.models.element(definitionKey, JOB_TASK_ID).name;
-  const used = p.state.jobs.lanes.turnsOf(tenantId, type);
-  if (used.length < QUEUES_MAX || used.some(({ queue }) => queue === enqueued.queue)) return undefined;
-  return rejection(
-    'INVALID_STATE',
-    `Expected runs of '${type}' to wait in at most ${QUEUES_MAX} queues, but there would be more: use one queue, and a limit with 'by'`,
-  );
 }
 
 /** Answers a repeated command of a job without an id, and returns true, if it is one. */

@@ -1,14 +1,18 @@
 /** Lines: runs that wait for each other, because they are in one sequence, or have one id and `ifExists: 'after'`. See the README. */
-import { RUNS_LEVEL, SEQUENCE_PREFIX } from '../../protocol/job-definition.ts';
+import { LINES_LEVEL, RUNS_LEVEL, SEQUENCE_PREFIX } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { offerJobAt } from '../lifecycle/jobs.ts';
+import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import { type BusinessId, isInSequence } from '../state/creations.ts';
 import { creationWith, freeId } from './held-ids.ts';
 import { type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
+import { frozenAmong } from './referrals.ts';
+
+type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 
 /** Only enqueued runs are in lines. So the end of one of many overlapping runs of a schedule need not look at the others. */
-function ownCreation({ state }: Processing, key: number): Value<'PROCESS_INSTANCE_CREATION'> | undefined {
+function ownCreation({ state }: Processing, key: number): Creation | undefined {
   const row = state.partition.level < RUNS_LEVEL ? undefined : state.creations.get(key);
   return row === undefined || row.isCalled === true || row.value.enqueued.idScope === '' ? undefined : row.value;
 }
@@ -16,6 +20,34 @@ function ownCreation({ state }: Processing, key: number): Value<'PROCESS_INSTANC
 /** The oldest first. */
 export function lineOfId(p: Processing, id: BusinessId): readonly OpenRun[] {
   return openRunsWith(p, id).filter(({ instance }) => ownCreation(p, instance.key) !== undefined);
+}
+
+/** The run of an id or a sequence that is moving away from here. */
+export function frozenOfLine(p: Processing, creation: Creation): bigint | undefined {
+  const { creations } = p.state;
+  const first = isInSequence(creation) ? creations.firstOfSequence(creation) : undefined;
+  return frozenAmong(p, first === undefined ? creations.runningWith(creation) : [first]);
+}
+
+/** Whether another partition or cluster owns the id or the sequence of a command. */
+export function isAway(p: Processing, { claim, businessId }: Creation): boolean {
+  return claim === 'IF_HELD' || !decides(p, businessId);
+}
+
+/** Whether a new run joins earlier ones on this partition, although it {@link isAway}. */
+export function joinsAway(p: Processing, creation: Creation): boolean {
+  if (creation.businessId === '' || p.state.partition.level < LINES_LEVEL || !isAway(p, creation)) return false;
+  const isHere = isInSequence(creation) ? p.state.creations.firstOfSequence(creation) !== undefined : lineOfId(p, creation).length > 0;
+  return isHere && frozenOfLine(p, creation) === undefined;
+}
+
+/** The key in the hold that a new run shares with the earlier ones: -1 if they have none. Undefined: it shares nothing. */
+export function sharedKeyOf(p: Processing, creation: Creation): bigint | undefined {
+  const { creations } = p.state;
+  if (isInSequence(creation)) return creations.get(creations.firstOfSequence(creation) ?? -1)?.value.enqueued.runKey;
+  if (!joinsAway(p, creation)) return undefined;
+  const keys = lineOfId(p, creation).map(({ instance }) => creations.get(instance.key)?.value.enqueued.runKey ?? -1n);
+  return keys.findLast((key) => key >= 0n) ?? -1n;
 }
 
 /** Must be called just before the last event of an instance. */

@@ -1,10 +1,11 @@
 /** Reads a run that has not ended from the state. `read-model/questions/run-sql.ts` tells the same states from the history. */
 import { documentOfVariables } from '../../protocol/document.ts';
+import { elementsOfRun } from '../../protocol/expand-record.ts';
 import { isJobDefinition, JOB_TASK_ID, RESULT_VARIABLE } from '../../protocol/job-definition.ts';
 import { type RunState, type RunView, runView } from '../../protocol/values/run.ts';
 import type { Processing } from '../processing.ts';
 import type { BusinessId } from '../state/creations.ts';
-import type { ElementInstanceRow } from '../state/element-instances.ts';
+import { type ElementInstanceRow, newElementRow } from '../state/element-instances.ts';
 import { isBlocked, isDelayed, type JobRow } from '../state/jobs.ts';
 
 export interface OpenRun {
@@ -15,7 +16,10 @@ export interface OpenRun {
 }
 
 /** Undefined if the key is not that of a run, or that has ended or is being terminated. */
-export function openRun({ state: { elements, jobs }, models }: Processing, key: number): OpenRun | undefined {
+export function openRun({ state: { elements, jobs, plainRuns }, models }: Processing, key: number): OpenRun | undefined {
+  const plain = plainRuns.get(key);
+  if (plain !== undefined)
+    return { instance: newElementRow(key, elementsOfRun(plain.value).process, 'ACTIVATED'), jobKey: plainRuns.jobKeyOf(key), job: plain };
   const instance = elements.get(key);
   if (instance?.elementType !== 'PROCESS' || instance.state === 'TERMINATING') return undefined;
   if (!isJobDefinition(models.process(instance.processDefinitionKey))) return undefined;
@@ -57,7 +61,9 @@ export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunVi
     callerKey,
     isUndoing: isUndoing(p, run),
     unreadMessages: p.state.journals.mailboxOf(key).size,
-    input: hasInput ? documentOfVariables([...variables.of(key).values()].filter(({ name }) => name !== RESULT_VARIABLE)) : '',
+    input: hasInput
+      ? (run.job?.input ?? documentOfVariables([...variables.of(key).values()].filter(({ name }) => name !== RESULT_VARIABLE)))
+      : '',
     ...(creation && { businessId: creation.businessId, tags: creation.tags }),
     ...(job && {
       attempt: job.attempt,
@@ -65,6 +71,7 @@ export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunVi
       enqueuedAt: job.enqueuedAt,
       dueAt: job.recurringTime,
       queue: job.run.queue,
+      idInSequence: job.run.isInSequence ? job.run.id : '',
     }),
   });
 }

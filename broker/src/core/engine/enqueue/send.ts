@@ -8,15 +8,14 @@ import { utf8Length } from '../../protocol/text-encoding.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { entryOfJob, journalBytesMax } from '../lifecycle/journal.ts';
 import { deliverMessages, storeMessage } from '../lifecycle/mailbox.ts';
-import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { start, startHere } from './enqueue.ts';
 import { creationWith, holderOf } from './held-ids.ts';
-import { lineOfId } from './lines.ts';
+import { frozenOfLine, isAway, joinsAway, lineOfId } from './lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
+import { hasStayed, refer } from './referrals.ts';
 import { hasReceived } from './restart.ts';
-import { hasStayed } from './taken-id.ts';
 
 type Asked = Value<'RUN'>;
 
@@ -59,21 +58,13 @@ export function sendTo(
 /** For an id without a recipient here. If its run may be elsewhere, the gateway gets the key, and frees the id unless it finds the run. */
 export function enqueueAndSend(p: Processing, asked: Asked): Rejection | undefined {
   const { era, claim, orEnqueue } = asked;
-  const creation = creationWith(asked);
-  const held = holderOf(p, creation)?.runKey;
-  const frozen = p.state.creations.runningWith(asked).find((key) => p.state.elements.get(key) === undefined);
-  const isOver = held !== undefined && hasStayed(p, held) && claim !== 'IF_HELD' && decides(p, asked.businessId);
-  const otherKey = frozen === undefined ? (isOver ? undefined : held) : wireKey(p.config.partition, frozen);
-  if (otherKey !== undefined) {
-    p.answer(p.compose('RUN', 'ANSWERED', -1, { otherKey }));
-    return undefined;
-  }
+  const creation = { ...creationWith(asked), era, claim };
+  const held = holderOf(p, creation)?.latestKey;
+  const isHere = joinsAway(p, creation) || (held !== undefined && hasStayed(p, held) && !isAway(p, creation));
+  const otherKey = frozenOfLine(p, creation) ?? (isHere ? undefined : held);
+  if (otherKey !== undefined) return refer(p, asked, otherKey);
   const enqueued = { ...orEnqueue.options, ifExists: 'AFTER' } as const;
-  const created = startHere(
-    p,
-    { ...creation, era, claim, variables: orEnqueue.input, tags: orEnqueue.tags, enqueued },
-    lineOfId(p, asked).length > 0,
-  );
+  const created = startHere(p, { ...creation, variables: orEnqueue.input, tags: orEnqueue.tags, enqueued }, lineOfId(p, asked).length > 0);
   return isProblem<Rejection>(created) ? created : sendTo(p, asked, openRun(p, created.value.processInstanceKey) as OpenRun, true);
 }
 

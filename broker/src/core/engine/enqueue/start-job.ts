@@ -14,6 +14,9 @@ import type { ElementInstanceRow } from '../state/element-instances.ts';
 
 const NO_HEADERS = {};
 
+/** The queues in which runs of one type and tenant wait on a partition. Each activation looks at all of them. */
+const QUEUES_MAX = 100;
+
 /** What only some runs begin with. */
 export interface RunStart {
   readonly id?: string;
@@ -58,6 +61,21 @@ export function startJob(p: Processing, instance: NewInstance, options: JobOptio
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', key, value);
 }
 
+export function refuseQueue(
+  p: Processing,
+  { tenantId, enqueued }: Value<'PROCESS_INSTANCE_CREATION'>,
+  definitionKey: number,
+): Rejection | undefined {
+  if (enqueued.queue === '') return undefined;
+  const type = p.models.element(definitionKey, JOB_TASK_ID).name;
+  const used = p.state.jobs.lanes.turnsOf(tenantId, type);
+  if (used.length < QUEUES_MAX || used.some(({ queue }) => queue === enqueued.queue)) return undefined;
+  return rejection(
+    'INVALID_STATE',
+    `Expected runs of '${type}' to wait in at most ${QUEUES_MAX} queues, but there would be more: use one queue, and a limit with 'by'`,
+  );
+}
+
 export function planOf(p: Processing, definitionKey: number, options: JobOptions, start: RunStart): JobPlan {
   const { attempts: retries, priority, backoffFromMs: fromMs, backoffToMs: toMs } = options;
   return {
@@ -78,9 +96,20 @@ export function membersOf(p: Processing, options: JobOptions, { id = '', jobId }
 
 /** Plain runs share one object, for which nothing is written. */
 export function runOptionsOf(options: JobOptions, id: string): RunOptions {
-  if (id === '' && hasRunDefaults(options)) return runOptions.initial;
+  const { id: inner } = options.inSequence;
+  if (id === '' && inner === '' && hasRunDefaults(options)) return runOptions.initial;
   const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue } = options;
-  return { id, attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue, renewedIn: 1, hasReceived: false };
+  return {
+    ...runOptions.initial,
+    id: id || inner,
+    isInSequence: inner !== '',
+    attempts,
+    failsWhenExhausted,
+    keepIdMs,
+    keepCompletedMs,
+    keepFailedMs,
+    queue,
+  };
 }
 
 /** Milliseconds until workers get the job. `firstCallMs`: when its debounce began. */

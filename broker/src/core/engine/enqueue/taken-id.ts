@@ -1,28 +1,28 @@
 /** What ENQUEUE does about the runs that have its id or its sequence. */
-import { namesOfRun } from '../../protocol/job-definition.ts';
-import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
+import { LINES_LEVEL, namesOfRun } from '../../protocol/job-definition.ts';
+import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { decides } from '../lifecycle/routing.ts';
+import { isUntried } from '../../protocol/values/job.ts';
+import { announceJob } from '../lifecycle/jobs.ts';
 import { endRun } from '../lifecycle/run-end.ts';
-import { replaceLocal } from '../lifecycle/variables.ts';
-import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
-import { isDelayed } from '../state/jobs.ts';
-import { holderOf } from './held-ids.ts';
-import { lineOfId } from './lines.ts';
+import { isBlocked, isDelayed, type JobRow } from '../state/jobs.ts';
+import { type Holder, holderOf } from './held-ids.ts';
+import { frozenOfLine, isAway, joinsAway, lineOfId } from './lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
-import { delayOf, runOptionsOf } from './start-job.ts';
+import { hasStayed } from './referrals.ts';
+import { setInput } from './set-input.ts';
+import { delayOf, refuseQueue, runOptionsOf } from './start-job.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 
-/** `answered`: no run starts. `blocked`: the new run waits for its turn. */
-export type Admission = 'answered' | 'free' | 'blocked' | Rejection;
+/** `answered`: no run starts. `blocked`: the new run waits for its turn. `replacing`: it does, and then the earlier runs end. */
+export type Admission = 'answered' | 'free' | 'blocked' | 'replacing' | Rejection;
 
 export function admit(p: Processing, value: Creation): Admission {
-  const { debounceMs, ifExists } = value.enqueued;
-  if (debounceMs > 0) return debounce(p, value);
+  const { debounceMs, ifExists, latestWins } = value.enqueued;
   const holder = holderOf(p, value);
   if (holder?.requestId === value.requestId) {
     p.answer(
@@ -33,30 +33,35 @@ export function admit(p: Processing, value: Creation): Admission {
     );
     return 'answered';
   }
+  if (debounceMs > 0 && !latestWins) return isOutOfReach(p, value, holder) ? heldElsewhere(value) : debounce(p, value);
   const { creations } = p.state;
   const running = isInSequence(value) ? creations.firstOfSequence(value) : creations.runningWith(value).at(-1);
-  const runKey = holder?.runKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
+  const runKey = holder?.latestKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
   if (runKey === undefined) return 'free';
   // Its id is free, but its undo must not take back the work of the next run.
   if (holder === undefined && !isInSequence(value) && isUndoing(p, openRun(p, running ?? -1))) return succeed(p, value);
-  if (ifExists === 'KEEP') {
-    const isStopped = running === undefined ? hasStayed(p, runKey) : p.state.incidents.isAnyIn(running);
-    p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'JOINED', -1, { ...joined(value, runKey), isStopped }));
-    return 'answered';
-  }
+  if (ifExists === 'KEEP') return keep(p, value, runKey, running);
   if (ifExists === 'FAIL' || (ifExists === 'RESTART' && running !== undefined))
     return rejection('ALREADY_EXISTS', `Expected the id '${value.businessId}' to be free, but run ${runKey} has it`);
   const isKnown = running !== undefined || (!isInSequence(value) && hasStayed(p, runKey));
-  if (!isKnown || value.claim === 'IF_HELD' || !decides(p, value.businessId)) return heldElsewhere(value);
+  if (!isKnown || (isAway(p, value) && !joinsAway(p, value))) return heldElsewhere(value);
   return isInSequence(value) ? 'blocked' : succeed(p, value);
 }
 
-/** Whether a run began on this partition, and cannot have left it. */
-export function hasStayed(p: Processing, runKey: bigint): boolean {
-  return partitionOfKey(runKey) === p.config.partition && counterOfKey(runKey) > p.state.moves.lastMovedKey;
+function keep(p: Processing, value: Creation, runKey: bigint, running: number | undefined): Admission {
+  const isStopped = running === undefined ? hasStayed(p, runKey) : p.state.incidents.isAnyIn(running);
+  p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'JOINED', -1, { ...joined(value, runKey), isStopped }));
+  return 'answered';
 }
 
-function heldElsewhere({ businessId }: Creation): Rejection {
+/** Whether a debounced run with the id may be on another partition, or on its way there. */
+function isOutOfReach(p: Processing, value: Creation, holder: Holder | undefined): boolean {
+  if (p.state.partition.level < LINES_LEVEL) return false;
+  if (p.state.creations.runningWith(value).length > 0) return isAway(p, value) && frozenOfLine(p, value) !== undefined;
+  return holder !== undefined && !hasStayed(p, holder.latestKey);
+}
+
+export function heldElsewhere({ businessId }: Creation): Rejection {
   const { id, sequence } = namesOfRun(businessId);
   return rejection(
     'ALREADY_EXISTS',
@@ -66,9 +71,12 @@ function heldElsewhere({ businessId }: Creation): Rejection {
 }
 
 function succeed(p: Processing, value: Creation): Admission {
+  // The new run must share the hold before the last of the others gives it up.
+  if (value.enqueued.ifExists === 'REPLACE' && joinsAway(p, value)) return 'replacing';
   if (value.enqueued.ifExists === 'REPLACE') for (const { instance } of openRunsWith(p, value)) endRun(p, instance.key);
   const last = lineOfId(p, value).at(-1);
   if (last === undefined) return 'free';
+  if (value.enqueued.latestWins) return last.job && isPending(p, last.job, last.jobKey) ? takeOver(p, last, last.job, value) : 'blocked';
   return waitsForTurn(last) ? replaceInput(p, last, value) : 'blocked';
 }
 
@@ -76,22 +84,40 @@ function succeed(p: Processing, value: Creation): Admission {
 function debounce(p: Processing, value: Creation): Admission {
   const run = openRun(p, p.state.creations.runningWith(value).at(-1) ?? -1);
   if (run?.job === undefined || !isDelayed(run.job) || run.job.value.recurringTime <= p.nowMs) return 'free';
-  const job = run.job.value;
-  const { attempts: retries, priority, backoffFromMs, backoffToMs } = value.enqueued;
-  const isOld = job.enqueuedAt < 0;
-  const recurringTime = p.nowMs + delayOf(p, value.enqueued, isOld ? p.nowMs : job.enqueuedAt);
-  const options = isOld ? job.run : runOptionsOf(value.enqueued, value.businessId);
-  p.emit('JOB', 'DELAYED', run.jobKey, { ...job, retries, priority, backoffFromMs, backoffToMs, recurringTime, run: options });
+  p.emit('JOB', 'DELAYED', run.jobKey, renewed(p, run.job.value, value));
   return replaceInput(p, run, value);
 }
 
-function replaceInput(p: Processing, { instance, jobKey }: OpenRun, value: Creation): Admission {
-  replaceLocal(p, instance, instance.key, value.variables);
-  // The key of a limit may depend on the input.
-  const job = p.state.jobs.get(jobKey)?.value;
-  const limit = job && p.state.jobLimits.ofJob(job.type, job.run.queue);
-  if (limit !== undefined) assignBuckets(p, limit, [jobKey]);
-  p.answer(p.emit('PROCESS_INSTANCE_CREATION', 'JOINED', p.nextKey(), joined(value, wireKey(p.config.partition, instance.key))));
+/** Whether no handler has begun a run, nor the one that it continues. */
+function isPending(p: Processing, { value, state }: JobRow, jobKey: number): boolean {
+  if (!isUntried(value) || value.run.hasRestarted || p.state.journals.of(jobKey).size > 0) return false;
+  return state === 'ACTIVATABLE' || state === 'PARKED' || isDelayed({ state, value });
+}
+
+/** Gives the pending run of the id the input, the options and the time of the call. */
+function takeOver(p: Processing, run: OpenRun, row: JobRow, value: Creation): Admission {
+  const crowded = refuseQueue(p, value, row.value.processDefinitionKey);
+  if (crowded !== undefined) return crowded;
+  const job = renewed(p, row.value, value);
+  // The queues read the options of a job when it enters them, so a waiting one leaves them for a moment.
+  p.emit('JOB', isBlocked(row) ? 'PARKED' : 'DELAYED', run.jobKey, job);
+  if (!isBlocked(row) && job.recurringTime <= p.nowMs)
+    announceJob(p, p.emit('JOB', 'RECURRED_AFTER_BACKOFF', run.jobKey, { ...job, recurringTime: -1 }).value);
+  return replaceInput(p, run, value);
+}
+
+/** A job that has not begun, with the options and the time of a later call. */
+function renewed(p: Processing, job: Value<'JOB'>, { enqueued, businessId }: Creation): Value<'JOB'> {
+  const { attempts: retries, priority, backoffFromMs, backoffToMs } = enqueued;
+  const isOld = job.enqueuedAt < 0;
+  const recurringTime = p.nowMs + delayOf(p, enqueued, isOld ? p.nowMs : job.enqueuedAt);
+  const run = isOld ? job.run : runOptionsOf(enqueued, businessId);
+  return { ...job, retries, priority, backoffFromMs, backoffToMs, recurringTime, retryBackoff: -1, run };
+}
+
+function replaceInput(p: Processing, run: OpenRun, value: Creation): Admission {
+  setInput(p, run, value.variables);
+  p.answer(p.emit('PROCESS_INSTANCE_CREATION', 'JOINED', p.nextKey(), joined(value, wireKey(p.config.partition, run.instance.key))));
   return 'answered';
 }
 

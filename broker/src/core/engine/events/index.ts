@@ -14,6 +14,7 @@ import {
   processEvents,
   resourceEvents,
 } from './deployment.ts';
+import { failedRunEvents } from './failed-run.ts';
 import { fleetEvents } from './fleet.ts';
 import { instanceMoveEvents } from './instance-move.ts';
 import { incidentEvents, jobBatchEvents, jobEvents, userTaskEvents } from './job.ts';
@@ -29,7 +30,7 @@ import {
   processMessageSubscriptionEvents,
 } from './message.ts';
 import { plainRunEvents } from './plain-run.ts';
-import { instanceCreated, processInstanceEvents, variableEvents } from './process-instance.ts';
+import { instanceCreated, processInstanceEvents, runJoined, variableEvents } from './process-instance.ts';
 import { scheduleEvents } from './schedule.ts';
 import { fullQueueEvents, heldCommandEvents, instanceSuspensionEvents, suspensionEvents } from './suspension.ts';
 import {
@@ -67,7 +68,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   VARIABLE_DOCUMENT: { UPDATED: noStateChange },
   PROCESS_INSTANCE_CREATION: {
     CREATED: instanceCreated,
-    JOINED: (state, record) => state.requests.remember(record),
+    JOINED: runJoined,
   },
   ERROR: { CREATED: (state, record) => banFaulty(state, record.value.processInstanceKey, record.value.exceptionMessage) },
   PROCESS_INSTANCE_RESULT: {
@@ -111,9 +112,11 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     LINKED: noStateChange,
     FAILED: noStateChange,
     INHERITED: inheritMailbox,
+    DELETED: noStateChange,
     RESTARTED: noStateChange,
     SENT: (state, record) => state.enqueueRequests.rememberSent(record),
   },
+  FAILED_RUN: failedRunEvents,
   PLAIN_RUN: plainRunEvents(applyEvent),
   OBJECT_REFERENCE: { RELEASED: noStateChange },
   CLOCK: { PINNED: noStateChange, RESETTED: noStateChange, ADVANCED: noStateChange },
@@ -190,6 +193,10 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   FORWARDED_COMMAND: {},
   LINKED_CLUSTER: linkedClusterEvents,
   FLEET_DELIVERY: fleetDeliveryEvents,
+  LASTING_REQUEST: {
+    REMEMBERED: (state, { key, value }) => state.lastingRequests.table.put(key, value.answer),
+    FORGOTTEN: (state, { value }) => state.lastingRequests.forget(value.keys),
+  },
   REQUEST_BATCH: {
     EXPIRED(state, { value }) {
       for (const ages of state.requestAges) ages.expireMany(value.atMs);

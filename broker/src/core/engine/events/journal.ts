@@ -20,7 +20,8 @@ export const journalEntryEvents: Appliers<'JOURNAL_ENTRY'> = {
   WITHDRAWN(state, { key, value }) {
     state.elements.require(value.processInstanceKey);
     if (value.form === 'FAN_OUT')
-      for (const part of state.journals.of(value.jobKey).fanOuts.keys(value.fanOutNumber)) state.journals.entries.delete(part);
+      for (const part of state.journals.loaded(state.journals.of(value.jobKey).fanOuts.keys(value.fanOutNumber)))
+        state.journals.entries.delete(part);
     state.journals.entries.delete(key);
     if (value.form !== 'PLAIN') state.sizes.note(value.processInstanceKey);
   },

@@ -3,6 +3,7 @@
  * go.
  */
 import { documentOfVariables } from '../../protocol/document.ts';
+import { counterOfKey } from '../../protocol/key.ts';
 import type { RecordOf } from '../../protocol/record.ts';
 import { JOINING_GATEWAYS } from '../../protocol/values/process-instance.ts';
 import { type ElementInstanceRow, type ElementState, newElementRow } from '../state/element-instances.ts';
@@ -81,9 +82,17 @@ function newRow(state: State, record: Record): ElementInstanceRow {
 /** Applies PROCESS_INSTANCE_CREATION CREATED. */
 export function instanceCreated(state: State, record: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {
   const { value } = record;
+  if (!value.isCalled) state.failedRuns.supersede(value);
   if (notesRequest(value, state.partition.level)) return state.creations.add(value.processInstanceKey, { ...value, requestId: '' });
   state.creations.add(value.processInstanceKey, value);
   (value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);
+}
+
+/** Applies PROCESS_INSTANCE_CREATION JOINED. */
+export function runJoined(state: State, record: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {
+  const { enqueued } = record.value;
+  if (enqueued.latestWins) state.creations.setOptions(counterOfKey(enqueued.runKey), enqueued);
+  state.requests.remember(record);
 }
 
 function ended(state: State, record: Record): void {

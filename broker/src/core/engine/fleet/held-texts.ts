@@ -6,7 +6,7 @@
 import type { FleetEntry, FleetList } from '../../protocol/fleet-list.ts';
 import { isHeldId } from '../../protocol/job-definition.ts';
 import { isPlace } from '../../protocol/message-places.ts';
-import { HELD_HASHES_MAX, hashOf, ownerOf, type TextHolders, textOfMessage } from '../../protocol/text-owner.ts';
+import { type HashedText, HELD_HASHES_MAX, hashed, ownerOf, type TextHolders, textOfMessage } from '../../protocol/text-owner.ts';
 import { scheduleName, scheduleText } from '../../protocol/values/schedule.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import { requestIdOf } from '../state/enqueue-requests.ts';
@@ -21,9 +21,10 @@ const SEEN_ROWS_MAX = 20_000;
 const KEPT_ROWS_MAX = 50;
 
 /** Returns the text of one row; empty if it has none, or is gone. */
-type HeldText = () => string;
+type HeldText<T = string> = () => T | '';
+type Text = string | HashedText;
 
-export function searchTextsOfOthers(state: State, list: TextHolders, clusterId: number): HeldTextSearch {
+export function searchTextsOfOthers(state: State, list: TextHolders, clusterId: number): HeldTextSearch<Text> {
   return new HeldTextSearch(heldTexts(state), (text) => ownerOf(list, text) !== clusterId);
 }
 
@@ -33,17 +34,17 @@ export function searchStrays(state: State, list: FleetList, own: FleetEntry): He
 }
 
 /** The search under one list. */
-export class HeldTextSearch {
-  readonly #isOfOthers: (text: string) => boolean;
+export class HeldTextSearch<T extends Text = string> {
+  readonly #isOfOthers: (text: T) => boolean;
   /** Undefined when all were seen. */
-  #rows: Iterator<HeldText> | undefined;
+  #rows: Iterator<HeldText<T>> | undefined;
   /** The row that is looked at, and the number of those before it in this step. A step that lacks the row goes on there. */
-  #next: IteratorResult<HeldText> | undefined;
+  #next: IteratorResult<HeldText<T>> | undefined;
   #seen = 0;
   /** Each row with the hash of its text, in the order in which they were last seen. */
-  readonly #found = new Map<HeldText, number>();
+  readonly #found = new Map<HeldText<T>, number>();
 
-  constructor(rows: Iterator<HeldText>, isOfOthers: (text: string) => boolean) {
+  constructor(rows: Iterator<HeldText<T>>, isOfOthers: (text: T) => boolean) {
     this.#isOfOthers = isOfOthers;
     this.#rows = rows;
   }
@@ -70,15 +71,16 @@ export class HeldTextSearch {
     return this.#rows === undefined ? [...this.#found.values()] : undefined;
   }
 
-  #look(row: HeldText): boolean {
+  #look(row: HeldText<T>): boolean {
     const text = row();
     const isFound = text !== '' && this.#isOfOthers(text);
-    if (isFound) this.#found.set(row, hashOf(text));
+    if (isFound) this.#found.set(row, hashed(text).hash);
     return isFound;
   }
 }
 
-function* heldTexts({ creations, messageStarts, messages, requests, enqueueRequests, schedules }: State): Generator<HeldText> {
+function* heldTexts(state: State): Generator<HeldText<Text>> {
+  const { creations, messageStarts, messages, requests, enqueueRequests, lastingRequests, schedules } = state;
   // By name, because a schedule leaves its table while it moves, and may return.
   for (const { tenantId, scheduleId } of [...schedules.all()]) {
     const name = scheduleName(tenantId, scheduleId);
@@ -89,6 +91,7 @@ function* heldTexts({ creations, messageStarts, messages, requests, enqueueReque
   yield* pagedTextsOf(messages.paged, ({ value }) => (value.messageId === '' ? '' : textOfMessage(value)));
   for (const { paged } of [requests.createsByAge, requests.byAge]) yield* textsAt(paged, paged.allKeys(), textOfRequest);
   for (const name of enqueueRequests.byAge.paged.allKeys()) yield () => (enqueueRequests.table.has(name) ? requestIdOf(name) : '');
+  yield* pagedTextsOf(lastingRequests.paged, ({ routedBy }) => routedBy);
 }
 
 /** An offer can outlast its message, and a start lock draws the messages for its process. */
@@ -111,19 +114,19 @@ function* textsOf<R extends object>(table: Table<number, R>, textOf: (row: R) =>
       };
 }
 
-function* pagedTextsOf<R extends object>(paged: PagedRows<number, R>, textOf: (row: R) => string): Generator<HeldText> {
+function* pagedTextsOf<R extends object, T>(paged: PagedRows<number, R>, textOf: (row: R) => T): Generator<HeldText<T>> {
   for (let piece = 0; piece < PIECES; piece++) yield* textsAt(paged, paged.table.countersOf(piece), textOf);
 }
 
 /** Where rows are paged out, each is loaded for its first look only. */
-function* textsAt<K extends number | string, R extends object>(
+function* textsAt<K extends number | string, R extends object, T>(
   paged: PagedRows<K, R>,
   keys: readonly K[],
-  textOf: (row: R) => string,
-): Generator<HeldText> {
+  textOf: (row: R) => T,
+): Generator<HeldText<T>> {
   const isPaging = paged.size > 0;
   for (const [index, key] of keys.entries()) {
-    let text: string | undefined;
+    let text: T | '' | undefined;
     yield () => {
       if (text !== undefined && paged.has(key)) return text;
       paged.requireFrom(keys, index);

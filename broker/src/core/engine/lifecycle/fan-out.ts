@@ -1,5 +1,5 @@
 /** The outcomes of a fan-out. `commands/journal-fan-out.ts` opens it, and starts its children. */
-import { joinValues, splitValues } from '../../protocol/entry-values.ts';
+import { splitValues } from '../../protocol/entry-values.ts';
 import { fanOutPlan } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing.ts';
 import type { Entry } from '../state/journals.ts';
@@ -7,8 +7,6 @@ import { entryOfJob, type Settlement } from './journal.ts';
 
 /** Of all fan-outs of one job. */
 const OUTCOME_BYTES_MAX = 128 * 1024 * 1024;
-/** A retry of a run that has ended is one command, which brings the outcomes. */
-const RETRIED = { bytesMax: 1024 * 1024, childrenMax: 10_000 };
 
 /** The failure of all further children of a job whose outcomes have no room; undefined while they have. */
 export function outcomesFull(p: Processing, jobKey: number): Settlement | undefined {
@@ -33,24 +31,7 @@ export function queueNextChild(p: Processing, { jobKey, fanOutNumber, processIns
   p.follow('JOURNAL_ENTRY', 'CONTINUE', p.state.journals.of(jobKey).fanOuts.get(fanOutNumber)?.key ?? -1, { processInstanceKey });
 }
 
-/** The outcomes of a fan-out that has settled, in the order of the inputs. */
-export function* outcomesOf({ state: { journals } }: Processing, { jobKey, fanOutNumber, fanOut }: Entry, offset: number): Iterable<Entry> {
-  const children = journals.of(jobKey).fanOuts.get(fanOutNumber)?.children;
-  for (let index = offset; index < fanOut.total; index++) yield journals.entries.get(children?.get(index) ?? -1)?.value as Entry;
-}
-
-/** What the history keeps for a retry: the digest, then failure and value of each child. Undefined: they are too large. */
-export function packOutcomes(p: Processing, fanOut: Entry): string | undefined {
-  const { outcomeBytes, children } = p.state.journals.of(fanOut.jobKey).fanOuts.sums;
-  if (outcomeBytes > RETRIED.bytesMax || children > RETRIED.childrenMax) return undefined;
-  const outcomes = [...outcomesOf(p, fanOut, 0)].flatMap(({ isFailed, failureType, failureMessage, failureCode, value }) => [
-    JSON.stringify(isFailed ? { isFailed, failureType, failureMessage, failureCode } : {}),
-    value || 'null',
-  ]);
-  return joinValues([String(fanOut.fanOut.digest), ...outcomes]);
-}
-
-/** Writes the children in the value of an entry, which is a result of {@link packOutcomes}. Returns the entry of their fan-out. */
+/** Writes the children in the value of an entry, which is a result of `packOutcomes`. Returns the entry of their fan-out. */
 export function unpackOutcomes(p: Processing, packed: Entry, fanOutNumber: number): Entry {
   const [digest, ...texts] = splitValues(packed.value);
   const entry = { ...packed, value: '', fanOutNumber, fanOut: fanOutPlan.complete({ digest: Number(digest), total: texts.length / 2 }) };

@@ -1,6 +1,6 @@
 /**
- * After a change of the routing, each partition sends the messages, subscriptions and locks of all correlation
- * keys that have left it to the partitions that they belong to now.
+ * After a change of the routing, each partition sends the lasting requests, messages, subscriptions and locks of all
+ * correlation keys that have left it to the partitions that they belong to now.
  *
  * 1. The partition offers no further messages for these keys, and waits until all earlier offers are answered.
  *    Then nothing changes the rows any more, except that messages expire. Offers that are held for another cluster move along.
@@ -10,7 +10,7 @@
  */
 
 import { partitionOfKey, wireKey } from '../../protocol/key.ts';
-import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
+import { messageHash, partitionOfHash } from '../../protocol/partition-of-message.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing.ts';
 import { PIECES } from '../state/counter-pieces.ts';
@@ -19,7 +19,7 @@ import { type Place, STAGES } from '../state/message-transfers.ts';
 import { holdsOffer, isHeld } from './held-offers.ts';
 import { offerBuffered } from './messages.ts';
 import { isPairingOver } from './pairing.ts';
-import { askedBefore, completeRouting, partitionOf } from './routing.ts';
+import { askedBefore, completeRouting } from './routing.ts';
 
 /** Most rows of a slice, and the size of its variables after which no further row is added. */
 const SLICE_ROWS_MAX = 1_000;
@@ -33,13 +33,15 @@ const OFFER_RETRY_MS = 1_000;
 const OFFERS_REPEATED_MAX = 100;
 
 type Slice = Value<'MESSAGE_TRANSFER'>;
-type Content = Pick<Slice, 'messages' | 'subscriptions' | 'locks'>;
+type Content = Pick<Slice, 'messages' | 'subscriptions' | 'locks' | 'requests'>;
 
 /** Begins to send what belongs to other partitions now. Those that were added have nothing. */
 export function beginTransfer(p: Processing): void {
   const { partitionId } = p.config;
   const { partitionCount, previousCount } = p.routing;
-  if (partitionId <= previousCount) p.emit('MESSAGE_TRANSFER', 'SENDING', -1, { partitionId, partitionCount });
+  // Below the level of lasting requests there are none, so no older build meets their stage.
+  const until = stage(p.state.lastingRequests.table.size > 0 ? 'requests' : 'messages');
+  if (partitionId <= previousCount) p.emit('MESSAGE_TRANSFER', 'SENDING', -1, { partitionId, partitionCount, until });
 }
 
 /** Sends the next slice, or the last one again if it was not acknowledged. */
@@ -70,6 +72,7 @@ export function takeSlice(p: Processing, { partitionId, partitionCount, number, 
   // The key of this record keeps all keys free that the rows of the other partition get.
   const highest = known === undefined ? keyOffset + lastKey : -1;
   p.emit('MESSAGE_TRANSFER', 'TAKEN', highest, { partitionId, partitionCount, number, lastKey, isLast });
+  for (const { key, value } of content.requests) p.emit('LASTING_REQUEST', 'REMEMBERED', keyOffset + key, { answer: value });
   for (const { key, value } of content.messages) p.emitWhole('MESSAGE', 'PUBLISHED', keyOffset + key, value);
   for (const { key, value, hasHeldOffer } of content.subscriptions) {
     if (!hasHeldOffer && isPairingOver(p, value.subscriptionKey, value.pairing)) continue;
@@ -96,7 +99,7 @@ function awaitsAnswers(p: Processing): boolean {
     .keys()
     .flatMap((key) => {
       const row = messageSubscriptions.get(key);
-      return row === undefined || !hasLeft(p, row.value.correlationKey) || movesWithOffer(p, row) ? [] : [{ key, row }];
+      return row === undefined || !hasLeft(p, messageHash(row.value.correlationKey)) || movesWithOffer(p, row) ? [] : [{ key, row }];
     })
     .sort((one, other) => one.key - other.key);
   for (const { key, row } of offered.slice(0, OFFERS_REPEATED_MAX))
@@ -124,9 +127,9 @@ function nextSlice(p: Processing, from: Place): Pick<Slice, 'until' | 'partition
   const partitions = new Set<number>();
   let [seen, seenLength, rows, length] = [0, 0, 0, 0];
   for (const place of placesBehind(p, from)) {
-    const correlationKey = correlationKeyAt(p, place);
-    if (hasLeft(p, correlationKey)) {
-      partitions.add(partitionOf(p, correlationKey));
+    const hash = hashAt(p, place);
+    if (hasLeft(p, hash)) {
+      partitions.add(partitionOfHash(hash, p.routing.partitionCount));
       length += lengthAt(p, place);
       rows++;
     }
@@ -142,10 +145,12 @@ function stage(name: keyof typeof STAGES): Place {
 }
 
 function sendSlice(p: Processing, { partitionId, partitionCount, number, from, until, partitions }: Slice): void {
-  const contents = new Map<number, Writable<Content>>(partitions.map((id) => [id, { messages: [], subscriptions: [], locks: [] }]));
+  const contents = new Map<number, Writable<Content>>(
+    partitions.map((id) => [id, { messages: [], subscriptions: [], locks: [], requests: [] }]),
+  );
   if (partitions.length > 0)
     for (const place of leavingBetween(p, from, until)) {
-      const id = partitionOf(p, correlationKeyAt(p, place));
+      const id = partitionOfHash(hashAt(p, place), p.routing.partitionCount);
       const content = contents.get(id);
       if (content !== undefined) add(p, place, id, content);
     }
@@ -158,7 +163,9 @@ function sendSlice(p: Processing, { partitionId, partitionCount, number, from, u
 type Writable<T> = { [K in keyof T]: T[K] extends readonly (infer E)[] ? E[] : T[K] };
 
 /** Adds the row at a place to what a partition gets. */
-function add(p: Processing, { table, key }: Place, to: number, { messages, subscriptions, locks }: Writable<Content>): void {
+function add(p: Processing, { table, key }: Place, to: number, { messages, subscriptions, locks, requests }: Writable<Content>): void {
+  const answer = table === STAGES.requests ? p.state.lastingRequests.table.get(key) : undefined;
+  if (answer !== undefined) requests.push({ key, value: answer });
   const message = table === STAGES.messages ? p.state.messages.get(key) : undefined;
   const row = table === STAGES.subscriptions ? p.state.messageSubscriptions.get(key) : undefined;
   if (message !== undefined)
@@ -186,6 +193,7 @@ function lockAt(p: Processing, key: number): Value<'MESSAGE_START_LOCK'> {
 function remove(p: Processing, { table, key }: Place): void {
   const message = table === STAGES.messages ? p.state.messages.get(key) : undefined;
   const subscription = table === STAGES.subscriptions ? p.state.messageSubscriptions.get(key) : undefined;
+  if (table === STAGES.requests) p.emit('LASTING_REQUEST', 'FORGOTTEN', -1, { keys: [key] });
   if (message !== undefined) p.emit('MESSAGE', 'EXPIRED', key, message.value);
   // It is not settled, because it has not ended.
   if (subscription !== undefined) p.emit('MESSAGE_SUBSCRIPTION', 'DELETED', key, { ...subscription.value, firstUnacknowledged: -1 });
@@ -193,16 +201,16 @@ function remove(p: Processing, { table, key }: Place): void {
     p.emit('MESSAGE_START_LOCK', 'LEFT', key, lockAt(p, key));
 }
 
-/** Whether a correlation key belonged to this partition before the last change of the routing, and does not now. */
-function hasLeft(p: Processing, correlationKey: string): boolean {
+/** Whether the correlation key with a hash belonged to this partition before the last change of the routing, and does not now. */
+function hasLeft(p: Processing, hash: number): boolean {
   const { partitionId } = p.config;
-  return partitionOf(p, correlationKey) !== partitionId && partitionOfMessage(correlationKey, p.routing.previousCount) === partitionId;
+  return partitionOfHash(hash, p.routing.partitionCount) !== partitionId && partitionOfHash(hash, p.routing.previousCount) === partitionId;
 }
 
 function* leavingBetween(p: Processing, from: Place, until: Place): Generator<Place> {
   for (const place of placesBehind(p, from)) {
     if (isBehind(place, until)) return;
-    if (hasLeft(p, correlationKeyAt(p, place))) yield place;
+    if (hasLeft(p, hashAt(p, place))) yield place;
   }
 }
 
@@ -212,18 +220,25 @@ function isBehind(one: Place, other: Place): boolean {
 
 /** All rows behind a place, in an order that depends on the state alone. */
 function* placesBehind(p: Processing, from: Place): Generator<Place> {
-  const { messages, messageSubscriptions, messageStarts } = p.state;
+  const { messages, messageSubscriptions, messageStarts, lastingRequests } = p.state;
   const tables = [messages.table, messageSubscriptions.table, messageStarts.locks];
   for (let { table, piece, key: after } = from; table < tables.length; table++, piece = 0) {
     for (; piece < PIECES; piece++, after = -1) {
-      const keys = tables[table]?.countersOf(piece).filter((key) => key > after) ?? [];
+      const keys =
+        (table === STAGES.requests ? lastingRequests.table : tables[table])?.countersOf(piece).filter((key) => key > after) ?? [];
       for (const [index, key] of keys.entries()) {
+        if (table === STAGES.requests) lastingRequests.paged.requireFrom(keys, index);
         if (table === STAGES.messages) messages.paged.requireFrom(keys, index);
         if (table === STAGES.subscriptions) messageSubscriptions.paged.requireFrom(keys, index);
         yield { table, piece, key };
       }
     }
   }
+}
+
+function hashAt(p: Processing, place: Place): number {
+  if (place.table === STAGES.requests) return p.state.lastingRequests.table.get(place.key)?.partitionHash ?? 0;
+  return messageHash(correlationKeyAt(p, place));
 }
 
 function correlationKeyAt(p: Processing, { table, key }: Place): string {

@@ -3,12 +3,13 @@
 import { isJobDefinition } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { ENTRY_TEXT_LENGTH_MAX } from '../../protocol/values/journal.ts';
+import { keepFailedRun } from '../enqueue/failed-runs.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
+import { packOutcomes } from '../state/fan-out-outcomes.ts';
 import type { JobRow } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
 import { contextOf, type ElementContext, type Failure } from './element-context.ts';
-import { packOutcomes } from './fan-out.ts';
 import { raiseIncident } from './incident.ts';
 import { settleCall } from './journal-calls.ts';
 import { loseRaces } from './mailbox.ts';
@@ -50,6 +51,7 @@ export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number,
   loseRaces(p, jobKey, Number.POSITIVE_INFINITY, p.nowMs);
   const failed = { jobKey, errorMessage, keepMs: run.keepFailedMs, longEntries: longEntriesOf(p, jobKey, processInstanceKey) };
   p.emit('RUN', 'FAILED', processInstanceKey, { processInstanceKey, bpmnProcessId, tenantId, businessId: run.id, ...failed });
+  keepFailedRun(p, processInstanceKey, errorMessage);
   p.effects.push({ kind: 'runFailed', type, tenantId });
   settleCall(p, root, () => ({ isFailed: true, failureType: 'Failed', failureMessage: errorMessage }));
   terminateRun(p, processInstanceKey);
@@ -64,7 +66,7 @@ function longEntriesOf(p: Processing, jobKey: number, instanceKey: number): Valu
   return [...journals.of(jobKey).keys(), ...messages].flatMap((entryKey) => {
     const entry = journals.entries.get(entryKey)?.value as Entry;
     const { value, failureMessage } = entry;
-    const outcomes = entry.form === 'FAN_OUT' && entry.order > 0 ? packOutcomes(p, entry) : undefined;
+    const outcomes = entry.form === 'FAN_OUT' && entry.order > 0 ? packOutcomes(journals, entry) : undefined;
     if (outcomes !== undefined) return [{ entryKey, value: outcomes, failureMessage }];
     return Math.max(value.length, failureMessage.length) > ENTRY_TEXT_LENGTH_MAX ? [{ entryKey, value, failureMessage }] : [];
   });

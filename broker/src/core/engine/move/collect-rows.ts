@@ -77,8 +77,7 @@ function rowsOf(state: State, elements: readonly ElementInstanceRow[]): Omit<Ins
     jobs: find(state.jobs, jobOwners, ({ jobKey }) => jobKey).map(({ key, state, value }) => ({ key, state, value })),
     journalEntries: find(state.journals.entries, jobOwners, (owner) =>
       state.journals
-        .of(owner.jobKey)
-        .rowKeys()
+        .loaded(state.journals.of(owner.jobKey).rowKeys())
         .concat('key' in owner ? state.journals.mailboxOf(owner.key).keys() : []),
     ),
     journalCalls: find(state.journals.calls, instances, itself),

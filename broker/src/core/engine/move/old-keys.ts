@@ -44,6 +44,7 @@ function subjectOf(command: AnyRecord): number {
     case 'VARIABLE_DOCUMENT':
       return command.value.scopeKey;
     case 'PROCESS_INSTANCE':
+    case 'PROCESS_INSTANCE_CREATION':
     case 'PROCESS_INSTANCE_MODIFICATION':
     case 'PROCESS_INSTANCE_MIGRATION':
     case 'INSTANCE_SUSPENSION':

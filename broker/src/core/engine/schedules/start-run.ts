@@ -22,16 +22,17 @@ export function definitionOf(p: Processing, { tenantId, settings: { jobType, pro
   return rejection('INVALID_STATE', `Expected the process '${processId}' to have a none start event, but only other events start it`);
 }
 
-/** The same, unless it is suspended: runs would pile up behind the suspension. */
+/** The same, unless it is suspended. Where runs may wait for their job type or queue, `overlap` says how many do. */
 export function startableOf(p: Processing, target: Target): ProcessRow | Rejection {
   const { tenantId, settings } = target;
   const { suspensions } = p.state;
+  const drops = !settings.waitsWhenSuspended;
   const isSuspended =
-    suspensions.ofProcess(tenantId, settings.processId) !== undefined || suspensions.hasJobType(tenantId, settings.jobType);
+    suspensions.ofProcess(tenantId, settings.processId) !== undefined || (drops && suspensions.hasJobType(tenantId, settings.jobType));
   if (isSuspended)
     return rejection('INVALID_STATE', `Expected to start '${settings.jobType || settings.processId}', but it is suspended: resume it`);
   const { queue } = settings.jobOptions;
-  if (suspensions.hasQueue(tenantId, queue))
+  if (drops && suspensions.hasQueue(tenantId, queue))
     return rejection('INVALID_STATE', `Expected to start '${settings.jobType}', but its queue '${queue}' is suspended: resume it`);
   const row = definitionOf(p, target);
   // Users do not deploy the process of a job type, which a forced home may have deleted.
@@ -48,7 +49,7 @@ export function startRun(p: Processing, value: ScheduleValue, timeMs: number): n
   const instance = { processInstanceKey: p.nextKey(), processDefinitionKey, bpmnProcessId, version, tenantId };
   const variables = documentEntries(settings.variables).set('scheduledAt', `"${new Date(timeMs).toISOString()}"`);
   setLocal(p, instance, instance.processInstanceKey, documentOf(variables));
-  p.emit('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), { ...instance, businessId: scheduleText(scheduleId) });
+  p.emit('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), { ...instance, businessId: scheduleText(scheduleId), tags: settings.tags });
   if (settings.jobType === '') startProcess(p, instance);
   else startJob(p, instance, settings.jobOptions, { id: scheduleText(scheduleId) });
   return instance.processInstanceKey;

@@ -136,6 +136,14 @@ export class Creations {
     this.table.put(processInstanceKey, { ...row, value: { ...row.value, bpmnProcessId, runtimeInstructions } });
   }
 
+  /** Gives a run the options of a later call. It keeps its hold. */
+  setOptions(processInstanceKey: number, options: CreationRow['value']['enqueued']): void {
+    const row = this.table.get(processInstanceKey);
+    if (row === undefined) return;
+    const enqueued = { ...options, runKey: row.value.enqueued.runKey };
+    this.table.put(processInstanceKey, { ...row, value: { ...row.value, enqueued } });
+  }
+
   add(processInstanceKey: number, value: Value<'PROCESS_INSTANCE_CREATION'>): void {
     const { isCalled, tags, businessId, runtimeInstructions, fetchVariables } = value;
     if (!isCalled && tags.length + businessId.length + runtimeInstructions.length + fetchVariables.length === 0) return;

@@ -3,6 +3,14 @@ import type { Value } from '../../protocol/value-types.ts';
 
 type Entry = Value<'JOURNAL_ENTRY'>;
 
+/** Inputs and outcomes in the largest page of an instance, in bytes. It is written anew while children end. */
+const PAGE_BYTES_MAX = 1024 * 1024;
+
+/** Whether a row has inputs or an outcome of a fan-out. It never changes. */
+export function isFanOutPayload({ form, order }: Entry): boolean {
+  return form === 'INPUTS' || (form === 'CHILD' && order < 0);
+}
+
 interface Rows {
   /** The key of its entry in the journal. */
   key: number;
@@ -21,10 +29,29 @@ export type FanOutRows = Readonly<Rows>;
 export class FanOuts {
   readonly #byNumber = new Map<number, Rows>();
   readonly #sums = { rows: 0, children: 0, concurrency: 0, inputBytes: 0, outcomeBytes: 0 };
+  /** Of the rows with data: the heap of those in memory, and the number of the others. */
+  #residentBytes = 0;
+  #pagedOut = 0;
 
   /** `rows`: those beside the journal. `children`: with those that have not started. `concurrency`: of the open fan-outs. */
   get sums(): Readonly<Record<'rows' | 'children' | 'concurrency' | 'inputBytes' | 'outcomeBytes', number>> {
     return this.#sums;
+  }
+
+  /** Whether their data is paged out row by row. Then their instance has no page. No step may depend on this. */
+  get isPagedByRow(): boolean {
+    return this.#pagedOut > 0 || this.#sums.inputBytes + this.#sums.outcomeBytes > PAGE_BYTES_MAX;
+  }
+
+  /** The heap of the rows that could be paged out by themselves. */
+  get pageableBytes(): number {
+    return this.isPagedByRow ? this.#residentBytes : 0;
+  }
+
+  /** A row with data has come into memory, or with negative `bytes` has left it. `isMoving`: it is paged in or out. */
+  weigh(bytes: number, isMoving: boolean): void {
+    this.#residentBytes += bytes;
+    if (isMoving) this.#pagedOut -= Math.sign(bytes);
   }
 
   get(number: number): FanOutRows | undefined {

@@ -19,8 +19,6 @@ import type { Variables } from './variables.ts';
 const ROWS_MAX = 100;
 /** Entries of journals in the largest page, beside its other rows. A parked job rarely changes. */
 const ENTRY_ROWS_MAX = 10_000;
-/** Inputs and outcomes in the largest page, in bytes. It is written anew while children end. */
-const FAN_OUT_BYTES_MAX = 1024 * 1024;
 
 /** One row in a page, with the number of its table. */
 export interface PageRow {
@@ -135,11 +133,11 @@ export class InstancePages {
     return this.#stored.size;
   }
 
-  /** See {@link Table.bytes}: of the tables whose rows are paged. */
+  /** See {@link Table.bytes}: of the tables whose rows are paged, without the rows that are paged out by themselves. */
   get bytes(): number {
     let sum = 0;
     for (const { bytes } of this.#tables.values()) sum += bytes;
-    return sum;
+    return Math.max(0, sum - this.#of.journals.paged.pageableBytes);
   }
 
   /** Whether the store may have an outdated page of this instance: the memory is right. */
@@ -331,8 +329,8 @@ export class InstancePages {
   }
 }
 
-function exceedsPage({ size, fanOuts: { sums } }: ReturnType<Journals['of']>, otherRows: number): boolean {
-  return otherRows + size + sums.rows > ENTRY_ROWS_MAX || sums.inputBytes + sums.outcomeBytes > FAN_OUT_BYTES_MAX;
+function exceedsPage({ size, fanOuts }: ReturnType<Journals['of']>, otherRows: number): boolean {
+  return otherRows + size + fanOuts.sums.rows > ENTRY_ROWS_MAX || fanOuts.isPagedByRow;
 }
 
 /** Returns what others must know of a page; undefined when it must not be one. */

@@ -79,6 +79,7 @@ export class InstanceSizes {
     elements.flows.watch((scopeKey, before, after) => addToScope(scopeKey, tokensOf(after) - tokensOf(before), 0));
     variables.watchBytes((scopeKey, bytes) => addToScope(scopeKey, 0, bytes));
     journals.entries.watch((_key, before, after) => {
+      if (journals.paged.isMoving) return;
       if (before !== undefined) this.#own.add(before.value.processInstanceKey, 0, -entryBytes(before.value));
       if (after !== undefined) this.#own.add(after.value.processInstanceKey, 0, entryBytes(after.value));
     });

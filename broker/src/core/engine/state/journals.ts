@@ -2,9 +2,12 @@
 
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { FanOuts } from './fan-outs.ts';
+import { FanOuts, isFanOutPayload } from './fan-outs.ts';
 import { Mailbox } from './mailbox.ts';
 import { PagedMap } from './paged-map.ts';
+import { PagedRows } from './paged-rows.ts';
+import type { Residency } from './residency.ts';
+import { rowBytes } from './row-bytes.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -44,7 +47,7 @@ export class Journal {
   #undoableCount = 0;
   #receiveCount = 0;
 
-  get fanOuts(): Omit<FanOuts, 'count'> {
+  get fanOuts(): Omit<FanOuts, 'count' | 'weigh'> {
     return this.#fanOuts ?? NO_FAN_OUTS;
   }
 
@@ -132,6 +135,11 @@ export class Journal {
     return entries;
   }
 
+  /** See {@link FanOuts.weigh}. */
+  weigh(bytes: number, isMoving: boolean): void {
+    this.#fanOuts?.weigh(bytes, isMoving);
+  }
+
   add(key: number, entry: Entry): void {
     if (entry.form !== 'PLAIN' && !this.#countForm(key, entry, 1)) return;
     this.#keys.set(idOf(entry), key);
@@ -162,31 +170,42 @@ export class Journal {
 
 const EMPTY = new Journal();
 
-/** Entries are paged out with their instance. So read the job or its element first, which loads them. */
+/**
+ * Entries are paged out with their instance. So read the job or its element first, which loads them. The inputs and outcomes of large
+ * fan-outs are paged out one by one instead, and their journal goes on counting them.
+ */
 export class Journals {
   readonly entries: Table<number, EntryRow>;
+  readonly paged: PagedRows<number, EntryRow>;
   /** The instances that entries have called, until they end. One that is being canceled may outlive its entry. */
   readonly calls: Table<number, { readonly entryKey: number }>;
   readonly #byJob = new PagedMap<number, Journal>();
   readonly #mailboxes = new PagedMap<number, Mailbox>();
+  #pageableBytes = 0;
 
-  constructor(undoLog: UndoLog) {
+  /** `hasPage`: whether the store keeps the rows of an instance in a page, and so not in their table. */
+  constructor(undoLog: UndoLog, residency: Residency, hasPage: (instanceKey: number) => boolean) {
     this.entries = new Table('journal-entries', undoLog);
+    this.paged = new PagedRows(this.entries, residency, {
+      // Not by the size of the row's own fan-outs: a start would keep the first MiB of each.
+      stays: ({ value }) => this.#pageableBytes === 0 || !isFanOutPayload(value) || hasPage(value.processInstanceKey),
+      pageableBytes: () => this.#pageableBytes,
+    });
     this.calls = new Table('journal-calls', undoLog);
     this.entries.watch((key, before, after) => {
-      const { jobKey, form, processInstanceKey } = ((after ?? before) as EntryRow).value;
+      const { jobKey, form, processInstanceKey, fanOutNumber } = ((after ?? before) as EntryRow).value;
       if (form === 'MESSAGE') return this.#messageChanged(processInstanceKey, key, before?.value, after?.value);
       let journal = this.#byJob.get(jobKey);
       if (journal === undefined && after === undefined) return;
       if (journal === undefined) this.#byJob.set(jobKey, (journal = new Journal()));
-      if (before !== undefined) journal.remove(key, before.value);
-      if (after !== undefined) journal.add(key, after.value);
-      else if (journal.size + journal.fanOuts.sums.rows === 0) this.#byJob.delete(jobKey);
+      if (fanOutNumber > 0) this.#fanOutChanged(journal, key, before, after);
+      else replace(journal, key, before, after);
+      if (after === undefined && journal.size + journal.fanOuts.sums.rows === 0) this.#byJob.delete(jobKey);
     });
   }
 
   /** Ask again after a change: an empty journal is not the one that gets the first entry. */
-  of(jobKey: number): Omit<Journal, 'add' | 'remove'> {
+  of(jobKey: number): Omit<Journal, 'add' | 'remove' | 'weigh'> {
     return this.entries.size === 0 ? EMPTY : (this.#byJob.get(jobKey) ?? EMPTY);
   }
 
@@ -204,9 +223,17 @@ export class Journals {
   removeJob(jobKey: number): void {
     const journal = this.of(jobKey);
     if (journal.size === 0) return;
+    const keys = this.loaded(journal.rowKeys());
     // Taking it apart entry by entry would cost as much as building it. An undo builds it anew.
     this.#byJob.delete(jobKey);
-    for (const key of journal.rowKeys()) this.entries.delete(key);
+    this.#pageableBytes -= journal.fanOuts.pageableBytes;
+    for (const key of keys) this.entries.delete(key);
+  }
+
+  /** Returns the keys if all their rows are in memory. Otherwise it stops the step, and they are read together. */
+  loaded(keys: number[]): number[] {
+    if (this.paged.size > 0) this.paged.require(keys.filter((key) => this.paged.has(key)));
+    return keys;
   }
 
   /** It belongs to the instance, so it outlasts the job at a restart. */
@@ -219,6 +246,15 @@ export class Journals {
     if (mailbox.size > 0) for (const key of mailbox.keys().reverse()) this.entries.delete(key);
   }
 
+  #fanOutChanged(journal: Journal, key: number, before: EntryRow | undefined, after: EntryRow | undefined): void {
+    const { isMoving } = this.paged;
+    const weightOf = (row: EntryRow | undefined): number => (row !== undefined && isFanOutPayload(row.value) ? rowBytes(key, row) : 0);
+    this.#pageableBytes -= journal.fanOuts.pageableBytes;
+    if (!isMoving) replace(journal, key, before, after);
+    journal.weigh(weightOf(after) - weightOf(before), isMoving);
+    this.#pageableBytes += journal.fanOuts.pageableBytes;
+  }
+
   #messageChanged(instanceKey: number, key: number, before: Entry | undefined, after: Entry | undefined): void {
     const mailbox = this.#mailboxes.get(instanceKey) ?? new Mailbox();
     if (before !== undefined) mailbox.remove(key, before, entryBytes(before));
@@ -226,4 +262,9 @@ export class Journals {
     if (mailbox.size === 0) this.#mailboxes.delete(instanceKey);
     else this.#mailboxes.set(instanceKey, mailbox);
   }
+}
+
+function replace(journal: Journal, key: number, before: EntryRow | undefined, after: EntryRow | undefined): void {
+  if (before !== undefined) journal.remove(key, before.value);
+  if (after !== undefined) journal.add(key, after.value);
 }

@@ -22,6 +22,8 @@ interface Paging<K, R> {
   dateOf?(row: R): number | undefined;
   /** Whether a row must stay in memory. */
   stays?(row: R, key: K): boolean;
+  /** For a table whose other rows are in pages: the heap of those that need not stay. */
+  pageableBytes?(): number;
 }
 
 /** Paged-out keys by the hashes of their groups. Groups with equal hashes cost a needless read, and nothing else. */
@@ -63,6 +65,11 @@ export class PagedRows<K extends Key = Key, R extends object = object> implement
   /** Estimated memory of what stays of the rows. */
   get bytes(): number {
     return this.#indexes.reduce((sum, { hashes }) => sum + hashes.bytes, this.#keys.bytes + this.dates.bytes + this.#textBytes);
+  }
+
+  /** Estimated memory of the rows that are paged out when memory is short. */
+  get pageableBytes(): number {
+    return this.#paging.pageableBytes?.() ?? this.table.bytes;
   }
 
   /** For watchers of the table: the row leaves the memory or comes back, and the state does not change. */

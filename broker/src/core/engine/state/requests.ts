@@ -139,5 +139,8 @@ const REQUEST_IN_ID_LEVEL = 4;
 /** Whether a new run holds an id that outlasts its request. Then the id notes the request, which saves a row for each job. */
 export function notesRequest({ requestId, enqueued, processInstanceKey }: Value<'PROCESS_INSTANCE_CREATION'>, level: number): boolean {
   const holdsId = enqueued.runKey >= 0n && counterOfKey(enqueued.runKey) === processInstanceKey;
-  return holdsId && requestId !== '' && enqueued.keepIdMs >= REQUEST_KEPT_MS && level >= REQUEST_IN_ID_LEVEL;
+  // The hold of a sequence does not last for `keepIdMs`.
+  return (
+    holdsId && enqueued.inSequence.id === '' && requestId !== '' && enqueued.keepIdMs >= REQUEST_KEPT_MS && level >= REQUEST_IN_ID_LEVEL
+  );
 }

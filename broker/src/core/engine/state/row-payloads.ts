@@ -22,6 +22,8 @@ export const ROW_PAYLOADS: Readonly<Record<TableName, ((row: never) => Payload) 
     value.commandValue.length > 0 ? value.commandValue : value.variables,
   'batch-operations': ({ value }: { readonly value: Value<'BATCH_OPERATION'> }) => value.plan,
   schedules: ({ value }: { readonly value: Value<'SCHEDULE'> }) => value.settings.variables,
+  'failed-runs': ({ value: { view, checkpoint, entries } }: { readonly value: Value<'FAILED_RUN'> }) =>
+    [view.input, checkpoint, ...entries.map(({ value }) => value)].join(''),
   messages: ofValue,
   'message-subscriptions': ofValue,
   'process-message-subscriptions': ofValue,
@@ -81,6 +83,7 @@ export const ROW_PAYLOADS: Readonly<Record<TableName, ((row: never) => Payload) 
   'released-moves': undefined,
   'delayed-jobs': undefined,
   'enqueue-requests': undefined,
+  'lasting-requests': undefined,
   'journal-calls': undefined,
   fleet: undefined,
   'start-schedule': undefined,
@@ -93,4 +96,5 @@ export const ROW_PAYLOADS: Readonly<Record<TableName, ((row: never) => Payload) 
   'permit-pools': undefined,
   'permit-links': undefined,
   erasures: undefined,
+  'failed-run-totals': undefined,
 };

@@ -9,6 +9,7 @@ import { Distributions } from './distributions.ts';
 import { ElementInstances } from './element-instances.ts';
 import { EnqueueRequests } from './enqueue-requests.ts';
 import { Erasures } from './erasures.ts';
+import { FailedRuns } from './failed-runs.ts';
 import { FleetState } from './fleet.ts';
 import { FullQueues } from './full-queues.ts';
 import { InstancePages } from './instance-pages.ts';
@@ -17,6 +18,7 @@ import { JobLanes } from './job-lanes.ts';
 import { JobLimits } from './job-limits.ts';
 import { Incidents, Jobs, UserTasks } from './jobs.ts';
 import { Journals } from './journals.ts';
+import { LastingRequests } from './lasting-requests.ts';
 import { FleetDeliveries, LinkedClusters } from './linked-clusters.ts';
 import {
   MessageStartSubscriptions,
@@ -70,7 +72,7 @@ export class State {
   readonly residency = new Residency();
   readonly elements = new ElementInstances(this.undoLog, this.residency);
   readonly variables = new Variables(this.undoLog, (scopeKey) => this.elements.require(scopeKey));
-  readonly journals = new Journals(this.undoLog);
+  readonly journals: Journals = new Journals(this.undoLog, this.residency, (instanceKey) => this.pages.isResident(instanceKey));
   readonly jobLimits = new JobLimits(this.undoLog);
   readonly permitPools = new PermitPools(this.undoLog, this.jobLimits);
   readonly permitLinks = new PermitLinks(this.undoLog);
@@ -88,6 +90,7 @@ export class State {
   readonly moves = new Moves(this.undoLog, this.partition, this.elements);
   readonly schedules = new Schedules(this.undoLog, this.moves);
   readonly creations = new Creations(this.undoLog, this.residency);
+  readonly failedRuns = new FailedRuns(this.undoLog, this.residency);
   readonly messages = new Messages(this.undoLog, this.residency);
   readonly messageSubscriptions = new MessageSubscriptions(this.undoLog, this.residency);
   readonly settledSubscriptions = new SettledSubscriptions(this.undoLog);
@@ -98,7 +101,8 @@ export class State {
   readonly handledRequests = new HandledRequests(this.undoLog);
   readonly requests = new Requests(this.undoLog, this.residency);
   readonly enqueueRequests = new EnqueueRequests(this.undoLog, this.residency);
-  /** All requests that are remembered for a while. */
+  readonly lastingRequests = new LastingRequests(this.undoLog, this.residency);
+  /** All requests that are remembered for a short while. */
   readonly requestAges = [this.requests.createsByAge, this.requests.byAge, this.enqueueRequests.byAge];
   readonly erasures = new Erasures(this.undoLog, this.requestAges);
   readonly signals = new Deliveries(this.undoLog, 'signal-deliveries', 'SIGNAL');
@@ -122,6 +126,9 @@ export class State {
   readonly pagedTables = [
     ...[this.creations, this.incidents, this.timers, this.messages, this.batchOperations, ...this.requestAges].map(({ paged }) => paged),
     this.jobs.pagedDelays,
+    this.journals.paged,
+    this.lastingRequests.paged,
+    this.failedRuns.paged,
     this.messageSubscriptions.paged,
     this.processMessageSubscriptions.paged,
   ] as unknown as readonly PagedRows[];
@@ -151,6 +158,8 @@ export class State {
     this.jobs.lanes.returns,
     this.permitPools.schedule,
     this.messages.deadlines,
+    this.lastingRequests.deadlines,
+    this.failedRuns.expiries,
     this.routing.settling,
     ...this.repeatIndexes,
     ...this.requestAges,

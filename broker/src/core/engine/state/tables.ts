@@ -66,6 +66,7 @@ export const TABLES = {
   'released-moves': 114,
   'delayed-jobs': 120,
   'enqueue-requests': 121,
+  'lasting-requests': 124,
   'journal-entries': 127,
   'journal-calls': 128,
   fleet: 80,
@@ -81,6 +82,8 @@ export const TABLES = {
   'permit-links': 94,
   schedules: 132,
   erasures: 140,
+  'failed-runs': 150,
+  'failed-run-totals': 151,
 } as const;
 
 export type TableName = keyof typeof TABLES;

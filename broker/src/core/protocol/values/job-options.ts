@@ -5,6 +5,9 @@ import { backoffProblem } from '../stored-backoff.ts';
 
 const HOUR_MS = 3_600_000;
 
+/** Those who wait for a result or watch a run must see its end, so neither a size nor a run's `keep` takes it sooner. Milliseconds. */
+export const RUN_KEEP_MS_MIN = 30_000;
+
 /** In the order of their numbers in the contract. RESTART is that of a retry: it fails unless the run with the id has ended. */
 export const IF_EXISTS = ['KEEP', 'REPLACE', 'FAIL', 'AFTER', 'RESTART'] as const;
 
@@ -33,6 +36,10 @@ export const jobOptions = shape({
   /** A debounce ends so long after its first call. -1: never. */
   debounceMaxMs: since(4, int(-1)),
   queue: since(4, text()),
+  /** With AFTER: the id has at most one run that has not started, which gets the input, the time and the options of each call. */
+  latestWins: since(5, flag()),
+  /** Of a run with an id in a sequence. The members above with these names are then those of the sequence. */
+  inSequence: since(5, shape({ id: text(), idScope: text(), ifExists: word(IF_EXISTS, 'KEEP'), runKey: remoteKey() })),
 });
 
 /** The options that the job of a run keeps, so that they move and are paged out with it. */
@@ -48,12 +55,16 @@ export const runOptions = shape({
   renewedIn: int(1),
   /** The run has taken a message before one of its restarts. */
   hasReceived: flag(),
+  /** The job is not the first of its run. */
+  hasRestarted: since(5, flag()),
+  /** The `id` is one within a sequence, so the business id does not tell it. */
+  isInSequence: since(5, flag()),
 });
 
 export type RunOptions = FieldValue<typeof runOptions>;
 
 /** Whether all but the id have their defaults. */
-export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived'>): boolean {
+export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived' | 'hasRestarted' | 'isInSequence'>): boolean {
   const { attempts, keepIdMs } = runOptions.initial;
   return (
     options.attempts === attempts &&

@@ -171,6 +171,9 @@ export const jobBatch = valueType({
   },
 });
 
+/** The backoff of a YIELD for a job that needs memory or disk space which the broker does not have, in milliseconds. */
+export const ROOM_PAUSE_MS = 2_000;
+
 /** The feature level from which the broker counts how often a job is given back. */
 export const GIVE_BACK_LEVEL = 5;
 

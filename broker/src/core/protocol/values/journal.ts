@@ -26,7 +26,7 @@ const ENTRY_FORMS = [
   'CHILD',
 ] as const;
 export type EntryForm = (typeof ENTRY_FORMS)[number];
-const form = since(4, word(ENTRY_FORMS, 'PLAIN'));
+export const form = since(4, word(ENTRY_FORMS, 'PLAIN'));
 
 /** The failure of a receive that has lost a race. */
 export const LOST = 'Lost';
@@ -35,7 +35,7 @@ export const LOST = 'Lost';
 export const fanOutPlan = shape({ total: int(), digest: int(), concurrency: int(), jobOptions, tags: list(text()) });
 
 /** What a worker says of an entry, and what it gets back. Kind, name and occurrence identify the entry in its journal. */
-const entryFields = {
+export const entryFields = {
   kind: word(ENTRY_KINDS, 'STEP'),
   name: text(),
   occurrence: int(1),

@@ -3,6 +3,7 @@
 import { bytes, definitionKey, documentText, flag, int, key, list, remoteKey, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
+import { firstAnswer } from './lasting-request.ts';
 
 /**
  * MESSAGE: a published message in the buffer of its correlation key's partition. Ours are the
@@ -203,6 +204,7 @@ export const messageTransfer = valueType({
     messages: list(shape({ key: int(), value: message.codec })),
     subscriptions: list(shape({ key: int(), value: messageSubscription.codec, hasHeldOffer: since(3, flag()) })),
     locks: list(shape({ key: int(), value: messageStartLock.codec })),
+    requests: since(5, list(shape({ key: int(), value: firstAnswer }))),
   },
 });
 

@@ -139,6 +139,8 @@ export const processInstanceCreation = valueType({
     jobId: since(4, text()),
     /** Of an answer JOINED: the run has ended, or has an incident. */
     isStopped: since(4, flag()),
+    /** Of an ENQUEUE whose request id is a lasting one: the digest by which LASTING_REQUEST knows it. */
+    lastingDigest: since(5, text()),
   },
 });
 

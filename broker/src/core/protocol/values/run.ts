@@ -1,7 +1,21 @@
 /** Records of runs. `engine/enqueue/README.md` explains them. */
 
-import { type Field, type FieldValue, flag, int, key, list, longText, remoteKey, type ShapeValues, shape, text, word } from '../field.ts';
-import { RUNS_LEVEL } from '../job-definition.ts';
+import {
+  type Field,
+  type FieldValue,
+  flag,
+  int,
+  key,
+  list,
+  longText,
+  remoteKey,
+  type ShapeValues,
+  shape,
+  since,
+  text,
+  word,
+} from '../field.ts';
+import { LINES_LEVEL, RUNS_LEVEL } from '../job-definition.ts';
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
 import { jobOptions } from './job-options.ts';
@@ -27,6 +41,7 @@ const view = shape({
   queue: text(),
   isUndoing: flag(),
   unreadMessages: int(),
+  idInSequence: since(5, text()),
 });
 export interface RunView extends FieldValue<typeof view> {}
 export const runView: Field<RunView> & ShapeValues<RunView> = view;
@@ -36,6 +51,8 @@ export const runView: Field<RunView> & ShapeValues<RunView> = view;
  * `otherKey` holds it. LINK and LINKED say that a run which has ended goes on as `otherKey`. ADVANCE lets the next run of a line begin.
  * FAILED precedes the termination of a run that ends as failed. SEND and SENT add a message to its mailbox. GET_JOURNAL is
  * answered like GET. RESTARTED follows the creation of its next job. With INHERITED, it gets the mailbox of `processInstanceKey`.
+ * REFER asks for the key to which the enqueue `requestId` is forwarded. A command with a key and an id is for the id's runs at that key.
+ * DELETE deletes a run that has ended, and DELETED precedes the deletion of its history.
  */
 export const run = valueType({
   number: 247,
@@ -55,7 +72,11 @@ export const run = valueType({
     GET_JOURNAL: 11,
     RESTARTED: 12,
     INHERITED: 13,
+    DELETE: 14,
+    DELETED: 15,
+    REFER: 30,
   },
+  intentLevels: { DELETE: 5, DELETED: 5, REFER: LINES_LEVEL },
   fields: {
     processInstanceKey: key(),
     tenantId: text('<default>'),
@@ -70,7 +91,7 @@ export const run = valueType({
     /** The runs whose input the caller may see. */
     readScopes: scopes,
     view: runView,
-    /** Of ADVANCE. */
+    /** Of ADVANCE, REFER and FREE. */
     isSequence: flag(),
     /** The following are of FAILED. */
     jobKey: key(),
@@ -89,5 +110,9 @@ export const run = valueType({
     isEnqueued: flag(),
     /** Of the answer to GET_JOURNAL, with `jobKey` and `variables`: as in the header of a job. */
     journal: longText(),
+    /** Of RETRY: the input that replaces the run's. Empty: none. */
+    newInput: since(5, longText()),
+    /** Of RETRY: if there are any, it is refused for a run in another state. */
+    ifStates: since(5, list(word(RUN_STATES, 'WAITING'))),
   },
 });

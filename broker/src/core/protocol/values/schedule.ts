@@ -55,6 +55,9 @@ const settings = shape({
   startAtMs: since(4, int()),
   endAtMs: since(4, int()),
   pausesOnFailure: since(4, flag()),
+  tags: since(5, list(text())),
+  /** Its runs also start while their job type or queue is suspended. */
+  waitsWhenSuspended: since(5, flag()),
 });
 export interface ScheduleSettings extends FieldValue<typeof settings> {}
 export const scheduleSettings: Named<ScheduleSettings> = settings;

@@ -18,6 +18,7 @@ import { reportProgress } from '../../gateway/service/commands/report-progress.t
 import { resolveIncident } from '../../gateway/service/commands/resolve-incident.ts';
 import * as suspensions from '../../gateway/service/commands/suspension-commands.ts';
 import { readOutcomes } from '../../gateway/service/commands/write-journal.ts';
+import { enqueueByKey } from '../../gateway/service/enqueue/enqueue-jobs.ts';
 import { watchInstance } from '../../gateway/service/enqueue/instance-watches.ts';
 import { deployJobType } from '../../gateway/service/enqueue/job-definitions.ts';
 import { outcomeByKey } from '../../gateway/service/enqueue/leader-outcome.ts';
@@ -27,9 +28,11 @@ import { extendLease } from '../../gateway/service/jobs/outcomes.ts';
 import { listJobLimits } from '../../gateway/service/list-job-limits.ts';
 import { listSuspensions } from '../../gateway/service/list-suspensions.ts';
 import type { CarriedRouting, NameWith } from '../../gateway/service/operations.ts';
+import { deleteRun, deleteRuns } from '../../gateway/service/runs/delete-runs.ts';
+import { failedRunsAt } from '../../gateway/service/runs/failed-runs.ts';
 import { cancelRuns, countRuns, listRuns, retryRuns } from '../../gateway/service/runs/many-runs.ts';
-import { cancelRun, getRun, getRunJournal, retryRun } from '../../gateway/service/runs/one-run.ts';
-import { restartRun } from '../../gateway/service/runs/restart-run.ts';
+import { cancelRun, getRun, getRunJournal, retryRun, retryRunWith } from '../../gateway/service/runs/one-run.ts';
+import { restartByKey, restartRun } from '../../gateway/service/runs/restart-run.ts';
 import { journalByKey, runById, runByKey } from '../../gateway/service/runs/run-commands.ts';
 import { sendById, sendByKey, sendToRun } from '../../gateway/service/runs/send-to-run.ts';
 import { listSchedules } from '../../gateway/service/schedules/list-schedules.ts';
@@ -76,6 +79,9 @@ const services = [
     listRuns: unary(listRuns),
     countRuns: unary(countRuns),
     cancelRuns: unary(cancelRuns),
+    retryRunWith: unary(retryRunWith),
+    deleteRun: unary(deleteRun),
+    deleteRuns: unary(deleteRuns),
     retryRuns: unary(retryRuns),
     sendToRun: unary(sendToRun),
     getRunJournal: unary(getRunJournal),
@@ -121,9 +127,12 @@ const outcomes: WithoutMethod = {
   runByKey,
   runById,
   restartRun,
+  restartByKey,
+  enqueueByKey,
   sendByKey,
   sendById,
   journalByKey,
+  failedRunsAt,
 };
 /** The forms that only REST has of operations with a method. */
 const restForms: readonly AnyCommandRpc[] = [resolveIncident, createDeployment];

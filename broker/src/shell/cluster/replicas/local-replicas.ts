@@ -40,7 +40,16 @@ export interface ReplicaFolder extends ProvenanceStore, LevelStore {
 /** The settings that all replicas of a broker share. */
 export type ReplicaSettings = Pick<
   OpenPartitionOptions,
-  'clusterId' | 'firstPartitionCount' | 'platform' | 'timeZone' | 'resetsLogTime' | 'instanceLimits' | 'budgets' | 'onClockMove' | 'log'
+  | 'clusterId'
+  | 'firstPartitionCount'
+  | 'platform'
+  | 'timeZone'
+  | 'resetsLogTime'
+  | 'instanceLimits'
+  | 'budgets'
+  | 'onClockMove'
+  | 'log'
+  | 'failedRunKeepMs'
 >;
 
 /** How one replica reaches the rest of its cluster. */

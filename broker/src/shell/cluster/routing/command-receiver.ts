@@ -1,4 +1,5 @@
 /** Submits the commands of all members at the replica of this broker, when it leads. */
+import { isRead } from '../../../core/protocol/command-intents.ts';
 import type { AnyCommand, AnyRecord, CommandOf } from '../../../core/protocol/record.ts';
 import type { Answer, Partition } from '../../partition/replica/partition.ts';
 import type { Timers } from '../../platform/timers.ts';
@@ -35,8 +36,8 @@ export class CommandReceiver {
    */
   async submit(submission: Submission, signal?: AbortSignal): Promise<Outcome> {
     if (submission.isRepeated) return this.#repeat(submission, signal);
-    const { command, exempt, requestId } = submission;
-    return this.#outcomeOf(await this.#partition.submit(command, { exempt, signal, requestId }));
+    const { command, exempt, allowance, requestId } = submission;
+    return this.#outcomeOf(await this.#partition.submit(command, { exempt, allowance, signal, requestId }));
   }
 
   /**
@@ -104,7 +105,7 @@ function isNotFound({ recordType, rejectionType }: AnyRecord): boolean {
   return recordType === 'COMMAND_REJECTION' && rejectionType === 'NOT_FOUND';
 }
 
-function onlyReads({ valueType, intent }: AnyCommand): boolean {
-  if (valueType === 'RUN') return intent === 'GET' || intent === 'GET_JOURNAL';
-  return valueType === 'INSTANCE_WATCH' || (valueType === 'JOURNAL' && intent === 'READ');
+function onlyReads(command: AnyCommand): boolean {
+  const { valueType, intent } = command;
+  return isRead(command) || valueType === 'INSTANCE_WATCH' || (valueType === 'JOURNAL' && intent === 'READ');
 }

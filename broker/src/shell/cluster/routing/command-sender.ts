@@ -98,12 +98,13 @@ export class CommandSender {
   }
 
   /** See `Partition.submit`. */
-  async submit(command: AnyCommand, { exempt = false, waitsForLeader = true, signal }: SubmitOptions = {}): Promise<Answer> {
+  async submit(command: AnyCommand, { exempt = false, allowance, waitsForLeader = true, signal }: SubmitOptions = {}): Promise<Answer> {
     const submission: Submission = {
       partitionId: this.#partitionId,
       command,
       requestId: this.#parts.nextRequestId(),
       exempt,
+      allowance,
       isCancellable: signal !== undefined,
       knownPosition: this.#knownPosition,
       isRepeated: false,

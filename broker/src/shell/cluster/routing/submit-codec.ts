@@ -2,7 +2,7 @@
 import { ByteReader, ByteWriter } from '../../../core/protocol/bytes.ts';
 import { type AnyCommand, type AnyRecord, withCaller } from '../../../core/protocol/record.ts';
 import { readRecord, writeRecord } from '../../../core/protocol/record-codec.ts';
-import type { Answer } from '../../partition/replica/partition.ts';
+import type { Answer, SubmitOptions } from '../../partition/replica/partition.ts';
 
 /** A command on its way to the leader. */
 export interface Submission {
@@ -11,6 +11,8 @@ export interface Submission {
   /** See `SubmitOptions.requestId`. */
   readonly requestId: number;
   readonly exempt: boolean;
+  /** An older leader ignores it, and treats the command as new work. */
+  readonly allowance?: SubmitOptions['allowance'];
   /** Whether the caller may cancel the request before it is answered. */
   readonly isCancellable: boolean;
   /** A committed position that was known before the first attempt. The command can only be behind it. */
@@ -37,6 +39,9 @@ const IS_EXEMPT = 1;
 const IS_CANCELLABLE = 2;
 const IS_REPEATED = 4;
 const HAS_CAUSE = 8;
+/** Its index is in the two bits above those. */
+const ALLOWANCE = [undefined, 'continues', 'advances'] as const;
+const ALLOWANCE_SHIFT = 4;
 const KINDS = ['record', 'exhausted', 'tooLarge', 'unavailable'] as const;
 const WRITTEN = ['no', 'unknown'] as const;
 
@@ -47,6 +52,7 @@ export function encodeSubmission({
   command,
   requestId,
   exempt,
+  allowance,
   isCancellable,
   knownPosition,
   isRepeated,
@@ -54,7 +60,8 @@ export function encodeSubmission({
   scratch.reset();
   scratch.varint(partitionId);
   const { cause } = command;
-  scratch.byte((exempt ? IS_EXEMPT : 0) | (isCancellable ? IS_CANCELLABLE : 0) | (isRepeated ? IS_REPEATED : 0) | (cause ? HAS_CAUSE : 0));
+  const flags = (exempt ? IS_EXEMPT : 0) | (isCancellable ? IS_CANCELLABLE : 0) | (isRepeated ? IS_REPEATED : 0) | (cause ? HAS_CAUSE : 0);
+  scratch.byte(flags | (ALLOWANCE.indexOf(allowance) << ALLOWANCE_SHIFT));
   scratch.varint(knownPosition);
   writeRecord(scratch, commandRecord(command, requestId));
   if (cause !== undefined) {
@@ -77,6 +84,7 @@ export function decodeSubmission(bytes: Uint8Array): Submission {
     command: bits & HAS_CAUSE ? { ...command, cause: { partitionId: input.varint(), position: input.varint() } } : command,
     requestId,
     exempt: (bits & IS_EXEMPT) !== 0,
+    allowance: ALLOWANCE[(bits >> ALLOWANCE_SHIFT) & 3],
     isCancellable: (bits & IS_CANCELLABLE) !== 0,
     knownPosition,
     isRepeated: (bits & IS_REPEATED) !== 0,
@@ -92,6 +100,8 @@ export function encodeOutcome({ answer, isAnswerLost, leader, committedPosition 
     return scratch.take();
   }
   scratch.text(answer.reason);
+  // Only a gateway that names an allowance gets this byte.
+  if (answer.kind === 'exhausted' && answer.isPastAllowance) scratch.byte(1);
   if (answer.kind === 'unavailable') {
     scratch.byte(WRITTEN.indexOf(answer.written));
     scratch.byte(isAnswerLost ? 1 : 0);
@@ -111,6 +121,7 @@ export function decodeOutcome(bytes: Uint8Array): Outcome {
     return outcomeOf({ kind, position, record: readRecord(input) });
   }
   const reason = input.text();
+  if (kind === 'exhausted' && !input.done) return outcomeOf({ kind, reason, isPastAllowance: true });
   if (kind !== 'unavailable') return outcomeOf({ kind, reason });
   const written = WRITTEN[input.byte()] ?? 'unknown';
   return { answer: { kind, reason, written }, isAnswerLost: input.byte() === 1, leader: input.text(), committedPosition: input.varint() };

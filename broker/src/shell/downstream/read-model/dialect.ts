@@ -28,6 +28,8 @@ export interface Dialect {
   readonly temporary: string;
   /** Returns the size of all rows and their indexes as `bytes`, and how many partitions are in the database as `partitions`. */
   readonly usedBytes: string;
+  /** What a row without long texts takes of that at most, with its indexes. */
+  readonly rowBytes: number;
   /** Behind a SELECT: other transactions that do the same wait for this one. */
   readonly locking: string;
   /** Whether a search needs to know how many rows have a value, because the database does not estimate it. */

@@ -47,14 +47,14 @@ export class HistorySpace {
     return UNSYNCED_SHARE * space.freeBytes;
   }
 
-  /** Lowers the size limit by what the disk lacks of `freePercent`. Pages that are unused already count as free. */
+  /** Limits the size by what the disk lacks of `freePercent`. Pages that are unused already count as free. */
   limit(retention: Retention, freePercent: number, databases: readonly Database[]): Retention {
     if (freePercent === 0) return retention;
     const space = this.#measure();
     const targetBytes = Math.max((space.totalBytes * freePercent) / 100, TARGET_RESERVES_MIN * reserveBytesFor(space));
     if (space.freeBytes >= targetBytes) return retention;
     const fileBytes = databases.reduce((sum, one) => sum + (one instanceof SqlDatabase ? sizeOf(one).fileBytes : 0), 0);
-    return { ...retention, keepBytes: Math.min(retention.keepBytes, Math.max(0, fileBytes + space.freeBytes - targetBytes)) };
+    return { ...retention, roomBytes: Math.max(0, fileBytes + space.freeBytes - targetBytes) };
   }
 
   /** Gives some unused pages back. `more`: call it again. `rewrite`: the file is of an earlier release, and only a copy is smaller. */

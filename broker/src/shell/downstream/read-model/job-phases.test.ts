@@ -121,13 +121,13 @@ test.each([0, 1, 2, 3])('phases have the keys of their order in the log, if a tr
   ]);
 });
 
-test('a job keeps its latest phases', async () => {
+test('a job keeps its first lease and its latest phases', async () => {
   const { cluster, ask } = await started();
   const { key } = cluster.attempt();
   for (let failure = 0; failure < JOB_PHASES_MAX + 2; failure++)
     cluster.ask('JOB', 'FAIL', key, { retries: 3, errorMessage: `${failure}` });
-  const page = await ask({ kind: 'search', collection: 'jobPhases', search: { page: { limit: 1 } } });
-  expect(page).toMatchObject({ count: JOB_PHASES_MAX, items: [{ item: { errorMessage: '2' } }] });
+  const page = await ask({ kind: 'search', collection: 'jobPhases', search: { page: { limit: 2 } } });
+  expect(page).toMatchObject({ count: JOB_PHASES_MAX, items: [{ item: { errorMessage: '0' } }, { item: { errorMessage: '3' } }] });
 });
 
 test('a history below level 3 has no phases', async () => {

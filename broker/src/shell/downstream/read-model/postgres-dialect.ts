@@ -36,6 +36,7 @@ export const postgresDialect: Dialect = {
   definition: (text) => TYPES.reduce((translated, [from, to]) => translated.replace(from, to), text),
   temporary: '',
   usedBytes: USED_BYTES,
+  rowBytes: 768,
   locking: ' FOR UPDATE',
   needsFrequentValues: false,
   packsVariables: false,

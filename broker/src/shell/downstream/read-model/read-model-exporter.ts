@@ -24,6 +24,8 @@ const BATCH_BYTES = 4 * 1024 * 1024;
 const CHECKPOINT_MS = 5_000;
 /** The same in bytes of records for each partition. It also limits the write-ahead log, which keeps its size. */
 const CHECKPOINT_BYTES = 16 * 1024 * 1024;
+/** Time between two warnings that instances are deleted early, in milliseconds. */
+const WARNING_MS = 3_600_000;
 
 export function createExporter(context: ExporterContext): Exporter {
   const { folder, options, log } = context;
@@ -133,6 +135,7 @@ function keepDeleting(
   const { folder, log, options } = context;
   const keep: Retention = { keepMs: Number(options['keepMs']), keepBytes: Number(options['keepBytes']) };
   const freePercent = Number(options['keepFreePercent'] ?? 0);
+  let warnedAtMs = Number.NEGATIVE_INFINITY;
   const schedule: RetentionSchedule = new RetentionSchedule(systemPlatform, async () => {
     let hasMore = false;
     try {
@@ -148,6 +151,9 @@ function keepDeleting(
           ) ?? keep;
         const nowMs = context.trustedNowMs?.();
         hasMore = (!schedule.isStopped && nowMs !== undefined && (await writer.deleteOld(retention, nowMs, writers.size))) || hasMore;
+        if (nowMs === undefined || writer.shortenedToMs === undefined || nowMs - warnedAtMs < WARNING_MS) continue;
+        warnedAtMs = nowMs;
+        log.warn(shortenedWarning(retention, writer.shortenedToMs));
       }
     } catch (error) {
       if (!schedule.isStopped)
@@ -156,4 +162,12 @@ function keepDeleting(
     return hasMore;
   });
   return schedule;
+}
+
+function shortenedWarning({ roomBytes }: Retention, ageMs: number): string {
+  const [cause, cure] =
+    roomBytes === undefined
+      ? ['the history has reached the size in --keep', 'raise that size']
+      : ['the disk has less free space than --keep-free-percent', 'free space'];
+  return `${cause}, so runs and instances are deleted early, ${Math.ceil(ageMs / 60_000)} min after their end: ${cure}, or shorten the time in --keep`;
 }

@@ -19,10 +19,12 @@ import {
   NEEDS_REWRITE,
   noteSumsIncomplete,
   POSITION,
+  readNumber,
   remember,
   remembered,
 } from './meta.ts';
 import { ANY_OBJECT, noteReleases } from './object-releases.ts';
+import { OpenSize } from './open-size.ts';
 import { project } from './projection/all-projections.ts';
 import { FORMER_VALUES_LEVEL } from './projection/former-values.ts';
 import { Tables } from './projection/tables.ts';
@@ -63,6 +65,7 @@ export class ReadModelWriter {
   readonly #checkedDialect: Dialect;
   readonly #upgrades: readonly SchemaUpgrade[];
   readonly #name = Buffer.from(systemPlatform.random.bytes(NAME_BYTES)).toString('hex');
+  readonly #openSize = new OpenSize();
   /** Number of batches that are in the database for certain. */
   #batches = 0;
   #position = 0;
@@ -71,6 +74,7 @@ export class ReadModelWriter {
   #durablePosition = 0;
   #knownRecord: KnownRecord | undefined;
   #completeSinceMs = 0;
+  #shortenedToMs: number | undefined;
 
   /**
    * Prepares a database for the records of a partition. Returns undefined if another version of the broker
@@ -111,6 +115,11 @@ export class ReadModelWriter {
   /** See `ExportResult`. */
   get completeSinceMs(): number {
     return this.#completeSinceMs;
+  }
+
+  /** The age of the youngest instance that the last slice has deleted before its time, for size. Undefined: there was none. */
+  get shortenedToMs(): number | undefined {
+    return this.#shortenedToMs;
   }
 
   /** Tells the log of this database from others. Undefined: it is empty, or has only a snapshot. */
@@ -252,11 +261,15 @@ export class ReadModelWriter {
 
   *#deleteOld(retention: Retention, nowMs: number, partitions: number): Statements<boolean> {
     const { dialect } = this.database;
+    this.#shortenedToMs = undefined;
     // Before the first batch, a shared database can turn out to belong to another cluster. A file on a full disk gets no batch.
     const known = this.#batches > 0 || this.database instanceof SqlDatabase ? yield* remembered(dialect.locking) : undefined;
     if (known?.get(WRITER) !== this.#mark(this.#batches)) return false;
     const hasOldSums = known.has(HAS_TIME_SUMS) && (yield* this.#tables.sums.rollUp(dialect, nowMs));
-    return (yield* deleteSlice(dialect, retention, nowMs, partitions)) || hasOldSums;
+    const hasMore = yield* deleteSlice(dialect, retention, nowMs, partitions, this.#openSize);
+    const sinceMs = (yield* readNumber(COMPLETE_SINCE)) ?? 0;
+    if (sinceMs > Math.max(Number(known.get(COMPLETE_SINCE) ?? 0), nowMs - retention.keepMs)) this.#shortenedToMs = nowMs - sinceMs;
+    return hasMore || hasOldSums;
   }
 }
 

@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { readNumber } from './meta.ts';
+import { OpenSize } from './open-size.ts';
 import { deleteSlice } from './retention.ts';
 import { prepareSchema } from './schema.ts';
 import { change, type Database, put, query, type SqlRow, type Statement } from './statements.ts';
@@ -41,8 +42,8 @@ test('an instance goes with all that it called, when its time is over', async ()
     ...[instance(1, 50), instance(2, 60, 1), instance(3, 40), instance(4, 10), instance(5, null), instance(6, 50, 5)],
   );
   const keep = { keepMs: 30 * DAY_MS, keepBytes: 10 ** 12 };
-  expect(await database.transaction(deleteSlice(database.dialect, keep, NOW_MS, PARTITIONS))).toBe(true);
-  expect(await database.transaction(deleteSlice(database.dialect, keep, NOW_MS, PARTITIONS))).toBe(false);
+  expect(await database.transaction(deleteSlice(database.dialect, keep, NOW_MS, PARTITIONS, new OpenSize()))).toBe(true);
+  expect(await database.transaction(deleteSlice(database.dialect, keep, NOW_MS, PARTITIONS, new OpenSize()))).toBe(false);
   expect(await left(database)).toEqual([
     [4, 5, 6],
     [4, 5, 6],
@@ -61,10 +62,12 @@ test('messages and evaluated decisions without an instance go by their age, too'
     [message(1, 50), message(2, 10)],
   );
   const keysIn = async (table: string) => keysOf(await database.read(inOrder(query(`SELECT key FROM ${table} ORDER BY key`))));
-  await database.transaction(deleteSlice(database.dialect, { keepMs: 30 * DAY_MS, keepBytes: 10 ** 12 }, NOW_MS, PARTITIONS));
+  await database.transaction(
+    deleteSlice(database.dialect, { keepMs: 30 * DAY_MS, keepBytes: 10 ** 12 }, NOW_MS, PARTITIONS, new OpenSize()),
+  );
   expect([await keysIn('evaluation'), await keysIn('message')]).toEqual([[2, 3], [2]]);
   // The database is too large, whatever has made it so.
-  await database.transaction(deleteSlice(database.dialect, { keepMs: 30 * DAY_MS, keepBytes: 0 }, NOW_MS, PARTITIONS));
+  await database.transaction(deleteSlice(database.dialect, { keepMs: 30 * DAY_MS, keepBytes: 0 }, NOW_MS, PARTITIONS, new OpenSize()));
   if (database.dialect.needsFrequentValues) expect([await keysIn('evaluation'), await keysIn('message')]).toEqual([[3], []]);
   await database.close();
 });
@@ -81,9 +84,9 @@ test('the oldest instances go while the database is too large', async () => {
   await used();
   await expect.poll(used, { timeout: 20_000 }).toBeGreaterThan(600_000);
   const keep = { keepMs: 30 * DAY_MS, keepBytes: (await used()) * 0.9 * PARTITIONS };
-  await database.transaction(deleteSlice(database.dialect, keep, NOW_MS, PARTITIONS));
+  await database.transaction(deleteSlice(database.dialect, keep, NOW_MS, PARTITIONS, new OpenSize()));
   expect((await left(database))[0]).toEqual(Array.from({ length: 400 }, (_, index) => index + 201));
   await expect.poll(used, { timeout: 20_000 }).toBeLessThan(keep.keepBytes / PARTITIONS);
-  expect(await database.transaction(deleteSlice(database.dialect, keep, NOW_MS, PARTITIONS))).toBe(false);
+  expect(await database.transaction(deleteSlice(database.dialect, keep, NOW_MS, PARTITIONS, new OpenSize()))).toBe(false);
   await database.close();
 });

@@ -2,10 +2,12 @@
  * Deletes old process instances. An instance is deleted together with all that it called, and only
  * when the one that nobody called has ended.
  */
+import { RUN_KEEP_MS_MIN } from '../../../core/protocol/values/job-options.ts';
 import { type Dialect, isAmong } from './dialect.ts';
 import { releaseLongValues } from './long-values.ts';
 import { COMPLETE_SINCE, HAS_LONG_VALUES, HAS_REFERENCES, HAS_RUNS, readNumber, remember, remembered } from './meta.ts';
 import { RELEASES_KEPT_MS } from './object-releases.ts';
+import type { OpenSize } from './open-size.ts';
 import { tablesOfInstance } from './schema.ts';
 import { change, query, type SqlRow, type Statement, type Statements } from './statements.ts';
 import { deletePacks, hasPacks } from './variable-packs.ts';
@@ -14,8 +16,10 @@ import { deletePacks, hasPacks } from './variable-packs.ts';
 export interface Retention {
   /** What has ended is deleted after this time, in milliseconds. */
   readonly keepMs: number;
-  /** The oldest of it is deleted before when the history of all partitions is larger, in bytes. */
+  /** The oldest of it is deleted before when it is larger in all partitions together, in bytes. Open instances do not count. */
   readonly keepBytes: number;
+  /** The same for the whole history, with the open instances: what the disk has room for. Default: no limit. */
+  readonly roomBytes?: number;
 }
 
 /** Instances that one transaction deletes: some milliseconds of work. */
@@ -35,10 +39,19 @@ const RELEASES_PER_SLICE = 1000;
  * Deletes some of what is too old or too much, in one transaction. Returns whether there may be more: then
  * call it again after other work. `partitions`: how many share the size, if they have a database each.
  */
-export function* deleteSlice(dialect: Dialect, { keepMs, keepBytes }: Retention, nowMs: number, partitions: number): Statements<boolean> {
+export function* deleteSlice(
+  dialect: Dialect,
+  retention: Retention,
+  nowMs: number,
+  partitions: number,
+  open: OpenSize,
+): Statements<boolean> {
+  const { keepMs, keepBytes, roomBytes = Number.POSITIVE_INFINITY } = retention;
   const [used] = yield query(dialect.usedBytes);
-  const isLarge = Number(used?.['bytes']) > keepBytes / Math.max(partitions, Number(used?.['partitions']));
-  const until = isLarge ? nowMs : nowMs - keepMs;
+  const [bytes, shares] = [Number(used?.['bytes']), Math.max(partitions, Number(used?.['partitions']))];
+  const openBytes = bytes > keepBytes / shares ? yield* open.measure(dialect, nowMs) : 0;
+  const isLarge = bytes > roomBytes / shares || (openBytes !== undefined && bytes - openBytes > keepBytes / shares);
+  const until = nowMs - (isLarge ? Math.min(keepMs, RUN_KEEP_MS_MIN) : keepMs);
   const hasMessages = yield* deleteMessages(dialect, until);
   const hasEvaluations = yield* deleteEvaluations(dialect, until);
   yield change('DELETE FROM deed WHERE at < ?', [nowMs - keepMs]);
@@ -47,7 +60,7 @@ export function* deleteSlice(dialect: Dialect, { keepMs, keepBytes }: Retention,
   const hasRuns = yield* deleteExpiredRuns(dialect, nowMs);
   const hasFailures = yield* deleteJobFailures(dialect, until);
   const hasReleases = yield* deleteReleases(dialect, nowMs - RELEASES_KEPT_MS);
-  return hasReleases || hasFailures || hasMessages || hasEvaluations || hasBatches || hasInstances || hasRuns;
+  return openBytes === undefined || hasReleases || hasFailures || hasMessages || hasEvaluations || hasBatches || hasInstances || hasRuns;
 }
 
 function* deleteReleases(dialect: Dialect, until: number): Statements<boolean> {
@@ -122,7 +135,7 @@ function* deleteExpiredRuns(dialect: Dialect, nowMs: number): Statements<boolean
 }
 
 /** Marks the run that would otherwise become the newest with the id of one of these. A called run has only its caller's id. */
-function supersedeEarlierRuns(dialect: Dialect, keys: readonly number[]): Statement {
+export function supersedeEarlierRuns(dialect: Dialect, keys: readonly number[]): Statement {
   return change(
     `INSERT INTO run (key, instance, superseded) SELECT key, key, 1 FROM instance WHERE key IN (
       SELECT (SELECT o.key FROM instance o WHERE o.business = i.business AND o.key < i.key

@@ -11,6 +11,7 @@ export type StoredRunOptions = readonly [
   keepIdMs: number,
   keepCompletedMs: number,
   keepFailedMs: number,
+  idInSequence?: string,
 ];
 
 export const runs = {
@@ -36,6 +37,8 @@ export const runs = {
   of: nullable(integer),
   progressMessage: nullable(text),
   startDate: date,
+  /** When a worker first got it. An older broker does not answer with it. */
+  firstLeaseDate: nullable(date),
   dueDate: nullable(date),
   endDate: nullable(date),
   /** The last change of its state or progress. */

@@ -6,9 +6,10 @@ import { JOB_VERSION_TAG, jobResource, RUNS_LEVEL } from '../../../core/protocol
 import { type JobOptions, jobOptions } from '../../../core/protocol/values/job-options.ts';
 import { journalHistory } from './journal-history.suite.ts';
 import { KEEP_DEFAULT } from './keep.ts';
+import type { Retention } from './retention.ts';
 import { indexRunTags } from './run-tags.ts';
 import { prepareSchema } from './schema.ts';
-import { change } from './statements.ts';
+import { change, query } from './statements.ts';
 import { inOrder, testDatabase } from './test-database.suite.ts';
 
 const databases = testDatabase();
@@ -16,10 +17,11 @@ const start = journalHistory();
 
 async function begin() {
   const cluster = new JournalCluster([ONE_TASK, new TextDecoder().decode(jobResource('mail').resource)]);
-  const enqueue = (businessId: string, options: Partial<JobOptions>): void =>
+  const enqueue = (businessId: string, options: Partial<JobOptions>, variables = '{}'): void =>
     void cluster.ask('PROCESS_INSTANCE_CREATION', 'ENQUEUE', -1, {
       bpmnProcessId: 'job.mail',
       businessId,
+      variables,
       enqueued: jobOptions.complete({ idScope: 'job.mail', ...options }),
     });
   return { ...(await start({ cluster })), enqueue };
@@ -44,6 +46,68 @@ test('keep deletes a run by the time for its kind of end, and no other', async (
   ] as const) {
     await writer.deleteOld(KEEP_DEFAULT, cluster.nowMs + ms, 1);
     expect(await found('runs')).toMatchObject(ids.split(' ').map((businessId) => ({ businessId })));
+  }
+});
+
+test('a canceled or replaced run is kept for the longer of its two times', async () => {
+  const { cluster, enqueue, found, writer } = await begin();
+  enqueue('failed', { failsWhenExhausted: true, keepCompletedMs: 90_000, keepFailedMs: 0 });
+  cluster.ask('JOB', 'FAIL', cluster.take('mail'), { retries: 0 });
+  enqueue('replaced', { keepCompletedMs: 0, keepFailedMs: 0, delayMs: 1_000_000 });
+  enqueue('replaced', { keepCompletedMs: 50_000, keepFailedMs: 0, ifExists: 'REPLACE' });
+  enqueue('longer', { keepCompletedMs: 0, keepFailedMs: 70_000 });
+  enqueue('half', { keepCompletedMs: 0 });
+  for (const businessId of ['replaced', 'longer', 'half']) cluster.ask('RUN', 'CANCEL', -1, { bpmnProcessId: 'job.mail', businessId });
+  expect(await found('runs')).toMatchObject([{ state: 'FAILED' }, ...Array(4).fill({ state: 'CANCELED' })]);
+  for (const [ms, ids] of [
+    [29_000, 'failed replaced replaced longer half'],
+    [31_000, 'replaced longer half'],
+    [51_000, 'longer half'],
+    [71_000, 'half'],
+  ] as const) {
+    await writer.deleteOld(KEEP_DEFAULT, cluster.nowMs + ms, 1);
+    expect(await found('runs')).toMatchObject(ids.split(' ').map((businessId) => ({ businessId })));
+  }
+});
+
+test.each([
+  [3_000, 0],
+  [600, 2_100],
+  [30, 100_000],
+])('%i open runs with %i bytes of input do not count toward the size that is kept', async (count, bytes) => {
+  const { cluster, enqueue, found, writer } = await begin();
+  const { database } = writer;
+  const used = async (): Promise<number> => Number((await database.read(inOrder(query(database.dialect.usedBytes))))[0]?.['bytes']);
+  const isKept = async (retention: Partial<Retention>, afterMs: number): Promise<boolean> => {
+    while (await writer.deleteOld({ ...KEEP_DEFAULT, ...retention }, cluster.nowMs + afterMs, 1));
+    return (await database.read(inOrder(query('SELECT 1 FROM instance WHERE ended IS NOT NULL')))).length > 0;
+  };
+  enqueue('done', {});
+  cluster.ask('JOB', 'COMPLETE', cluster.take('mail'), {});
+  await found('runs');
+  const keepBytes = (await used()) + 100_000;
+  for (let n = 0; n < count; n++) enqueue(`open-${n}`, {}, JSON.stringify({ text: String(n).padEnd(bytes, 'x') }));
+  await found('runs');
+  expect(await isKept({ keepBytes }, 60_000)).toBe(true);
+  // PostgreSQL knows its size only later.
+  if (!database.dialect.packsVariables) return;
+  expect(await used()).toBeGreaterThan(keepBytes + 1_000_000);
+  expect(await isKept({ roomBytes: keepBytes }, 29_000)).toBe(true);
+  expect(await isKept({ roomBytes: keepBytes }, 60_000)).toBe(false);
+});
+
+test('the writer tells when a size has deleted a run before its time', async () => {
+  const { cluster, enqueue, found, writer } = await begin();
+  for (const [id, retention, shortenedToMs] of [
+    ['old', { keepMs: 1_000, keepBytes: -1 }, undefined],
+    ['early', { ...KEEP_DEFAULT, keepBytes: -1 }, 60_000],
+  ] as const) {
+    cluster.pass(1);
+    enqueue(id, {});
+    cluster.ask('JOB', 'COMPLETE', cluster.take('mail'), {});
+    await found('runs');
+    await writer.deleteOld(retention, cluster.nowMs + 60_000, 1);
+    expect([await found('runs'), writer.shortenedToMs]).toEqual([[], shortenedToMs]);
   }
 });
 

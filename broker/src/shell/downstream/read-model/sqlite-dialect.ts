@@ -14,6 +14,7 @@ export const sqliteDialect: Dialect = {
   temporary: 'TEMP ',
   usedBytes: `SELECT (page_count - freelist_count) * page_size AS bytes, 1 AS partitions
     FROM pragma_page_count, pragma_freelist_count, pragma_page_size`,
+  rowBytes: 256,
   locking: '',
   needsFrequentValues: true,
   packsVariables: true,

@@ -2,7 +2,7 @@
 
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
-import type { Partition } from '../../partition/replica/partition.ts';
+import type { Partition, SubmitOptions } from '../../partition/replica/partition.ts';
 import type { Caller } from './authorization/caller.ts';
 import type { CommandCodec } from './command-codec.ts';
 import type { GatewayContext } from './gateway-context.ts';
@@ -46,6 +46,8 @@ export interface CommandSteps<Request, Response> {
    * to wait, ms. With 0 or less, it is the time-out of the gateway. Undefined for other requests.
    */
   resultTimeoutOf?(request: Request): bigint | undefined;
+  /** See {@link SubmitOptions.allowance}. */
+  allowanceOf?(request: Request): SubmitOptions['allowance'];
   /** Checks the request and makes the command. Nothing was written when it returns a refusal. */
   prepare(request: Request, context: GatewayContext): AnyCommand | Refusal;
   /** For a command that does more than its operation says: refuses it, or returns it limited to what the caller may do. */

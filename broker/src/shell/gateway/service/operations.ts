@@ -110,6 +110,7 @@ const rows = {
 
   // Enqueued jobs and results. A caller who may only operate gets the results of jobs, but not those of other instances.
   enqueueJob: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
+  enqueueByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   enqueueJobs: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
   getResult: { permission: ['read', 'operate'], routing: 'key', fleet: 'proxy', askedBy: 'client' },
   // A step of it, in the name of the caller. It adds no work, so neither a rate nor a full inbox refuses it.
@@ -119,14 +120,17 @@ const rows = {
   deployJobType: { permission: ['forward'], routing: 'home', fleet: 'home', askedBy: 'client', endsWork: true },
   watchInstance: { permission: ['forward'], routing: 'key', fleet: 'key', askedBy: 'client' },
 
-  // Runs. The last six are steps of the others, which a proxy takes in the name of the caller.
+  // Runs. The last seven are steps of the others, which a proxy takes in the name of the caller.
   getRun: QUERY,
   listRuns: QUERY,
   countRuns: QUERY,
   cancelRun: { ...QUERY, permission: ['operate'] },
   retryRun: { ...QUERY, permission: ['operate'] },
+  retryRunWith: { ...QUERY, permission: ['operate'] },
+  deleteRun: { ...QUERY, permission: ['operate'] },
   cancelRuns: { ...QUERY, permission: ['operate'] },
   retryRuns: { ...QUERY, permission: ['operate'] },
+  deleteRuns: { ...QUERY, permission: ['operate'] },
   sendToRun: { ...QUERY, permission: ['operate'] },
   getRunJournal: QUERY,
   sendByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
@@ -134,6 +138,8 @@ const rows = {
   journalByKey: { permission: ['read'], routing: 'key', fleet: 'key', askedBy: 'client' },
   runByKey: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   runById: { permission: ['read', 'operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
+  restartByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
+  failedRunsAt: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   restartRun: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
 
   // Schedules. Only a new one needs a definition, for which `anywhere` waits; its id binds it to the owner all the same.

@@ -131,6 +131,7 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
   #send(command: AnyCommand, partition: Partition): Promise<Answer> {
     return partition.submit(command, {
       exempt: this.rpc.operation.endsWork,
+      allowance: this.rpc.allowanceOf?.(this.request),
       waitsForLeader: this.#triesLeft <= 0,
       signal: this.#abort?.signal,
     });

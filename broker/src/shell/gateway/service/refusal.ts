@@ -67,7 +67,7 @@ export function recordOrRefusal(answer: Answer): AnyRecord | Refusal {
       return rejected(record.intent, record.rejectionType, record.rejectionReason, reason);
     }
     case 'exhausted':
-      return refuse(status.RESOURCE_EXHAUSTED, answer.reason);
+      return refuse(status.RESOURCE_EXHAUSTED, answer.reason, answer.isPastAllowance && { name: 'ALLOWANCE_USED_UP' });
     case 'tooLarge':
       return refuse(status.INVALID_ARGUMENT, answer.reason, { name: 'MESSAGE_TOO_LARGE' });
     case 'unavailable':

@@ -31,6 +31,8 @@ export interface LogSpace {
    * Free bytes of the disk without the reserve for the state; negative when the reserve is in use.
    */
   readonly freeBytes: number;
+  /** The size of that reserve. */
+  readonly reserveBytes: number;
   /** Why `freeBytes` is from an earlier measurement. */
   readonly problem?: string | undefined;
 }
@@ -154,7 +156,8 @@ export class Log implements LogView {
     const { files } = this.#state;
     if (this.#failure === undefined) files.prepare();
     const { segmentBytes, endOffset } = this.#active;
-    return { segmentShareLeft: 1 - endOffset / segmentBytes, freeBytes: files.freeBytes(), problem: files.spaceProblem };
+    const freeBytes = files.freeBytes();
+    return { segmentShareLeft: 1 - endOffset / segmentBytes, freeBytes, reserveBytes: files.reserveBytes, problem: files.spaceProblem };
   }
 
   segmentAt(position: number): Segment | undefined {

@@ -31,6 +31,7 @@ export class SegmentFiles {
   #reusedFrom = 0;
   /** The last measurement. Without any, a write tells when the disk is full. */
   #freeBytes = Number.POSITIVE_INFINITY;
+  #reserveBytes = 0;
   #spaceProblem: string | undefined;
   #preparing: Promise<void> | undefined;
   #removing: Promise<void> = Promise.resolve();
@@ -50,6 +51,11 @@ export class SegmentFiles {
     return this.#spares.length > 0 || this.#preparing !== undefined;
   }
 
+  /** What the last call of {@link freeBytes} has left out. */
+  get reserveBytes(): number {
+    return this.#reserveBytes;
+  }
+
   /** Why the last call of {@link freeBytes} could not measure; undefined when it could. */
   get spaceProblem(): string | undefined {
     return this.#spaceProblem;
@@ -62,7 +68,9 @@ export class SegmentFiles {
   freeBytes(): number {
     const space = measureSpace(this.#disk, this.#directory);
     this.#spaceProblem = isProblem(space) ? space.problem : undefined;
-    if (!isProblem(space)) this.#freeBytes = space.freeBytes - reserveBytesFor(space);
+    if (isProblem(space)) return this.#freeBytes;
+    this.#reserveBytes = reserveBytesFor(space);
+    this.#freeBytes = space.freeBytes - this.#reserveBytes;
     return this.#freeBytes;
   }
 

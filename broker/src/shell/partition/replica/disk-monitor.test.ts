@@ -9,7 +9,7 @@ import { DiskMonitor } from './disk-monitor.ts';
 function monitorOf() {
   const scheduler = createSimScheduler(createSeededRandom(1));
   const { clock, timers } = createSimPlatform(scheduler, createSeededRandom(2));
-  const space = { segmentShareLeft: 1, freeBytes: 1_000 };
+  const space = { segmentShareLeft: 1, freeBytes: 1_000, reserveBytes: 8_000 };
   const log = { hasNextSegment: true, checkSpace: () => space, syncTimes: { count: 0, totalMs: 0, runningMs: 0 } };
   const logs = [log];
   const metrics: Record<string, number> = {};
@@ -24,7 +24,9 @@ function monitorOf() {
     unmeasured: () => undefined,
     hung: (...facts) => hangs.push(facts),
   });
-  return { scheduler, space, log, logs, monitor, changes, metrics, hangs };
+  const refusal = (share: number, bytes = 0, queuedBytes = 0): string | undefined =>
+    monitor.refusal(bytes, queuedBytes) && monitor.allowanceRefusal(share, bytes, queuedBytes);
+  return { scheduler, space, log, logs, monitor, refusal, changes, metrics, hangs };
 }
 
 test('space that comes and goes near the limit is one change, and 20 seconds of enough space end it', async () => {
@@ -41,14 +43,27 @@ test('space that comes and goes near the limit is one change, and 20 seconds of 
 });
 
 test('a full disk refuses new work first, then everything but events', () => {
-  const { space, log, monitor } = monitorOf();
-  expect([monitor.refusal(false), monitor.refusal(true)]).toEqual([undefined, undefined]);
+  const { space, log, refusal } = monitorOf();
+  expect([refusal(0), refusal(Number.POSITIVE_INFINITY)]).toEqual([undefined, undefined]);
   log.hasNextSegment = false;
   space.segmentShareLeft = 0.5;
-  expect(monitor.refusal(false)).toContain('nearly full');
-  expect(monitor.refusal(true)).toBeUndefined();
+  expect(refusal(0)).toContain('nearly full');
+  expect(refusal(Number.POSITIVE_INFINITY)).toBeUndefined();
   space.segmentShareLeft = 0.2;
-  expect(monitor.refusal(true)).toContain('nearly full');
+  expect(refusal(Number.POSITIVE_INFINITY)).toContain('nearly full');
+});
+
+test('data for accepted work gets its share of the reserve, and what waits or is not measured yet counts', async () => {
+  const { scheduler, space, refusal } = monitorOf();
+  space.freeBytes = -1_000;
+  await scheduler.runFor(1_000);
+  expect(refusal(1 / 8, 1)).toContain('allowance');
+  expect(refusal(1 / 4, 251)).toContain('allowance');
+  expect(refusal(1 / 4, 200, 51)).toContain('allowance');
+  expect(refusal(1 / 4, 250)).toBeUndefined();
+  space.freeBytes -= 1_000;
+  expect(refusal(1 / 4, 1)).toContain('allowance');
+  expect(refusal(1 / 2, 500)).toBeUndefined();
 });
 
 test('a sync that does not end is told once, and so is its end, also if it has blocked the thread', async () => {

@@ -1,13 +1,14 @@
 /**
  * Watches the free disk space of a partition. On a disk that is nearly full, it first refuses
- * commands that create work. The rest of the log is for commands that end work, because they free
- * space. The last part of the log is only for events of committed commands: without these events
+ * commands that create work. Data for accepted work may use a share of the reserves. The rest of the log is for commands that end
+ * work, because they free space. The last part of the log is only for events of committed commands: without these events
  * the state cannot be stored, and then nothing of the log can be deleted. It also notices a disk that hangs.
  */
 
 import type { Clock } from '../../platform/clock.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import type { Log } from '../log/log.ts';
+import type { DiskClaims } from './budgets/disk-claims.ts';
 
 /** Time between two checks, in milliseconds. */
 const CHECK_INTERVAL_MS = 1_000;
@@ -31,17 +32,17 @@ const HANG_MS_MIN = 5_000;
 
 /** What clients read. It says what to do and names no folder. */
 export const DISK_FULL_REASON =
-  'the disk of the broker is nearly full; retry later. Let workers finish jobs, add space, or let the broker delete old history with --keep-free-percent. A handler can still start a job as a step, with call';
-const CALL_REASON =
-  'the disk of the broker is too full for a call with a large input; retry later. Let workers finish the jobs that were called before, cancel jobs, or add space';
+  'the disk of the broker is nearly full; retry later. Let workers finish jobs, add space, or let the broker delete old history with --keep-free-percent';
+const ALLOWANCE_REASON =
+  'the disk of the broker is nearly full, and accepted work has used up its allowance; retry later. Let workers finish jobs, cancel runs, add space, or let the broker delete old history with --keep-free-percent';
 
 /** What the monitor needs of its partition. */
 export interface DiskMonitorParts {
   log(): Pick<Log, 'checkSpace' | 'hasNextSegment' | 'syncTimes'>;
   /** Returns this replica's part of the free bytes that accepted work does not need. Default: it needs none. */
   readonly room?: ((freeBytes: number) => number) | undefined;
-  /** See `DiskClaims.isOverdrawn`. Default: never. */
-  readonly isOverdrawn?: ((freeBytes: number) => boolean) | undefined;
+  /** Default: there are none. */
+  readonly claims?: Pick<DiskClaims, 'bytes' | 'replicas'> | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   /** `diskFull` is set to 1 while commands that create work are refused. `syncs` and `syncMilliseconds` are sums. */
@@ -68,6 +69,7 @@ export class DiskMonitor {
   /** Monotonic time since which there is enough space again; undefined while there is not. */
   #enoughSinceMs: number | undefined;
   #freeBytes = 0;
+  #reserveBytes = 0;
   /** Bytes of new commands for which there was room at the last check. */
   #commandBytes = Number.POSITIVE_INFINITY;
   #uncheckedBytes = 0;
@@ -98,30 +100,36 @@ export class DiskMonitor {
   }
 
   /**
-   * Returns why a command is refused; undefined when it is accepted. `exempt`: the command ends
-   * work. `bytes`: its size. `queuedBytes`: of the accepted commands that are not in the log yet.
+   * Counts a command, and returns why it is refused if it is new work; undefined when it is accepted. `bytes`: its size.
+   * `queuedBytes`: of the accepted commands that are not in the log yet.
    */
-  refusal(exempt: boolean, bytes = 0, queuedBytes = 0): string | undefined {
+  refusal(bytes = 0, queuedBytes = 0): string | undefined {
     this.#uncheckedBytes += bytes;
     if (this.#uncheckedBytes > this.stepBytes || this.#isForEvents || !this.#parts.log().hasNextSegment) this.check();
-    const lacksRoom = this.#isFull || queuedBytes > this.#commandBytes;
-    return this.#isForEvents || (lacksRoom && !exempt) ? DISK_FULL_REASON : undefined;
+    return this.#isFull || queuedBytes > this.#commandBytes ? DISK_FULL_REASON : undefined;
   }
 
-  /** Returns why a running job may not start others with so many bytes of input; undefined if it may. */
-  callRefusal(bytes: number): string | undefined {
-    const reason = this.refusal(true, bytes);
-    return this.#isFull && this.#parts.isOverdrawn?.(this.#freeBytes) === true ? CALL_REASON : reason;
+  /** Follows {@link refusal}, for a command that may use up a `share` of the reserves: 0 for new work, and Infinity for a cure. */
+  allowanceRefusal(share: number, bytes = 0, queuedBytes = 0): string | undefined {
+    if (this.#isForEvents) return DISK_FULL_REASON;
+    if (share > 1 || !(this.#isFull || queuedBytes > this.#commandBytes)) return undefined;
+    if (share === 0) return DISK_FULL_REASON;
+    if (!this.#fits(share, bytes, queuedBytes)) return ALLOWANCE_REASON;
+    // The unchecked bytes include refused commands, so only a measurement can tell.
+    if (!this.#fits(share, bytes, queuedBytes + Math.max(0, this.#uncheckedBytes - bytes))) this.check();
+    this.#uncheckedBytes = Math.max(this.#uncheckedBytes, bytes);
+    return this.#fits(share, bytes, queuedBytes) ? undefined : ALLOWANCE_REASON;
   }
 
   /** Measures the free space now. */
   check(): void {
     const { metrics, clock } = this.#parts;
     const log = this.#parts.log();
-    const { freeBytes, segmentShareLeft, problem } = log.checkSpace();
+    const { freeBytes, reserveBytes, segmentShareLeft, problem } = log.checkSpace();
     if (problem !== undefined && this.#isMeasured) this.#parts.unmeasured(problem);
     this.#isMeasured = problem === undefined;
     this.#freeBytes = freeBytes;
+    this.#reserveBytes = reserveBytes;
     this.#commandBytes = (this.#parts.room?.(freeBytes) ?? Number.POSITIVE_INFINITY) / DISK_BYTES_PER_BYTE;
     this.#uncheckedBytes = 0;
     const isEnough = log.hasNextSegment && freeBytes > 0 && this.#commandBytes > 0;
@@ -138,6 +146,13 @@ export class DiskMonitor {
 
   stop(): void {
     this.#cancel();
+  }
+
+  /** `earlierBytes`: of the commands that the last check has not seen. Each other replica may have accepted as many. */
+  #fits(share: number, bytes: number, earlierBytes: number): boolean {
+    const { bytes: claimedBytes, replicas } = this.#parts.claims ?? { bytes: 0, replicas: 1 };
+    const leftBytes = this.#freeBytes - claimedBytes + share * (claimedBytes + this.#reserveBytes);
+    return DISK_BYTES_PER_BYTE * (bytes + replicas * earlierBytes) <= leftBytes;
   }
 
   #checkSyncs(): void {

@@ -159,6 +159,8 @@ export interface OpenPartitionOptions {
   readonly jobWaits?: JobWaits;
   /** Counts what each worker holds, over all replicas of the broker. */
   readonly leaseHolders?: LeaseHolders;
+  /** The longest time that a failed run stays in the state, ms. Default: 30 days. */
+  readonly failedRunKeepMs?: number | undefined;
   /** The leader calls it for each run that has ended as failed. */
   readonly runFailed?: (type: string, tenantId: string) => void;
   /** How a leader reaches the other clusters of its fleet. Default: it does not. */

@@ -78,6 +78,8 @@ export interface SubmitOptions {
    * or the disk is nearly full.
    */
   readonly exempt?: boolean;
+  /** The command looks like new work, but belongs to accepted work, and gets this one of the `ALLOWANCES` of memory and disk. */
+  readonly allowance?: 'continues' | 'advances' | undefined;
   /**
    * Ends the wait for the answer. The command may still take effect. Only for commands that await the result of a
    * process instance: another one could be applied twice when its leader changes.
@@ -102,8 +104,8 @@ export type Answer =
    * `position`.
    */
   | { readonly kind: 'record'; readonly record: AnyRecord; readonly position: number }
-  /** The inbox or the disk is full. The command was not written and can be repeated. */
-  | { readonly kind: 'exhausted'; readonly reason: string }
+  /** The inbox or the disk is full. The command was not written and can be repeated. `isPastAllowance`: of `advances`. */
+  | { readonly kind: 'exhausted'; readonly reason: string; readonly isPastAllowance?: true }
   /** The command is too large. It was not written. */
   | { readonly kind: 'tooLarge'; readonly reason: string }
   /**

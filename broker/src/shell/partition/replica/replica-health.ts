@@ -21,6 +21,9 @@ const REPLICATION_STOPPED_WARNING =
 /** What operators read while a sync does not end. */
 const DISK_HANGS_WARNING = 'the disk does not answer: a sync of the log has not ended, so no command is committed here. Check the disk';
 
+/** Least time between two equal warnings about failed runs, in milliseconds. */
+const PILE_WARNING_MS = 600_000;
+
 /** The health of one replica. It writes each change to the log of the broker. */
 export class ReplicaHealth {
   readonly disk: DiskMonitor;
@@ -30,6 +33,7 @@ export class ReplicaHealth {
   #storeProblem = '';
   #isStoreFailed = false;
   #isReplicationStopped = false;
+  readonly #pileWarnedAtMs = new Map<string, number>();
 
   constructor(options: OpenPartitionOptions, log: () => Log, store: () => StateStore) {
     this.#options = options;
@@ -50,7 +54,7 @@ export class ReplicaHealth {
           metrics['diskRoomBytes'] = Math.max(0, roomBytes);
           return roomBytes / budgets.disk.replicas;
         }),
-      isOverdrawn: budgets && ((freeBytes) => budgets.disk.isOverdrawn(freeBytes)),
+      claims: budgets?.disk,
       clock,
       timers,
       metrics,
@@ -130,6 +134,17 @@ export class ReplicaHealth {
   commandFailed(processInstanceKey: number, reason: string): void {
     const banned = processInstanceKey < 0 ? {} : { bannedInstance: this.#wireKey(processInstanceKey) };
     this.#options.log.error({ ...this.#facts, ...banned }, `a command failed because of a fault of the broker: ${reason}`);
+  }
+
+  failedRunsPileUp(bytes: number, bytesMax: number): void {
+    const state = bytes > bytesMax ? 'are past their limit, so only the history keeps the oldest' : 'are near their limit';
+    const nowMs = this.#options.platform.clock.monotonicMs();
+    if (nowMs - (this.#pileWarnedAtMs.get(state) ?? Number.NEGATIVE_INFINITY) < PILE_WARNING_MS) return;
+    this.#pileWarnedAtMs.set(state, nowMs);
+    this.#options.log.warn(
+      { ...this.#facts, bytes, bytesMax },
+      `the failed runs ${state}: use 'millrace runs retry-all' or 'millrace runs delete-all', or a shorter keep.failed`,
+    );
   }
 
   messagesUnread(processInstanceKey: number, count: number): void {

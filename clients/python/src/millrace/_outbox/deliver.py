@@ -5,19 +5,14 @@ from __future__ import annotations
 import json
 import re
 import time
-from typing import TYPE_CHECKING, Any, TypedDict
+from typing import TYPE_CHECKING, Any, Literal, TypedDict
 
 from millrace._contract.gateway import gateway_pb2 as pb
 from millrace._contract.millrace.v1 import commands_pb2 as own
 from millrace._contract.millrace.v1 import jobs_pb2 as jobs
 from millrace._lazy import api
-from millrace._outbox.history import (
-    MARGIN_MS,
-    InDoubtError,
-    has_started_instance,
-    has_started_run,
-    tag_of,
-)
+from millrace._outbox.history import MARGIN_MS, InDoubtError, has_started_instance, tag_of
+from millrace._outbox.legacy.tag_search import has_started_run
 from millrace._outbox.row_variables import encoded_variables
 from millrace._outbox.table import KEEP_MS_DEFAULT, checked_options, is_known_by_tag
 from millrace.errors import MillraceError
@@ -31,6 +26,8 @@ if TYPE_CHECKING:
 
 _REQUEST_ID_TRUSTED_MS = 300_000
 """Half of the time for which the broker remembers a request id. Then the history is asked too."""
+_LASTING_MS = 24 * 3_600_000
+"""How long the broker remembers the lasting request id of a job."""
 _WAIT_MS_FIRST = 250
 _WAIT_MS_MAX = 60_000
 _ERROR_LENGTH_MAX = 2_000
@@ -55,15 +52,22 @@ class Failure(TypedDict):
 
 async def deliver(
     connection: Connection, row: Row, until: float, codec: Codec | None = None
-) -> Failure | None:
-    """Return None when the row has taken effect. Nothing is sent after `until`, a `time.time`."""
+) -> Failure | Literal["refused request id"] | None:
+    """Return None when the row has taken effect. Nothing is sent after `until`, a `time.time`.
+
+    A broker may not know lasting request ids, or have no room. Then the row needs a try without.
+    """
+    is_lasting = False
     try:
         options = checked_options(row.kind, json.loads(row.options))
-        if row.unsure_ms is not None and is_known_by_tag(options):
+        # Other jobs have the id of their row, which the broker keeps anyway.
+        if row.lasting and ("id" in options or is_known_by_tag(options)):
+            is_lasting = (row.unsure_ms or 0) < _LASTING_MS - MARGIN_MS
+        if not is_lasting and row.unsure_ms is not None and is_known_by_tag(options):
             return await _clarify(connection, row, options, until)
         if codec is not None:
             row = row._replace(variables=await encoded_variables(row, codec, connection))
-        call, request = await _command_of(connection, row, options, until)
+        call, request = await _command_of(connection, row, options, until, is_lasting=is_lasting)
         if request is not None:
             # The relay repeats by itself, so that an error tells about one attempt.
             await connection.call(
@@ -72,6 +76,8 @@ async def deliver(
     except MillraceError as error:
         if error.code == "ALREADY_EXISTS" and row.kind == "message":
             return None
+        if is_lasting and error.code in ("INVALID_ARGUMENT", "FAILED_PRECONDITION"):
+            return "refused request id"
         return _failure_of(row, error)
     except Exception as error:
         return _failure_of(row, error)
@@ -89,7 +95,7 @@ async def _clarify(
 
 
 async def _command_of(
-    connection: Connection, row: Row, options: dict[str, Any], until: float
+    connection: Connection, row: Row, options: dict[str, Any], until: float, *, is_lasting: bool
 ) -> tuple[Call[Any], Any]:
     """Return the call and its request; no request if the row has taken effect."""
     tenant_id = options.get("tenantId", connection.settings.tenant_id)
@@ -110,7 +116,7 @@ async def _command_of(
         return api._CALL_CREATE_PROCESS_INSTANCE_ONCE, own.CreateProcessInstanceRequest(
             instance=instance, request_id=row.id
         )
-    if unsure_ms > keep_ms - MARGIN_MS:
+    if not is_lasting and unsure_ms > keep_ms - MARGIN_MS:
         raise InDoubtError("the broker may have forgotten its id")
     if row.kind == "message":
         return api._CALL_PUBLISH_MESSAGE, pb.PublishMessageRequest(
@@ -122,6 +128,7 @@ async def _command_of(
             tenantId=tenant_id,
         )
     has_id, rule = "sequence" not in options, options.get("ifExists", "keep")
+    # Also with a lasting request id: a relay of an earlier release may get the row next.
     tags = options.get("tags", []) + ([tag_of(row)] if is_known_by_tag(options) else [])
     job = jobs.EnqueueJobRequest(
         type=row.name,
@@ -134,6 +141,7 @@ async def _command_of(
         tags=jobs.RunTags(values=tags) if tags else None,
         sequence=options.get("sequence"),
         queue=options.get("queue"),
+        debounce_max_ms=0 if options.get("latestWins") else None,
         delay_ms=max(0, options.get("delayMs", 0) - max(0, round(row.age_ms))),
         options=jobs.JobOptions(
             attempts=options.get("attempts"),
@@ -146,6 +154,8 @@ async def _command_of(
     )
     if options.get("onExhausted") == "fail":
         job.options.fail_when_exhausted = True
+    if is_lasting:
+        job.request_id, job.lasting_request = row.id, True
     job.request_part = first_part(job)
     return api._CALL_ENQUEUE_JOB, job
 

@@ -10,12 +10,9 @@ import urllib.request
 from datetime import datetime
 from typing import TYPE_CHECKING, Any
 
-from millrace._caller import Caller
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import admin_pb2 as pb
 from millrace._https import open_url
-from millrace._lazy import api
-from millrace._numbers import read_exactly
 
 if TYPE_CHECKING:
     from email.message import Message
@@ -47,36 +44,13 @@ def tag_of(row: Row) -> str:
 async def has_started_instance(connection: Connection, row: Row, limit: float) -> bool:
     """Return False if no try older than the margin has taken effect. Raise if that is unknown."""
     process = {"processDefinitionId": row.name}
-    return await _has_instance(connection, row, {**process, "tags": [tag_of(row)]}, process, limit)
+    return await has_instance(connection, row, {**process, "tags": [tag_of(row)]}, process, limit)
 
 
-async def has_started_run(
-    connection: Connection, row: Row, options: dict[str, Any], limit: float
-) -> bool:
-    """Do the same for a job that was last sent when it became unsure."""
-    tenant_id, unsure_ms = (
-        options.get("tenantId", connection.settings.tenant_id),
-        row.unsure_ms or 0,
-    )
-    calls = Caller(connection, read_exactly, None, deadline=limit, is_repeated=False).api
-    wanted = api.RunFilter(types=[row.name], tags=[tag_of(row)], tenant_id=tenant_id)
-    async for _ in calls.iter_runs(filter=wanted):  # It has all that the broker has processed.
-        return True
-    if unsure_ms < MARGIN_MS:
-        raise RuntimeError("An earlier try may still take effect, so the row waits for a minute")
-    if options.get("ifExists") == "after":
-        raise InDoubtError("it may have given its input to a waiting run, which lacks its tag")
-    kept = options.keys() & {"keepCompletedMs", "keepFailedMs"}
-    if any(options[name] < unsure_ms + MARGIN_MS for name in kept):
-        raise InDoubtError("keep_completed or keep_failed may have deleted the run")
-    # Only a search of instances tells whether the history is complete.
-    process = {"name": row.name, **({"tenantId": tenant_id} if tenant_id else {})}
-    return await _has_instance(connection, row, {"businessId": row.id}, process, limit)
-
-
-async def _has_instance(
+async def has_instance(
     connection: Connection, row: Row, wanted: dict[str, Any], process: dict[str, Any], limit: float
 ) -> bool:
+    """Raise if there is none, but the history may lack one from the time of the tries."""
     items, headers = await _search(connection, row, "process-instances", wanted, limit)
     if items:
         return True

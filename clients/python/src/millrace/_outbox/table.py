@@ -1,10 +1,11 @@
-"""The table and its statements. `@millrace/outbox` has the same ones."""
+"""The table, and what its rows may hold."""
 
 from __future__ import annotations
 
 import re
 from typing import Any, NamedTuple
 
+from millrace._outbox.sql import schema_sql
 from millrace.errors import invalid_argument
 from millrace.jobs import IfExists, OnExhausted, check_word
 
@@ -17,6 +18,7 @@ _RUN: dict[str, type] = {
     **dict.fromkeys(("onExhausted", "ifExists", "sequence", "queue"), str),
     **dict.fromkeys(("atMs", "keepCompletedMs", "keepFailedMs"), int),
     "tags": list,
+    "latestWins": bool,
 }
 _TAGS_MAX = 10
 _NAME_LENGTHS_MAX = {"sequence": 200, "queue": 100}
@@ -39,6 +41,8 @@ class Row(NamedTuple):
     age_ms: float
     unsure_ms: float | None
     """For how long an earlier try may have taken effect; None if none has."""
+    lasting: int = 0
+    """1: the table notes that this try, and all unsure ones, have a lasting request id."""
 
 
 def checked_options(kind: str, options: object) -> dict[str, Any]:
@@ -49,7 +53,7 @@ def checked_options(kind: str, options: object) -> dict[str, Any]:
         wanted = _TYPES[kind].get(name)
         if wanted is None:
             raise invalid_argument(f"Expected options of the {kind}, but got {name!r}")
-        if not isinstance(value, wanted) or isinstance(value, bool):
+        if not isinstance(value, wanted) or isinstance(value, bool) != (wanted is bool):
             raise invalid_argument(f"Expected {name} to be {wanted.__name__}, but got {value!r}")
     if options.get("id") == "":
         raise invalid_argument("Expected an id that is not empty, or none")
@@ -79,9 +83,10 @@ def _check_run(options: dict[str, Any]) -> None:
         if name in options and not re.fullmatch(pattern, options[name]):
             raise invalid_argument(f"Expected a {name} of 1 to {most} printable characters")
     tags, most = options.get("tags", ()), _TAGS_MAX - is_known_by_tag(options)
-    fit = (isinstance(tag, str) and re.fullmatch(r"(?a)[A-Za-z][\w:.-]{0,99}", tag) for tag in tags)
+    pattern = r"[^\x00-\x1f\x7f-\x9f\ud800-\udfff]{1,100}"
+    fit = (isinstance(tag, str) and re.fullmatch(pattern, tag) for tag in tags)
     if len(tags) > most or not all(fit):
-        expected = f"Expected up to {most} tags: a letter, then up to 99 letters, digits and '_-:.'"
+        expected = f"Expected up to {most} tags of 1 to 100 printable characters"
         raise invalid_argument(f"{expected}, but got {tags!r}")
 
 
@@ -95,55 +100,4 @@ def quoted(table: str) -> str:
 
 def outbox_schema(table: str = TABLE) -> str:
     """Return the SQL that creates the table if it is missing. It needs PostgreSQL 13."""
-    name, index = quoted(table), f'"{table.rpartition(".")[2]}_due"'
-    return f"""CREATE TABLE IF NOT EXISTS {name} (
-  id uuid PRIMARY KEY DEFAULT gen_random_uuid(),
-  kind text NOT NULL CHECK (kind IN ('job', 'instance', 'message')),
-  name text NOT NULL,
-  variables json NOT NULL DEFAULT '{{}}',
-  options json NOT NULL DEFAULT '{{}}',
-  created_at timestamptz NOT NULL DEFAULT clock_timestamp(),
-  due_at timestamptz NOT NULL DEFAULT clock_timestamp(),
-  tries integer NOT NULL DEFAULT 0,
-  unsure_since timestamptz,
-  error text,
-  failed_at timestamptz
-);
-CREATE INDEX IF NOT EXISTS {index} ON {name} (due_at) WHERE failed_at IS NULL;
-"""
-
-
-def insert_sql(table: str) -> str:
-    """All parameters are texts, so that the JSON adapters of a driver do not matter."""
-    return f"""INSERT INTO {quoted(table)} (id, kind, name, variables, options)
-    VALUES ($1::text::uuid, $2, $3, $4::text::json, $5::text::json)"""
-
-
-def claim_sql(table: str, rows_max: int, lease_ms: int) -> str:
-    """Claim rows. Commit before sending, so that the next relay knows of the try."""
-    return f"""WITH due AS MATERIALIZED (
-      SELECT id, unsure_since FROM {quoted(table)} WHERE failed_at IS NULL AND due_at <= now()
-      ORDER BY due_at LIMIT {rows_max} FOR UPDATE SKIP LOCKED
-    ), claimed AS (
-      UPDATE {quoted(table)} AS t
-      SET tries = t.tries + 1, due_at = now() + {lease_ms} * interval '1 ms',
-        unsure_since = coalesce(t.unsure_since, now())
-      FROM due WHERE t.id = due.id RETURNING t.*, due.unsure_since AS earlier
-    )
-    SELECT id::text, kind, name, variables::text, options::text, tries,
-      (extract(epoch FROM now() - created_at) * 1000)::float8 AS age_ms,
-      (extract(epoch FROM now() - earlier) * 1000)::float8 AS unsure_ms
-    FROM claimed ORDER BY created_at"""
-
-
-def settle_sql(table: str) -> str:
-    """Delete rows, and note failures. `tries` tells whether another relay has claimed one since."""
-    return f"""WITH done AS (DELETE FROM {quoted(table)} WHERE id = ANY ($1::text::uuid[]))
-    UPDATE {quoted(table)} AS t SET error = f.error, due_at = now() + f.wait_ms * interval '1 ms',
-      failed_at = CASE WHEN f.is_final THEN now() END,
-      unsure_since = CASE WHEN NOT f.is_unwritten THEN t.unsure_since END
-    FROM json_to_recordset($2::text::json)
-      AS f (
-        id uuid, tries integer, error text, is_final boolean, is_unwritten boolean, wait_ms float8
-      )
-    WHERE t.id = f.id AND t.tries = f.tries"""
+    return schema_sql(quoted(table), f'"{table.rpartition(".")[2]}_due"')

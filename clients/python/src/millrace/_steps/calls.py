@@ -125,7 +125,8 @@ def once(job: NewJob, step_id: str, tenant_id: str, edition: Edition | None) -> 
     """Return the job that a step enqueues. The step may run twice, so the job needs an id."""
     chosen = definition_of(job.job, job, edition)
     job = replace(job, tenant_id=chosen.tenant_id or tenant_id, on_exhausted=chosen.on_exhausted)
-    if any(one is not None for one in (job.id, job.sequence, job.if_exists, chosen.debounce)):
+    naming = (job.id, job.request_id, job.sequence, job.if_exists, chosen.debounce)
+    if any(one is not None for one in naming):
         return job
     # A hash has a fixed length, and does not show the step's key.
     digest = base64.urlsafe_b64encode(hashlib.sha256(step_id.encode()).digest())
@@ -134,16 +135,19 @@ def once(job: NewJob, step_id: str, tenant_id: str, edition: Edition | None) -> 
     )
 
 
-async def enqueue_for(held: HeldJob, job: NewJob) -> int:
+async def enqueue_for(held: HeldJob, job: NewJob, edition: Edition | None) -> int:
     """Enqueue with the connection and the codec of a job in hand. Return the key of the run."""
     commands = JobCommands()
+    commands._edition = edition
     commands._caller = Caller(held.runner._connection, held.job_type.read_number, None)
     try:
         if held.codec is not None:
             job = replace(
                 job, variables=await held.codec.encode(job.variables or {}, *keys_of(job))
             )
-        return (await commands._enqueue_one(await commands._message_of(job))).key
+        request = await commands._message_of(job)
+        request.caller_job_key, request.caller_lease_token = held.wire.key, held.wire.jobLeaseToken
+        return (await commands._enqueue_one(request)).key
     except MillraceError as error:
         if error.code == "INVALID_ARGUMENT":
             raise NonRetryableError(error.reason) from error

@@ -119,7 +119,7 @@ class Replay:
 
     async def enqueue(self, job: NewJob) -> int:
         """Start a run, and return its key."""
-        return await enqueue_for(self._held, job)
+        return await enqueue_for(self._held, job, self.rules.edition)
 
     async def refuse(self, outcome: Failed, *, drops_steps: bool = False) -> NoReturn:
         """Give the job an incident. The handler would take an error for a failure of its step."""

@@ -148,6 +148,7 @@ def _job_of(request: jobs_pb2.EnqueueJobRequest) -> NewJob:
         request.type,
         load_variables(request.variables),
         request.id or None,
+        request_id=request.request_id if request.lasting_request else None,
         attempts=tries.attempts or None,
         backoff=backoff if tries.HasField("backoff_from_ms") else None,
         priority=tries.priority or None,

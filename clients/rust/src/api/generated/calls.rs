@@ -551,7 +551,26 @@ impl<'a> Api<'a> {
         self.send(rpc, request).await
     }
 
-    /// Lists runs without their inputs and results, the newest first.
+    /// Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
+    /// own so that an older gateway refuses it.
+    ///
+    /// Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
+    /// run is waiting, running, sleeping or being undone.
+    pub async fn retry_run_with(self, request: RetryRunWithRequest) -> Result<RetryRunWithResponse, Error> {
+        let rpc = rpcs::RETRY_RUN_WITH;
+        self.send(rpc, request).await
+    }
+
+    /// Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
+    /// stays taken as long as it would have. From feature level 5.
+    ///
+    /// Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
+    pub async fn delete_run(self, request: DeleteRunRequest) -> Result<DeleteRunResponse, Error> {
+        let rpc = rpcs::DELETE_RUN;
+        self.send(rpc, request).await
+    }
+
+    /// Lists runs, the newest first.
     pub async fn list_runs(self, request: ListRunsRequest) -> Result<ListRunsResponse, Error> {
         let rpc = rpcs::LIST_RUNS;
         self.send(rpc, request).await
@@ -582,6 +601,15 @@ impl<'a> Api<'a> {
     /// Retries one page of the runs that match, the oldest first. Repeat it until there is no next page.
     pub async fn retry_runs(self, request: RetryRunsRequest) -> Result<RetryRunsResponse, Error> {
         let rpc = rpcs::RETRY_RUNS;
+        self.send(rpc, request).await
+    }
+
+    /// Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
+    /// next page. From feature level 5.
+    ///
+    /// Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
+    pub async fn delete_runs(self, request: DeleteRunsRequest) -> Result<DeleteRunsResponse, Error> {
+        let rpc = rpcs::DELETE_RUNS;
         self.send(rpc, request).await
     }
 

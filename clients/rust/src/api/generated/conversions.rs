@@ -2558,6 +2558,9 @@ impl IntoWire<contract::millrace::v1::latest::EnqueueJobRequest> for EnqueueJobR
             sequence: self.sequence,
             debounce_max_ms: self.debounce_max.into_wire()?,
             queue: self.queue,
+            lasting_request: self.lasting_request,
+            caller_job_key: self.caller_job_key,
+            caller_lease_token: self.caller_lease_token,
             ..Default::default()
         })
     }
@@ -3209,6 +3212,7 @@ impl FromWire<contract::millrace::v1::latest::Run> for Run {
             queue: wire.queue,
             undoing: wire.undoing,
             unread_messages: wire.unread_messages,
+            started_at: FromWire::from_wire(wire.started_at_ms),
         }
     }
 }
@@ -3293,6 +3297,64 @@ impl Visit for RetryRunResponse {
     }
 }
 
+impl IntoWire<contract::millrace::v1::latest::RetryRunWithRequest> for RetryRunWithRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::RetryRunWithRequest, Error> {
+        Ok(contract::millrace::v1::latest::RetryRunWithRequest {
+            r#ref: Some(self.r#ref.into_wire()?),
+            from_step: self.from_step,
+            input: self.input.into_wire()?,
+            if_states: self.if_states.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for RetryRunWithRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.r#ref.visit(parts);
+        self.input.visit(parts);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::RetryRunWithResponse> for RetryRunWithResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::RetryRunWithResponse) -> Self {
+        Self {
+            run: FromWire::from_wire(wire.run.unwrap_or_default()),
+        }
+    }
+}
+
+impl Visit for RetryRunWithResponse {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.run.visit(parts);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::DeleteRunRequest> for DeleteRunRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::DeleteRunRequest, Error> {
+        Ok(contract::millrace::v1::latest::DeleteRunRequest {
+            r#ref: Some(self.r#ref.into_wire()?),
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for DeleteRunRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.r#ref.visit(parts);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::DeleteRunResponse> for DeleteRunResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::DeleteRunResponse) -> Self {
+        Self {
+            deleted: wire.deleted,
+        }
+    }
+}
+
+impl Visit for DeleteRunResponse {}
+
 impl IntoWire<contract::millrace::v1::latest::RunFilter> for RunFilter {
     fn into_wire(self) -> Result<contract::millrace::v1::latest::RunFilter, Error> {
         Ok(contract::millrace::v1::latest::RunFilter {
@@ -3322,6 +3384,7 @@ impl IntoWire<contract::millrace::v1::latest::ListRunsRequest> for ListRunsReque
             page_size: self.page_size,
             page_token: self.page_token,
             changed_since_ms: self.changed_since.into_wire()?,
+            with_data: self.with_data,
             ..Default::default()
         })
     }
@@ -3438,6 +3501,35 @@ impl FromWire<contract::millrace::v1::latest::RetryRunsResponse> for RetryRunsRe
 
 impl Visit for RetryRunsResponse {}
 
+impl IntoWire<contract::millrace::v1::latest::DeleteRunsRequest> for DeleteRunsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::DeleteRunsRequest, Error> {
+        Ok(contract::millrace::v1::latest::DeleteRunsRequest {
+            filter: Some(self.filter.into_wire()?),
+            page_token: self.page_token,
+            page_size: self.page_size,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for DeleteRunsRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.filter.visit(parts);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::DeleteRunsResponse> for DeleteRunsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::DeleteRunsResponse) -> Self {
+        Self {
+            count: wire.count,
+            skipped: wire.skipped,
+            next_page_token: wire.next_page_token,
+        }
+    }
+}
+
+impl Visit for DeleteRunsResponse {}
+
 impl IntoWire<contract::millrace::v1::latest::SendToRunRequest> for SendToRunRequest {
     fn into_wire(self) -> Result<contract::millrace::v1::latest::SendToRunRequest, Error> {
         Ok(contract::millrace::v1::latest::SendToRunRequest {
@@ -3471,6 +3563,29 @@ impl FromWire<contract::millrace::v1::latest::SendToRunResponse> for SendToRunRe
 
 impl Visit for SendToRunResponse {}
 
+impl IntoWire<contract::millrace::v1::latest::ScheduleTags> for ScheduleTags {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::ScheduleTags, Error> {
+        Ok(contract::millrace::v1::latest::ScheduleTags {
+            values: self.values,
+            ..Default::default()
+        })
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::ScheduleTags> for ScheduleTags {
+    fn from_wire(wire: contract::millrace::v1::latest::ScheduleTags) -> Self {
+        Self {
+            values: wire.values,
+        }
+    }
+}
+
+impl Visit for ScheduleTags {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.values.visit(parts);
+    }
+}
+
 impl IntoWire<contract::millrace::v1::latest::ScheduleSettings> for ScheduleSettings {
     fn into_wire(self) -> Result<contract::millrace::v1::latest::ScheduleSettings, Error> {
         Ok(contract::millrace::v1::latest::ScheduleSettings {
@@ -3490,6 +3605,8 @@ impl IntoWire<contract::millrace::v1::latest::ScheduleSettings> for ScheduleSett
             end_is_date: self.end_is_date,
             pause_on_failure: self.pause_on_failure,
             queue: self.queue,
+            tags: self.tags.into_wire()?,
+            wait_when_suspended: self.wait_when_suspended,
             ..Default::default()
         })
     }
@@ -3514,6 +3631,8 @@ impl FromWire<contract::millrace::v1::latest::ScheduleSettings> for ScheduleSett
             end_is_date: wire.end_is_date,
             pause_on_failure: wire.pause_on_failure,
             queue: wire.queue,
+            tags: FromWire::from_wire(wire.tags),
+            wait_when_suspended: wire.wait_when_suspended,
         }
     }
 }
@@ -3522,6 +3641,7 @@ impl Visit for ScheduleSettings {
     fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
         self.variables.visit(parts);
         self.queue.visit(parts);
+        self.tags.visit(parts);
     }
 }
 

@@ -178,6 +178,12 @@ pub(crate) const CANCEL_RUN: Rpc<contract::millrace::v1::latest::CancelRunReques
 pub(crate) const RETRY_RUN: Rpc<contract::millrace::v1::latest::RetryRunRequest, contract::millrace::v1::latest::RetryRunResponse> =
     Rpc::new("/millrace.v1.Runs/RetryRun").idempotent(false);
 
+pub(crate) const RETRY_RUN_WITH: Rpc<contract::millrace::v1::latest::RetryRunWithRequest, contract::millrace::v1::latest::RetryRunWithResponse> =
+    Rpc::new("/millrace.v1.Runs/RetryRunWith").idempotent(false);
+
+pub(crate) const DELETE_RUN: Rpc<contract::millrace::v1::latest::DeleteRunRequest, contract::millrace::v1::latest::DeleteRunResponse> =
+    Rpc::new("/millrace.v1.Runs/DeleteRun").idempotent(false);
+
 pub(crate) const LIST_RUNS: Rpc<contract::millrace::v1::latest::ListRunsRequest, contract::millrace::v1::latest::ListRunsResponse> =
     Rpc::new("/millrace.v1.Runs/ListRuns").idempotent(true);
 
@@ -189,6 +195,9 @@ pub(crate) const CANCEL_RUNS: Rpc<contract::millrace::v1::latest::CancelRunsRequ
 
 pub(crate) const RETRY_RUNS: Rpc<contract::millrace::v1::latest::RetryRunsRequest, contract::millrace::v1::latest::RetryRunsResponse> =
     Rpc::new("/millrace.v1.Runs/RetryRuns").idempotent(false);
+
+pub(crate) const DELETE_RUNS: Rpc<contract::millrace::v1::latest::DeleteRunsRequest, contract::millrace::v1::latest::DeleteRunsResponse> =
+    Rpc::new("/millrace.v1.Runs/DeleteRuns").idempotent(false);
 
 pub(crate) const SEND_TO_RUN: Rpc<contract::millrace::v1::latest::SendToRunRequest, contract::millrace::v1::latest::SendToRunResponse> =
     Rpc::new("/millrace.v1.Runs/SendToRun").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::latest::SendToRunRequest| message.or_enqueue.iter_mut().flat_map(|message| std::iter::once(&mut message.variables)).collect());

@@ -3788,7 +3788,8 @@ impl JobOptions {
 #[derive(Debug, Default, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct RunTags {
-    /// At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter.
+    /// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+    /// letters, digits, '_', '-', ':' and '.', beginning with a letter.
     pub values: Vec<String>,
 }
 
@@ -3798,7 +3799,8 @@ impl RunTags {
         Self::default()
     }
 
-    /// At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter.
+    /// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+    /// letters, digits, '_', '-', ':' and '.', beginning with a letter.
     #[must_use]
     pub fn values(mut self, values: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.values = values.into_iter().map(Into::into).collect();
@@ -3836,20 +3838,32 @@ pub struct EnqueueJobRequest {
     /// tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
     /// that an older gateway, which would ignore the field, refuses it.
     pub request_part: i32,
-    /// Needs an id, and no debounce. From feature level 4, as are the following fields.
+    /// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+    /// debounce: the id then has one pending run, whose input, time and options the latest call sets.
     pub if_exists: Option<IfExists>,
     /// When workers get the job. A time in the past means now. With `delay`, the later time counts.
     pub at: Option<SystemTime>,
     /// Runs can be found by them. Default (absent): none.
     pub tags: Option<RunTags>,
     /// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-    /// confirmation. 1 to 200 characters. It excludes an id.
+    /// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
     pub sequence: Option<String>,
-    /// Needs a debounce. Further calls delay the job until at most so long after the first.
+    /// Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+    /// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
     pub debounce_max: Option<Duration>,
     /// The runs of a queue share a limit and a suspension, which are set as those of the job type
     /// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
     pub queue: Option<String>,
+    /// true: the cluster remembers the request id for 24 hours, together with the type, the id and the
+    /// sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+    /// and not 1000.
+    pub lasting_request: Option<bool>,
+    /// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+    /// disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+    pub caller_job_key: Option<i64>,
+    /// The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+    /// is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+    pub caller_lease_token: Option<String>,
 }
 
 impl EnqueueJobRequest {
@@ -3872,6 +3886,9 @@ impl EnqueueJobRequest {
             sequence: Default::default(),
             debounce_max: Default::default(),
             queue: Default::default(),
+            lasting_request: Default::default(),
+            caller_job_key: Default::default(),
+            caller_lease_token: Default::default(),
         }
     }
 
@@ -3944,7 +3961,8 @@ impl EnqueueJobRequest {
         self
     }
 
-    /// Needs an id, and no debounce. From feature level 4, as are the following fields.
+    /// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+    /// debounce: the id then has one pending run, whose input, time and options the latest call sets.
     #[must_use]
     pub fn if_exists(mut self, if_exists: IfExists) -> Self {
         self.if_exists = Some(if_exists);
@@ -3966,14 +3984,15 @@ impl EnqueueJobRequest {
     }
 
     /// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-    /// confirmation. 1 to 200 characters. It excludes an id.
+    /// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
     #[must_use]
     pub fn sequence(mut self, sequence: impl Into<String>) -> Self {
         self.sequence = Some(sequence.into());
         self
     }
 
-    /// Needs a debounce. Further calls delay the job until at most so long after the first.
+    /// Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+    /// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
     #[must_use]
     pub fn debounce_max(mut self, debounce_max: Duration) -> Self {
         self.debounce_max = Some(debounce_max);
@@ -3985,6 +4004,31 @@ impl EnqueueJobRequest {
     #[must_use]
     pub fn queue(mut self, queue: impl Into<String>) -> Self {
         self.queue = Some(queue.into());
+        self
+    }
+
+    /// true: the cluster remembers the request id for 24 hours, together with the type, the id and the
+    /// sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+    /// and not 1000.
+    #[must_use]
+    pub fn lasting_request(mut self, lasting_request: bool) -> Self {
+        self.lasting_request = Some(lasting_request);
+        self
+    }
+
+    /// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+    /// disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+    #[must_use]
+    pub fn caller_job_key(mut self, caller_job_key: i64) -> Self {
+        self.caller_job_key = Some(caller_job_key);
+        self
+    }
+
+    /// The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+    /// is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+    #[must_use]
+    pub fn caller_lease_token(mut self, caller_lease_token: impl Into<String>) -> Self {
+        self.caller_lease_token = Some(caller_lease_token.into());
         self
     }
 }
@@ -5092,9 +5136,9 @@ pub struct Run {
     pub tags: Vec<String>,
     /// Empty if it is in none.
     pub sequence: String,
-    /// An object. Absent in lists, and for a caller who may not read it.
+    /// An object. Absent in lists without `with_data`, and for a caller who may not read it.
     pub input: Option<Json>,
-    /// An object. Only of a completed run, and not in lists.
+    /// An object. Only of a completed run, and in lists only with `with_data`.
     pub result: Option<Json>,
     /// The message of its last failure, unless it has completed.
     pub error: Option<String>,
@@ -5118,6 +5162,8 @@ pub struct Run {
     pub undoing: Option<bool>,
     /// The messages in its mailbox, if it has any. Not in lists.
     pub unread_messages: Option<i32>,
+    /// When a worker first got it. Only from GetRun and in lists, and only with the history.
+    pub started_at: Option<SystemTime>,
 }
 
 /// The run.
@@ -5188,15 +5234,97 @@ pub struct RetryRunResponse {
     pub run: Run,
 }
 
+/// The run to retry, and how.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct RetryRunWithRequest {
+    /// Required.
+    pub r#ref: RunRef,
+    /// As in RetryRunRequest.
+    pub from_step: String,
+    /// An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
+    /// input stays.
+    pub input: Option<Json>,
+    /// The run must be in one of these states. Default (empty): in any.
+    pub if_states: Vec<RunState>,
+}
+
+impl RetryRunWithRequest {
+    /// Takes the fields that are required.
+    pub fn new(r#ref: RunRef) -> Self {
+        Self {
+            r#ref: r#ref,
+            from_step: Default::default(),
+            input: Default::default(),
+            if_states: Default::default(),
+        }
+    }
+
+    /// As in RetryRunRequest.
+    #[must_use]
+    pub fn from_step(mut self, from_step: impl Into<String>) -> Self {
+        self.from_step = from_step.into();
+        self
+    }
+
+    /// An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
+    /// input stays.
+    #[must_use]
+    pub fn input(mut self, input: &impl serde::Serialize) -> Self {
+        self.input = Some(Json::of(input));
+        self
+    }
+
+    /// The run must be in one of these states. Default (empty): in any.
+    #[must_use]
+    pub fn if_states(mut self, if_states: impl IntoIterator<Item = RunState>) -> Self {
+        self.if_states = if_states.into_iter().collect();
+        self
+    }
+}
+
+/// The retried run.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct RetryRunWithResponse {
+    /// As it is after the retry.
+    pub run: Run,
+}
+
+/// The run to delete.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DeleteRunRequest {
+    /// Required.
+    pub r#ref: RunRef,
+}
+
+impl DeleteRunRequest {
+    /// Takes the fields that are required.
+    pub fn new(r#ref: RunRef) -> Self {
+        Self {
+            r#ref: r#ref,
+        }
+    }
+}
+
+/// Whether there was a run.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DeleteRunResponse {
+    /// false: there was none, or it was deleted before.
+    pub deleted: bool,
+}
+
 /// Selects runs. All conditions must hold, and an empty field is none.
 #[derive(Debug, Default, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct RunFilter {
-    /// Any of these job types.
+    /// Any of these job types, at most 1,000.
     pub types: Vec<String>,
     /// Any of these states.
     pub states: Vec<RunState>,
-    /// All of these tags.
+    /// All of these tags, at most 10.
     pub tags: Vec<String>,
     /// Enqueued before this time.
     pub before: Option<SystemTime>,
@@ -5212,7 +5340,7 @@ impl RunFilter {
         Self::default()
     }
 
-    /// Any of these job types.
+    /// Any of these job types, at most 1,000.
     #[must_use]
     pub fn types(mut self, types: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.types = types.into_iter().map(Into::into).collect();
@@ -5226,7 +5354,7 @@ impl RunFilter {
         self
     }
 
-    /// All of these tags.
+    /// All of these tags, at most 10.
     #[must_use]
     pub fn tags(mut self, tags: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.tags = tags.into_iter().map(Into::into).collect();
@@ -5267,6 +5395,9 @@ pub struct ListRunsRequest {
     pub page_token: String,
     /// Only runs whose `changed_at` is at least this.
     pub changed_since: Option<SystemTime>,
+    /// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
+    /// least one run. An older gateway returns runs without an input.
+    pub with_data: Option<bool>,
 }
 
 impl ListRunsRequest {
@@ -5300,6 +5431,14 @@ impl ListRunsRequest {
     #[must_use]
     pub fn changed_since(mut self, changed_since: SystemTime) -> Self {
         self.changed_since = Some(changed_since);
+        self
+    }
+
+    /// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
+    /// least one run. An older gateway returns runs without an input.
+    #[must_use]
+    pub fn with_data(mut self, with_data: bool) -> Self {
+        self.with_data = Some(with_data);
         self
     }
 }
@@ -5459,6 +5598,55 @@ pub struct RetryRunsResponse {
     pub next_page_token: String,
 }
 
+/// The runs to delete.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DeleteRunsRequest {
+    /// It must have a condition.
+    pub filter: RunFilter,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+    /// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
+    pub page_size: u32,
+}
+
+impl DeleteRunsRequest {
+    /// Takes the fields that are required.
+    pub fn new(filter: RunFilter) -> Self {
+        Self {
+            filter: filter,
+            page_token: Default::default(),
+            page_size: Default::default(),
+        }
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+
+    /// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
+    #[must_use]
+    pub fn page_size(mut self, page_size: u32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+}
+
+/// What became of one page.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DeleteRunsResponse {
+    /// Runs that were deleted.
+    pub count: i32,
+    /// Runs with a child that has not ended.
+    pub skipped: i32,
+    /// Empty after the last page.
+    pub next_page_token: String,
+}
+
 /// A message for a run.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
@@ -5521,6 +5709,28 @@ pub struct SendToRunResponse {
     pub enqueued: bool,
 }
 
+/// The tags of a schedule's runs.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct ScheduleTags {
+    /// As in RunTags.
+    pub values: Vec<String>,
+}
+
+impl ScheduleTags {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// As in RunTags.
+    #[must_use]
+    pub fn values(mut self, values: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.values = values.into_iter().map(Into::into).collect();
+        self
+    }
+}
+
 /// What a schedule starts, and when. It needs one of `job_type` and `process_id`, and one of `cron` and
 /// `every`.
 #[derive(Debug, Default, Clone, PartialEq)]
@@ -5561,6 +5771,11 @@ pub struct ScheduleSettings {
     pub pause_on_failure: Option<bool>,
     /// Only with `job_type`: the queue of its runs, as in EnqueueJobRequest.
     pub queue: Option<String>,
+    /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
+    pub tags: Option<ScheduleTags>,
+    /// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like
+    /// an enqueued one. From feature level 5. Default: the time is dropped.
+    pub wait_when_suspended: Option<bool>,
 }
 
 impl ScheduleSettings {
@@ -5681,6 +5896,21 @@ impl ScheduleSettings {
     #[must_use]
     pub fn queue(mut self, queue: impl Into<String>) -> Self {
         self.queue = Some(queue.into());
+        self
+    }
+
+    /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
+    #[must_use]
+    pub fn tags(mut self, tags: ScheduleTags) -> Self {
+        self.tags = Some(tags);
+        self
+    }
+
+    /// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like
+    /// an enqueued one. From feature level 5. Default: the time is dropped.
+    #[must_use]
+    pub fn wait_when_suspended(mut self, wait_when_suspended: bool) -> Self {
+        self.wait_when_suspended = Some(wait_when_suspended);
         self
     }
 }

@@ -63,6 +63,7 @@ impl<T> Job<T> {
     /// starts no second run. The journal keeps only the key, so `repeated` is false.
     pub fn enqueue<Out>(&self, name: impl Into<String>, job: NewJob<Out>) -> impl Future<Output = Result<JobRun<Out>, JobError>> {
         let (job, coding) = (job.under(self.edition()).wire(&self.tenant_id), self.coding());
+        let claim = self.claim.clone();
         let client = self.claim.as_ref().and_then(|claim| claim.session.upgrade()).map(|session| session.client.clone());
         #[cfg(feature = "testing")]
         let effects = super::Effects::of(&self.signal);
@@ -82,6 +83,10 @@ impl<T> Job<T> {
                 job.request_id = hash;
             } else if job.id.is_empty() && job.debounce_ms == 0 {
                 (job.id, job.keep_id_ms) = (hash, None);
+            }
+            if let Some(claim) = claim {
+                job.caller_job_key = Some(claim.key);
+                job.caller_lease_token = claim.session.upgrade().and_then(|session| session.lock().claimed(&claim)?.token.clone());
             }
             match Box::pin(client.enqueue_one(job)).await {
                 Ok(run) => Ok(Enqueued { key: run.process_instance_key.to_string() }),

@@ -515,7 +515,26 @@ export interface Api {
    */
   readonly retryRun: (request: Api.RetryRunRequest, options?: CallOptions) => Promise<Api.RetryRunResponse>;
   /**
-   * Lists runs without their inputs and results, the newest first.
+   * Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
+   * own so that an older gateway refuses it.
+   *
+   * Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
+   * run is waiting, running, sleeping or being undone.
+   *
+   * It is retried only if it certainly had no effect.
+   */
+  readonly retryRunWith: (request: Api.RetryRunWithRequest, options?: CallOptions) => Promise<Api.RetryRunWithResponse>;
+  /**
+   * Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
+   * stays taken as long as it would have. From feature level 5.
+   *
+   * Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
+   *
+   * It is retried only if it certainly had no effect.
+   */
+  readonly deleteRun: (request: Api.DeleteRunRequest, options?: CallOptions) => Promise<Api.DeleteRunResponse>;
+  /**
+   * Lists runs, the newest first.
    *
    * It is retried after an unknown outcome.
    */
@@ -542,6 +561,15 @@ export interface Api {
    * It is retried only if it certainly had no effect.
    */
   readonly retryRuns: (request?: Api.RetryRunsRequest, options?: CallOptions) => Promise<Api.RetryRunsResponse>;
+  /**
+   * Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
+   * next page. From feature level 5.
+   *
+   * Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
+   *
+   * It is retried only if it certainly had no effect.
+   */
+  readonly deleteRuns: (request: Api.DeleteRunsRequest, options?: CallOptions) => Promise<Api.DeleteRunsResponse>;
   /**
    * Adds a message to the mailbox of a run, where it stays until the handler receives it. It needs the
    * permission to operate.
@@ -2527,7 +2555,10 @@ export declare namespace Api {
 
   /** The tags of a run. */
   export interface RunTags {
-    /** At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter. */
+    /**
+     * At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+     * letters, digits, '_', '-', ':' and '.', beginning with a letter.
+     */
     readonly values?: readonly string[] | undefined;
   }
 
@@ -2567,7 +2598,10 @@ export declare namespace Api {
      * that an older gateway, which would ignore the field, refuses it.
      */
     readonly requestPart?: number | undefined;
-    /** Needs an id, and no debounce. From feature level 4, as are the following fields. */
+    /**
+     * Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+     * debounce: the id then has one pending run, whose input, time and options the latest call sets.
+     */
     readonly ifExists?: IfExists | undefined;
     /** When workers get the job. A time in the past means now. With `delay`, the later time counts. */
     readonly at?: Date | number | string | undefined;
@@ -2575,16 +2609,35 @@ export declare namespace Api {
     readonly tags?: RunTags | undefined;
     /**
      * Runs of a tenant with the same value, of any type, run one at a time in the order of their
-     * confirmation. 1 to 200 characters. It excludes an id.
+     * confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
      */
     readonly sequence?: string | undefined;
-    /** Needs a debounce. Further calls delay the job until at most so long after the first. */
+    /**
+     * Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+     * with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+     */
     readonly debounceMax?: Duration | undefined;
     /**
      * The runs of a queue share a limit and a suspension, which are set as those of the job type
      * `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
      */
     readonly queue?: string | undefined;
+    /**
+     * true: the cluster remembers the request id for 24 hours, together with the type, the id and the
+     * sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+     * and not 1000.
+     */
+    readonly lastingRequest?: boolean | undefined;
+    /**
+     * For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+     * disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+     */
+    readonly callerJobKey?: KeyInput<'job'> | undefined;
+    /**
+     * The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+     * is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+     */
+    readonly callerLeaseToken?: string | undefined;
   }
 
   /** The run of the job. */
@@ -3108,9 +3161,9 @@ export declare namespace Api {
     readonly tags: readonly string[];
     /** Empty if it is in none. */
     readonly sequence: string;
-    /** An object. Absent in lists, and for a caller who may not read it. */
+    /** An object. Absent in lists without `withData`, and for a caller who may not read it. */
     readonly input?: Variables | undefined;
-    /** An object. Only of a completed run, and not in lists. */
+    /** An object. Only of a completed run, and in lists only with `withData`. */
     readonly result?: Variables | undefined;
     /** The message of its last failure, unless it has completed. */
     readonly error?: string | undefined;
@@ -3134,6 +3187,8 @@ export declare namespace Api {
     readonly undoing?: boolean | undefined;
     /** The messages in its mailbox, if it has any. Not in lists. */
     readonly unreadMessages?: number | undefined;
+    /** When a worker first got it. Only from GetRun and in lists, and only with the history. */
+    readonly startedAt?: Date | undefined;
   }
 
   /** The run. */
@@ -3168,13 +3223,46 @@ export declare namespace Api {
     readonly run: Run;
   }
 
+  /** The run to retry, and how. */
+  export interface RetryRunWithRequest {
+    /** Required. */
+    readonly ref: RunRef;
+    /** As in RetryRunRequest. */
+    readonly fromStep?: string | undefined;
+    /**
+     * An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
+     * input stays.
+     */
+    readonly input?: object | undefined;
+    /** The run must be in one of these states. Default (empty): in any. */
+    readonly ifStates?: readonly RunState[] | undefined;
+  }
+
+  /** The retried run. */
+  export interface RetryRunWithResponse {
+    /** As it is after the retry. */
+    readonly run: Run;
+  }
+
+  /** The run to delete. */
+  export interface DeleteRunRequest {
+    /** Required. */
+    readonly ref: RunRef;
+  }
+
+  /** Whether there was a run. */
+  export interface DeleteRunResponse {
+    /** false: there was none, or it was deleted before. */
+    readonly deleted: boolean;
+  }
+
   /** Selects runs. All conditions must hold, and an empty field is none. */
   export interface RunFilter {
-    /** Any of these job types. */
+    /** Any of these job types, at most 1,000. */
     readonly types?: readonly string[] | undefined;
     /** Any of these states. */
     readonly states?: readonly RunState[] | undefined;
-    /** All of these tags. */
+    /** All of these tags, at most 10. */
     readonly tags?: readonly string[] | undefined;
     /** Enqueued before this time. */
     readonly before?: Date | number | string | undefined;
@@ -3194,6 +3282,11 @@ export declare namespace Api {
     readonly pageToken?: string | undefined;
     /** Only runs whose `changedAt` is at least this. */
     readonly changedSince?: Date | number | string | undefined;
+    /**
+     * true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
+     * least one run. An older gateway returns runs without an input.
+     */
+    readonly withData?: boolean | undefined;
   }
 
   /** One page of runs. */
@@ -3270,6 +3363,26 @@ export declare namespace Api {
     readonly nextPageToken: string;
   }
 
+  /** The runs to delete. */
+  export interface DeleteRunsRequest {
+    /** It must have a condition. */
+    readonly filter: RunFilter;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+    /** The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500. */
+    readonly pageSize?: number | undefined;
+  }
+
+  /** What became of one page. */
+  export interface DeleteRunsResponse {
+    /** Runs that were deleted. */
+    readonly count: number;
+    /** Runs with a child that has not ended. */
+    readonly skipped: number;
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+  }
+
   /** A message for a run. */
   export interface SendToRunRequest {
     /** Required. */
@@ -3293,6 +3406,18 @@ export declare namespace Api {
     readonly key: Key<'processInstance'>;
     /** true: this call has started it. */
     readonly enqueued: boolean;
+  }
+
+  /** The tags of a schedule's runs. */
+  export interface ScheduleTagsInput {
+    /** As in RunTags. */
+    readonly values?: readonly string[] | undefined;
+  }
+
+  /** The tags of a schedule's runs. */
+  export interface ScheduleTags {
+    /** As in RunTags. */
+    readonly values: readonly string[];
   }
 
   /**
@@ -3341,6 +3466,13 @@ export declare namespace Api {
     readonly pauseOnFailure?: boolean | undefined;
     /** Only with `jobType`: the queue of its runs, as in EnqueueJobRequest. */
     readonly queue?: string | undefined;
+    /** Only with `jobType`: the tags of its runs. From feature level 5. Default (absent): none. */
+    readonly tags?: ScheduleTagsInput | undefined;
+    /**
+     * Only with `jobType`. true: while that type or its queue is suspended, a run starts and waits like
+     * an enqueued one. From feature level 5. Default: the time is dropped.
+     */
+    readonly waitWhenSuspended?: boolean | undefined;
   }
 
   /**
@@ -3395,6 +3527,13 @@ export declare namespace Api {
     readonly pauseOnFailure?: boolean | undefined;
     /** Only with `jobType`: the queue of its runs, as in EnqueueJobRequest. */
     readonly queue?: string | undefined;
+    /** Only with `jobType`: the tags of its runs. From feature level 5. Default (absent): none. */
+    readonly tags?: ScheduleTags | undefined;
+    /**
+     * Only with `jobType`. true: while that type or its queue is suspended, a run starts and waits like
+     * an enqueued one. From feature level 5. Default: the time is dropped.
+     */
+    readonly waitWhenSuspended?: boolean | undefined;
   }
 
   /** The schedule to set. */

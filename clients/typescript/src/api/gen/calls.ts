@@ -708,6 +708,9 @@ const EnqueueJobRequest: MessageShape = {
   sequence: { value: VALUES.string, hasPresence: true },
   debounceMax: { value: VALUES.duration, wireName: 'debounceMaxMs', hasPresence: true },
   queue: { value: VALUES.string, hasPresence: true },
+  lastingRequest: { value: VALUES.bool, hasPresence: true },
+  callerJobKey: { value: VALUES.key, hasPresence: true },
+  callerLeaseToken: { value: VALUES.string, hasPresence: true },
 };
 const EnqueueJobResponse: MessageShape = {
   processInstanceKey: { value: VALUES.key },
@@ -959,6 +962,7 @@ const Run: MessageShape = {
   queue: { value: VALUES.string, hasPresence: true },
   undoing: { value: VALUES.bool, hasPresence: true },
   unreadMessages: { value: VALUES.int32, hasPresence: true },
+  startedAt: { value: VALUES.time, wireName: 'startedAtMs', hasPresence: true },
 };
 const GetRunResponse: MessageShape = {
   run: { message: Run, hasPresence: true },
@@ -976,6 +980,21 @@ const RetryRunRequest: MessageShape = {
 const RetryRunResponse: MessageShape = {
   run: { message: Run, hasPresence: true, isRequired: true },
 };
+const RetryRunWithRequest: MessageShape = {
+  ref: { message: RunRef, hasPresence: true, isRequired: true },
+  fromStep: { value: VALUES.string },
+  input: { value: VALUES.variables, hasPresence: true },
+  ifStates: { value: RunState, isList: true },
+};
+const RetryRunWithResponse: MessageShape = {
+  run: { message: Run, hasPresence: true, isRequired: true },
+};
+const DeleteRunRequest: MessageShape = {
+  ref: { message: RunRef, hasPresence: true, isRequired: true },
+};
+const DeleteRunResponse: MessageShape = {
+  deleted: { value: VALUES.bool },
+};
 const RunFilter: MessageShape = {
   types: { value: VALUES.string, isList: true },
   states: { value: RunState, isList: true },
@@ -989,6 +1008,7 @@ const ListRunsRequest: MessageShape = {
   pageSize: { value: VALUES.int32 },
   pageToken: { value: VALUES.string },
   changedSince: { value: VALUES.time, wireName: 'changedSinceMs', hasPresence: true },
+  withData: { value: VALUES.bool, hasPresence: true },
 };
 const ListRunsResponse: MessageShape = {
   runs: { message: Run, isList: true },
@@ -1027,6 +1047,16 @@ const RetryRunsResponse: MessageShape = {
   skipped: { value: VALUES.int32 },
   nextPageToken: { value: VALUES.string },
 };
+const DeleteRunsRequest: MessageShape = {
+  filter: { message: RunFilter, hasPresence: true, isRequired: true },
+  pageToken: { value: VALUES.string },
+  pageSize: { value: VALUES.uint32 },
+};
+const DeleteRunsResponse: MessageShape = {
+  count: { value: VALUES.int32 },
+  skipped: { value: VALUES.int32 },
+  nextPageToken: { value: VALUES.string },
+};
 const SendToRunRequest: MessageShape = {
   ref: { message: RunRef, hasPresence: true, isRequired: true },
   name: { value: VALUES.string, isRequired: true },
@@ -1037,6 +1067,9 @@ const SendToRunRequest: MessageShape = {
 const SendToRunResponse: MessageShape = {
   key: { value: VALUES.key },
   enqueued: { value: VALUES.bool },
+};
+const ScheduleTags: MessageShape = {
+  values: { value: VALUES.string, isList: true },
 };
 const ScheduleSettings: MessageShape = {
   jobType: { value: VALUES.string },
@@ -1055,6 +1088,8 @@ const ScheduleSettings: MessageShape = {
   endIsDate: { value: VALUES.bool, hasPresence: true },
   pauseOnFailure: { value: VALUES.bool, hasPresence: true },
   queue: { value: VALUES.string, hasPresence: true },
+  tags: { message: ScheduleTags, hasPresence: true },
+  waitWhenSuspended: { value: VALUES.bool, hasPresence: true },
 };
 const SetScheduleRequest: MessageShape = {
   id: { value: VALUES.string, isRequired: true },
@@ -2053,10 +2088,13 @@ export const CALLS = {
   getRun: call({ method: RunsService.getRun, request: GetRunRequest, response: GetRunResponse, idempotent: true }),
   cancelRun: call({ method: RunsService.cancelRun, request: CancelRunRequest, response: CancelRunResponse, idempotent: false }),
   retryRun: call({ method: RunsService.retryRun, request: RetryRunRequest, response: RetryRunResponse, idempotent: false }),
+  retryRunWith: call({ method: RunsService.retryRunWith, request: RetryRunWithRequest, response: RetryRunWithResponse, idempotent: false }),
+  deleteRun: call({ method: RunsService.deleteRun, request: DeleteRunRequest, response: DeleteRunResponse, idempotent: false }),
   listRuns: call({ method: RunsService.listRuns, request: ListRunsRequest, response: ListRunsResponse, idempotent: true }),
   countRuns: call({ method: RunsService.countRuns, request: CountRunsRequest, response: CountRunsResponse, idempotent: true }),
   cancelRuns: call({ method: RunsService.cancelRuns, request: CancelRunsRequest, response: CancelRunsResponse, idempotent: false }),
   retryRuns: call({ method: RunsService.retryRuns, request: RetryRunsRequest, response: RetryRunsResponse, idempotent: false }),
+  deleteRuns: call({ method: RunsService.deleteRuns, request: DeleteRunsRequest, response: DeleteRunsResponse, idempotent: false }),
   sendToRun: call({ method: RunsService.sendToRun, request: SendToRunRequest, response: SendToRunResponse, idempotent: 'byRequestId' }),
   setSchedule: call({ method: SchedulesService.setSchedule, request: SetScheduleRequest, response: SetScheduleResponse, idempotent: true }),
   getSchedule: call({ method: SchedulesService.getSchedule, request: GetScheduleRequest, response: GetScheduleResponse, idempotent: true }),
@@ -2172,11 +2210,14 @@ export function apiOver(send: Send): Api {
     getRun: (request, options) => send(CALLS.getRun, request, options),
     cancelRun: (request, options) => send(CALLS.cancelRun, request, options),
     retryRun: (request, options) => send(CALLS.retryRun, request, options),
+    retryRunWith: (request, options) => send(CALLS.retryRunWith, request, options),
+    deleteRun: (request, options) => send(CALLS.deleteRun, request, options),
     listRuns: (request, options) => send(CALLS.listRuns, request, options),
     listRunsAll: (request, options) => itemsOf('runs', request, (page) => send(CALLS.listRuns, page, options)),
     countRuns: (request, options) => send(CALLS.countRuns, request, options),
     cancelRuns: (request, options) => send(CALLS.cancelRuns, request, options),
     retryRuns: (request, options) => send(CALLS.retryRuns, request, options),
+    deleteRuns: (request, options) => send(CALLS.deleteRuns, request, options),
     sendToRun: (request, options) => send(CALLS.sendToRun, request, options),
     setSchedule: (request, options) => send(CALLS.setSchedule, request, options),
     getSchedule: (request, options) => send(CALLS.getSchedule, request, options),

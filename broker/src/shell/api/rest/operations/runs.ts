@@ -1,10 +1,12 @@
 /** Runs. An id can be any text, so it is in no path. */
+
 import type { CancelRunsRequest, CancelRunsResponse, Run, RunFilter, RunRef, RunState } from '@millrace/proto/v1/runs';
 import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
 import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
 import type { OperationName } from '../../../gateway/service/operations.ts';
+import { deleteRun, deleteRuns } from '../../../gateway/service/runs/delete-runs.ts';
 import { cancelRuns, countRuns, listRuns, type Narrowed, retryRuns } from '../../../gateway/service/runs/many-runs.ts';
-import { cancelRun, getRun, retryRun } from '../../../gateway/service/runs/one-run.ts';
+import { cancelRun, getRun, retryRunWith } from '../../../gateway/service/runs/one-run.ts';
 import { sendToRun } from '../../../gateway/service/runs/send-to-run.ts';
 import type { Requester } from '../../../gateway/service/submit.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
@@ -45,6 +47,7 @@ const run = object({
   hasIncident: flag,
   progress: optional(object({ done: someInteger, of: someInteger, message: someText })),
   enqueuedAt: someDate,
+  startedAt: someDate,
   dueAt: someDate,
   endedAt: someDate,
   changedAt: someDate,
@@ -59,6 +62,7 @@ const changed = object({ count: integer, skipped: integer, nextPageToken: someTe
 const numberOf = (value: bigint | undefined): number | undefined => (value === undefined ? undefined : Number(value));
 const dateOf = (ms: bigint | undefined): string | undefined => (ms === undefined ? undefined : new Date(Number(ms)).toISOString());
 const msOf = (time: string | undefined): bigint | undefined => (time === undefined ? undefined : BigInt(Date.parse(time)));
+const stateOf = (state: string): RunState => (STATES.indexOf(state) + 1) as RunState;
 
 function refOf({ key: given = 0n, type = '', id = '', tenantId = '' }: ReturnType<typeof ref.read>): RunRef {
   return { key: given, type, id, tenantId };
@@ -68,7 +72,7 @@ function filterOf(given: ReturnType<typeof filter.read>): RunFilter {
   const { types = [], states = [], tags = [], before, tenantId = '' } = given ?? {};
   return {
     types: [...types],
-    states: states.map((state) => (STATES.indexOf(state) + 1) as RunState),
+    states: states.map(stateOf),
     tags: [...tags],
     queue: given?.queue,
     beforeMs: msOf(before),
@@ -110,7 +114,7 @@ function pageOf({ filter: given, keys, errorHashCode, pageToken = '' }: ReturnTy
 function runToJson(found: Run | undefined): object {
   if (found === undefined)
     throw new RequestError(404, 'NOT_FOUND', 'there is no such run: there never was one, or it has ended and was deleted');
-  const { input, result, progress, enqueuedAtMs, dueAtMs, endedAtMs, changedAtMs, ...others } = found;
+  const { input, result, progress, enqueuedAtMs, startedAtMs, dueAtMs, endedAtMs, changedAtMs, ...others } = found;
   return {
     ...others,
     id: found.id || undefined,
@@ -120,6 +124,7 @@ function runToJson(found: Run | undefined): object {
     result: result && new JsonText(result),
     progress: progress && { done: numberOf(progress.done), of: numberOf(progress.of), message: progress.message },
     enqueuedAt: dateOf(enqueuedAtMs),
+    startedAt: dateOf(startedAtMs),
     dueAt: dateOf(dueAtMs),
     endedAt: dateOf(endedAtMs),
     changedAt: dateOf(changedAtMs),
@@ -176,10 +181,20 @@ export const runOperations: readonly Operation[] = [
       summary: 'Offers a run now, or starts it again if it has ended.',
       answer: object({ run }).schema,
     },
-    object({ ...named, fromStep: someText }),
-    async (body, ...call) => ({
-      run: runToJson(accepted(await retryRun({ ref: refOf(body), fromStep: body.fromStep ?? '' }, ...call)).run),
+    withoutEmptyConditions(object({ ...named, fromStep: someText, input: optional(document), ifStates: optional(list(word(STATES))) })),
+    async ({ fromStep = '', input, ifStates = [], ...body }, ...call) => ({
+      run: runToJson(accepted(await retryRunWith({ ref: refOf(body), fromStep, input, ifStates: ifStates.map(stateOf) }, ...call)).run),
     }),
+  ),
+  post(
+    {
+      id: 'deleteRun',
+      path: '/runs/deletion',
+      summary: 'Deletes a run that has ended, with all that it has called.',
+      answer: object({ deleted: flag }).schema,
+    },
+    withUniqueMembers(ref),
+    async (body, ...call) => accepted(await deleteRun({ ref: refOf(body) }, ...call)),
   ),
   post(
     {
@@ -201,10 +216,10 @@ export const runOperations: readonly Operation[] = [
       summary: 'Lists one page of runs, the newest first.',
       answer: object({ items: list(run), nextPageToken: someText }).schema,
     },
-    object({ filter, pageSize: someInteger, pageToken: someText, changedSince: someDate }),
-    async ({ pageSize = 0, pageToken = '', ...body }, ...call) => {
+    object({ filter, pageSize: someInteger, pageToken: someText, changedSince: someDate, withData: optional(flag) }),
+    async ({ pageSize = 0, pageToken = '', withData, ...body }, ...call) => {
       const page = accepted(
-        await listRuns({ filter: filterOf(body.filter), pageSize, pageToken, changedSinceMs: msOf(body.changedSince) }, ...call),
+        await listRuns({ filter: filterOf(body.filter), pageSize, pageToken, withData, changedSinceMs: msOf(body.changedSince) }, ...call),
       );
       return { items: page.runs.map(runToJson), nextPageToken: page.nextPageToken || undefined };
     },
@@ -241,5 +256,15 @@ export const runOperations: readonly Operation[] = [
     },
     withoutEmptyConditions(object({ ...ofPage, fromStep: someText })),
     async (body, ...call) => changedToJson(accepted(await retryRuns({ ...pageOf(body), fromStep: body.fromStep ?? '' }, ...call))),
+  ),
+  post(
+    {
+      id: 'deleteRuns',
+      path: '/runs/batch/deletion',
+      summary: 'Deletes one page of the runs that match and have ended. Repeat it with nextPageToken.',
+      answer: changed,
+    },
+    withoutEmptyConditions(onePage),
+    async (body, ...call) => changedToJson(accepted(await deleteRuns(pageOf(body), ...call))),
   ),
 ];

@@ -22,6 +22,7 @@ const settings = {
   priority: someInteger,
   ...endMembers,
   queue: someText,
+  tags: optional(list(text)),
   processDefinitionId: someText,
   cron: someText,
   timeZone: someText,
@@ -83,6 +84,7 @@ function scheduleToJson(given: Schedule | undefined): object {
     endAt: dateOf(set.endAtMs),
     pauseOnFailure: set.pauseOnFailure,
     queue: set.queue,
+    tags: set.tags?.values,
     nextRunAt: dateOf(nextRunAtMs),
     lastRun: last && {
       scheduledAt: dateOf(last.scheduledAtMs),
@@ -177,6 +179,7 @@ export const scheduleOperations: readonly Operation[] = [
         endIsDate: isDay(body.endAt),
         pauseOnFailure: body.pauseOnFailure,
         queue: body.queue,
+        tags: body.tags && { values: [...body.tags] },
       };
       const response = accepted(await commands.setSchedule({ ...nameOf(body), settings: given }, gateway, requesterOf(request)));
       return { body: writeJson({ ...change.reply(response), nextRunsAt: response.nextRunsAtMs.map(dateOf), warnings: response.warnings }) };

@@ -22,7 +22,7 @@ import { instanceMoves } from './moves.ts';
 import { beginReleases, objectReferences, partitionRemovals, timelines } from './object-references.ts';
 import { plainRuns } from './plain-runs.ts';
 import type { Project, Projection } from './projection.ts';
-import { runBegan, runCompleted, runDelayed, runs } from './runs.ts';
+import { runBegan, runBlocked, runCanceled, runCompleted, runDelayed, runs } from './runs.ts';
 import { heldCommands, suspensions } from './suspensions.ts';
 import type { Tables } from './tables.ts';
 import { timeEvents } from './time-events.ts';
@@ -37,11 +37,12 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
     CREATED: both(jobs.CREATED, runBegan),
     DELAYED: both(jobs.DELAYED, runDelayed),
     COMPLETED: both(jobs.COMPLETED, runCompleted),
+    CANCELED: both(jobs.CANCELED, runCanceled),
     FAILED: both(runEnded('FAILED'), both(both(jobs.FAILED, noteStackTrace), both(jobFailed, noteAttempt))),
     ERROR_THROWN: both(both(runEnded('ERROR_THROWN'), jobs.ERROR_THROWN), both(jobFailed, noteAttempt)),
     TIMED_OUT: both(runEnded('TIMED_OUT'), both(jobs.TIMED_OUT, noteAttempt)),
     YIELDED: both(runEnded('GIVEN_BACK'), both(jobs.YIELDED, noteAttempt)),
-    PARKED: both(runEnded('PARKED'), jobs.PARKED),
+    PARKED: both(both(runEnded('PARKED'), jobs.PARKED), runBlocked),
   },
   RUN: runs,
   JOB_PROGRESS: jobProgress,

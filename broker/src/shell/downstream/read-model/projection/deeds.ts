@@ -12,7 +12,7 @@ function targetOf({ key, value }: AnyRecord): number {
 
 /** Some questions are commands, because only the engine can answer them. */
 function isQuestion({ valueType, intent }: AnyRecord): boolean {
-  if (intent === 'GET_JOURNAL' || intent === 'READ') return true;
+  if (intent === 'GET_JOURNAL' || intent === 'READ' || intent === 'REFER') return true;
   return valueType === 'SCHEDULE' || valueType === 'RUN' ? intent === 'GET' : QUESTIONS.has(valueType);
 }
 
@@ -26,7 +26,7 @@ function isRepeated(rejection: AnyRecord): boolean {
       ? rejection.value.settings.jobType !== ''
       : rejection.intent === 'ENQUEUE' || rejection.intent === 'SEND';
   // The first job of a type has its process deployed.
-  return name === 'WRONG_PARTITION' || name === 'NOT_HELD' || (name === 'DEFINITION_NOT_FOUND' && isOfJob);
+  return name === 'WRONG_PARTITION' || name === 'NOT_HELD' || name === 'HELD_ELSEWHERE' || (name === 'DEFINITION_NOT_FOUND' && isOfJob);
 }
 
 /** Projects a command of a person, or its rejection. */

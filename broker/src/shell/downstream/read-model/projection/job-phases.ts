@@ -32,8 +32,10 @@ const ADD_STORED_PAUSE = insertion('?9', '(SELECT updated FROM job WHERE key = ?
 const ADD_STORED_RUN = insertion('?9', '(SELECT CASE WHEN deadline IS NULL THEN ?4 ELSE updated END FROM job WHERE key = ?2)');
 const SET_KEY = `UPDATE job_phase SET key = ${NEXT_KEY} WHERE key = ?1`;
 
+/** The first lease stays, because it is the start of a run. */
 const DELETE_OLDEST = `DELETE FROM job_phase WHERE instance = ?1 AND job = ?2 AND key > 0
-  AND key <= (SELECT key FROM job_phase WHERE instance = ?1 AND job = ?2 ORDER BY key DESC LIMIT 1 OFFSET ${JOB_PHASES_MAX})`;
+  AND key <= (SELECT key FROM job_phase WHERE instance = ?1 AND job = ?2 ORDER BY key DESC LIMIT 1 OFFSET ${JOB_PHASES_MAX - 1})
+  AND key != coalesce((SELECT key FROM job_phase WHERE instance = ?1 AND job = ?2 AND key > 0 AND phase = ${JOB_PHASES.indexOf('RUNNING')} ORDER BY key LIMIT 1), 0)`;
 
 export function keepsPhases(tables: Tables): boolean {
   return tables.marks.has(HAS_JOB_PHASES);

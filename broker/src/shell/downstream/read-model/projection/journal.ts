@@ -89,7 +89,12 @@ function outcomeOf(entry: Entry) {
   };
 }
 
-function stateOf({ order, isFailed, kind, value }: Entry): (typeof ENTRY_STATES)[number] {
+export function stateOf({
+  order,
+  isFailed,
+  kind,
+  value,
+}: Pick<Entry, 'order' | 'isFailed' | 'kind' | 'value'>): (typeof ENTRY_STATES)[number] {
   if (order === 0) return 'OPEN';
   if (isFailed) return 'FAILED';
   return kind === 'WAIT' && value === '' ? 'TIMED_OUT' : 'COMPLETED';

@@ -4,8 +4,10 @@ import { markOf } from '../../../../core/protocol/entry-values.ts';
 import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
-import { hasRunDefaults, jobOptions } from '../../../../core/protocol/values/job-options.ts';
+import { isUntried } from '../../../../core/protocol/values/job.ts';
+import { hasRunDefaults, jobOptions, RUN_KEEP_MS_MIN } from '../../../../core/protocol/values/job-options.ts';
 import { HAS_RUNS } from '../meta.ts';
+import { supersedeEarlierRuns } from '../retention.ts';
 import type { StoredRunOptions } from '../run-collection.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
@@ -13,9 +15,6 @@ import type { Projection } from './projection.ts';
 import type { Tables } from './tables.ts';
 
 type Job = RecordOf<'JOB'>;
-
-/** Those who wait for a result or watch a run read its end from the history, so no `keep` is shorter. Milliseconds. */
-const KEEP_MS_MIN = 30_000;
 
 const LINK = `INSERT INTO run (key, instance, retried_as) SELECT key, key, CAST(? AS TEXT) FROM instance WHERE key = ? AND state != 0
   ON CONFLICT (key) DO UPDATE SET retried_as = excluded.retried_as`;
@@ -45,7 +44,7 @@ const INHERIT = `UPDATE journal_entry SET instance = ?1, job = ${FIRST_JOB} WHER
 
 export const runs: Projection<'RUN'> = {
   FAILED(tables, { key, value, timestampMs }) {
-    tables.runs.change(key, { failed: 1, expires: value.keepMs < 0 ? null : timestampMs + Math.max(value.keepMs, KEEP_MS_MIN) });
+    tables.runs.change(key, { failed: 1, expires: value.keepMs < 0 ? null : timestampMs + Math.max(value.keepMs, RUN_KEEP_MS_MIN) });
     tables.add(change(NOTE_FAILURE, [textHash(errorPattern(value.errorMessage)), timestampMs, key]));
     tables.jobs.change(value.jobKey, { error_message: value.errorMessage });
     for (const { entryKey, value: whole, failureMessage } of value.longEntries)
@@ -55,6 +54,11 @@ export const runs: Projection<'RUN'> = {
     for (const [table, condition] of FORGOTTEN) tables.add(change(`DELETE FROM ${table} WHERE instance = ?1 AND ${condition}`, [key]));
   },
   INHERITED: (tables, { key, value }) => tables.add(change(INHERIT, [key, value.processInstanceKey, markOf('MESSAGE')])),
+  DELETED(tables, { key }) {
+    // Otherwise its id would name an earlier run, which a bulk retry would repeat, and a repeated deletion would delete.
+    needTable(tables);
+    tables.addFor((dialect) => [supersedeEarlierRuns(dialect, [key])]);
+  },
   LINKED(tables, { key, value }) {
     needTable(tables);
     tables.add(change(LINK, [String(value.otherKey), key]));
@@ -63,8 +67,8 @@ export const runs: Projection<'RUN'> = {
 
 export function runBegan(tables: Tables, { value }: Job): void {
   const { backoffFromMs, backoffToMs } = jobOptions.initial;
-  if (value.enqueuedAt >= 0 && !(hasRunDefaults(value.run) && value.backoffFromMs === backoffFromMs && value.backoffToMs === backoffToMs))
-    keepOptions(tables, value);
+  const hasDefaults = hasRunDefaults(value.run) && value.backoffFromMs === backoffFromMs && value.backoffToMs === backoffToMs;
+  if (value.enqueuedAt >= 0 && (value.run.isInSequence || !hasDefaults)) keepOptions(tables, value);
 }
 
 /** A debounce replaces the options, also with the defaults. */
@@ -73,9 +77,24 @@ export function runDelayed(tables: Tables, { value, timestampMs }: Job): void {
     keepOptions(tables, value);
 }
 
+/** A later call may replace the options of a run that waits for its turn. */
+export function runBlocked(tables: Tables, record: Job): void {
+  const { key, value } = record;
+  if (!isUntried(value)) return;
+  tables.jobs.change(key, { retries: value.retries, priority: value.priority });
+  runDelayed(tables, record);
+}
+
 export function runCompleted(tables: Tables, { value, timestampMs }: Job): void {
   if (value.run.keepCompletedMs >= 0)
-    tables.runs.change(value.processInstanceKey, { expires: timestampMs + Math.max(value.run.keepCompletedMs, KEEP_MS_MIN) });
+    tables.runs.change(value.processInstanceKey, { expires: timestampMs + Math.max(value.run.keepCompletedMs, RUN_KEEP_MS_MIN) });
+}
+
+/** The longer of the two times counts, and one that is not set is the broker's. The job of a run that has failed is canceled, too. */
+export function runCanceled(tables: Tables, { value: { run, processInstanceKey }, timestampMs }: Job): void {
+  if (run.keepCompletedMs < 0 || run.keepFailedMs < 0) return;
+  const expires = timestampMs + Math.max(run.keepCompletedMs, run.keepFailedMs, RUN_KEEP_MS_MIN);
+  tables.add(change('UPDATE run SET expires = ? WHERE key = ? AND failed = 0', [expires, processInstanceKey]));
 }
 
 function keepOptions(tables: Tables, { processInstanceKey: key, run, backoffFromMs, backoffToMs }: Job['value']): void {
@@ -89,7 +108,14 @@ function keepOptions(tables: Tables, { processInstanceKey: key, run, backoffFrom
     run.keepCompletedMs,
     run.keepFailedMs,
   ];
-  tables.runs.create(key, { key, instance: key, expires: null, options: JSON.stringify(options), failed: 0, queue: run.queue || null });
+  tables.runs.create(key, {
+    key,
+    instance: key,
+    expires: null,
+    options: JSON.stringify(run.isInSequence ? [...options, run.id] : options),
+    failed: 0,
+    queue: run.queue || null,
+  });
 }
 
 /** The record that raised the level may be in this transaction. */

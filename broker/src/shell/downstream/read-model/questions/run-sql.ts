@@ -2,6 +2,7 @@
 import { JOB_VERSION_TAG } from '../../../../core/protocol/job-definition.ts';
 import { RUN_STATES, type RunState } from '../../../../core/protocol/values/run.ts';
 import { BACKING_OFF, PARKED_JOB } from '../collections.ts';
+import { JOB_PHASES } from '../job-phase-collection.ts';
 
 const numberOf = (state: RunState): number => RUN_STATES.indexOf(state);
 const ofRun = (column: string): string => `(SELECT r.${column} FROM :runRows r WHERE r.key = x.key)`;
@@ -21,6 +22,11 @@ const STATE_OF_JOB = `SELECT CASE WHEN o.state = ${PARKED_JOB} THEN
       WHEN (SELECT min(e.state) FROM :journalEntries e WHERE e.instance = x.key AND e.job = o.key) = 0 THEN ${numberOf('SLEEPING')} ELSE ${numberOf('WAITING')} END
   WHEN o.deadline IS NOT NULL THEN ${numberOf('RUNNING')} WHEN o.state >= ${BACKING_OFF} THEN ${numberOf('RETRYING')} ELSE ${numberOf('WAITING')} END
   FROM job o WHERE o.instance = x.key ORDER BY o.key DESC LIMIT 1`;
+
+/** The row of a job has only its last phase. A run that restarts has several jobs. */
+const FIRST_LEASE = `(SELECT min(coalesce(
+    (SELECT p.started FROM :jobPhases p WHERE p.instance = x.key AND p.job = o.key AND p.phase = ${JOB_PHASES.indexOf('RUNNING')} ORDER BY p.key LIMIT 1),
+    CASE WHEN o.deadline IS NOT NULL THEN o.updated END)) FROM job o WHERE o.instance = x.key)`;
 
 /** The runs without their jobs, which the state of one that has ended does not need. */
 export const RUN_TABLES = `(SELECT * FROM instance WHERE +definition IN (SELECT key FROM definition WHERE version_tag = '${JOB_VERSION_TAG}')) x LEFT JOIN definition d ON d.key = x.definition`;
@@ -50,6 +56,7 @@ export const runSource = {
     of: ofReport('total'),
     progressMessage: ofReport('progress_message'),
     startDate: 'x.started',
+    firstLeaseDate: FIRST_LEASE,
     dueDate: '(SELECT t.due FROM timer t WHERE t.key = j.key)',
     endDate: 'x.ended',
     changeDate: `coalesce(x.ended, CASE WHEN ${ofReport('reported')} > j.updated THEN ${ofReport('reported')} END, j.updated, x.started)`,

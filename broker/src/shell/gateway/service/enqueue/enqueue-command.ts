@@ -1,17 +1,19 @@
 /** Converts between the contract's request to enqueue a job and its records. */
 
-import type { EnqueueJobRequest, EnqueueJobResponse, JobOptions as WireOptions } from '@millrace/proto/v1/jobs';
+import { createHash } from 'node:crypto';
+import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists, type JobOptions as WireOptions } from '@millrace/proto/v1/jobs';
 import type { PositionToken } from '@millrace/proto/v1/position';
-import { tagProblem } from '../../../../core/engine/commands/process-instance-creation.ts';
+import { answeredRun } from '../../../../core/engine/enqueue/lasting-requests.ts';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
-import { isInSequence } from '../../../../core/engine/state/creations.ts';
 import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX } from '../../../../core/protocol/job-definition.ts';
-import { wireKey } from '../../../../core/protocol/key.ts';
+import { FIRST_LEVEL } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { runTagProblem, tagLevelProblem } from '../../../../core/protocol/tags.ts';
 import { IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
+import { LASTING_PART } from '../../../../core/protocol/values/lasting-request.ts';
 import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { expectRecord } from '../command-rpc.ts';
@@ -24,6 +26,9 @@ import { checkedTenant, checkedVariables, durationMs } from '../request-fields.t
 const PARTS_MAX = 100;
 /** Is added to the request part of a job with options of feature level 4, so that an older gateway refuses it. */
 export const NEWER_PARTS = 1_000;
+/** Is added in its place for options of level 5. */
+const LEVEL_5_PARTS = 2_000;
+const DIGEST_BYTES = 18;
 export const SEQUENCE_LENGTH_MAX = 200;
 /** The end of the year 9999. */
 export const TIME_MS_MAX = 253_402_300_799_999n;
@@ -32,7 +37,7 @@ export const BOUND_MS_MIN = 31_536_000_000;
 
 type Enqueue = Extract<AnyCommand, { readonly valueType: 'PROCESS_INSTANCE_CREATION' }>;
 
-function businessIdOf({ id, sequence }: EnqueueJobRequest): string {
+export function businessIdOf({ id, sequence }: EnqueueJobRequest): string {
   return sequence === undefined ? id : SEQUENCE_PREFIX + sequence;
 }
 
@@ -42,7 +47,14 @@ export function textOf(request: EnqueueJobRequest): string {
 }
 
 function partOf({ requestPart }: EnqueueJobRequest): number {
-  return requestPart < NEWER_PARTS ? requestPart : requestPart - NEWER_PARTS;
+  return requestPart < LEVEL_5_PARTS + NEWER_PARTS ? requestPart % NEWER_PARTS : requestPart;
+}
+
+/** The request id of the command. Jobs with an id go to many partitions, so each has a row of its own. */
+export function commandIdOf(request: EnqueueJobRequest): string {
+  const { requestId } = request;
+  if (requestId === '' || businessIdOf(request) === '') return requestId;
+  return request.lastingRequest === true ? digestOf(request) + LASTING_PART : `${requestId}\n${partOf(request)}`;
 }
 
 /** Completes the options with their defaults. `jobOptionsProblem` checks them. */
@@ -88,19 +100,35 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   const id = businessIdOf(request);
   const typeProblem = jobTypeProblem(type);
   if (typeProblem !== undefined) return refuse(status.INVALID_ARGUMENT, typeProblem);
-  // Jobs with an id go to many partitions, so each has a row of its own.
-  const requestId = id === '' || request.requestId === '' ? request.requestId : `${request.requestId}\n${partOf(request)}`;
+  const requestId = commandIdOf(request);
   const bpmnProcessId = jobProcessId(type);
   const enqueued = optionsOf(request, bpmnProcessId);
   const problem = jobOptionsProblem(enqueued) ?? idProblem(request) ?? runProblem(request, context) ?? queueProblem(request.queue);
   if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
   const variables = requestIdRefusal(request.requestId) ?? checkedVariables(request.variables);
   if (isProblem(variables)) return variables;
+  const tooEarly = request.tags && tagLevelRefusal(request.tags.values, context);
+  if (tooEarly !== undefined) return tooEarly;
   const tenantId = checkedTenant('EnqueueJob', request.tenantId, context);
   if (isProblem(tenantId)) return tenantId;
   const tags = request.tags?.values ?? processInstanceCreation.codec.initial.tags;
   const value = processInstanceCreation.codec.complete({ bpmnProcessId, variables, tenantId, businessId: id, requestId, enqueued, tags });
-  return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value };
+  const lasting = request.lastingRequest === true && { ...value, lastingDigest: digestOf(request) };
+  return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value: lasting || value };
+}
+
+/** The id and the sequence choose the partition. They count, so that no answer depends on the number of partitions. */
+function digestOf(request: EnqueueJobRequest): string {
+  const { tenantId, type, id, sequence = '', requestId } = request;
+  const name = JSON.stringify([tenantId || processInstanceCreation.codec.initial.tenantId, type, id, sequence, requestId, partOf(request)]);
+  return createHash('sha256').update(name).digest().toString('base64', 0, DIGEST_BYTES);
+}
+
+function tagLevelRefusal(tags: readonly string[], { cluster }: GatewayContext): Refusal | undefined {
+  const level = cluster.upgrade?.level ?? FIRST_LEVEL;
+  // A new cluster names the first level until its first command. One that really is there refuses any run.
+  const problem = level > FIRST_LEVEL ? tagLevelProblem(tags, level) : undefined;
+  return problem === undefined ? undefined : refuse(status.FAILED_PRECONDITION, problem);
 }
 
 function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
@@ -112,55 +140,58 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   if (request.ifExists) all.ifExists = IF_EXISTS[request.ifExists - 1] ?? 'KEEP';
   if (request.atMs !== undefined) all.atMs = Math.max(0, Number(request.atMs));
   if (request.debounceMaxMs !== undefined) all.debounceMaxMs = durationMs(request.debounceMaxMs);
-  if (request.sequence !== undefined) Object.assign(all, { idScope: SEQUENCE_PREFIX, ifExists: 'AFTER', keepIdMs: 0 });
+  if (isLatestWinning(request)) Object.assign(all, { ifExists: 'AFTER', latestWins: true });
+  if (request.sequence !== undefined && id !== '')
+    all.inSequence = { id, idScope: `${processId}\n${id}`, ifExists: all.ifExists, runKey: -1n };
+  if (request.sequence !== undefined)
+    Object.assign(all, { idScope: SEQUENCE_PREFIX, ifExists: 'AFTER', keepIdMs: id === '' ? 0 : all.keepIdMs });
   else if (id !== '') all.idScope = processId;
-  else if (request.requestId !== '') all.requestPart = partOf(request) + 1;
+  else if (request.requestId !== '' && request.lastingRequest !== true) all.requestPart = partOf(request) + 1;
   return all;
+}
+
+/** AFTER with a debounce. A longest wait of 0 stands for one that takes no time, which is how the edition sends a plain `after`. */
+function isLatestWinning({ ifExists, debounceMs, debounceMaxMs }: EnqueueJobRequest): boolean {
+  return ifExists === IfExists.IF_EXISTS_AFTER && (debounceMs > 0n || debounceMaxMs === 0n);
 }
 
 function idProblem(request: EnqueueJobRequest): string | undefined {
   const { id, debounceMs, requestPart } = request;
   if (requestPart < 0 || partOf(request) >= PARTS_MAX)
     return `Expected a request part from 0 to ${PARTS_MAX - 1}, but it is ${requestPart}`;
+  if (request.lastingRequest === true && request.requestId === '') return 'Expected a request id that can last, but there is none';
   if (id.length > BUSINESS_ID_MAX) return `Expected an id of at most ${BUSINESS_ID_MAX} characters, but it has ${id.length}`;
   return id === '' && debounceMs > 0n ? 'Expected an id that says which calls the debounce joins, but there is none' : undefined;
 }
 
 function runProblem(request: EnqueueJobRequest, { clock }: GatewayContext): string | undefined {
-  const { id, debounceMs, debounceMaxMs, sequence, atMs = 0n, tags } = request;
+  const { debounceMs, debounceMaxMs, sequence, atMs = 0n, tags } = request;
   if (atMs > TIME_MS_MAX) return `Expected a time before the year 10000 in ms since the epoch, but it is ${atMs}`;
   // Zero is a common way to say "now", and the clock of a test may start there.
   if (atMs > 0n && atMs < BOUND_MS_MIN && clock.nowMs() >= BOUND_MS_MIN)
     return `Expected a time in ms since the epoch, but ${atMs} is in 1970: multiply seconds by 1000, and pass a duration as the delay`;
-  if (debounceMaxMs !== undefined && (debounceMs <= 0n || debounceMaxMs < debounceMs))
+  if (debounceMaxMs !== undefined && ((debounceMs <= 0n && !isLatestWinning(request)) || debounceMaxMs < debounceMs))
     return `Expected a debounce of at most its longest wait of ${debounceMaxMs} ms, but it is ${debounceMs > 0n ? `${debounceMs} ms` : 'missing'}`;
   if (sequence !== undefined && (sequence === '' || sequence.length > SEQUENCE_LENGTH_MAX))
     return `Expected a sequence of 1 to ${SEQUENCE_LENGTH_MAX} characters, but it has ${sequence.length}`;
-  if (sequence !== undefined && id !== '')
-    return 'Expected an id or a sequence, but there are both, and each chooses the partition: use a tag in place of the id';
-  return ifExistsProblem(request) ?? (tags && tagProblem(tags.values));
+  return ifExistsProblem(request) ?? (tags && runTagProblem(tags.values));
 }
 
-function ifExistsProblem({ id, debounceMs, ifExists }: EnqueueJobRequest): string | undefined {
+function ifExistsProblem({ id, debounceMs, ifExists, sequence }: EnqueueJobRequest): string | undefined {
   const rule = IF_EXISTS[(ifExists || 1) - 1];
+  if (sequence !== undefined && id !== '' && (debounceMs > 0n || rule === 'REPLACE' || rule === 'AFTER'))
+    return "Expected an id in a sequence to have ifExists 'keep' or 'fail' and no debounce, because the sequence orders its runs: leave out the option, or the sequence";
   if (rule === 'KEEP') return undefined;
   if (rule === undefined || rule === 'RESTART') return "Expected a known value in 'ifExists', but it is of a newer contract";
   if (id === '') return "Expected an id to which 'ifExists' applies, but there is none";
-  return debounceMs > 0n
-    ? "Expected 'ifExists' or a debounce, but there are both: a debounce says itself what becomes of a second call"
+  return debounceMs > 0n && rule !== 'AFTER'
+    ? `Expected a debounce alone or with ifExists 'after', but it has '${rule.toLowerCase()}': a debounce says itself what becomes of a second call`
     : undefined;
 }
 
 export function responseOf(record: AnyRecord, partition: Partition, positions: PositionToken[]): EnqueueJobResponse | Refusal {
   const creation = expectRecord(record, 'PROCESS_INSTANCE_CREATION');
   if (isProblem(creation)) return creation;
-  const { intent, value } = creation;
-  const repeated = intent === 'JOINED' && value.processInstanceKey < 0;
-  return {
-    processInstanceKey:
-      value.enqueued.runKey >= 0n && !isInSequence(value) ? value.enqueued.runKey : wireKey(partition.number, value.processInstanceKey),
-    repeated,
-    positions,
-    stopped: value.isStopped || undefined,
-  };
+  const { runKey, isRepeated, isStopped } = answeredRun(creation, partition.number);
+  return { processInstanceKey: runKey, repeated: isRepeated, positions, stopped: isStopped || undefined };
 }

@@ -6,30 +6,41 @@ import {
   type EnqueueJobsResponse,
   type EnqueueJobsResult,
 } from '@millrace/proto/v1/jobs';
+import type { PositionToken } from '@millrace/proto/v1/position';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { countedItems, submitItems } from '../commands/create-instances.ts';
 import type { ServiceContext } from '../gateway-context.ts';
+import { giveBackJob } from '../jobs/give-back.ts';
 import { operations } from '../operations.ts';
 import { positionToken } from '../position-token.ts';
-import type { Refusal } from '../refusal.ts';
-import { clearHolder, isHeldElsewhere } from '../runs/run-commands.ts';
+import { type Refusal, refuse } from '../refusal.ts';
 import { itemDetails } from '../status-details.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { enqueueCommand, responseOf, textOf } from './enqueue-command.ts';
+import { byKey, isHeldElsewhere, submitJob } from './forward-job.ts';
 import { ensureJobDefinition, lacksJobDefinition } from './job-definitions.ts';
 
 type Enqueue = CommandRpc<EnqueueJobRequest, EnqueueJobResponse>;
+type Result = EnqueueJobResponse | Refusal;
+
+interface Batch {
+  readonly results: readonly Result[];
+  readonly positions: PositionToken[];
+}
 
 const codec = commandCodec(EnqueueJobRequest, EnqueueJobResponse);
+
+const allowanceOf: Enqueue['allowanceOf'] = ({ callerJobKey }) => (callerJobKey === undefined ? undefined : 'advances');
 
 export const enqueueOne: Enqueue = {
   name: 'EnqueueJob',
   operation: operations.enqueueJob,
   codec,
   textOf,
+  allowanceOf,
   prepare: enqueueCommand,
   respond: (record, partition, _context, _request, position) => responseOf(record, partition, [positionToken(partition, position)]),
 };
@@ -40,22 +51,32 @@ export const enqueueItem: Enqueue = {
   operation: operations.enqueueJobs,
   codec,
   textOf,
+  allowanceOf,
   prepare: enqueueCommand,
   respond: (record, partition) => responseOf(record, partition, []),
 };
 
-/** Enqueues a job, and deploys the definition of its type if that is missing. */
-export async function enqueueJob(
-  request: EnqueueJobRequest,
-  context: ServiceContext,
-  requester: Requester,
-): Promise<EnqueueJobResponse | Refusal> {
-  const result = await submitCommand(enqueueOne, request, context, requester);
-  if (isHeldElsewhere(result)) return marked(await afterHolder(result, request, context, requester));
+export const enqueueByKey = byKey(enqueueOne, operations.enqueueByKey);
+
+const FORMS = [enqueueOne, enqueueByKey] as const;
+
+/** Enqueues a job. A handler for whose job there is no room would fail and use an attempt, so its own job is given back first. */
+export async function enqueueJob(request: EnqueueJobRequest, context: ServiceContext, requester: Requester): Promise<Result> {
+  const result = await enqueueWithDefinition(request, context, requester);
+  const { callerJobKey: jobKey, callerLeaseToken: jobLeaseToken } = request;
+  if (jobKey === undefined || !jobLeaseToken || !isProblem<Refusal>(result) || result.reason?.name !== 'ALLOWANCE_USED_UP') return result;
+  if (isProblem(await submitCommand(giveBackJob, { jobKey, jobLeaseToken, lacksRoom: true }, context, requester))) return result;
+  // No SDK repeats a call with this status, so the handler frees its slot.
+  return refuse(status.FAILED_PRECONDITION, `job ${jobKey} was given back, and uses no attempt: ${result.problem}`, result.reason);
+}
+
+/** Deploys the definition of the job's type if that is missing. */
+async function enqueueWithDefinition(request: EnqueueJobRequest, context: ServiceContext, requester: Requester): Promise<Result> {
+  const result = await submitJob(FORMS, request, request, context, requester);
   if (!lacksJobDefinition(result)) return marked(result);
   return (
     (await ensureJobDefinition(context, request.type, request.tenantId)) ??
-    marked(await submitCommand(enqueueOne, request, context, requester))
+    marked(await submitJob(FORMS, request, request, context, requester))
   );
 }
 
@@ -67,28 +88,55 @@ export function enqueueJobs(
 ): Promise<EnqueueJobsResponse | Refusal> {
   return countedItems(enqueueItem.name, items.length, context, async () => {
     const first = await submitItems(enqueueItem, items, context, requester);
-    if (!first.results.some(lacksJobDefinition)) return { results: first.results.map(resultOf), positions: first.positions };
-    const results = [...first.results];
-    const lacking = items.flatMap((item, index) => (lacksJobDefinition(results[index]) ? [{ item, index }] : []));
-    const refusals = await Promise.all(lacking.map(({ item }) => ensureJobDefinition(context, item.type, item.tenantId)));
-    const ready = lacking.filter((_, at) => refusals[at] === undefined);
-    const again = ready.map(({ item }) => item);
-    const second = await submitItems(enqueueItem, again, context, requester);
-    for (const [at, { index }] of lacking.entries()) if (refusals[at] !== undefined) results[index] = refusals[at];
-    for (const [at, { index }] of ready.entries()) results[index] = second.results[at] as EnqueueJobResponse | Refusal;
-    const positions = new Map([...first.positions, ...second.positions].map((token) => [token.partitionId, token]));
-    return { results: results.map(resultOf), positions: [...positions.values()] };
+    const defined = first.results.some(lacksJobDefinition) ? await withDefinitions(first, items, context, requester) : first;
+    const { results, positions } = defined.results.some(isHeldElsewhere) ? await withHolders(defined, items, context, requester) : defined;
+    return { results: results.map(resultOf), positions };
   });
 }
 
-/** Sends a job again that was refused with HELD_ELSEWHERE, once the run that has its id is out of the way. */
-async function afterHolder(
-  refusal: Refusal,
-  request: EnqueueJobRequest,
+/** Sends the jobs again whose definition was missing. */
+async function withDefinitions(
+  first: Batch,
+  items: readonly EnqueueJobRequest[],
   context: ServiceContext,
   requester: Requester,
-): Promise<EnqueueJobResponse | Refusal> {
-  return (await clearHolder(refusal, request, context, requester)) ?? (await submitCommand(enqueueOne, request, context, requester));
+): Promise<Batch> {
+  const results = [...first.results];
+  const lacking = items.flatMap((item, index) => (lacksJobDefinition(results[index]) ? [{ item, index }] : []));
+  const refusals = await Promise.all(lacking.map(({ item }) => ensureJobDefinition(context, item.type, item.tenantId)));
+  const ready = lacking.filter((_, at) => refusals[at] === undefined);
+  const again = ready.map(({ item }) => item);
+  const second = await submitItems(enqueueItem, again, context, requester);
+  for (const [at, { index }] of lacking.entries()) if (refusals[at] !== undefined) results[index] = refusals[at];
+  for (const [at, { index }] of ready.entries()) results[index] = second.results[at] as Result;
+  return { results, positions: latestOf([...first.positions, ...second.positions]) };
+}
+
+/** Forwards the jobs whose earlier runs are elsewhere. Those of one id or sequence follow each other, and none passes one that failed. */
+async function withHolders(
+  first: Batch,
+  items: readonly EnqueueJobRequest[],
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Batch> {
+  const [results, positions] = [[...first.results], [...first.positions]];
+  const lines = new Map<string, Promise<boolean>>();
+  const forward = async (item: EnqueueJobRequest, index: number, before: Promise<boolean> | undefined): Promise<boolean> => {
+    if ((await before) === false) return false;
+    const result = await enqueueJob(item, context, requester);
+    results[index] = isProblem(result) ? result : { ...result, positions: [] };
+    if (!isProblem(result)) positions.push(...result.positions);
+    return !isProblem(result);
+  };
+  for (const [index, item] of items.entries())
+    if (isHeldElsewhere(results[index])) lines.set(textOf(item), forward(item, index, lines.get(textOf(item))));
+  await Promise.all(lines.values());
+  return { results, positions: latestOf(positions) };
+}
+
+function latestOf(tokens: readonly PositionToken[]): PositionToken[] {
+  const ascending = tokens.toSorted((one, other) => Number(one.position - other.position));
+  return [...new Map(ascending.map((token) => [token.partitionId, token])).values()];
 }
 
 /** A request id binds a job to one partition and cluster. With this reason, an SDK may draw another id, which leads elsewhere. */

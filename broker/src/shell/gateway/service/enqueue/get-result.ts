@@ -9,9 +9,11 @@ import { Backoff } from '../../../platform/backoff.ts';
 import { sleep } from '../../../platform/timers.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { followKeys } from '../moved-keys.ts';
+import { operations } from '../operations.ts';
 import { NO_HISTORY } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { durationMs } from '../request-fields.ts';
+import { FailedRuns } from '../runs/failed-runs.ts';
 import type { Requester } from '../submit.ts';
 import { type Outcome, outcomeInHistory } from './instance-outcome.ts';
 import { outcomeNoticed } from './instance-watches.ts';
@@ -28,6 +30,8 @@ const FAILURE_LENGTH_MAX = 500;
 const PAUSES = { firstMs: 20, maxMs: 1_000 };
 /** After these, the next try may work. */
 const PASSING: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.RESOURCE_EXHAUSTED]);
+/** With these, a history says that it cannot tell. */
+const UNKNOWN: ReadonlySet<number> = new Set([NO_HISTORY.code, status.FAILED_PRECONDITION]);
 
 const NO_RESULTS = refuse(NO_HISTORY.code, 'this broker keeps no history, which results need: use one with --read-model sqlite');
 
@@ -39,11 +43,11 @@ export async function getResult(
 ): Promise<GetResultResponse | Refusal> {
   const { timers, shuttingDown, outcomeInLog } = context;
   const readModel = context.readModel?.();
-  const look =
+  const recorded =
     readModel === undefined
-      ? outcomeInLog
+      ? (outcomeInLog ?? (async () => NO_RESULTS))
       : async (key: bigint) => (await outcomeAtLeader(key, context, caller)) ?? outcomeInHistory(key, readModel, context, caller);
-  if (look === undefined) return NO_RESULTS;
+  const look = async (key: bigint): Promise<Outcome> => orFailure(await recorded(key), key, context, { caller });
   if (isBelowAllKeys(processInstanceKey))
     return refuse(status.NOT_FOUND, `Expected the key of a run or instance, which has at least 16 digits, but got ${processInstanceKey}`);
   const over = new AbortController();
@@ -63,6 +67,15 @@ export async function getResult(
     cancelTimer();
     shuttingDown.removeEventListener('abort', end);
   }
+}
+
+/** Asks for a failed run in the state if the history is off, lacks the key, or has missed the end. */
+async function orFailure(outcome: Outcome, key: bigint, context: ServiceContext, requester: Requester): Promise<Outcome> {
+  const isUnknown = outcome === undefined || (isProblem<Refusal>(outcome) && UNKNOWN.has(outcome.code));
+  const kept = isUnknown ? await new FailedRuns(context, operations.getResult, requester).find({ processInstanceKey: key }) : undefined;
+  if (kept === undefined || isProblem<Refusal>(kept)) return kept ?? outcome;
+  if (kept.nextKey !== undefined) return { movedTo: BigInt(kept.nextKey) };
+  return { processInstanceKey: key, state: ResultState.RESULT_STATE_FAILED, result: '', failure: kept.view.error };
 }
 
 class ResultWait {

@@ -2,14 +2,16 @@
  * One step of an erasure. Nothing remembers an erasure, because that would keep the value: each step searches again, and does
  * what is due. So the caller repeats it, also after a crash. Instances go last, since messages are found through them.
  */
+
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { PositionToken, QuestionOptions, QuestionProblem } from '../../../downstream/read-model/questions.ts';
+import type { PositionToken, QuestionOptions } from '../../../downstream/read-model/questions.ts';
 import { startBatch } from '../batch-operations/start-batch.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
-import { CATCH_UP_MS_MAX, NO_HISTORY, refusalOfQuery, scopeOf } from '../queries.ts';
+import { CATCH_UP_MS_MAX, NO_HISTORY, scopeOf } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
+import { FailedRuns } from '../runs/failed-runs.ts';
 import { removeSchedule } from '../schedules/schedule-commands.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { erasureDenial } from './erasure-denial.ts';
@@ -59,14 +61,14 @@ export async function findErasable(
   };
   const scope = scopeOf(operations.erase, requester.caller);
   const near = new NearMatches(wanted.subject);
-  const matches = await findMatches(readModel, wanted, near, {
+  const matches = await findMatches(readModel, new FailedRuns(context, operations.erase, requester), wanted, near, {
     ...scope,
     after: view.processed,
     timeoutMs: CATCH_UP_MS_MAX,
     signal,
     onMissing,
   });
-  if (isProblem<QuestionProblem>(matches)) return refusalOfQuery(matches);
+  if (isProblem<Refusal>(matches)) return matches;
   const found = await findSchedules(wanted, near, [...missing], context, requester);
   if (isProblem<Refusal>(found)) return found;
   const { schedules, sharedIds } = found;

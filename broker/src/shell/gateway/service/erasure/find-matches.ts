@@ -1,8 +1,13 @@
 /** Finds in the history what an erasure removes. */
+
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
+import type { Filter, QuestionOptions, ReadModel } from '../../../downstream/read-model/questions.ts';
 import { inPieces } from '../batch-operations/items.ts';
+import { refusalOfQuery } from '../queries.ts';
+import type { Refusal } from '../refusal.ts';
+import type { FailedRuns } from '../runs/failed-runs.ts';
+import { withFailedRuns } from './find-failed-runs.ts';
 import { findMentions } from './find-mentions.ts';
 import { findSealed } from './find-sealed.ts';
 import { HistorySearch, keysOf, ofInstances, tooMany, Unanswered } from './history-search.ts';
@@ -40,9 +45,14 @@ export interface Wanted {
   readonly isDryRun: boolean;
 }
 
+export type ErasedInstance = Pick<
+  Instance,
+  'processInstanceKey' | 'processDefinitionId' | 'tenantId' | 'state' | 'parentProcessInstanceKey'
+>;
+
 export interface Matches {
   /** Whole families: the instances that call each other, at all places that they have moved to. */
-  readonly instances: readonly Instance[];
+  readonly instances: readonly ErasedInstance[];
   readonly messages: readonly Message[];
   /** Of decisions without an instance: one item for each. */
   readonly evaluations: readonly Evaluation[];
@@ -65,14 +75,16 @@ export interface Matches {
 /** Only a dry run and the last step look for near matches, and for the mentions that stay. */
 export async function findMatches(
   readModel: ReadModel,
+  failedRuns: FailedRuns,
   wanted: Wanted,
   near: NearMatches,
   options: QuestionOptions,
-): Promise<Matches | QuestionProblem> {
+): Promise<Matches | Refusal> {
   try {
-    return await new Finder(new HistorySearch(readModel, wanted.tenantId, options), wanted).find(near);
+    const history = new HistorySearch(readModel, wanted.tenantId, options);
+    return await withFailedRuns(await new Finder(history, wanted).find(near), { failedRuns, history, near }, wanted);
   } catch (error) {
-    if (error instanceof Unanswered) return error.problem;
+    if (error instanceof Unanswered) return refusalOfQuery(error.problem);
     throw error;
   }
 }

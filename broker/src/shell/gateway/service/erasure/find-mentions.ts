@@ -27,13 +27,18 @@ export async function findMentions(history: HistorySearch, subject: Subject): Pr
   await history.eachStep([history.ofTenant], valuePattern(subject), (json, key) => {
     if (idsOf(json).some(({ path, text }) => text === subject.text && isAlike(subject, path))) add(key);
   });
-  const mention = new RegExp(nameSource(subject) + valueSource(subject), 'u');
+  const mention = mentionOf(subject);
   const like = { $like: `${namePattern(subject)}${literal(subject.text)}*` };
   for (const [collection, field] of TEXTS)
     await history.each(collection, [{ ...history.ofTenant, [field]: like }], (item) => {
       if (mention.test(String((item as Readonly<Record<string, unknown>>)[field]))) add(item.processInstanceKey);
     });
   return [...keys];
+}
+
+/** Matches a text that has the value behind the subject's name. */
+export function mentionOf(subject: Subject): RegExp {
+  return new RegExp(nameSource(subject) + valueSource(subject), 'u');
 }
 
 /** Returns those of some instances whose log lines have another value under the subject's name. */

@@ -92,7 +92,7 @@ export function ofInstances<const F extends object>(
   return inPieces(keys).map(($in) => ({ ...more, processInstanceKey: { $in } }));
 }
 
-export function isRunning({ state }: Item<'processInstances'>): boolean {
+export function isRunning({ state }: Pick<Item<'processInstances'>, 'state'>): boolean {
   return state === 'ACTIVE' || state === 'SUSPENDED';
 }
 

@@ -1,11 +1,12 @@
 /** Gives activated jobs back, so that another worker can have them. Their retries stay as they are. */
+import { ROOM_PAUSE_MS } from '../../../../core/protocol/values/job.ts';
 import { ChangedLease, LeaseChange } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { commandCodec, type Message, OUTCOME } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { jobCommand, type OfJob } from './job-command.ts';
 
-type GiveBack = OfJob & { readonly deadline?: number; readonly isLost?: boolean };
+type GiveBack = OfJob & { readonly deadline?: number; readonly isLost?: boolean; readonly lacksRoom?: boolean };
 
 /** With `deadline`, only the lease that ends then is given back, and not a later one of another worker. `isLost` counts it. */
 export const giveBackJob: CommandRpc<GiveBack, object> = {
@@ -13,6 +14,11 @@ export const giveBackJob: CommandRpc<GiveBack, object> = {
   operation: operations.giveBackJob,
   codec: commandCodec(LeaseChange as Message<GiveBack>, ChangedLease as Message<object>, OUTCOME),
   keyOf: ({ jobKey }) => jobKey,
-  prepare: (request) => jobCommand(request, 'YIELD', { deadline: request.deadline ?? -1, lostLeases: request.isLost === true ? 1 : 0 }),
+  prepare: (request) =>
+    jobCommand(request, 'YIELD', {
+      deadline: request.deadline ?? -1,
+      lostLeases: request.isLost === true ? 1 : 0,
+      retryBackoff: request.lacksRoom === true ? ROOM_PAUSE_MS : 0,
+    }),
   respond: () => ({}),
 };

@@ -1,24 +1,44 @@
-/** What the retry of a run that has ended takes over from the history: entries, outcomes and messages. */
+/** What the retry of a run that has ended takes over: entries, outcomes and messages. */
 import { EntryKind, FanOut, type JournalEntry } from '@millrace/proto/v1/journal';
 import { entriesBefore, isNamed, withoutFinalFailures } from '../../../../core/engine/enqueue/kept-entries.ts';
-import { hasForm } from '../../../../core/protocol/entry-values.ts';
+import { hasForm, markOf } from '../../../../core/protocol/entry-values.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { ENTRY_KINDS, type EntryForm, keptEntry } from '../../../../core/protocol/values/journal.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
+import { stateOf } from '../../../downstream/read-model/projection/journal.ts';
 import { type Refusal, refuse } from '../refusal.ts';
+import type { KeptRun } from './failed-runs.ts';
 
-type Stored = Item<'journalEntries'>;
+type Stored = Omit<
+  Item<'journalEntries'>,
+  'target' | 'dueDate' | 'calledInstanceKey' | 'elementInstanceKey' | 'processInstanceKey' | 'tenantId'
+>;
 type Timeless = Omit<Stored, 'startTime' | 'endTime'>;
 
 const cannot = (problem: string): Refusal => refuse(status.FAILED_PRECONDITION, problem);
+
+/** The entries that the state keeps, as the history would have them. Their job has an empty key. */
+export function entriesOfKept({ entries }: KeptRun): readonly Stored[] {
+  return entries.map((entry, index) => ({
+    ...entry,
+    entryKey: String(index),
+    jobKey: '',
+    state: stateOf(entry),
+    order: entry.order > 0 ? entry.order : null,
+    startTime: new Date(entry.startTime).toISOString(),
+    endTime: new Date(entry.endTime).toISOString(),
+    isValueCut: false,
+    correlationKey: markOf(entry.form),
+  }));
+}
 
 export function wasUndone(entries: readonly Stored[]): boolean {
   return entries.some((entry) => hasForm(entry, 'UNDOING'));
 }
 
 /** The entries that stay, and then the messages of the mailbox, which have the occurrence 0. */
-export function journalOf(run: Item<'runs'>, entries: readonly Stored[], fromStep: string): JournalEntry[] | Refusal {
+export function journalOf(run: Pick<Item<'runs'>, 'jobKey'>, entries: readonly Stored[], fromStep: string): JournalEntry[] | Refusal {
   const own = entries.filter(({ jobKey }) => jobKey === run.jobKey);
   const settled = own
     .filter(({ state, order }) => order !== null && state !== 'WITHDRAWN')

@@ -2,7 +2,9 @@
 import * as wire from '@millrace/proto/v1/runs';
 import { jobProcessId, TYPE_LENGTH_MAX } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { runTagProblem } from '../../../../core/protocol/tags.ts';
 import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -14,7 +16,8 @@ import { type Operation, operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import type { Requester } from '../submit.ts';
-import { restart } from './restart-run.ts';
+import { cursorBehindRuns, dataOfPage } from './listed-data.ts';
+import { restart, sourceInHistory } from './restart-run.ts';
 import { askEngine } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { RETRIABLE, runOfItem, stateWords } from './run-messages.ts';
@@ -23,10 +26,12 @@ import { supersededAmong } from './superseded-runs.ts';
 
 const LISTED_DEFAULT = 100;
 const LISTED_MAX = 500;
+/** A tenant has no more. */
+const FILTER_TYPES_MAX = 1_000;
 /** A page of a list must fit into a message. */
 const ERROR_LENGTH_MAX = 4_000;
 /** The runs of one call, and how many of them are under way together. */
-const CHANGED = { limit: 500, atOnce: 250 };
+export const CHANGED = { limit: 500, atOnce: 250 };
 /** Refusals that are about one run, and do not stop the others. */
 const SKIPPED: ReadonlySet<number> = new Set([
   status.NOT_FOUND,
@@ -62,17 +67,20 @@ export async function listRuns(
   if (isProblem<Refusal>(matching)) return matching;
   const filter = changedSinceMs === undefined ? matching : { ...matching, changeDate: { $gte: dateOf(changedSinceMs) } };
   const limit = pageSize || LISTED_DEFAULT;
-  const page = await new RunHistory(context, operations.listRuns, requester).search({
-    filter,
-    sort: NEWEST_FIRST,
-    page: { limit, after: pageToken || undefined },
-  });
+  const history = new RunHistory(context, operations.listRuns, requester);
+  const page = await history.search({ filter, sort: NEWEST_FIRST, page: { limit, after: pageToken || undefined } });
   if (isProblem<Refusal>(page)) return page;
-  const runs = page.items.map((item) => ({
+  const data = request.withData === true ? await dataOfPage(history, page.items) : page.items.map(() => ({}));
+  if (isProblem<Refusal>(data)) return data;
+  const listed = page.items.slice(0, data.length);
+  const nextPageToken = listed.length < page.items.length ? await cursorBehindRuns(history, listed) : cursorBehind(page, limit);
+  if (isProblem<Refusal>(nextPageToken)) return nextPageToken;
+  const runs = listed.map((item, index) => ({
     ...runOfItem({ ...item, errorMessage: item.errorMessage && wellFormed(item.errorMessage.slice(0, ERROR_LENGTH_MAX)) }),
     changedAtMs: BigInt(Date.parse(item.changeDate)),
+    ...data[index],
   }));
-  return { runs, nextPageToken: cursorBehind(page, limit) };
+  return { runs: runs.filter((_, index) => data[index] !== undefined), nextPageToken };
 }
 
 export async function countRuns(
@@ -97,12 +105,7 @@ export async function cancelRuns(
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.CancelRunsResponse | Refusal> {
-  if (given.types.length + given.states.length + given.tags.length === 0 && (given.beforeMs ?? given.queue) === undefined)
-    return refuse(
-      status.INVALID_ARGUMENT,
-      'Expected a job, a queue, a state, a tag or a time that says which runs to cancel, but the filter has none',
-    );
-  const matching = filterToChange(given, operations.cancelRuns, context, requester);
+  const matching = refuseUnconditional(given, 'cancel') ?? filterToChange(given, operations.cancelRuns, context, requester);
   if (isProblem<Refusal>(matching)) return matching;
   const filter = { ...matching, ...only, isOpen: true };
   const history = new RunHistory(context, operations.cancelRuns, requester);
@@ -177,7 +180,8 @@ export async function retryRuns(
   const done = await changeEach(linesOf(runs), atOnce, async (run) => {
     if (superseded.has(run)) return false;
     if (run.isOpen) return retriable.length > 0 && (await changeOpen('RETRY', run, retriable, context, requester, fromStep));
-    const key = await restart(run, fromStep, context, requester, history);
+    const source = await sourceInHistory(run, { fromStep }, history);
+    const key = isProblem(source) ? source : await restart(source, { fromStep }, context, requester);
     return isProblem(key) ? key : true;
   });
   return isProblem(done) ? done : { ...done, nextPageToken };
@@ -193,7 +197,7 @@ async function heirsOfTags(history: RunHistory, runs: readonly Run[], tags: read
 }
 
 /** For a filter that matches no run which the caller may change: "0 runs" would hide that the runs which they see stay. */
-async function refusalOfReadable(
+export async function refusalOfReadable(
   filter: Filter<'runs'>,
   operation: Operation,
   context: ServiceContext,
@@ -226,10 +230,11 @@ async function changeOpen(
 }
 
 /** The runs of one line are changed one after another. */
-async function changeEach(
-  lines: readonly (readonly Run[])[],
+export async function changeEach<R>(
+  lines: readonly (readonly R[])[],
   atOnce: number,
-  change: (run: Run) => Promise<Outcome>,
+  change: (run: R) => Promise<Outcome>,
+  skipped: ReadonlySet<number> = SKIPPED,
 ): Promise<{ readonly count: number; readonly skipped: number } | Refusal> {
   const done = { count: 0, skipped: 0 };
   const left = lines.values();
@@ -238,7 +243,7 @@ async function changeEach(
     for (const line of left)
       for (const run of line) {
         const result = refusal ?? (await change(run));
-        if (isProblem(result) && !SKIPPED.has(result.code)) refusal = result;
+        if (isProblem(result) && !skipped.has(result.code)) refusal = result;
         else if (result !== 'withCaller') done[result === true ? 'count' : 'skipped']++;
       }
   };
@@ -254,13 +259,21 @@ function dateOf(ms: bigint): string {
   return new Date(Math.max(0, Math.min(Number(ms), Number(TIME_MS_MAX)))).toISOString();
 }
 
+export function refuseUnconditional({ types, states, tags, beforeMs, queue }: wire.RunFilter, verb: string): Refusal | undefined {
+  if (types.length + states.length + tags.length > 0 || (beforeMs ?? queue) !== undefined) return undefined;
+  return refuse(
+    status.INVALID_ARGUMENT,
+    `Expected a job, a queue, a state, a tag or a time that says which runs to ${verb}, but the filter has none`,
+  );
+}
+
 /** Also refuses an empty value, and a tenant or job type that the caller may not change. */
-function filterToChange(
+export function filterToChange(
   given: wire.RunFilter,
   operation: Operation,
   context: ServiceContext,
   { caller }: Requester,
-): Filter<'runs'> | Refusal {
+): ReturnType<typeof filterOf> {
   if (given.types.includes('') || given.tags.includes(''))
     return refuse(status.INVALID_ARGUMENT, 'Expected a name for each job type and tag of the filter, but one is empty');
   const filter = filterOf(given, context);
@@ -269,14 +282,20 @@ function filterToChange(
   return processIds.map((id) => refusalOfScope(operation, caller, filter.tenantId, id)).find((refusal) => refusal !== undefined) ?? filter;
 }
 
+function typesProblem(types: readonly string[]): string | undefined {
+  if (types.length > FILTER_TYPES_MAX) return `Expected at most ${FILTER_TYPES_MAX} job types in a filter, but there are ${types.length}`;
+  const tooLong = types.find(({ length }) => length > TYPE_LENGTH_MAX);
+  return tooLong && `Expected job types of at most ${TYPE_LENGTH_MAX} characters, but one has ${tooLong.length}`;
+}
+
 function filterOf(given: wire.RunFilter | undefined, context: ServiceContext): (Filter<'runs'> & { readonly tenantId: string }) | Refusal {
   const { types, states, tags, queue, beforeMs, tenantId: named } = given ?? NO_FILTER;
   const [words, tenantId] = [stateWords(states), checkedTenant('Runs', named, context)];
   if (isProblem(words)) return words;
   if (isProblem(tenantId)) return tenantId;
-  const tooLong = types.find(({ length }) => length > TYPE_LENGTH_MAX);
-  if (tooLong !== undefined)
-    return refuse(status.INVALID_ARGUMENT, `Expected job types of at most ${TYPE_LENGTH_MAX} characters, but one has ${tooLong.length}`);
+  // An empty value is allowed, and matches no run.
+  const problem = typesProblem(types) ?? queueProblem(queue || undefined) ?? runTagProblem(tags.map((tag) => tag || ' '));
+  if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
   const hasEnded = words.length === 0 || words.some((word) => word === 'COMPLETED' || word === 'FAILED' || word === 'CANCELED');
   return {
     tenantId,

@@ -1,6 +1,7 @@
-/** Gets, cancels and retries one run. The engine is asked first, and the history if the run has ended. */
+/** Gets, cancels and retries one run. The engine is asked first, then the history, and last the failed runs that the state keeps. */
 
 import * as wire from '@millrace/proto/v1/runs';
+import { refuseRetry } from '../../../../core/engine/enqueue/retry-conditions.ts';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
 import { jobTypeProblem, namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { isBelowAllKeys } from '../../../../core/protocol/key.ts';
@@ -9,30 +10,40 @@ import { status } from '../../../../core/protocol/status.ts';
 import { RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { ServiceContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
+import { type Operation, operations } from '../operations.ts';
 import { NO_HISTORY } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
-import { checkedTenant } from '../request-fields.ts';
+import { checkedTenant, checkedVariables } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
-import { restart } from './restart-run.ts';
+import { FailedRuns, type KeptRun, runOfKept } from './failed-runs.ts';
+import { type Change, restart, type Source, sourceInHistory, sourceInState } from './restart-run.ts';
 import { askEngine, freeHolder, journalByKey, type Target } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
-import { progressOf, runOfItem } from './run-messages.ts';
+import { reportsOf, runOfItem, stateWords } from './run-messages.ts';
 
 /** Most moves and retries of one run that are followed. */
 export const KEYS_MAX = 1_000;
-/** Only the history has the progress. A run is answered without it if that lags more, ms. */
+/** Only the history has the progress and the start. A run is answered without them if that lags more, ms. */
 const PROGRESS_WAIT_MS = 1_000;
 
 const NOT_OPEN = refuse(status.NOT_FOUND, 'Expected a run that has not ended, but there is none');
 
-const OPERATIONS = { GET: operations.getRun, CANCEL: operations.cancelRun, RETRY: operations.retryRun };
+const NO_RUN_TO_RETRY = refuse(status.NOT_FOUND, 'Expected a run to retry, but there never was one, or it has ended and was deleted');
 
-/** It has neither member if there is no such run. */
+const OPERATIONS = {
+  GET: operations.getRun,
+  CANCEL: operations.cancelRun,
+  RETRY: operations.retryRun,
+  RETRY_WITH: operations.retryRunWith,
+};
+
+/** It has no member if there is no such run. */
 interface Reached {
   /** The engine has it, and has run the command. */
   readonly open?: wire.Run;
   readonly ended?: Item<'runs'>;
+  /** It has failed, and the history does not have it. */
+  readonly kept?: KeptRun;
 }
 
 export async function getRun(
@@ -42,13 +53,14 @@ export async function getRun(
 ): Promise<wire.GetRunResponse | Refusal> {
   const reached = await reach('GET', targetOf(ref, context), context, requester);
   if (isProblem(reached)) return reached;
-  const { open, ended } = reached;
+  const { open, ended, kept } = reached;
+  if (kept !== undefined) return { run: runOfKept(kept) };
   const history = new RunHistory(context, operations.getRun, requester);
   if (ended !== undefined) return await withInputAndResult(ended, history);
   // The engine also tells of a run that the caller may only operate.
   if (open?.input === undefined) return {};
   const item = open.state === wire.RunState.RUN_STATE_DELAYED ? undefined : await history.byKey(open.key, PROGRESS_WAIT_MS);
-  return { run: { ...open, progress: item === undefined || isProblem<Refusal>(item) ? undefined : progressOf(item) } };
+  return { run: { ...open, ...(item === undefined || isProblem<Refusal>(item) ? {} : reportsOf(item)) } };
 }
 
 async function withInputAndResult(ended: Item<'runs'>, history: RunHistory): Promise<wire.GetRunResponse | Refusal> {
@@ -71,25 +83,60 @@ export async function cancelRun(
   return isProblem(reached) ? reached : { run: reached.open };
 }
 
-export async function retryRun(
-  { ref, fromStep }: wire.RetryRunRequest,
+export function retryRun(
+  request: wire.RetryRunRequest,
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.RetryRunResponse | Refusal> {
-  const target = targetOf(ref, context);
-  const reached = isProblem(target) ? target : await reach('RETRY', { ...target, fromStep }, context, requester);
+  return retryRunWith({ ...request, input: undefined, ifStates: [] }, context, requester);
+}
+
+export async function retryRunWith(
+  { ref, fromStep, input: given, ifStates }: wire.RetryRunWithRequest,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<wire.RetryRunWithResponse | Refusal> {
+  const [target, input, words] = [targetOf(ref, context), given === undefined ? given : checkedVariables(given), stateWords(ifStates)];
+  if (isProblem(target)) return target;
+  if (isProblem<Refusal>(input)) return input;
+  if (isProblem(words)) return words;
+  const intent = input === undefined && words.length === 0 ? 'RETRY' : 'RETRY_WITH';
+  const reached = await reach(intent, { ...target, fromStep, input: input ?? '', ifStates }, context, requester);
   if (isProblem(reached)) return reached;
-  const { open, ended } = reached;
+  const { open, ended, kept } = reached;
   if (open !== undefined) return { run: open };
-  if (ended === undefined)
-    return refuse(status.NOT_FOUND, 'Expected a run to retry, but there never was one, or it has ended and was deleted');
-  const key = await restart(ended, fromStep, context, requester);
+  const old = ended === undefined ? kept && runOfKept(kept) : runOfItem(ended);
+  if (old === undefined) return NO_RUN_TO_RETRY;
+  const unfit = refuseRetry(ended?.state ?? 'FAILED', words);
+  if (unfit !== undefined) return refuse(status.FAILED_PRECONDITION, unfit.problem);
+  const change = { fromStep, input };
+  const source = await sourceOf(old, ended, change, context, requester);
+  const key = isProblem(source) ? source : await restart(source, change, context, requester);
   if (isProblem(key)) return key;
   // It has started, so this look must not fail the call.
   const now = await askEngine('GET', { processInstanceKey: key }, context, requester);
-  const { type, id, tenantId, tags, sequence, queue } = runOfItem(ended);
+  const { type, id, tenantId, tags, sequence, queue } = old;
   const begun = { key, type, id, tenantId, tags, sequence, queue, state: wire.RunState.RUN_STATE_WAITING, attempt: 1, hasIncident: false };
   return { run: (isProblem(now) ? undefined : now.run) ?? begun };
+}
+
+/** The state is preferred, because the history changes some texts. */
+async function sourceOf(
+  { key, state }: wire.Run,
+  ended: Item<'runs'> | undefined,
+  change: Change,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Source | Refusal> {
+  const failedRuns = new FailedRuns(context, operations.retryRun, requester);
+  const kept = state === wire.RunState.RUN_STATE_FAILED ? await failedRuns.find({ processInstanceKey: key }, true) : undefined;
+  if (kept !== undefined && !isProblem<Refusal>(kept) && kept.nextKey === undefined) return sourceInState(kept, change);
+  if (ended !== undefined) return await sourceInHistory(ended, change, new RunHistory(context, operations.retryRun, requester));
+  if (kept === undefined || isProblem<Refusal>(kept)) return kept ?? NO_RUN_TO_RETRY;
+  return refuse(
+    status.FAILED_PRECONDITION,
+    `Expected to retry run ${key}, but another call has just done so: it goes on as ${kept.nextKey}`,
+  );
 }
 
 export async function getRunJournal(
@@ -117,15 +164,16 @@ export function targetOf(ref: wire.RunRef | undefined, context: ServiceContext):
 }
 
 /** Gives the engine a command for the run, under the key that it has now. */
-async function reach(
+export async function reach(
   intent: keyof typeof OPERATIONS,
   first: Target | Refusal,
   context: ServiceContext,
   requester: Requester,
+  operation: Operation = OPERATIONS[intent],
 ): Promise<Reached | Refusal> {
   if (isProblem(first)) return first;
   if (first.processInstanceKey !== undefined && isBelowAllKeys(first.processInstanceKey)) return {};
-  const history = new RunHistory(context, OPERATIONS[intent], requester);
+  const history = new RunHistory(context, operation, requester);
   let target = first;
   for (let keys = 0; keys < KEYS_MAX; keys++) {
     const answer = await askEngine(intent, target, context, requester);
@@ -133,13 +181,11 @@ async function reach(
     const unfreed = intent === 'CANCEL' ? await freeHolder(target, answer, context, requester) : undefined;
     if (unfreed !== undefined) return unfreed;
     if (answer.run !== undefined) return { open: answer.run };
-    const item = await inHistory(target, history);
-    if (item === undefined || isProblem<Refusal>(item)) return item ?? {};
-    if (item.nextKey === null && !item.isOpen) return endOf(item);
-    const next = BigInt(item.nextKey ?? item.processInstanceKey);
+    const next = await behindEnd(target, history, new FailedRuns(context, operation, requester));
+    if (typeof next !== 'bigint') return next;
     if (next === target.processInstanceKey)
       return refuse(status.UNAVAILABLE, `run ${next} is just ending: repeat the call`, { name: 'NOT_WRITTEN' });
-    target = { processInstanceKey: next, fromStep: first.fromStep ?? '' };
+    target = { ...first, type: '', id: '', tenantId: '', processInstanceKey: next };
   }
   return refuse(
     status.FAILED_PRECONDITION,
@@ -147,10 +193,19 @@ async function reach(
   );
 }
 
-function endOf(ended: Item<'runs'>): Reached | Refusal {
-  return ended.isEndUnknown
-    ? refuse(status.FAILED_PRECONDITION, `run ${ended.processInstanceKey} ended while the history was off, so its end is not known`)
-    : { ended };
+/** Looks for a run that the engine does not have as an open one. A key: it goes on with that one. */
+async function behindEnd(target: Target, history: RunHistory, failedRuns: FailedRuns): Promise<Reached | bigint | Refusal> {
+  const item = await inHistory(target, history);
+  const found = isProblem<Refusal>(item) ? undefined : item;
+  if (found?.nextKey || found?.isOpen) return BigInt(found.nextKey ?? found.processInstanceKey);
+  if (found?.isEndUnknown === false) return { ended: found };
+  const kept = await failedRuns.find(target);
+  if (kept !== undefined && !isProblem<Refusal>(kept)) return kept.nextKey === undefined ? { kept } : BigInt(kept.nextKey);
+  if (isProblem<Refusal>(item) && item !== NO_HISTORY) return item;
+  if (kept !== undefined || item === NO_HISTORY) return kept ?? NO_HISTORY;
+  return found === undefined
+    ? {}
+    : refuse(status.FAILED_PRECONDITION, `run ${found.processInstanceKey} ended while the history was off, so its end is not known`);
 }
 
 export async function inHistory(

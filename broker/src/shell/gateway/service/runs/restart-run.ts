@@ -1,4 +1,4 @@
-/** Starts a run again that has ended. Only the history has it, so it is enqueued anew, and its old key then leads to the new one. */
+/** Starts a run again that has ended. It is enqueued anew, and its old key then leads to the new one. */
 
 import { EnqueueJobRequest, EnqueueJobResponse } from '@millrace/proto/v1/jobs';
 import { documentEntries } from '../../../../core/protocol/document.ts';
@@ -8,6 +8,7 @@ import { status } from '../../../../core/protocol/status.ts';
 import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import { JOB_ID_HEADER } from '../../../../core/protocol/values/job.ts';
 import { type JobOptions, jobOptions } from '../../../../core/protocol/values/job-options.ts';
+import type { RunView } from '../../../../core/protocol/values/run.ts';
 import { scheduleText } from '../../../../core/protocol/values/schedule.ts';
 import { RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -15,14 +16,17 @@ import type { StoredRunOptions } from '../../../downstream/read-model/run-collec
 import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { enqueueCommand, jobOptionsToWire, responseOf, SEQUENCE_LENGTH_MAX, textOf } from '../enqueue/enqueue-command.ts';
+import { byKey, submitJob } from '../enqueue/forward-job.ts';
 import { ensureJobDefinition, lacksJobDefinition } from '../enqueue/job-definitions.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
-import { type Requester, submitCommand } from '../submit.ts';
-import { journalOf, keptEntryOf, wasUndone } from './kept-journal.ts';
-import { askEngine, clearHolder, isHeldElsewhere } from './run-commands.ts';
-import { RunHistory, type RunVariables } from './run-history.ts';
+import type { Requester } from '../submit.ts';
+import type { KeptRun } from './failed-runs.ts';
+import { entriesOfKept, journalOf, keptEntryOf, wasUndone } from './kept-journal.ts';
+import { askEngine } from './run-commands.ts';
+import type { RunHistory, RunVariables } from './run-history.ts';
+import { idInSequenceOf } from './run-messages.ts';
 
 const NO_JOB = EnqueueJobRequest.create();
 
@@ -31,35 +35,55 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
   operation: operations.restartRun,
   codec: commandCodec(RunToRestart, EnqueueJobResponse),
   textOf: ({ job = NO_JOB }) => textOf(job),
+  allowanceOf: () => 'continues',
   prepare({ job = NO_JOB, journal, checkpoint, jobId }, context) {
     const command = enqueueCommand(job, context);
     if (isProblem(command)) return command;
     const entries = journal.map(keptEntryOf);
-    const enqueued = { ...command.value.enqueued, ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER' } as const;
+    const { enqueued: given } = command.value;
+    const inSequence = given.inSequence.id === '' ? given.inSequence : ({ ...given.inSequence, ifExists: 'RESTART' } as const);
+    const enqueued = { ...given, inSequence, ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER' } as const;
     return { ...command, value: { ...command.value, enqueued, journal: entries, checkpoint, jobId } };
   },
   respond: (record, partition) => responseOf(record, partition, []),
 };
 
+export const restartByKey = byKey(restartRun, operations.restartByKey);
+
+/** What a retry asks for. Without an `input`, the run keeps its own. */
+export interface Change {
+  readonly fromStep: string;
+  readonly input?: string | undefined;
+}
+
+/** What the state or the history has of a run that has ended. */
+export interface Source extends Pick<RunToRestart, 'journal' | 'checkpoint' | 'jobId'> {
+  readonly key: string;
+  readonly run: Pick<RunView, 'type' | 'tenantId' | 'businessId' | 'queue' | 'tags' | 'input' | 'idInSequence'>;
+  readonly options: JobOptions;
+}
+
 /** Resolves with the new key. Calls for one run share a request id, so they start one run even if they overlap or are cut short. */
-export async function restart(
-  run: Item<'runs'>,
-  fromStep: string,
-  context: ServiceContext,
-  requester: Requester,
-  history: RunHistory = new RunHistory(context, operations.retryRun, requester),
-): Promise<bigint | Refusal> {
-  const { processInstanceKey: key, parentProcessInstanceKey: caller, type, tenantId } = run;
-  if (caller !== null)
-    return refuse(
-      status.FAILED_PRECONDITION,
-      `Expected to retry run ${key}, but ${caller} has called it and no longer waits for it: retry that one`,
-    );
-  const request = await requestOf(run, fromStep, history);
-  if (isProblem(request)) return request;
-  const send = (): Promise<EnqueueJobResponse | Refusal> => submitCommand(restartRun, request, context, requester);
+export async function restart(source: Source, change: Change, context: ServiceContext, requester: Requester): Promise<bigint | Refusal> {
+  const { key, run, options, journal, checkpoint, jobId } = source;
+  const { type, tenantId } = run;
+  const { id, sequence } = namesOfRetry(run.businessId, run.input);
+  const job = {
+    ...NO_JOB,
+    type,
+    tenantId,
+    id: id || run.idInSequence,
+    sequence: sequence || undefined,
+    queue: run.queue || undefined,
+    variables: change.input ?? run.input,
+    tags: { values: [...run.tags] },
+    options: jobOptionsToWire(options),
+    keepIdMs: BigInt(options.keepIdMs),
+    requestId: `millrace:retry:${key}`,
+  };
+  const send = (): Promise<EnqueueJobResponse | Refusal> =>
+    submitJob([restartRun, restartByKey], { job, journal, checkpoint, jobId }, job, context, requester);
   let started = await send();
-  if (isHeldElsewhere(started)) started = (await clearHolder(started, request.job ?? NO_JOB, context, requester)) ?? (await send());
   if (lacksJobDefinition(started)) started = (await ensureJobDefinition(context, type, tenantId)) ?? (await send());
   if (isProblem(started)) return started;
   const linked = await askEngine(
@@ -71,7 +95,30 @@ export async function restart(
   return isProblem(linked) ? linked : started.processInstanceKey;
 }
 
-async function requestOf(run: Item<'runs'>, fromStep: string, history: RunHistory): Promise<RunToRestart | Refusal> {
+/** `kept` must have its journal. */
+export function sourceInState(kept: KeptRun, { fromStep }: Change): Source | Refusal {
+  const entries = entriesOfKept(kept);
+  const journal = journalOf({ jobKey: '' }, entries, fromStep);
+  if (isProblem<Refusal>(journal)) return journal;
+  const goesOn = !wasUndone(entries);
+  const checkpoint = goesOn && fromStep === '' ? kept.checkpoint : '';
+  return {
+    key: kept.key,
+    run: kept.view,
+    options: jobOptions.complete(kept.options),
+    journal,
+    checkpoint,
+    jobId: goesOn ? kept.jobId : '',
+  };
+}
+
+export async function sourceInHistory(run: Item<'runs'>, { fromStep, input }: Change, history: RunHistory): Promise<Source | Refusal> {
+  const { processInstanceKey: key, parentProcessInstanceKey: caller } = run;
+  if (caller !== null)
+    return refuse(
+      status.FAILED_PRECONDITION,
+      `Expected to retry run ${key}, but ${caller} has called it and no longer waits for it: retry that one`,
+    );
   const readsJournal = run.state === 'FAILED' || fromStep !== '';
   const entries = readsJournal ? await history.partsOf('journalEntries', run) : [];
   if (isProblem<Refusal>(entries)) return entries;
@@ -83,30 +130,15 @@ async function requestOf(run: Item<'runs'>, fromStep: string, history: RunHistor
   const jobs = await history.partsOf('jobs', run);
   if (isProblem<Refusal>(jobs)) return jobs;
   const job = jobs.at(-1);
-  if (job === undefined) return refuse(status.NOT_FOUND, `Expected to retry run ${run.processInstanceKey}, but the history has deleted it`);
+  if (job === undefined) return refuse(status.NOT_FOUND, `Expected to retry run ${key}, but the history has deleted it`);
   const checkpoint = goesOn && fromStep === '' ? data.checkpoint : '';
-  const loss = lossOf({ ...data, checkpoint }, job);
+  const loss = lossOf({ ...data, checkpoint, ...(input !== undefined && { input: '{}', resultKey: undefined }) }, job);
   if (loss !== undefined)
-    return refuse(
-      status.FAILED_PRECONDITION,
-      `Expected to retry run ${run.processInstanceKey} with its input, but ${loss}: enqueue the job again`,
-    );
-  const options = optionsOf(run, job);
-  const { id, sequence } = namesOfRetry(run.businessId ?? '', data.input);
+    return refuse(status.FAILED_PRECONDITION, `Expected to retry run ${key} with its input, but ${loss}: enqueue the job again`);
   return {
-    job: {
-      ...NO_JOB,
-      type: run.type,
-      tenantId: run.tenantId,
-      id,
-      sequence: sequence || undefined,
-      queue: run.queue ?? undefined,
-      variables: data.input,
-      tags: { values: [...run.tags] },
-      options: jobOptionsToWire(options),
-      keepIdMs: BigInt(options.keepIdMs),
-      requestId: `millrace:retry:${run.processInstanceKey}`,
-    },
+    key,
+    run: { ...run, businessId: run.businessId ?? '', queue: run.queue ?? '', input: data.input, idInSequence: idInSequenceOf(run) },
+    options: optionsOf(run, job),
     journal,
     checkpoint,
     jobId: goesOn ? (job.customHeaders[JOB_ID_HEADER] ?? job.jobKey) : '',

@@ -1,9 +1,8 @@
 /** The commands with which a gateway asks the engine about one run. */
 
-import { type EnqueueJobRequest, IfExists } from '@millrace/proto/v1/jobs';
 import { JournalState } from '@millrace/proto/v1/journal';
 import { GetRunJournalResponse } from '@millrace/proto/v1/runs';
-import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
+import { jobProcessId, LINES_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -12,14 +11,14 @@ import { RunAnswer, RunCommand } from '../../../../gen/proto/millrace/fleet/v1/f
 import { scopesOf } from '../authorization/command-limits.ts';
 import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, type CommandSteps, expectRecord } from '../command-rpc.ts';
-import type { ServiceContext } from '../gateway-context.ts';
+import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { runOfView, stateWords } from './run-messages.ts';
 
-const INTENTS = ['GET', 'CANCEL', 'RETRY', 'FREE', 'LINK'] as const;
+const INTENTS = ['GET', 'CANCEL', 'RETRY', 'RETRY_WITH', 'FREE', 'LINK', 'REFER', 'DELETE'] as const;
 
 /** A run by its key, or by its type and id. */
 export type Target = Partial<Omit<RunCommand, 'intent'>>;
@@ -28,15 +27,19 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
   // Whoever may replace a run must be able to find it. GetRun itself needs the permission to read, and so does the input.
   permissionOf: ({ intent }) => (intent === 'GET' ? operations.runByKey : operations.cancelRun),
   prepare(request, context) {
-    const { type, id, fromStep } = request;
+    const { type, id, fromStep, requestId, isSequence } = request;
     const intent = INTENTS.find((known) => known === request.intent);
     if (intent === undefined) return refuse(status.UNIMPLEMENTED, `this cluster does not know RUN ${request.intent}: upgrade it`);
     const [tenantId, states] = [checkedTenant('Runs', request.tenantId, context), stateWords(request.states)];
     if (isProblem(tenantId)) return tenantId;
     if (isProblem(states)) return states;
+    const ifStates = stateWords(request.ifStates);
+    if (isProblem(ifStates)) return ifStates;
     const key = id === '' ? counterOfKey(request.processInstanceKey) : -1;
-    const named = { processInstanceKey: key, tenantId, bpmnProcessId: type && jobProcessId(type), businessId: id };
-    return { valueType: 'RUN', intent, key, value: run.codec.complete({ ...named, states, fromStep, otherKey: request.otherKey || -1n }) };
+    const businessId = id || idAtKey(request.heldId, context);
+    const named = { processInstanceKey: key, tenantId, bpmnProcessId: type && jobProcessId(type), businessId, requestId, isSequence };
+    const value = run.codec.complete({ ...named, states, fromStep, otherKey: request.otherKey || -1n, newInput: request.input, ifStates });
+    return { valueType: 'RUN', intent: intent === 'RETRY_WITH' ? 'RETRY' : intent, key, value };
   },
   authorize(command, caller) {
     const { limits } = caller.grant(operations.getRun);
@@ -56,6 +59,11 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
     };
   },
 };
+
+/** The id for a command that has followed it to a key. A leader of an earlier build would disregard the key. */
+export function idAtKey(id: string, { cluster }: GatewayContext): string {
+  return (cluster.upgrade?.level ?? 0) >= LINES_LEVEL ? id : '';
+}
 
 const codec = commandCodec(RunCommand, RunAnswer);
 
@@ -101,9 +109,16 @@ export async function askEngine(
   const answer = await submitCommand(target.id ? runById : runByKey, RunCommand.fromPartial({ ...target, intent }), context, requester);
   if (isProblem(answer)) return answer.code === status.NOT_FOUND ? { run: undefined } : answer;
   const { holderKey } = answer;
-  if (!target.id || holderKey === undefined) return answer;
-  const held = await askEngine(intent, { ...target, id: '', processInstanceKey: holderKey }, context, requester);
+  const heldId = target.id || target.heldId;
+  if (!heldId || holderKey === undefined) return answer;
+  const held = await askEngine(intent, { ...target, id: '', heldId, processInstanceKey: holderKey }, context, requester);
   return isProblem(held) ? held : { ...held, holderKey };
+}
+
+/** A key of a partition that is gone counts as deleted. */
+export async function deleteByKey(target: Target, context: ServiceContext, requester: Requester): Promise<Refusal | undefined> {
+  const answer = await askEngine('DELETE', target, context, requester);
+  return isProblem<Refusal>(answer) ? answer : undefined;
 }
 
 /** Frees an id that a run holds which has ended. */
@@ -115,23 +130,4 @@ export async function freeHolder(
 ): Promise<Refusal | undefined> {
   const freed = holderKey === undefined ? undefined : await askEngine('FREE', { ...target, otherKey: holderKey }, context, requester);
   return isProblem<Refusal>(freed) ? freed : undefined;
-}
-
-/** Whether an ENQUEUE has met the hold of runs that its partition does not have, or may not follow. */
-export function isHeldElsewhere(result: unknown): result is Refusal & { readonly reason: { readonly name: 'HELD_ELSEWHERE' } } {
-  return isProblem<Refusal>(result) && result.reason?.name === 'HELD_ELSEWHERE';
-}
-
-/** Makes way for a job that was refused with HELD_ELSEWHERE. Returns that refusal if it has to wait for the end of a run. */
-export async function clearHolder(
-  refusal: Refusal,
-  { type, id, tenantId, ifExists }: EnqueueJobRequest,
-  context: ServiceContext,
-  requester: Requester,
-): Promise<Refusal | undefined> {
-  if (id === '') return refusal;
-  const replaces = ifExists === IfExists.IF_EXISTS_REPLACE;
-  const answer = await askEngine(replaces ? 'CANCEL' : 'GET', { type, id, tenantId }, context, requester);
-  if (isProblem(answer)) return answer;
-  return replaces || answer.run === undefined ? await freeHolder({ type, id, tenantId }, answer, context, requester) : refusal;
 }

@@ -123,14 +123,14 @@ export class RunHistory {
   }
 
   /** Reads the parts of many runs with few questions. Resolves with false if they are too large, and each must be read alone. */
-  async readAhead(runs: readonly Item<'runs'>[]): Promise<boolean> {
+  async readAhead(runs: readonly Item<'runs'>[], parts: readonly Part[] = PARTS): Promise<boolean> {
     this.#readAhead.clear();
     let length = 0;
     const all = runs.map(({ processInstanceKey }) => processInstanceKey);
     for (const partition of new Set(all.map((key) => partitionOfKey(BigInt(key))))) {
       const keys = all.filter((key) => partitionOfKey(BigInt(key)) === partition);
       const search = { filter: { processInstanceKey: { $in: keys } }, page: { limit: READ_AHEAD_MAX }, fullValues: true, mayShorten: true };
-      for (const collection of PARTS) {
+      for (const collection of parts) {
         const page = await this.#ask({ partitions: [partition] }, (model, options) => model.search(collection, search, options));
         if (isProblem<Refusal>(page) || page.isShortened || page.items.length === READ_AHEAD_MAX) return false;
         length += page.items.reduce((sum, item) => sum + ('value' in item && typeof item.value === 'string' ? item.value.length : 0), 0);

@@ -5,6 +5,7 @@ import { wireKey } from '../../../../core/protocol/key.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { RUN_STATES, type RunView } from '../../../../core/protocol/values/run.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
+import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 
 /** The states in which a retry changes a run that has not ended. */
@@ -33,6 +34,7 @@ export function runOfView(partition: number, key: number, view: RunView): Run {
   return {
     key: wireKey(partition, key),
     ...common(view, callerKey < 0 ? view.businessId : ''),
+    ...(view.idInSequence !== '' && { id: view.idInSequence }),
     undoing: view.isUndoing || undefined,
     unreadMessages: view.unreadMessages || undefined,
     queue: view.queue || undefined,
@@ -45,15 +47,22 @@ export function runOfView(partition: number, key: number, view: RunView): Run {
   };
 }
 
+/** Empty for a run that is in no sequence, or has no id. */
+export function idInSequenceOf({ options }: Item<'runs'>): string {
+  return options === null ? '' : ((JSON.parse(options) as StoredRunOptions)[7] ?? '');
+}
+
 export function runOfItem(item: Item<'runs'>): Run {
   const { state, parentProcessInstanceKey: caller } = item;
+  const id = idInSequenceOf(item);
   const msOf = (date: string | null): bigint | undefined => (date === null ? undefined : BigInt(Date.parse(date)));
   return {
     key: BigInt(item.processInstanceKey),
     ...common(item, caller === null ? (item.businessId ?? '') : ''),
+    ...(id !== '' && { id }),
     error: state === 'COMPLETED' ? undefined : (item.errorMessage ?? undefined),
     hasIncident: state === 'FAILED' && item.isOpen,
-    progress: progressOf(item),
+    ...reportsOf(item),
     queue: item.queue ?? undefined,
     enqueuedAtMs: msOf(item.startDate),
     dueAtMs: msOf(item.dueDate),
@@ -62,7 +71,12 @@ export function runOfItem(item: Item<'runs'>): Run {
   };
 }
 
-export function progressOf({ done, of, progressMessage }: Item<'runs'>): RunProgress | undefined {
+/** What only the history knows of a run. */
+export function reportsOf(item: Item<'runs'>): Pick<Run, 'progress' | 'startedAtMs'> {
+  return { progress: progressOf(item), startedAtMs: item.firstLeaseDate ? BigInt(Date.parse(item.firstLeaseDate)) : undefined };
+}
+
+function progressOf({ done, of, progressMessage }: Item<'runs'>): RunProgress | undefined {
   if ((done ?? of ?? progressMessage) === null) return undefined;
   return {
     done: done === null ? undefined : BigInt(done),

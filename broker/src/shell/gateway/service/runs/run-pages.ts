@@ -12,7 +12,7 @@ const RETRIED_SLOWLY = { limit: 100, atOnce: 10 };
 
 export const NEWEST_FIRST = [{ field: 'startDate', order: 'DESC' }] as const;
 const OLDEST_FIRST = [{ field: 'startDate' }] as const;
-const ROOTS = { parentProcessInstanceKey: { $exists: false } };
+export const ROOTS = { parentProcessInstanceKey: { $exists: false } };
 const CHILDREN = { parentProcessInstanceKey: { $exists: true } };
 const NO_CURSOR = '-';
 const BAD_TOKEN = refuse(status.INVALID_ARGUMENT, 'Expected the page token of an earlier response, but got another text');

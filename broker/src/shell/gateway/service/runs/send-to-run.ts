@@ -19,7 +19,7 @@ import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant, checkedVariables } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { inHistory, KEYS_MAX, targetOf } from './one-run.ts';
-import { askEngine, type Target } from './run-commands.ts';
+import { askEngine, idAtKey, type Target } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 
 /** A start may need a free id first, and then a definition. */
@@ -29,9 +29,9 @@ const NO_RUN = refuse(
   status.NOT_FOUND,
   "Expected a run to send the message to, but there is none, or it has ended or is ending: 'orEnqueue' starts one",
 );
-const IGNORED = { requestId: '', requestPart: 0, ifExists: undefined, debounceMs: 0n, debounceMaxMs: undefined };
+const IGNORED = { requestId: '', requestPart: 0, lastingRequest: undefined, ifExists: undefined, debounceMs: 0n, debounceMaxMs: undefined };
 
-/** It has the key of `ref` under the name that follows moves. If that is above 0, the id counts only for `orEnqueue`. */
+/** It has the key of `ref` under the name that follows moves. If that is above 0, the id has led to it, and starts no run. */
 type Sending = SendToRunRequest & { readonly processInstanceKey: bigint };
 type Result = SendToRunResponse | Refusal;
 
@@ -53,8 +53,10 @@ const steps: Omit<CommandSteps<Sending, SendToRunResponse>, 'name'> = {
     const start = orEnqueue && enqueueCommand({ ...orEnqueue, ...IGNORED, type, id, tenantId }, context);
     if (isProblem<Refusal>(start)) return start;
     const key = processInstanceKey > 0n ? counterOfKey(processInstanceKey) : -1;
+    const businessId = key < 0 ? id : idAtKey(id, context);
     const value = run.codec.complete({
-      ...(key < 0 ? { tenantId, bpmnProcessId: jobProcessId(type), businessId: id } : { processInstanceKey: key }),
+      processInstanceKey: key,
+      ...(businessId !== '' && { tenantId, bpmnProcessId: jobProcessId(type), businessId }),
       ...(start && { orEnqueue: { input: start.value.variables, tags: start.value.tags, options: start.value.enqueued } }),
       messageName,
       variables,
@@ -103,7 +105,7 @@ export async function sendToRun(request: SendToRunRequest, context: ServiceConte
     if (!isMissed(result)) return result;
     const cleared = lacksJobDefinition(result)
       ? await ensureJobDefinition(context, type, tenantId)
-      : holderKey && (await askEngine('FREE', { ...target, otherKey: holderKey }, context, requester));
+      : holderKey && (await askEngine('FREE', { ...target, otherKey: holderKey, requestId: request.requestId }, context, requester));
     if (isProblem<Refusal>(cleared)) return cleared;
   }
   return refuse(status.UNAVAILABLE, 'the id or the definition of the run has not reached its partition yet: repeat the call', {
@@ -117,8 +119,14 @@ async function sendToOpen(request: SendToRunRequest, first: Target, context: Ser
   const history = new RunHistory(context, operations.sendToRun, requester);
   let target = first;
   for (let keys = 0; keys < KEYS_MAX; keys++) {
-    const { result } = await sendOnce(request, target.processInstanceKey ?? 0n, context, requester);
+    const { result, holderKey } = await sendOnce(request, target.processInstanceKey ?? 0n, context, requester);
     if (!isMissed(result)) return result;
+    // A repeat was sent to the run of its first try, and the id may have a new one.
+    if (keys === 0 && holderKey !== undefined && request.requestId !== '') {
+      const ended = await askEngine('FREE', { ...target, requestId: request.requestId }, context, requester);
+      if (isProblem(ended)) return ended;
+      continue;
+    }
     const item = await inHistory(target, history);
     if (isProblem<Refusal>(item)) return item === NO_HISTORY ? NO_RUN : item;
     const next = item?.nextKey ?? (item?.isOpen && target.id ? item.processInstanceKey : undefined);

@@ -8,6 +8,7 @@ import { jobProcessId, jobTypeProblem } from '../../../../core/protocol/job-defi
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { runTagProblem } from '../../../../core/protocol/tags.ts';
 import { jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { MISSED_RULES, OVERLAPS, type ScheduleSettings, type ScheduleView } from '../../../../core/protocol/values/schedule.ts';
 import { BOUND_MS_MIN, jobOptionsOf, jobOptionsToWire } from '../enqueue/enqueue-command.ts';
@@ -50,15 +51,19 @@ export function settingsOf(given: wire.ScheduleSettings | undefined): ScheduleSe
     startAtMs: startAtMs !== undefined && given.startIsDate ? dayOf(Number(startAtMs), timeZone).fromMs : Number(startAtMs ?? 0),
     endAtMs: endAtMs !== undefined && given.endIsDate ? Math.min(dayOf(Number(endAtMs), timeZone).toMs, TIME_MS_MAX) : Number(endAtMs ?? 0),
     pausesOnFailure: given.pauseOnFailure === true,
+    tags: given.tags?.values ?? [],
+    waitsWhenSuspended: given.waitWhenSuspended === true,
   };
   const problem = settingsProblem(settings);
   return problem === undefined ? settings : refuse(status.INVALID_ARGUMENT, problem);
 }
 
-function targetProblem({ jobType, processId, jobOptions, queue }: wire.ScheduleSettings): string | undefined {
+function targetProblem({ jobType, processId, jobOptions, queue, tags, waitWhenSuspended }: wire.ScheduleSettings): string | undefined {
   if ((jobType === '') === (processId === '')) return `Expected either a job or a process, but there is ${jobType ? 'both' : 'neither'}`;
-  if (jobType !== '') return jobTypeProblem(jobType) ?? queueProblem(queue);
+  if (jobType !== '') return jobTypeProblem(jobType) ?? queueProblem(queue) ?? runTagProblem(tags?.values ?? []);
+  if (tags?.values.length) return 'Expected tags only with a job, but this schedule starts a process';
   if (queue !== undefined) return 'Expected a queue only with a job, but this schedule starts a process';
+  if (waitWhenSuspended) return 'Expected only the runs of a job to wait in a suspension, but this schedule starts a process';
   return jobOptions && 'Expected attempts, backoff and priority only with a job: the tasks of a process have their own';
 }
 
@@ -114,6 +119,8 @@ export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, paus
       endAtMs: BigInt(settings.endAtMs) || undefined,
       queue: jobOptions.queue || undefined,
       pauseOnFailure: settings.pausesOnFailure || undefined,
+      tags: settings.tags.length === 0 ? undefined : { values: [...settings.tags] },
+      waitWhenSuspended: settings.waitsWhenSuspended || undefined,
     },
     pausedByRunKey: pausedByKey < 0n ? undefined : pausedByKey,
     nextRunAtMs: others.isPaused || nextMs < 0 ? undefined : BigInt(nextMs),

@@ -15,8 +15,6 @@ const TABLE_FILE_BYTES = 64 * MIB;
 const STORED_COPIES = 2;
 /** The most that is claimed for a history that lags. While it writes more, the log behind it is deleted. */
 const HISTORY_BYTES_MAX = 128 * MIB;
-/** With less than this share of the claims free, the next compaction may not fit. */
-const OVERDRAWN_BELOW = 3 / 4;
 
 /** What a replica has on the disk. */
 export interface DiskUser {
@@ -47,6 +45,13 @@ export class DiskClaims {
     return this.#processes * Math.max(1, this.#claims.size);
   }
 
+  /** The sum of all claims. */
+  get bytes(): number {
+    let bytes = 0;
+    for (const claim of this.#claims.values()) bytes += claim;
+    return this.#processes * bytes;
+  }
+
   /** Renews the claim of a replica. Returns what all claims leave of `freeBytes`; negative if they need more. */
   renew(partitionId: number, { log, store, exportedPosition, unflushedPayloadBytes }: DiskUser, freeBytes: number): number {
     const { files, durablePosition } = store;
@@ -56,24 +61,18 @@ export class DiskClaims {
     const ofHistory = Math.min(HISTORY_BYTES_MAX, bytesBehind(log, exportedPosition));
     this.#claims.set(partitionId, ofStore + ofHistory);
     // A compaction that runs has a part of its claim already. That matters only where space is short.
-    if (files !== undefined && freeBytes < 2 * this.#sum())
+    if (files !== undefined && freeBytes < 2 * this.bytes)
       this.#claims.set(partitionId, Math.max(0, ofStore - files.temporaryBytes()) + ofHistory);
-    return freeBytes - this.#sum();
+    return freeBytes - this.bytes;
   }
 
-  /** Whether accepted work has grown so much that it endangers its own end. */
+  /** @deprecated Compare the free bytes with {@link bytes}. Whether less than three quarters of the claims are free. */
   isOverdrawn(freeBytes: number): boolean {
-    return freeBytes < OVERDRAWN_BELOW * this.#sum();
+    return freeBytes < 0.75 * this.bytes;
   }
 
   release(partitionId: number): void {
     this.#claims.delete(partitionId);
-  }
-
-  #sum(): number {
-    let bytes = 0;
-    for (const claim of this.#claims.values()) bytes += claim;
-    return this.#processes * bytes;
   }
 }
 

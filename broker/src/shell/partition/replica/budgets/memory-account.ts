@@ -37,13 +37,16 @@ export class MemoryAccount {
     state.jobs.table.watch((_key, before, after) => {
       if (before === undefined) this.#payloadBytes += after?.input?.length ?? 0;
     });
+    state.journals.entries.watch((_key, before, after) => {
+      if (before === undefined && !state.journals.paged.isMoving) this.#payloadBytes += after?.value.value.length ?? 0;
+    });
     state.messages.table.watch((_key, _before, after) => {
       if (after !== undefined && !state.messages.paged.isMoving) this.#payloadBytes += after.value.variables.length;
     });
     this.report();
   }
 
-  /** The variables of instances and messages that have come into the state. The log can be far smaller: a batch has equal texts once. */
+  /** The variables, messages and journal entries that have come into the state. The log can be far smaller: a batch has equal texts once. */
   get payloadBytes(): number {
     return this.#payloadBytes;
   }

@@ -2,7 +2,7 @@
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { MemoryLimits } from '../../../platform/memory-limits.ts';
-import type { CommandEffect } from './command-effect.ts';
+import { ALLOWANCES, type CommandEffect } from './command-effect.ts';
 
 const MIB = 1024 * 1024;
 /** Heap of a broker without any state. */
@@ -14,14 +14,6 @@ const STATE_SHARE = 1 / 2;
 /** Some commands of the largest size must fit. */
 const BUDGET_BYTES_MIN = 24 * MIB;
 
-/** The share of the budget from which a command is refused. Buffered messages leave room for jobs, and those for their ends. */
-const REFUSED_FROM: Readonly<Record<CommandEffect, number>> = {
-  buffers: 0.75,
-  begins: 1,
-  continues: 1.25,
-  wakes: 1.75,
-  relieves: Number.POSITIVE_INFINITY,
-};
 /** The share of the budget for process instances that could be paged out. It shrinks when other rows need the room. */
 const INSTANCES_SHARE = { max: 1 / 8, ofRest: 1 / 4, min: 1 / 32 };
 /** The same for the other rows that could be paged out: of what the rest leaves, and at least of the whole budget. */
@@ -104,14 +96,14 @@ export class MemoryBudget {
   get holdsJobsBack(): boolean {
     const { all, instances, indexes } = this.#sum;
     if (all > OVERFULL_FROM * this.bytes) return all - indexes > RUNNING_SHARE * this.bytes;
-    return all > REFUSED_FROM.continues * this.bytes && instances > RUNNING_SHARE * this.bytes;
+    return all > ALLOWANCES.continues.memory * this.bytes && instances > RUNNING_SHARE * this.bytes;
   }
 
   /** `comingBytes`: of the command, and of what else was accepted and is in no state. */
   admits(effect: CommandEffect, comingBytes: number): boolean {
     const { all, instances } = this.#sum;
-    if (effect !== 'buffers') return all + comingBytes <= REFUSED_FROM[effect] * this.bytes;
-    return all - instances + comingBytes <= REFUSED_FROM.buffers * this.bytes && this.admits('begins', comingBytes);
+    if (effect !== 'buffers') return all + comingBytes <= ALLOWANCES[effect].memory * this.bytes;
+    return all - instances + comingBytes <= ALLOWANCES.buffers.memory * this.bytes && this.admits('begins', comingBytes);
   }
 
   /** Notes what a replica has in memory, and returns its bytes. */
@@ -119,7 +111,7 @@ export class MemoryBudget {
     let [indexes, rows] = [0, 0];
     for (const paged of pagedTables) {
       indexes += paged.bytes;
-      rows += paged.table.bytes;
+      rows += paged.pageableBytes;
     }
     let all = indexes;
     for (const { bytes } of tables.values()) all += bytes;

@@ -25,7 +25,7 @@ test.each([
 ])('%s', (_name, body, refusal, expected) => {
   const place = { partitionId: 1, partition: 1, firstPartitionCount: 1, deploymentPartition: 1 };
   const engine = new Engine({ ...place, followUpsMax: 99, messageBytesMax: 2 ** 22, callDepthMax: 10 });
-  const brake = new LoopBrake({ engine, disk: { refusal: () => refusal, callRefusal: () => refusal } });
+  const brake = new LoopBrake({ engine, disk: { refusal: () => refusal, allowanceRefusal: () => refusal } });
   const xml = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:z="http://camunda.org/schema/zeebe/1.0" id="d"
     targetNamespace="t"><process id="p" isExecutable="true"><startEvent id="s"/>${flow('s', 'a')}${body}</process></definitions>`;
   const log = [

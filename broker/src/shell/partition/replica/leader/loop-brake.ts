@@ -23,7 +23,7 @@ export class LoopBrake {
   /** Call it for a step that continues another one, and will be continued. `bytes`: of its events. Returns the command that stops it. */
   afterStep(step: Step, bytes: number): AnyCommand | undefined {
     const { disk, engine } = this.#parts;
-    if (disk.refusal(false, bytes) === undefined || this.#flows.size > FLOWS_MAX) {
+    if (disk.refusal(bytes) === undefined || this.#flows.size > FLOWS_MAX) {
       this.#flows.clear();
       this.#bytesByInstance.clear();
       return undefined;

@@ -28,7 +28,7 @@ export interface PartitionLoopParts {
   readonly engine: Engine;
   readonly pages: PageStore;
   readonly replication: Replication;
-  readonly disk: Pick<DiskMonitor, 'refusal' | 'callRefusal'>;
+  readonly disk: Pick<DiskMonitor, 'refusal' | 'allowanceRefusal'>;
   readonly effects: Pick<Effects, 'execute' | 'expectJobs' | 'isLedHere'>;
   /** Outlives the loop, so that no request number is ever used twice. */
   readonly requests: Requests;

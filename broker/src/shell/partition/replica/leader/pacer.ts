@@ -6,6 +6,7 @@ import type { PartitionLoopParts } from './loop-parts.ts';
 import type { LoopPhase } from './loop-phase.ts';
 import type { NextBatch } from './next-batch.ts';
 import type { Outbox } from './outbox.ts';
+import type { Reads } from './reads.ts';
 
 /** Events may wait so long for the next command, so that they need no sync of their own. In milliseconds. */
 const EVENTS_WAIT_MS = 5;
@@ -25,6 +26,7 @@ export interface LoopQueues {
   readonly next: NextBatch;
   readonly committed: CommittedCommands;
   readonly outbox: Outbox;
+  readonly reads: Reads;
 }
 
 export class Pacer {
@@ -54,8 +56,12 @@ export class Pacer {
   }
 
   get hasWork(): boolean {
-    const { phase, inbox, outbox } = this.#queues;
-    return !phase.hasStopped && !this.#isPaused && (this.mustAppend || inbox.commands > 0 || this.mayProcess || outbox.isWaiting);
+    const { phase, inbox, outbox, reads } = this.#queues;
+    return (
+      !phase.hasStopped &&
+      !this.#isPaused &&
+      (this.mustAppend || inbox.commands > 0 || this.mayProcess || outbox.isWaiting || reads.hasWork)
+    );
   }
 
   get mustAppend(): boolean {

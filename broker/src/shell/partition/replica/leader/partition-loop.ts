@@ -19,6 +19,7 @@ import { LoopPhase } from './loop-phase.ts';
 import { NextBatch } from './next-batch.ts';
 import { Outbox } from './outbox.ts';
 import { Pacer } from './pacer.ts';
+import { Reads } from './reads.ts';
 import type { ReplicationProblem } from './replication.ts';
 
 /**
@@ -37,6 +38,7 @@ export class PartitionLoop {
   readonly #next: NextBatch;
   readonly #committed: CommittedCommands;
   readonly #outbox: Outbox;
+  readonly #reads: Reads;
   readonly #pacer: Pacer;
   readonly #admission: Admission;
   /** The last command whose events are all committed. */
@@ -54,7 +56,8 @@ export class PartitionLoop {
     this.#outbox = new Outbox(parts);
     const stages = { phase: this.#phase, due: this.#due, next: this.#next, outbox: this.#outbox };
     this.#committed = new CommittedCommands(parts, stages, processedPosition);
-    const queues = { ...stages, inbox: this.inbox, committed: this.#committed };
+    this.#reads = new Reads(parts, { committed: this.#committed, outbox: this.#outbox }, () => this.wake());
+    const queues = { ...stages, inbox: this.inbox, committed: this.#committed, reads: this.#reads };
     this.#pacer = new Pacer(parts, queues, () => this.#run());
     this.#admission = new Admission(parts, queues, this.#pacer);
   }
@@ -187,6 +190,7 @@ export class PartitionLoop {
       this.#collectDue();
       if (pacer.yieldsBeforeAppend) await pieces.next();
       do {
+        this.#reads.beginTurn();
         if (pacer.collectsBeforeAppend) await new Promise<void>(atEndOfRound);
         if (this.#phase.hasStopped || (pacer.mustAppend && !(await this.#appendAndCommit()))) return;
         // A commit may end in the same round of the event loop, so the piece before it goes on.
@@ -195,6 +199,7 @@ export class PartitionLoop {
         pacer.caughtUp();
         if (this.#settle()) await pieces.next();
         if (pacer.mayProcess) await this.#process();
+        if (this.#reads.areDue) await this.#read();
         if (pacer.yieldsAfterAnswers) await pieces.next();
         this.#next.records.encode();
         this.#collectDue();
@@ -242,6 +247,11 @@ export class PartitionLoop {
     const processed = await this.#committed.process();
     if (isProblem(processed)) this.#fail(processed.problem);
     else count(this.#parts.metrics, 'commands', processed);
+  }
+
+  async #read(): Promise<void> {
+    const problem = await this.#reads.answer();
+    if (problem !== undefined) this.#fail(problem.problem);
   }
 
   async #load(missing: MissingRows): Promise<void> {

@@ -34,4 +34,6 @@ export interface Replication {
    * majority of the replicas. With a problem, that remains unknown.
    */
   commit(): Promise<ReplicationProblem | undefined>;
+  /** Resolves when a majority has still followed this leader after the call. It writes nothing. */
+  confirmLead(): Promise<ReplicationProblem | undefined>;
 }

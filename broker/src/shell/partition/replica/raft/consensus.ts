@@ -85,6 +85,8 @@ export class Consensus implements Replication {
   #isPumping = false;
   #unstoredChanges = 0;
   #commits: WaitingCommit[] = [];
+  /** Callers that wait for a majority to confirm the lead, in the order of their reads. */
+  readonly #confirmations: WaitingCommit['resolve'][] = [];
   /** Committed and durable here, so it was handed out to be applied. */
   #committedPosition: number;
   /** Listeners of commits, and whether each is in a hurry. */
@@ -210,6 +212,16 @@ export class Consensus implements Replication {
     return new Promise((resolve) => {
       this.#commits.push({ index, resolve });
       this.#writer.sync();
+    });
+  }
+
+  confirmLead(): Promise<ReplicationProblem | undefined> {
+    if (this.#state !== 'open') return Promise.resolve(this.#failure ?? deposed);
+    const refusal = this.#raft.read(0);
+    if (refusal !== null) return Promise.resolve(refusalProblem(refusal));
+    return new Promise((resolve) => {
+      this.#confirmations.push(resolve);
+      this.#pump();
     });
   }
 
@@ -381,11 +393,12 @@ export class Consensus implements Replication {
     if (this.#isPumping || this.#state !== 'open') return;
     this.#isPumping = true;
     while (this.#raft.hasReady) {
-      const { role, write, packets, committed } = this.#raft.ready();
+      const { role, write, packets, committed, reads } = this.#raft.ready();
       if (role !== null) {
         if (role.role !== 'leader') this.#settleCommits(deposed);
         this.#listener.roleChanged();
       }
+      if (reads.length > 0) for (const resolve of this.#confirmations.splice(0, reads.length)) resolve(undefined);
       for (const packet of packets) this.#send(packet);
       if (write !== null) this.#writer.add(write);
       const last = committed.at(-1)?.last;
@@ -404,6 +417,7 @@ export class Consensus implements Replication {
 
   #settleCommits(problem: ReplicationProblem): void {
     for (const { resolve } of this.#commits.splice(0)) resolve(problem);
+    for (const resolve of this.#confirmations.splice(0)) resolve(problem);
   }
 
   async #install(snapshot: SnapshotState): Promise<Log | OpenPartitionProblem> {

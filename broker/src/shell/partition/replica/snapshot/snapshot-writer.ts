@@ -202,7 +202,9 @@ export class SnapshotWriter {
   }
 
   #take(position: number): Changes {
-    const pages = this.#parts.machine.pages.take(PAGES_PER_COMMIT, this.#lastOldKey());
+    const lastOldKey = this.#lastOldKey();
+    // A page is a second copy of its rows until a compaction. So on a full disk, only a lack of memory makes new ones.
+    const pages = this.#parts.machine.pages.take(PAGES_PER_COMMIT, this.#parts.health.disk.isFull ? -1 : lastOldKey);
     const rows: RowChange[] = [];
     for (const table of this.#parts.machine.engine.state.tables.values()) table.takeDirty(rows);
     const { memory } = this.#parts.machine.pages;

@@ -113,7 +113,8 @@ export function engineConfigOf({
   firstPartitionCount,
   clusterId,
   levels = LEVELS,
-}: Pick<OpenPartitionOptions, 'id' | 'number' | 'firstPartitionCount' | 'clusterId' | 'levels'>): EngineConfig {
+  failedRunKeepMs,
+}: Pick<OpenPartitionOptions, 'id' | 'number' | 'firstPartitionCount' | 'clusterId' | 'levels' | 'failedRunKeepMs'>): EngineConfig {
   return {
     partitionId: id,
     partition: number,
@@ -123,6 +124,7 @@ export function engineConfigOf({
     messageBytesMax: MESSAGE_BYTES_MAX,
     callDepthMax: CALL_DEPTH_MAX,
     hasPlainRuns: true,
+    failedRunKeepMs,
     levels,
   };
 }

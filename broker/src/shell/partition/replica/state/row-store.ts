@@ -39,7 +39,7 @@ export class RowStore {
     let excessBytes = this.#memory?.budget.excessRowBytes ?? 0;
     if (excessBytes === 0) return;
     let seen = 0;
-    for (const paged of pagedTables.toSorted((a, b) => b.table.bytes - a.table.bytes))
+    for (const paged of pagedTables.filter(({ pageableBytes }) => pageableBytes > 0).sort((a, b) => b.pageableBytes - a.pageableBytes))
       for (const key of Array.from(paged.table.entries(), ([own]) => own)) {
         if (excessBytes <= 0 || this.#readers > 0) return;
         const { bytes } = paged.table;

@@ -4761,7 +4761,8 @@ pub struct JobOptions {
 /// The tags of a run.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RunTags {
-    /// At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter.
+    /// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+    /// letters, digits, '_', '-', ':' and '.', beginning with a letter.
     #[prost(string, repeated, tag="1")]
     pub values: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
@@ -4803,7 +4804,8 @@ pub struct EnqueueJobRequest {
     /// that an older gateway, which would ignore the field, refuses it.
     #[prost(int32, tag="10")]
     pub request_part: i32,
-    /// Needs an id, and no debounce. From feature level 4, as are the following fields.
+    /// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a debounce:
+    /// the id then has one pending run, whose input, time and options the latest call sets.
     #[prost(enumeration="IfExists", optional, tag="11")]
     pub if_exists: ::core::option::Option<i32>,
     /// When workers get the job, ms since the epoch. A time in the past means now. With `delay_ms`, the later
@@ -4814,16 +4816,29 @@ pub struct EnqueueJobRequest {
     #[prost(message, optional, tag="13")]
     pub tags: ::core::option::Option<RunTags>,
     /// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-    /// confirmation. 1 to 200 characters. It excludes an id.
+    /// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
     #[prost(string, optional, tag="14")]
     pub sequence: ::core::option::Option<::prost::alloc::string::String>,
-    /// Needs a debounce. Further calls delay the job until at most so long after the first, ms.
+    /// Further calls delay the job until at most so long after the first, ms. Needs a debounce, except that 0
+    /// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
     #[prost(int64, optional, tag="15")]
     pub debounce_max_ms: ::core::option::Option<i64>,
     /// The runs of a queue share a limit and a suspension, which are set as those of the job type
     /// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
     #[prost(string, optional, tag="16")]
     pub queue: ::core::option::Option<::prost::alloc::string::String>,
+    /// true: the cluster remembers the request id for 24 hours, together with the type, the id and the sequence.
+    /// It must be one that the caller keeps. From feature level 5: add 2000 to the request part, and not 1000.
+    #[prost(bool, optional, tag="17")]
+    pub lasting_request: ::core::option::Option<bool>,
+    /// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or disk
+    /// space then admits it within the allowance of accepted work. Default (absent): it is new work.
+    #[prost(int64, optional, tag="30")]
+    pub caller_job_key: ::core::option::Option<i64>,
+    /// The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and is
+    /// refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+    #[prost(string, optional, tag="31")]
+    pub caller_lease_token: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The run of the job.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -5676,10 +5691,10 @@ pub struct Run {
     /// Empty if it is in none.
     #[prost(string, tag="8")]
     pub sequence: ::prost::alloc::string::String,
-    /// JSON text of an object. Absent in lists, and for a caller who may not read it.
+    /// JSON text of an object. Absent in lists without `with_data`, and for a caller who may not read it.
     #[prost(string, optional, tag="9")]
     pub input: ::core::option::Option<::prost::alloc::string::String>,
-    /// JSON text of an object. Only of a completed run, and not in lists.
+    /// JSON text of an object. Only of a completed run, and in lists only with `with_data`.
     #[prost(string, optional, tag="10")]
     pub result: ::core::option::Option<::prost::alloc::string::String>,
     /// The message of its last failure, unless it has completed.
@@ -5715,6 +5730,9 @@ pub struct Run {
     /// The messages in its mailbox, if it has any. Not in lists.
     #[prost(int32, optional, tag="21")]
     pub unread_messages: ::core::option::Option<i32>,
+    /// When a worker first got it. Only from GetRun and in lists, and only with the history.
+    #[prost(int64, optional, tag="22")]
+    pub started_at_ms: ::core::option::Option<i64>,
 }
 /// How far a handler has come.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -5732,13 +5750,13 @@ pub struct RunProgress {
 /// Selects runs. All conditions must hold, and an empty field is none.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RunFilter {
-    /// Any of these job types.
+    /// Any of these job types, at most 1,000.
     #[prost(string, repeated, tag="1")]
     pub types: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// Any of these states.
     #[prost(enumeration="RunState", repeated, tag="2")]
     pub states: ::prost::alloc::vec::Vec<i32>,
-    /// All of these tags.
+    /// All of these tags, at most 10.
     #[prost(string, repeated, tag="3")]
     pub tags: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// Enqueued before this time, ms since the epoch.
@@ -5796,6 +5814,44 @@ pub struct RetryRunResponse {
     #[prost(message, optional, tag="1")]
     pub run: ::core::option::Option<Run>,
 }
+/// The run to retry, and how.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RetryRunWithRequest {
+    /// Required.
+    #[prost(message, optional, tag="1")]
+    pub r#ref: ::core::option::Option<RunRef>,
+    /// As in RetryRunRequest.
+    #[prost(string, tag="2")]
+    pub from_step: ::prost::alloc::string::String,
+    /// JSON text of an object, which replaces the whole input. Finished steps keep their results.
+    /// Default (absent): the input stays.
+    #[prost(string, optional, tag="3")]
+    pub input: ::core::option::Option<::prost::alloc::string::String>,
+    /// The run must be in one of these states. Default (empty): in any.
+    #[prost(enumeration="RunState", repeated, tag="4")]
+    pub if_states: ::prost::alloc::vec::Vec<i32>,
+}
+/// The retried run.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RetryRunWithResponse {
+    /// As it is after the retry.
+    #[prost(message, optional, tag="1")]
+    pub run: ::core::option::Option<Run>,
+}
+/// The run to delete.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeleteRunRequest {
+    /// Required.
+    #[prost(message, optional, tag="1")]
+    pub r#ref: ::core::option::Option<RunRef>,
+}
+/// Whether there was a run.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeleteRunResponse {
+    /// false: there was none, or it was deleted before.
+    #[prost(bool, tag="1")]
+    pub deleted: bool,
+}
 /// The runs to list.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListRunsRequest {
@@ -5811,6 +5867,10 @@ pub struct ListRunsRequest {
     /// Only runs whose `changed_at_ms` is at least this.
     #[prost(int64, optional, tag="4")]
     pub changed_since_ms: ::core::option::Option<i64>,
+    /// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has
+    /// at least one run. An older gateway returns runs without an input.
+    #[prost(bool, optional, tag="5")]
+    pub with_data: ::core::option::Option<bool>,
 }
 /// One page of runs.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -5903,6 +5963,32 @@ pub struct RetryRunsResponse {
     #[prost(int32, tag="1")]
     pub count: i32,
     /// Runs that had changed meanwhile, or that RetryRun would refuse or leave as they are.
+    #[prost(int32, tag="2")]
+    pub skipped: i32,
+    /// Empty after the last page.
+    #[prost(string, tag="3")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// The runs to delete.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeleteRunsRequest {
+    /// It must have a condition.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<RunFilter>,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="2")]
+    pub page_token: ::prost::alloc::string::String,
+    /// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
+    #[prost(uint32, tag="3")]
+    pub page_size: u32,
+}
+/// What became of one page.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeleteRunsResponse {
+    /// Runs that were deleted.
+    #[prost(int32, tag="1")]
+    pub count: i32,
+    /// Runs with a child that has not ended.
     #[prost(int32, tag="2")]
     pub skipped: i32,
     /// Empty after the last page.
@@ -6071,6 +6157,20 @@ pub struct ScheduleSettings {
     /// Only with `job_type`: the queue of its runs, as in EnqueueJobRequest.
     #[prost(string, optional, tag="16")]
     pub queue: ::core::option::Option<::prost::alloc::string::String>,
+    /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
+    #[prost(message, optional, tag="17")]
+    pub tags: ::core::option::Option<ScheduleTags>,
+    /// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like an enqueued
+    /// one. From feature level 5. Default: the time is dropped.
+    #[prost(bool, optional, tag="18")]
+    pub wait_when_suspended: ::core::option::Option<bool>,
+}
+/// The tags of a schedule's runs.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ScheduleTags {
+    /// As in RunTags.
+    #[prost(string, repeated, tag="1")]
+    pub values: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// A schedule and its state.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

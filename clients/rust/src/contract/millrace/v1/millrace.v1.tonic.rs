@@ -3825,6 +3825,54 @@ pub mod runs_client {
             req.extensions_mut().insert(GrpcMethod::new("millrace.v1.Runs", "RetryRun"));
             self.inner.unary(req, path, codec).await
         }
+        pub async fn retry_run_with(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RetryRunWithRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RetryRunWithResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/millrace.v1.Runs/RetryRunWith",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("millrace.v1.Runs", "RetryRunWith"));
+            self.inner.unary(req, path, codec).await
+        }
+        pub async fn delete_run(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DeleteRunRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteRunResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/millrace.v1.Runs/DeleteRun",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("millrace.v1.Runs", "DeleteRun"));
+            self.inner.unary(req, path, codec).await
+        }
         pub async fn list_runs(
             &mut self,
             request: impl tonic::IntoRequest<super::ListRunsRequest>,
@@ -3918,6 +3966,30 @@ pub mod runs_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("millrace.v1.Runs", "RetryRuns"));
+            self.inner.unary(req, path, codec).await
+        }
+        pub async fn delete_runs(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DeleteRunsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteRunsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/millrace.v1.Runs/DeleteRuns",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("millrace.v1.Runs", "DeleteRuns"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn send_to_run(

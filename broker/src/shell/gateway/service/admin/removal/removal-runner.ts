@@ -112,12 +112,16 @@ export class RemovalRunner {
     return new Map(reports.map((report) => [report.partitionId, report]));
   }
 
-  /** Each partition has a history of its own, which goes with it. */
+  /** Each partition has a history and failed runs of its own, which go with it. */
   async #historyWait(open: OpenRemoval, reports: ReadonlyMap<number, LeaderRemovalReport>): Promise<string | undefined> {
     const { readModel, cluster } = this.#parts.gateway;
     const history = readModel?.();
-    if (history === undefined || !keepsHistory(open)) return undefined;
+    if (!keepsHistory(open)) return undefined;
     const ids = idsBetween(open.partitionCount + 1, open.previousCount);
+    const failed = ids.reduce((sum, id) => sum + (reports.get(id)?.failedRuns ?? 0), 0);
+    if (failed > 0)
+      return `the partitions keep failed runs (${failed}) until they are retried, deleted or expire; --drop-history gives them up`;
+    if (history === undefined) return undefined;
     const after = ids.map((id) => ({
       partitionId: partitionNumber(cluster.clusterId, id),
       position: BigInt(reports.get(id)?.processedPosition ?? 0),

@@ -60,7 +60,7 @@ class RunTags(_message.Message):
     def __init__(self, values: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class EnqueueJobRequest(_message.Message):
-    __slots__ = ("type", "variables", "tenant_id", "request_id", "id", "keep_id_ms", "delay_ms", "debounce_ms", "options", "request_part", "if_exists", "at_ms", "tags", "sequence", "debounce_max_ms", "queue")
+    __slots__ = ("type", "variables", "tenant_id", "request_id", "id", "keep_id_ms", "delay_ms", "debounce_ms", "options", "request_part", "if_exists", "at_ms", "tags", "sequence", "debounce_max_ms", "queue", "lasting_request", "caller_job_key", "caller_lease_token")
     TYPE_FIELD_NUMBER: _ClassVar[int]
     VARIABLES_FIELD_NUMBER: _ClassVar[int]
     TENANT_ID_FIELD_NUMBER: _ClassVar[int]
@@ -77,6 +77,9 @@ class EnqueueJobRequest(_message.Message):
     SEQUENCE_FIELD_NUMBER: _ClassVar[int]
     DEBOUNCE_MAX_MS_FIELD_NUMBER: _ClassVar[int]
     QUEUE_FIELD_NUMBER: _ClassVar[int]
+    LASTING_REQUEST_FIELD_NUMBER: _ClassVar[int]
+    CALLER_JOB_KEY_FIELD_NUMBER: _ClassVar[int]
+    CALLER_LEASE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     type: str
     variables: str
     tenant_id: str
@@ -93,7 +96,10 @@ class EnqueueJobRequest(_message.Message):
     sequence: str
     debounce_max_ms: int
     queue: str
-    def __init__(self, type: _Optional[str] = ..., variables: _Optional[str] = ..., tenant_id: _Optional[str] = ..., request_id: _Optional[str] = ..., id: _Optional[str] = ..., keep_id_ms: _Optional[int] = ..., delay_ms: _Optional[int] = ..., debounce_ms: _Optional[int] = ..., options: _Optional[_Union[JobOptions, _Mapping]] = ..., request_part: _Optional[int] = ..., if_exists: _Optional[_Union[IfExists, str]] = ..., at_ms: _Optional[int] = ..., tags: _Optional[_Union[RunTags, _Mapping]] = ..., sequence: _Optional[str] = ..., debounce_max_ms: _Optional[int] = ..., queue: _Optional[str] = ...) -> None: ...
+    lasting_request: bool
+    caller_job_key: int
+    caller_lease_token: str
+    def __init__(self, type: _Optional[str] = ..., variables: _Optional[str] = ..., tenant_id: _Optional[str] = ..., request_id: _Optional[str] = ..., id: _Optional[str] = ..., keep_id_ms: _Optional[int] = ..., delay_ms: _Optional[int] = ..., debounce_ms: _Optional[int] = ..., options: _Optional[_Union[JobOptions, _Mapping]] = ..., request_part: _Optional[int] = ..., if_exists: _Optional[_Union[IfExists, str]] = ..., at_ms: _Optional[int] = ..., tags: _Optional[_Union[RunTags, _Mapping]] = ..., sequence: _Optional[str] = ..., debounce_max_ms: _Optional[int] = ..., queue: _Optional[str] = ..., lasting_request: bool = ..., caller_job_key: _Optional[int] = ..., caller_lease_token: _Optional[str] = ...) -> None: ...
 
 class EnqueueJobResponse(_message.Message):
     __slots__ = ("process_instance_key", "repeated", "positions", "stopped")

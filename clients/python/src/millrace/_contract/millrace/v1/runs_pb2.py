@@ -26,59 +26,71 @@ from millrace._contract.millrace.v1 import jobs_pb2 as millrace_dot_v1_dot_jobs_
 from millrace._contract.millrace.v1 import journal_pb2 as millrace_dot_v1_dot_journal__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16millrace/v1/runs.proto\x12\x0bmillrace.v1\x1a\x16millrace/v1/jobs.proto\x1a\x19millrace/v1/journal.proto\"[\n\x06RunRef\x12\x10\n\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n\ttenant_id\x18\x04 \x01(\tR\x08tenantId\"\xce\x06\n\x03Run\x12\x10\n\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n\ttenant_id\x18\x04 \x01(\tR\x08tenantId\x12+\n\x05state\x18\x05 \x01(\x0e\x32\x15.millrace.v1.RunStateR\x05state\x12\x18\n\x07\x61ttempt\x18\x06 \x01(\x05R\x07\x61ttempt\x12\x12\n\x04tags\x18\x07 \x03(\tR\x04tags\x12\x1a\n\x08sequence\x18\x08 \x01(\tR\x08sequence\x12\x19\n\x05input\x18\t \x01(\tH\x00R\x05input\x88\x01\x01\x12\x1b\n\x06result\x18\n \x01(\tH\x01R\x06result\x88\x01\x01\x12\x19\n\x05\x65rror\x18\x0b \x01(\tH\x02R\x05\x65rror\x88\x01\x01\x12!\n\x0chas_incident\x18\x0c \x01(\x08R\x0bhasIncident\x12\x39\n\x08progress\x18\r \x01(\x0b\x32\x18.millrace.v1.RunProgressH\x03R\x08progress\x88\x01\x01\x12)\n\x0e\x65nqueued_at_ms\x18\x0e \x01(\x03H\x04R\x0c\x65nqueuedAtMs\x88\x01\x01\x12\x1f\n\tdue_at_ms\x18\x0f \x01(\x03H\x05R\x07\x64ueAtMs\x88\x01\x01\x12#\n\x0b\x65nded_at_ms\x18\x10 \x01(\x03H\x06R\tendedAtMs\x88\x01\x01\x12\'\n\rchanged_at_ms\x18\x11 \x01(\x03H\x07R\x0b\x63hangedAtMs\x88\x01\x01\x12\"\n\ncaller_key\x18\x12 \x01(\x03H\x08R\tcallerKey\x88\x01\x01\x12\x19\n\x05queue\x18\x13 \x01(\tH\tR\x05queue\x88\x01\x01\x12\x1d\n\x07undoing\x18\x14 \x01(\x08H\nR\x07undoing\x88\x01\x01\x12,\n\x0funread_messages\x18\x15 \x01(\x05H\x0bR\x0eunreadMessages\x88\x01\x01\x42\x08\n\x06_inputB\t\n\x07_resultB\x08\n\x06_errorB\x0b\n\t_progressB\x11\n\x0f_enqueued_at_msB\x0c\n\n_due_at_msB\x0e\n\x0c_ended_at_msB\x10\n\x0e_changed_at_msB\r\n\x0b_caller_keyB\x08\n\x06_queueB\n\n\x08_undoingB\x12\n\x10_unread_messages\"v\n\x0bRunProgress\x12\x17\n\x04\x64one\x18\x01 \x01(\x03H\x00R\x04\x64one\x88\x01\x01\x12\x13\n\x02of\x18\x02 \x01(\x03H\x01R\x02of\x88\x01\x01\x12\x1d\n\x07message\x18\x03 \x01(\tH\x02R\x07message\x88\x01\x01\x42\x07\n\x05_doneB\x05\n\x03_ofB\n\n\x08_message\"\xd6\x01\n\tRunFilter\x12\x14\n\x05types\x18\x01 \x03(\tR\x05types\x12-\n\x06states\x18\x02 \x03(\x0e\x32\x15.millrace.v1.RunStateR\x06states\x12\x12\n\x04tags\x18\x03 \x03(\tR\x04tags\x12 \n\tbefore_ms\x18\x04 \x01(\x03H\x00R\x08\x62\x65\x66oreMs\x88\x01\x01\x12\x1b\n\ttenant_id\x18\x05 \x01(\tR\x08tenantId\x12\x19\n\x05queue\x18\x06 \x01(\tH\x01R\x05queue\x88\x01\x01\x42\x0c\n\n_before_msB\x08\n\x06_queue\"6\n\rGetRunRequest\x12%\n\x03ref\x18\x01 \x01(\x0b\x32\x13.millrace.v1.RunRefR\x03ref\"A\n\x0eGetRunResponse\x12\'\n\x03run\x18\x01 \x01(\x0b\x32\x10.millrace.v1.RunH\x00R\x03run\x88\x01\x01\x42\x06\n\x04_run\"9\n\x10\x43\x61ncelRunRequest\x12%\n\x03ref\x18\x01 \x01(\x0b\x32\x13.millrace.v1.RunRefR\x03ref\"D\n\x11\x43\x61ncelRunResponse\x12\'\n\x03run\x18\x01 \x01(\x0b\x32\x10.millrace.v1.RunH\x00R\x03run\x88\x01\x01\x42\x06\n\x04_run\"U\n\x0fRetryRunRequest\x12%\n\x03ref\x18\x01 \x01(\x0b\x32\x13.millrace.v1.RunRefR\x03ref\x12\x1b\n\tfrom_step\x18\x02 \x01(\tR\x08\x66romStep\"6\n\x10RetryRunResponse\x12\"\n\x03run\x18\x01 \x01(\x0b\x32\x10.millrace.v1.RunR\x03run\"\xc1\x01\n\x0fListRunsRequest\x12.\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x16.millrace.v1.RunFilterR\x06\x66ilter\x12\x1b\n\tpage_size\x18\x02 \x01(\x05R\x08pageSize\x12\x1d\n\npage_token\x18\x03 \x01(\tR\tpageToken\x12-\n\x10\x63hanged_since_ms\x18\x04 \x01(\x03H\x00R\x0e\x63hangedSinceMs\x88\x01\x01\x42\x13\n\x11_changed_since_ms\"`\n\x10ListRunsResponse\x12$\n\x04runs\x18\x01 \x03(\x0b\x32\x10.millrace.v1.RunR\x04runs\x12&\n\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"B\n\x10\x43ountRunsRequest\x12.\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x16.millrace.v1.RunFilterR\x06\x66ilter\"\xeb\x01\n\x11\x43ountRunsResponse\x12\x18\n\x07\x64\x65layed\x18\x01 \x01(\x03R\x07\x64\x65layed\x12\x18\n\x07waiting\x18\x02 \x01(\x03R\x07waiting\x12\x18\n\x07running\x18\x03 \x01(\x03R\x07running\x12\x1a\n\x08sleeping\x18\x04 \x01(\x03R\x08sleeping\x12\x1a\n\x08retrying\x18\x05 \x01(\x03R\x08retrying\x12\x1c\n\tcompleted\x18\x06 \x01(\x03R\tcompleted\x12\x16\n\x06\x66\x61iled\x18\x07 \x01(\x03R\x06\x66\x61iled\x12\x1a\n\x08\x63\x61nceled\x18\x08 \x01(\x03R\x08\x63\x61nceled\"\x7f\n\x11\x43\x61ncelRunsRequest\x12.\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x16.millrace.v1.RunFilterR\x06\x66ilter\x12\x1d\n\npage_token\x18\x02 \x01(\tR\tpageToken\x12\x1b\n\tpage_size\x18\x03 \x01(\rR\x08pageSize\"l\n\x12\x43\x61ncelRunsResponse\x12\x14\n\x05\x63ount\x18\x01 \x01(\x05R\x05\x63ount\x12\x18\n\x07skipped\x18\x02 \x01(\x05R\x07skipped\x12&\n\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"~\n\x10RetryRunsRequest\x12.\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x16.millrace.v1.RunFilterR\x06\x66ilter\x12\x1d\n\npage_token\x18\x02 \x01(\tR\tpageToken\x12\x1b\n\tpage_size\x18\x03 \x01(\rR\x08pageSize\"k\n\x11RetryRunsResponse\x12\x14\n\x05\x63ount\x18\x01 \x01(\x05R\x05\x63ount\x12\x18\n\x07skipped\x18\x02 \x01(\x05R\x07skipped\x12&\n\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xd3\x01\n\x10SendToRunRequest\x12%\n\x03ref\x18\x01 \x01(\x0b\x32\x13.millrace.v1.RunRefR\x03ref\x12\x12\n\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n\x04\x64\x61ta\x18\x03 \x01(\tR\x04\x64\x61ta\x12\x1d\n\nrequest_id\x18\x04 \x01(\tR\trequestId\x12\x42\n\nor_enqueue\x18\x05 \x01(\x0b\x32\x1e.millrace.v1.EnqueueJobRequestH\x00R\torEnqueue\x88\x01\x01\x42\r\n\x0b_or_enqueue\"A\n\x11SendToRunResponse\x12\x10\n\x03key\x18\x01 \x01(\x03R\x03key\x12\x1a\n\x08\x65nqueued\x18\x02 \x01(\x08R\x08\x65nqueued\"=\n\x14GetRunJournalRequest\x12%\n\x03ref\x18\x01 \x01(\x0b\x32\x13.millrace.v1.RunRefR\x03ref\"\x83\x01\n\x15GetRunJournalResponse\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1c\n\tvariables\x18\x02 \x01(\tR\tvariables\x12\x33\n\x07journal\x18\x03 \x01(\x0b\x32\x19.millrace.v1.JournalStateR\x07journal*\xe1\x01\n\x08RunState\x12\x19\n\x15RUN_STATE_UNSPECIFIED\x10\x00\x12\x15\n\x11RUN_STATE_DELAYED\x10\x01\x12\x15\n\x11RUN_STATE_WAITING\x10\x02\x12\x15\n\x11RUN_STATE_RUNNING\x10\x03\x12\x16\n\x12RUN_STATE_SLEEPING\x10\x04\x12\x16\n\x12RUN_STATE_RETRYING\x10\x05\x12\x17\n\x13RUN_STATE_COMPLETED\x10\x06\x12\x14\n\x10RUN_STATE_FAILED\x10\x07\x12\x16\n\x12RUN_STATE_CANCELED\x10\x08\x32\xb2\x05\n\x04Runs\x12\x41\n\x06GetRun\x12\x1a.millrace.v1.GetRunRequest\x1a\x1b.millrace.v1.GetRunResponse\x12J\n\tCancelRun\x12\x1d.millrace.v1.CancelRunRequest\x1a\x1e.millrace.v1.CancelRunResponse\x12G\n\x08RetryRun\x12\x1c.millrace.v1.RetryRunRequest\x1a\x1d.millrace.v1.RetryRunResponse\x12G\n\x08ListRuns\x12\x1c.millrace.v1.ListRunsRequest\x1a\x1d.millrace.v1.ListRunsResponse\x12J\n\tCountRuns\x12\x1d.millrace.v1.CountRunsRequest\x1a\x1e.millrace.v1.CountRunsResponse\x12M\n\nCancelRuns\x12\x1e.millrace.v1.CancelRunsRequest\x1a\x1f.millrace.v1.CancelRunsResponse\x12J\n\tRetryRuns\x12\x1d.millrace.v1.RetryRunsRequest\x1a\x1e.millrace.v1.RetryRunsResponse\x12J\n\tSendToRun\x12\x1d.millrace.v1.SendToRunRequest\x1a\x1e.millrace.v1.SendToRunResponse\x12V\n\rGetRunJournal\x12!.millrace.v1.GetRunJournalRequest\x1a\".millrace.v1.GetRunJournalResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16millrace/v1/runs.proto\x12\x0bmillrace.v1\x1a\x16millrace/v1/jobs.proto\x1a\x19millrace/v1/journal.proto\"[\n\x06RunRef\x12\x10\n\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n\ttenant_id\x18\x04 \x01(\tR\x08tenantId\"\x89\x07\n\x03Run\x12\x10\n\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n\ttenant_id\x18\x04 \x01(\tR\x08tenantId\x12+\n\x05state\x18\x05 \x01(\x0e\x32\x15.millrace.v1.RunStateR\x05state\x12\x18\n\x07\x61ttempt\x18\x06 \x01(\x05R\x07\x61ttempt\x12\x12\n\x04tags\x18\x07 \x03(\tR\x04tags\x12\x1a\n\x08sequence\x18\x08 \x01(\tR\x08sequence\x12\x19\n\x05input\x18\t \x01(\tH\x00R\x05input\x88\x01\x01\x12\x1b\n\x06result\x18\n \x01(\tH\x01R\x06result\x88\x01\x01\x12\x19\n\x05\x65rror\x18\x0b \x01(\tH\x02R\x05\x65rror\x88\x01\x01\x12!\n\x0chas_incident\x18\x0c \x01(\x08R\x0bhasIncident\x12\x39\n\x08progress\x18\r \x01(\x0b\x32\x18.millrace.v1.RunProgressH\x03R\x08progress\x88\x01\x01\x12)\n\x0e\x65nqueued_at_ms\x18\x0e \x01(\x03H\x04R\x0c\x65nqueuedAtMs\x88\x01\x01\x12\x1f\n\tdue_at_ms\x18\x0f \x01(\x03H\x05R\x07\x64ueAtMs\x88\x01\x01\x12#\n\x0b\x65nded_at_ms\x18\x10 \x01(\x03H\x06R\tendedAtMs\x88\x01\x01\x12\'\n\rchanged_at_ms\x18\x11 \x01(\x03H\x07R\x0b\x63hangedAtMs\x88\x01\x01\x12\"\n\ncaller_key\x18\x12 \x01(\x03H\x08R\tcallerKey\x88\x01\x01\x12\x19\n\x05queue\x18\x13 \x01(\tH\tR\x05queue\x88\x01\x01\x12\x1d\n\x07undoing\x18\x14 \x01(\x08H\nR\x07undoing\x88\x01\x01\x12,\n\x0funread_messages\x18\x15 \x01(\x05H\x0bR\x0eunreadMessages\x88\x01\x01\x12\'\n\rstarted_at_ms\x18\x16 \x01(\x03H\x0cR\x0bstartedAtMs\x88\x01\x01\x42\x08\n\x06_inputB\t\n\x07_resultB\x08\n\x06_errorB\x0b\n\t_progressB\x11\n\x0f_enqueued_at_msB\x0c\n\n_due_at_msB\x0e\n\x0c_ended_at_msB\x10\n\x0e_changed_at_msB\r\n\x0b_caller_keyB\x08\n\x06_queueB\n\n\x08_undoingB\x12\n\x10_unread_messagesB\x10\n\x0e_started_at_ms\"v\n\x0bRunProgress\x12\x17\n\x04\x64one\x18\x01 \x01(\x03H\x00R\x04\x64one\x88\x01\x01\x12\x13\n\x02of\x18\x02 \x01(\x03H\x01R\x02of\x88\x01\x01\x12\x1d\n\x07message\x18\x03 \x01(\tH\x02R\x07message\x88\x01\x01\x42\x07\n\x05_doneB\x05\n\x03_ofB\n\n\x08_message\"\xd6\x01\n\tRunFilter\x12\x14\n\x05types\x18\x01 \x03(\tR\x05types\x12-\n\x06states\x18\x02 \x03(\x0e\x32\x15.millrace.v1.RunStateR\x06states\x12\x12\n\x04tags\x18\x03 \x03(\tR\x04tags\x12 \n\tbefore_ms\x18\x04 \x01(\x03H\x00R\x08\x62\x65\x66oreMs\x88\x01\x01\x12\x1b\n\ttenant_id\x18\x05 \x01(\tR\x08tenantId\x12\x19\n\x05queue\x18\x06 \x01(\tH\x01R\x05queue\x88\x01\x01\x42\x0c\n\n_before_msB\x08\n\x06_queue\"6\n\rGetRunRequest\x12%\n\x03ref\x18\x01 \x01(\x0b\x32\x13.millrace.v1.RunRefR\x03ref\"A\n\x0eGetRunResponse\x12\'\n\x03run\x18\x01 \x01(\x0b\x32\x10.millrace.v1.RunH\x00R\x03run\x88\x01\x01\x42\x06\n\x04_run\"9\n\x10\x43\x61ncelRunRequest\x12%\n\x03ref\x18\x01 \x01(\x0b\x32\x13.millrace.v1.RunRefR\x03ref\"D\n\x11\x43\x61ncelRunResponse\x12\'\n\x03run\x18\x01 \x01(\x0b\x32\x10.millrace.v1.RunH\x00R\x03run\x88\x01\x01\x42\x06\n\x04_run\"U\n\x0fRetryRunRequest\x12%\n\x03ref\x18\x01 \x01(\x0b\x32\x13.millrace.v1.RunRefR\x03ref\x12\x1b\n\tfrom_step\x18\x02 \x01(\tR\x08\x66romStep\"6\n\x10RetryRunResponse\x12\"\n\x03run\x18\x01 \x01(\x0b\x32\x10.millrace.v1.RunR\x03run\"\xb2\x01\n\x13RetryRunWithRequest\x12%\n\x03ref\x18\x01 \x01(\x0b\x32\x13.millrace.v1.RunRefR\x03ref\x12\x1b\n\tfrom_step\x18\x02 \x01(\tR\x08\x66romStep\x12\x19\n\x05input\x18\x03 \x01(\tH\x00R\x05input\x88\x01\x01\x12\x32\n\tif_states\x18\x04 \x03(\x0e\x32\x15.millrace.v1.RunStateR\x08ifStatesB\x08\n\x06_input\":\n\x14RetryRunWithResponse\x12\"\n\x03run\x18\x01 \x01(\x0b\x32\x10.millrace.v1.RunR\x03run\"9\n\x10\x44\x65leteRunRequest\x12%\n\x03ref\x18\x01 \x01(\x0b\x32\x13.millrace.v1.RunRefR\x03ref\"-\n\x11\x44\x65leteRunResponse\x12\x18\n\x07\x64\x65leted\x18\x01 \x01(\x08R\x07\x64\x65leted\"\xf1\x01\n\x0fListRunsRequest\x12.\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x16.millrace.v1.RunFilterR\x06\x66ilter\x12\x1b\n\tpage_size\x18\x02 \x01(\x05R\x08pageSize\x12\x1d\n\npage_token\x18\x03 \x01(\tR\tpageToken\x12-\n\x10\x63hanged_since_ms\x18\x04 \x01(\x03H\x00R\x0e\x63hangedSinceMs\x88\x01\x01\x12 \n\twith_data\x18\x05 \x01(\x08H\x01R\x08withData\x88\x01\x01\x42\x13\n\x11_changed_since_msB\x0c\n\n_with_data\"`\n\x10ListRunsResponse\x12$\n\x04runs\x18\x01 \x03(\x0b\x32\x10.millrace.v1.RunR\x04runs\x12&\n\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"B\n\x10\x43ountRunsRequest\x12.\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x16.millrace.v1.RunFilterR\x06\x66ilter\"\xeb\x01\n\x11\x43ountRunsResponse\x12\x18\n\x07\x64\x65layed\x18\x01 \x01(\x03R\x07\x64\x65layed\x12\x18\n\x07waiting\x18\x02 \x01(\x03R\x07waiting\x12\x18\n\x07running\x18\x03 \x01(\x03R\x07running\x12\x1a\n\x08sleeping\x18\x04 \x01(\x03R\x08sleeping\x12\x1a\n\x08retrying\x18\x05 \x01(\x03R\x08retrying\x12\x1c\n\tcompleted\x18\x06 \x01(\x03R\tcompleted\x12\x16\n\x06\x66\x61iled\x18\x07 \x01(\x03R\x06\x66\x61iled\x12\x1a\n\x08\x63\x61nceled\x18\x08 \x01(\x03R\x08\x63\x61nceled\"\x7f\n\x11\x43\x61ncelRunsRequest\x12.\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x16.millrace.v1.RunFilterR\x06\x66ilter\x12\x1d\n\npage_token\x18\x02 \x01(\tR\tpageToken\x12\x1b\n\tpage_size\x18\x03 \x01(\rR\x08pageSize\"l\n\x12\x43\x61ncelRunsResponse\x12\x14\n\x05\x63ount\x18\x01 \x01(\x05R\x05\x63ount\x12\x18\n\x07skipped\x18\x02 \x01(\x05R\x07skipped\x12&\n\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"~\n\x10RetryRunsRequest\x12.\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x16.millrace.v1.RunFilterR\x06\x66ilter\x12\x1d\n\npage_token\x18\x02 \x01(\tR\tpageToken\x12\x1b\n\tpage_size\x18\x03 \x01(\rR\x08pageSize\"k\n\x11RetryRunsResponse\x12\x14\n\x05\x63ount\x18\x01 \x01(\x05R\x05\x63ount\x12\x18\n\x07skipped\x18\x02 \x01(\x05R\x07skipped\x12&\n\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\x7f\n\x11\x44\x65leteRunsRequest\x12.\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x16.millrace.v1.RunFilterR\x06\x66ilter\x12\x1d\n\npage_token\x18\x02 \x01(\tR\tpageToken\x12\x1b\n\tpage_size\x18\x03 \x01(\rR\x08pageSize\"l\n\x12\x44\x65leteRunsResponse\x12\x14\n\x05\x63ount\x18\x01 \x01(\x05R\x05\x63ount\x12\x18\n\x07skipped\x18\x02 \x01(\x05R\x07skipped\x12&\n\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xd3\x01\n\x10SendToRunRequest\x12%\n\x03ref\x18\x01 \x01(\x0b\x32\x13.millrace.v1.RunRefR\x03ref\x12\x12\n\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n\x04\x64\x61ta\x18\x03 \x01(\tR\x04\x64\x61ta\x12\x1d\n\nrequest_id\x18\x04 \x01(\tR\trequestId\x12\x42\n\nor_enqueue\x18\x05 \x01(\x0b\x32\x1e.millrace.v1.EnqueueJobRequestH\x00R\torEnqueue\x88\x01\x01\x42\r\n\x0b_or_enqueue\"A\n\x11SendToRunResponse\x12\x10\n\x03key\x18\x01 \x01(\x03R\x03key\x12\x1a\n\x08\x65nqueued\x18\x02 \x01(\x08R\x08\x65nqueued\"=\n\x14GetRunJournalRequest\x12%\n\x03ref\x18\x01 \x01(\x0b\x32\x13.millrace.v1.RunRefR\x03ref\"\x83\x01\n\x15GetRunJournalResponse\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1c\n\tvariables\x18\x02 \x01(\tR\tvariables\x12\x33\n\x07journal\x18\x03 \x01(\x0b\x32\x19.millrace.v1.JournalStateR\x07journal*\xe1\x01\n\x08RunState\x12\x19\n\x15RUN_STATE_UNSPECIFIED\x10\x00\x12\x15\n\x11RUN_STATE_DELAYED\x10\x01\x12\x15\n\x11RUN_STATE_WAITING\x10\x02\x12\x15\n\x11RUN_STATE_RUNNING\x10\x03\x12\x16\n\x12RUN_STATE_SLEEPING\x10\x04\x12\x16\n\x12RUN_STATE_RETRYING\x10\x05\x12\x17\n\x13RUN_STATE_COMPLETED\x10\x06\x12\x14\n\x10RUN_STATE_FAILED\x10\x07\x12\x16\n\x12RUN_STATE_CANCELED\x10\x08\x32\xa2\x07\n\x04Runs\x12\x41\n\x06GetRun\x12\x1a.millrace.v1.GetRunRequest\x1a\x1b.millrace.v1.GetRunResponse\x12J\n\tCancelRun\x12\x1d.millrace.v1.CancelRunRequest\x1a\x1e.millrace.v1.CancelRunResponse\x12G\n\x08RetryRun\x12\x1c.millrace.v1.RetryRunRequest\x1a\x1d.millrace.v1.RetryRunResponse\x12S\n\x0cRetryRunWith\x12 .millrace.v1.RetryRunWithRequest\x1a!.millrace.v1.RetryRunWithResponse\x12J\n\tDeleteRun\x12\x1d.millrace.v1.DeleteRunRequest\x1a\x1e.millrace.v1.DeleteRunResponse\x12G\n\x08ListRuns\x12\x1c.millrace.v1.ListRunsRequest\x1a\x1d.millrace.v1.ListRunsResponse\x12J\n\tCountRuns\x12\x1d.millrace.v1.CountRunsRequest\x1a\x1e.millrace.v1.CountRunsResponse\x12M\n\nCancelRuns\x12\x1e.millrace.v1.CancelRunsRequest\x1a\x1f.millrace.v1.CancelRunsResponse\x12J\n\tRetryRuns\x12\x1d.millrace.v1.RetryRunsRequest\x1a\x1e.millrace.v1.RetryRunsResponse\x12M\n\nDeleteRuns\x12\x1e.millrace.v1.DeleteRunsRequest\x1a\x1f.millrace.v1.DeleteRunsResponse\x12J\n\tSendToRun\x12\x1d.millrace.v1.SendToRunRequest\x1a\x1e.millrace.v1.SendToRunResponse\x12V\n\rGetRunJournal\x12!.millrace.v1.GetRunJournalRequest\x1a\".millrace.v1.GetRunJournalResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'millrace.v1.runs_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_RUNSTATE']._serialized_start=3319
-  _globals['_RUNSTATE']._serialized_end=3544
+  _globals['_RUNSTATE']._serialized_start=4012
+  _globals['_RUNSTATE']._serialized_end=4237
   _globals['_RUNREF']._serialized_start=90
   _globals['_RUNREF']._serialized_end=181
   _globals['_RUN']._serialized_start=184
-  _globals['_RUN']._serialized_end=1030
-  _globals['_RUNPROGRESS']._serialized_start=1032
-  _globals['_RUNPROGRESS']._serialized_end=1150
-  _globals['_RUNFILTER']._serialized_start=1153
-  _globals['_RUNFILTER']._serialized_end=1367
-  _globals['_GETRUNREQUEST']._serialized_start=1369
-  _globals['_GETRUNREQUEST']._serialized_end=1423
-  _globals['_GETRUNRESPONSE']._serialized_start=1425
-  _globals['_GETRUNRESPONSE']._serialized_end=1490
-  _globals['_CANCELRUNREQUEST']._serialized_start=1492
-  _globals['_CANCELRUNREQUEST']._serialized_end=1549
-  _globals['_CANCELRUNRESPONSE']._serialized_start=1551
-  _globals['_CANCELRUNRESPONSE']._serialized_end=1619
-  _globals['_RETRYRUNREQUEST']._serialized_start=1621
-  _globals['_RETRYRUNREQUEST']._serialized_end=1706
-  _globals['_RETRYRUNRESPONSE']._serialized_start=1708
-  _globals['_RETRYRUNRESPONSE']._serialized_end=1762
-  _globals['_LISTRUNSREQUEST']._serialized_start=1765
-  _globals['_LISTRUNSREQUEST']._serialized_end=1958
-  _globals['_LISTRUNSRESPONSE']._serialized_start=1960
-  _globals['_LISTRUNSRESPONSE']._serialized_end=2056
-  _globals['_COUNTRUNSREQUEST']._serialized_start=2058
-  _globals['_COUNTRUNSREQUEST']._serialized_end=2124
-  _globals['_COUNTRUNSRESPONSE']._serialized_start=2127
-  _globals['_COUNTRUNSRESPONSE']._serialized_end=2362
-  _globals['_CANCELRUNSREQUEST']._serialized_start=2364
-  _globals['_CANCELRUNSREQUEST']._serialized_end=2491
-  _globals['_CANCELRUNSRESPONSE']._serialized_start=2493
-  _globals['_CANCELRUNSRESPONSE']._serialized_end=2601
-  _globals['_RETRYRUNSREQUEST']._serialized_start=2603
-  _globals['_RETRYRUNSREQUEST']._serialized_end=2729
-  _globals['_RETRYRUNSRESPONSE']._serialized_start=2731
-  _globals['_RETRYRUNSRESPONSE']._serialized_end=2838
-  _globals['_SENDTORUNREQUEST']._serialized_start=2841
-  _globals['_SENDTORUNREQUEST']._serialized_end=3052
-  _globals['_SENDTORUNRESPONSE']._serialized_start=3054
-  _globals['_SENDTORUNRESPONSE']._serialized_end=3119
-  _globals['_GETRUNJOURNALREQUEST']._serialized_start=3121
-  _globals['_GETRUNJOURNALREQUEST']._serialized_end=3182
-  _globals['_GETRUNJOURNALRESPONSE']._serialized_start=3185
-  _globals['_GETRUNJOURNALRESPONSE']._serialized_end=3316
-  _globals['_RUNS']._serialized_start=3547
-  _globals['_RUNS']._serialized_end=4237
+  _globals['_RUN']._serialized_end=1089
+  _globals['_RUNPROGRESS']._serialized_start=1091
+  _globals['_RUNPROGRESS']._serialized_end=1209
+  _globals['_RUNFILTER']._serialized_start=1212
+  _globals['_RUNFILTER']._serialized_end=1426
+  _globals['_GETRUNREQUEST']._serialized_start=1428
+  _globals['_GETRUNREQUEST']._serialized_end=1482
+  _globals['_GETRUNRESPONSE']._serialized_start=1484
+  _globals['_GETRUNRESPONSE']._serialized_end=1549
+  _globals['_CANCELRUNREQUEST']._serialized_start=1551
+  _globals['_CANCELRUNREQUEST']._serialized_end=1608
+  _globals['_CANCELRUNRESPONSE']._serialized_start=1610
+  _globals['_CANCELRUNRESPONSE']._serialized_end=1678
+  _globals['_RETRYRUNREQUEST']._serialized_start=1680
+  _globals['_RETRYRUNREQUEST']._serialized_end=1765
+  _globals['_RETRYRUNRESPONSE']._serialized_start=1767
+  _globals['_RETRYRUNRESPONSE']._serialized_end=1821
+  _globals['_RETRYRUNWITHREQUEST']._serialized_start=1824
+  _globals['_RETRYRUNWITHREQUEST']._serialized_end=2002
+  _globals['_RETRYRUNWITHRESPONSE']._serialized_start=2004
+  _globals['_RETRYRUNWITHRESPONSE']._serialized_end=2062
+  _globals['_DELETERUNREQUEST']._serialized_start=2064
+  _globals['_DELETERUNREQUEST']._serialized_end=2121
+  _globals['_DELETERUNRESPONSE']._serialized_start=2123
+  _globals['_DELETERUNRESPONSE']._serialized_end=2168
+  _globals['_LISTRUNSREQUEST']._serialized_start=2171
+  _globals['_LISTRUNSREQUEST']._serialized_end=2412
+  _globals['_LISTRUNSRESPONSE']._serialized_start=2414
+  _globals['_LISTRUNSRESPONSE']._serialized_end=2510
+  _globals['_COUNTRUNSREQUEST']._serialized_start=2512
+  _globals['_COUNTRUNSREQUEST']._serialized_end=2578
+  _globals['_COUNTRUNSRESPONSE']._serialized_start=2581
+  _globals['_COUNTRUNSRESPONSE']._serialized_end=2816
+  _globals['_CANCELRUNSREQUEST']._serialized_start=2818
+  _globals['_CANCELRUNSREQUEST']._serialized_end=2945
+  _globals['_CANCELRUNSRESPONSE']._serialized_start=2947
+  _globals['_CANCELRUNSRESPONSE']._serialized_end=3055
+  _globals['_RETRYRUNSREQUEST']._serialized_start=3057
+  _globals['_RETRYRUNSREQUEST']._serialized_end=3183
+  _globals['_RETRYRUNSRESPONSE']._serialized_start=3185
+  _globals['_RETRYRUNSRESPONSE']._serialized_end=3292
+  _globals['_DELETERUNSREQUEST']._serialized_start=3294
+  _globals['_DELETERUNSREQUEST']._serialized_end=3421
+  _globals['_DELETERUNSRESPONSE']._serialized_start=3423
+  _globals['_DELETERUNSRESPONSE']._serialized_end=3531
+  _globals['_SENDTORUNREQUEST']._serialized_start=3534
+  _globals['_SENDTORUNREQUEST']._serialized_end=3745
+  _globals['_SENDTORUNRESPONSE']._serialized_start=3747
+  _globals['_SENDTORUNRESPONSE']._serialized_end=3812
+  _globals['_GETRUNJOURNALREQUEST']._serialized_start=3814
+  _globals['_GETRUNJOURNALREQUEST']._serialized_end=3875
+  _globals['_GETRUNJOURNALRESPONSE']._serialized_start=3878
+  _globals['_GETRUNJOURNALRESPONSE']._serialized_end=4009
+  _globals['_RUNS']._serialized_start=4240
+  _globals['_RUNS']._serialized_end=5170
 # @@protoc_insertion_point(module_scope)

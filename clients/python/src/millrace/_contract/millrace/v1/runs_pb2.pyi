@@ -42,7 +42,7 @@ class RunRef(_message.Message):
     def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ...) -> None: ...
 
 class Run(_message.Message):
-    __slots__ = ("key", "type", "id", "tenant_id", "state", "attempt", "tags", "sequence", "input", "result", "error", "has_incident", "progress", "enqueued_at_ms", "due_at_ms", "ended_at_ms", "changed_at_ms", "caller_key", "queue", "undoing", "unread_messages")
+    __slots__ = ("key", "type", "id", "tenant_id", "state", "attempt", "tags", "sequence", "input", "result", "error", "has_incident", "progress", "enqueued_at_ms", "due_at_ms", "ended_at_ms", "changed_at_ms", "caller_key", "queue", "undoing", "unread_messages", "started_at_ms")
     KEY_FIELD_NUMBER: _ClassVar[int]
     TYPE_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
@@ -64,6 +64,7 @@ class Run(_message.Message):
     QUEUE_FIELD_NUMBER: _ClassVar[int]
     UNDOING_FIELD_NUMBER: _ClassVar[int]
     UNREAD_MESSAGES_FIELD_NUMBER: _ClassVar[int]
+    STARTED_AT_MS_FIELD_NUMBER: _ClassVar[int]
     key: int
     type: str
     id: str
@@ -85,7 +86,8 @@ class Run(_message.Message):
     queue: str
     undoing: bool
     unread_messages: int
-    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., state: _Optional[_Union[RunState, str]] = ..., attempt: _Optional[int] = ..., tags: _Optional[_Iterable[str]] = ..., sequence: _Optional[str] = ..., input: _Optional[str] = ..., result: _Optional[str] = ..., error: _Optional[str] = ..., has_incident: bool = ..., progress: _Optional[_Union[RunProgress, _Mapping]] = ..., enqueued_at_ms: _Optional[int] = ..., due_at_ms: _Optional[int] = ..., ended_at_ms: _Optional[int] = ..., changed_at_ms: _Optional[int] = ..., caller_key: _Optional[int] = ..., queue: _Optional[str] = ..., undoing: bool = ..., unread_messages: _Optional[int] = ...) -> None: ...
+    started_at_ms: int
+    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., state: _Optional[_Union[RunState, str]] = ..., attempt: _Optional[int] = ..., tags: _Optional[_Iterable[str]] = ..., sequence: _Optional[str] = ..., input: _Optional[str] = ..., result: _Optional[str] = ..., error: _Optional[str] = ..., has_incident: bool = ..., progress: _Optional[_Union[RunProgress, _Mapping]] = ..., enqueued_at_ms: _Optional[int] = ..., due_at_ms: _Optional[int] = ..., ended_at_ms: _Optional[int] = ..., changed_at_ms: _Optional[int] = ..., caller_key: _Optional[int] = ..., queue: _Optional[str] = ..., undoing: bool = ..., unread_messages: _Optional[int] = ..., started_at_ms: _Optional[int] = ...) -> None: ...
 
 class RunProgress(_message.Message):
     __slots__ = ("done", "of", "message")
@@ -151,17 +153,49 @@ class RetryRunResponse(_message.Message):
     run: Run
     def __init__(self, run: _Optional[_Union[Run, _Mapping]] = ...) -> None: ...
 
+class RetryRunWithRequest(_message.Message):
+    __slots__ = ("ref", "from_step", "input", "if_states")
+    REF_FIELD_NUMBER: _ClassVar[int]
+    FROM_STEP_FIELD_NUMBER: _ClassVar[int]
+    INPUT_FIELD_NUMBER: _ClassVar[int]
+    IF_STATES_FIELD_NUMBER: _ClassVar[int]
+    ref: RunRef
+    from_step: str
+    input: str
+    if_states: _containers.RepeatedScalarFieldContainer[RunState]
+    def __init__(self, ref: _Optional[_Union[RunRef, _Mapping]] = ..., from_step: _Optional[str] = ..., input: _Optional[str] = ..., if_states: _Optional[_Iterable[_Union[RunState, str]]] = ...) -> None: ...
+
+class RetryRunWithResponse(_message.Message):
+    __slots__ = ("run",)
+    RUN_FIELD_NUMBER: _ClassVar[int]
+    run: Run
+    def __init__(self, run: _Optional[_Union[Run, _Mapping]] = ...) -> None: ...
+
+class DeleteRunRequest(_message.Message):
+    __slots__ = ("ref",)
+    REF_FIELD_NUMBER: _ClassVar[int]
+    ref: RunRef
+    def __init__(self, ref: _Optional[_Union[RunRef, _Mapping]] = ...) -> None: ...
+
+class DeleteRunResponse(_message.Message):
+    __slots__ = ("deleted",)
+    DELETED_FIELD_NUMBER: _ClassVar[int]
+    deleted: bool
+    def __init__(self, deleted: bool = ...) -> None: ...
+
 class ListRunsRequest(_message.Message):
-    __slots__ = ("filter", "page_size", "page_token", "changed_since_ms")
+    __slots__ = ("filter", "page_size", "page_token", "changed_since_ms", "with_data")
     FILTER_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     CHANGED_SINCE_MS_FIELD_NUMBER: _ClassVar[int]
+    WITH_DATA_FIELD_NUMBER: _ClassVar[int]
     filter: RunFilter
     page_size: int
     page_token: str
     changed_since_ms: int
-    def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., changed_since_ms: _Optional[int] = ...) -> None: ...
+    with_data: bool
+    def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., changed_since_ms: _Optional[int] = ..., with_data: bool = ...) -> None: ...
 
 class ListRunsResponse(_message.Message):
     __slots__ = ("runs", "next_page_token")
@@ -228,6 +262,26 @@ class RetryRunsRequest(_message.Message):
     def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., page_token: _Optional[str] = ..., page_size: _Optional[int] = ...) -> None: ...
 
 class RetryRunsResponse(_message.Message):
+    __slots__ = ("count", "skipped", "next_page_token")
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    SKIPPED_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    count: int
+    skipped: int
+    next_page_token: str
+    def __init__(self, count: _Optional[int] = ..., skipped: _Optional[int] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+
+class DeleteRunsRequest(_message.Message):
+    __slots__ = ("filter", "page_token", "page_size")
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    filter: RunFilter
+    page_token: str
+    page_size: int
+    def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., page_token: _Optional[str] = ..., page_size: _Optional[int] = ...) -> None: ...
+
+class DeleteRunsResponse(_message.Message):
     __slots__ = ("count", "skipped", "next_page_token")
     COUNT_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_FIELD_NUMBER: _ClassVar[int]

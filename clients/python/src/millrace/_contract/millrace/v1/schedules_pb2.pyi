@@ -47,7 +47,7 @@ SCHEDULE_RUN_STATE_CANCELED: ScheduleRunState
 SCHEDULE_RUN_STATE_NOT_STARTED: ScheduleRunState
 
 class ScheduleSettings(_message.Message):
-    __slots__ = ("job_type", "job_options", "process_id", "cron", "time_zone", "every_ms", "variables", "overlap", "missed", "jitter_ms", "start_at_ms", "end_at_ms", "start_is_date", "end_is_date", "pause_on_failure", "queue")
+    __slots__ = ("job_type", "job_options", "process_id", "cron", "time_zone", "every_ms", "variables", "overlap", "missed", "jitter_ms", "start_at_ms", "end_at_ms", "start_is_date", "end_is_date", "pause_on_failure", "queue", "tags", "wait_when_suspended")
     JOB_TYPE_FIELD_NUMBER: _ClassVar[int]
     JOB_OPTIONS_FIELD_NUMBER: _ClassVar[int]
     PROCESS_ID_FIELD_NUMBER: _ClassVar[int]
@@ -64,6 +64,8 @@ class ScheduleSettings(_message.Message):
     END_IS_DATE_FIELD_NUMBER: _ClassVar[int]
     PAUSE_ON_FAILURE_FIELD_NUMBER: _ClassVar[int]
     QUEUE_FIELD_NUMBER: _ClassVar[int]
+    TAGS_FIELD_NUMBER: _ClassVar[int]
+    WAIT_WHEN_SUSPENDED_FIELD_NUMBER: _ClassVar[int]
     job_type: str
     job_options: _jobs_pb2.JobOptions
     process_id: str
@@ -80,7 +82,15 @@ class ScheduleSettings(_message.Message):
     end_is_date: bool
     pause_on_failure: bool
     queue: str
-    def __init__(self, job_type: _Optional[str] = ..., job_options: _Optional[_Union[_jobs_pb2.JobOptions, _Mapping]] = ..., process_id: _Optional[str] = ..., cron: _Optional[str] = ..., time_zone: _Optional[str] = ..., every_ms: _Optional[int] = ..., variables: _Optional[str] = ..., overlap: _Optional[_Union[ScheduleOverlap, str]] = ..., missed: _Optional[_Union[ScheduleMissed, str]] = ..., jitter_ms: _Optional[int] = ..., start_at_ms: _Optional[int] = ..., end_at_ms: _Optional[int] = ..., start_is_date: bool = ..., end_is_date: bool = ..., pause_on_failure: bool = ..., queue: _Optional[str] = ...) -> None: ...
+    tags: ScheduleTags
+    wait_when_suspended: bool
+    def __init__(self, job_type: _Optional[str] = ..., job_options: _Optional[_Union[_jobs_pb2.JobOptions, _Mapping]] = ..., process_id: _Optional[str] = ..., cron: _Optional[str] = ..., time_zone: _Optional[str] = ..., every_ms: _Optional[int] = ..., variables: _Optional[str] = ..., overlap: _Optional[_Union[ScheduleOverlap, str]] = ..., missed: _Optional[_Union[ScheduleMissed, str]] = ..., jitter_ms: _Optional[int] = ..., start_at_ms: _Optional[int] = ..., end_at_ms: _Optional[int] = ..., start_is_date: bool = ..., end_is_date: bool = ..., pause_on_failure: bool = ..., queue: _Optional[str] = ..., tags: _Optional[_Union[ScheduleTags, _Mapping]] = ..., wait_when_suspended: bool = ...) -> None: ...
+
+class ScheduleTags(_message.Message):
+    __slots__ = ("values",)
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    values: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, values: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Schedule(_message.Message):
     __slots__ = ("id", "tenant_id", "settings", "is_paused", "next_run_at_ms", "last_run", "waiting", "skipped", "paused_by_run_key")

@@ -1,5 +1,6 @@
 package dev.millrace;
 
+import dev.millrace.contract.v1.IfExists;
 import dev.millrace.contract.v1.JobOptions;
 
 /** The recommended defaults of a year, which one option chooses. */
@@ -31,6 +32,12 @@ enum Edition {
     var given = job.request.build();
     var copy = new NewJob<>(given.getType(), job.input, job.resultType, fill(given.getOptions()));
     copy.request.mergeFrom(given);
+    // The broker has one pending run for AFTER with a debounce, which may take no time.
+    if (given.getDebounceMs() > 0 && !given.hasIfExists()) {
+      copy.request.setIfExists(IfExists.IF_EXISTS_AFTER);
+    } else if (given.getDebounceMs() == 0 && given.getIfExists() == IfExists.IF_EXISTS_AFTER) {
+      copy.request.setDebounceMaxMs(given.getDebounceMaxMs());
+    }
     return copy;
   }
 }

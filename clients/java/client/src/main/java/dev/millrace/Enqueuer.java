@@ -1,5 +1,6 @@
 package dev.millrace;
 
+import dev.millrace.contract.gateway.ActivatedJob;
 import dev.millrace.contract.v1.EnqueueJobRequest;
 import dev.millrace.contract.v1.EnqueueJobResponse;
 import dev.millrace.contract.v1.EnqueueJobsRequest;
@@ -45,9 +46,12 @@ final class Enqueuer {
   }
 
   /** Enqueues for a step, which may run twice. Returns the key of the run. */
-  long enqueueOnce(NewJob<?> job, Step step, Json json, String tenantId) {
+  long enqueueOnce(NewJob<?> job, Step step, Json json, ActivatedJob caller) {
     try {
-      var request = requestOf(job, json, tenantId);
+      var request =
+          requestOf(job, json, caller.getTenantId())
+              .setCallerJobKey(caller.getKey())
+              .setCallerLeaseToken(caller.getJobLeaseToken());
       if (request.hasSequence() || request.hasIfExists()) {
         // No id tells a repeat of these.
         request.setRequestId("step:" + hashOf(step.id()));

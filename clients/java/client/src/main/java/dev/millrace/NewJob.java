@@ -102,7 +102,7 @@ public final class NewJob<O> {
     return this;
   }
 
-  /** Needs an id, and no debounce. Default: {@link IfExists#KEEP}. */
+  /** Needs an id. Only {@link IfExists#AFTER} goes with a debounce. Default: keep. */
   public NewJob<O> ifExists(IfExists rule) {
     if (rule == IfExists.KEEP) {
       request.clearIfExists();
@@ -113,8 +113,8 @@ public final class NewJob<O> {
   }
 
   /**
-   * Runs with the same value, of any type, run one at a time and in order. 1 to 200 characters; it
-   * excludes an id. Default: none.
+   * Runs with the same value, of any type, run one at a time and in order. 1 to 200 characters. An
+   * id counts within it. Default: none.
    */
   public NewJob<O> sequence(String value) {
     request.setSequence(value);

@@ -47,23 +47,8 @@ public final class Outbox {
    * The SQL that creates the table if it is missing, for your migrations. It needs PostgreSQL 13.
    */
   public String schema() {
-    return """
-        CREATE TABLE IF NOT EXISTS %1$s (
-          id uuid PRIMARY KEY DEFAULT gen_random_uuid(),
-          kind text NOT NULL CHECK (kind IN ('job', 'instance', 'message')),
-          name text NOT NULL,
-          variables json NOT NULL DEFAULT '{}',
-          options json NOT NULL DEFAULT '{}',
-          created_at timestamptz NOT NULL DEFAULT clock_timestamp(),
-          due_at timestamptz NOT NULL DEFAULT clock_timestamp(),
-          tries integer NOT NULL DEFAULT 0,
-          unsure_since timestamptz,
-          error text,
-          failed_at timestamptz
-        );
-        CREATE INDEX IF NOT EXISTS "%2$s_due" ON %1$s (due_at) WHERE failed_at IS NULL;
-        """
-        .formatted(quotedTable(), table.substring(table.indexOf('.') + 1));
+    var index = '"' + table.substring(table.indexOf('.') + 1) + "_due\"";
+    return OutboxSql.schema(quotedTable(), index);
   }
 
   /**
@@ -110,11 +95,7 @@ public final class Outbox {
         !transaction.getAutoCommit(),
         "a connection in a transaction, but it commits automatically. In Spring, use DataSourceUtils.getConnection inside @Transactional");
     var id = UUID.randomUUID();
-    var sql =
-        "INSERT INTO "
-            + quotedTable()
-            + " (id, kind, name, variables, options) VALUES (?::uuid, ?, ?, ?::json, ?::json)";
-    try (var statement = transaction.prepareStatement(sql)) {
+    try (var statement = transaction.prepareStatement(OutboxSql.insert(quotedTable()))) {
       statement.setString(1, id.toString());
       statement.setString(2, kind);
       statement.setString(3, name);

@@ -1,6 +1,7 @@
 package dev.millrace;
 
 import dev.millrace.contract.v1.EnqueueJobRequest;
+import dev.millrace.contract.v1.IfExists;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -17,7 +18,7 @@ final class OutboxOptions {
 
   private static final int TAGS_MAX = 10;
   private static final long TIME_MS_END = Instant.parse("+10000-01-01T00:00:00Z").toEpochMilli();
-  private static final Pattern TAG = Pattern.compile("[A-Za-z][\\w\\-:.]{0,99}");
+  private static final Pattern TAG = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1,100}");
   private static final Pattern SEQUENCE = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1,200}");
   private static final Pattern QUEUE = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1,100}");
 
@@ -47,6 +48,7 @@ final class OutboxOptions {
             "ifExists",
             wire.hasIfExists(),
             wire.getIfExists().name().replace("IF_EXISTS_", "").toLowerCase(Locale.ROOT))
+        .put("latestWins", isLatestWinning(wire), true)
         .time("atMs", wire.hasAtMs(), wire.getAtMs())
         .put("tags", wire.hasTags(), wire.getTags().getValuesList())
         .text("sequence", wire.getSequence())
@@ -74,10 +76,17 @@ final class OutboxOptions {
         .json();
   }
 
+  /** See {@link Edition#fill(NewJob)}. */
+  private static boolean isLatestWinning(EnqueueJobRequest.Builder job) {
+    return job.getIfExists() == IfExists.IF_EXISTS_AFTER
+        && job.hasDebounceMaxMs()
+        && job.getDebounceMaxMs() == 0;
+  }
+
   private static void checkRanges(EnqueueJobRequest.Builder job) {
     var options = job.getOptions();
     expect(
-        job.getDebounceMs() == 0 && !job.hasDebounceMaxMs(),
+        job.getDebounceMs() == 0 && (!job.hasDebounceMaxMs() || isLatestWinning(job)),
         "a job without a debounce, because the broker does not keep its id");
     expect(!options.hasAttempts() || options.getAttempts() >= 1, "at least 1 attempt");
     expect(options.getBackoffFromMs() <= options.getBackoffToMs(), "a backoff that rises");
@@ -103,9 +112,7 @@ final class OutboxOptions {
     var tags = job.getTags().getValuesList();
     expect(
         tags.size() <= tagsMax && tags.stream().allMatch(TAG.asMatchPredicate()),
-        "at most "
-            + tagsMax
-            + " tags of up to 100 letters, digits and '_-:.', beginning with a letter");
+        "at most " + tagsMax + " tags of 1 to 100 characters without control characters");
   }
 
   static void expect(boolean holds, String what) {

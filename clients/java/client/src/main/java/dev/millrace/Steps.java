@@ -46,9 +46,7 @@ final class Steps {
     Step.Code<Object> code =
         step ->
             Map.of(
-                "key",
-                Long.toString(
-                    enqueuer.enqueueOnce(filled, step, json, journal.job.wire.getTenantId())));
+                "key", Long.toString(enqueuer.enqueueOnce(filled, step, json, journal.job.wire)));
     var run = (Map<?, ?>) step(StepCall.of(name, key, Map.class, StepOptions.ONCE, code, null));
     return new JobRun<>(Long.parseLong(run.get("key").toString()), false, job.resultType);
   }

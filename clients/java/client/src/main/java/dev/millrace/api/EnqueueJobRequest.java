@@ -26,6 +26,9 @@ public final class EnqueueJobRequest {
   private String sequence;
   private Duration debounceMax;
   private String queue;
+  private Boolean lastingRequest;
+  private Long callerJobKey;
+  private String callerLeaseToken;
 
   /** Makes one in which nothing is set. */
   public EnqueueJobRequest() {}
@@ -111,7 +114,10 @@ public final class EnqueueJobRequest {
     return this;
   }
 
-  /** Needs an id, and no debounce. From feature level 4, as are the following fields. */
+  /**
+   * Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+   * debounce: the id then has one pending run, whose input, time and options the latest call sets.
+   */
   public EnqueueJobRequest ifExists(IfExists value) {
     this.ifExists = value;
     return this;
@@ -138,14 +144,17 @@ public final class EnqueueJobRequest {
 
   /**
    * Runs of a tenant with the same value, of any type, run one at a time in the order of their
-   * confirmation. 1 to 200 characters. It excludes an id.
+   * confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
    */
   public EnqueueJobRequest sequence(String value) {
     this.sequence = value;
     return this;
   }
 
-  /** Needs a debounce. Further calls delay the job until at most so long after the first. */
+  /**
+   * Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+   * with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+   */
   public EnqueueJobRequest debounceMax(Duration value) {
     this.debounceMax = value;
     return this;
@@ -157,6 +166,34 @@ public final class EnqueueJobRequest {
    */
   public EnqueueJobRequest queue(String value) {
     this.queue = value;
+    return this;
+  }
+
+  /**
+   * true: the cluster remembers the request id for 24 hours, together with the type, the id and the
+   * sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+   * and not 1000.
+   */
+  public EnqueueJobRequest lastingRequest(boolean value) {
+    this.lastingRequest = value;
+    return this;
+  }
+
+  /**
+   * For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+   * disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+   */
+  public EnqueueJobRequest callerJobKey(long value) {
+    this.callerJobKey = value;
+    return this;
+  }
+
+  /**
+   * The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+   * is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+   */
+  public EnqueueJobRequest callerLeaseToken(String value) {
+    this.callerLeaseToken = value;
     return this;
   }
 
@@ -205,6 +242,15 @@ public final class EnqueueJobRequest {
     if (this.queue != null) {
       wire.setQueue(this.queue);
     }
+    if (this.lastingRequest != null) {
+      wire.setLastingRequest(this.lastingRequest);
+    }
+    if (this.callerJobKey != null) {
+      wire.setCallerJobKey(this.callerJobKey);
+    }
+    if (this.callerLeaseToken != null) {
+      wire.setCallerLeaseToken(this.callerLeaseToken);
+    }
     var coded = calls.withKeys(wire.getRequestId(), wire.getId(), wire.getTags().getValuesList(), wire.getSequence());
     if (this.variables != null) {
       wire.setVariables(coded.writeVariables(this.variables));
@@ -213,7 +259,7 @@ public final class EnqueueJobRequest {
   }
 
   private Object[] fieldValues() {
-    return new Object[] {type, variables, tenantId, requestId, id, keepId, delay, debounce, options, requestPart, ifExists, at, tags, sequence, debounceMax, queue};
+    return new Object[] {type, variables, tenantId, requestId, id, keepId, delay, debounce, options, requestPart, ifExists, at, tags, sequence, debounceMax, queue, lastingRequest, callerJobKey, callerLeaseToken};
   }
 
   @Override
@@ -228,6 +274,6 @@ public final class EnqueueJobRequest {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("EnqueueJobRequest", "type variables tenantId requestId id keepId delay debounce options requestPart ifExists at tags sequence debounceMax queue", fieldValues());
+    return ApiCalls.describe("EnqueueJobRequest", "type variables tenantId requestId id keepId delay debounce options requestPart ifExists at tags sequence debounceMax queue lastingRequest callerJobKey callerLeaseToken", fieldValues());
   }
 }

@@ -12,6 +12,7 @@ public final class ListRunsRequest {
   private Integer pageSize;
   private String pageToken;
   private Instant changedSince;
+  private Boolean withData;
 
   /** Makes one in which nothing is set. */
   public ListRunsRequest() {}
@@ -47,6 +48,15 @@ public final class ListRunsRequest {
     return this;
   }
 
+  /**
+   * true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
+   * least one run. An older gateway returns runs without an input.
+   */
+  public ListRunsRequest withData(boolean value) {
+    this.withData = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.ListRunsRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.ListRunsRequest.newBuilder();
     wire.setFilter((this.filter == null ? new RunFilter() : this.filter).toWire(calls).build());
@@ -59,11 +69,14 @@ public final class ListRunsRequest {
     if (this.changedSince != null) {
       wire.setChangedSinceMs(this.changedSince.toEpochMilli());
     }
+    if (this.withData != null) {
+      wire.setWithData(this.withData);
+    }
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {filter, pageSize, pageToken, changedSince};
+    return new Object[] {filter, pageSize, pageToken, changedSince, withData};
   }
 
   @Override
@@ -78,6 +91,6 @@ public final class ListRunsRequest {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("ListRunsRequest", "filter pageSize pageToken changedSince", fieldValues());
+    return ApiCalls.describe("ListRunsRequest", "filter pageSize pageToken changedSince withData", fieldValues());
   }
 }

@@ -1749,7 +1749,61 @@ public final class MillraceApi {
   }
 
   /**
-   * Lists runs without their inputs and results, the newest first.
+   * Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
+   * own so that an older gateway refuses it.
+   *
+   * <p>Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
+   * run is waiting, running, sleeping or being undone.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public RetryRunWithResponse retryRunWith(RetryRunWithRequest request) {
+    return new RetryRunWithResponse(wire.retryRunWith(request), calls);
+  }
+
+  /**
+   * Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
+   * own so that an older gateway refuses it.
+   *
+   * <p>Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
+   * run is waiting, running, sleeping or being undone.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public RetryRunWithResponse retryRunWith(Consumer<RetryRunWithRequest> settings) {
+    var request = new RetryRunWithRequest();
+    settings.accept(request);
+    return retryRunWith(request);
+  }
+
+  /**
+   * Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
+   * stays taken as long as it would have. From feature level 5.
+   *
+   * <p>Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public DeleteRunResponse deleteRun(DeleteRunRequest request) {
+    return new DeleteRunResponse(wire.deleteRun(request), calls);
+  }
+
+  /**
+   * Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
+   * stays taken as long as it would have. From feature level 5.
+   *
+   * <p>Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public DeleteRunResponse deleteRun(Consumer<DeleteRunRequest> settings) {
+    var request = new DeleteRunRequest();
+    settings.accept(request);
+    return deleteRun(request);
+  }
+
+  /**
+   * Lists runs, the newest first.
    *
    * @throws MillraceException if the call fails
    */
@@ -1758,7 +1812,7 @@ public final class MillraceApi {
   }
 
   /**
-   * Lists runs without their inputs and results, the newest first.
+   * Lists runs, the newest first.
    *
    * @throws MillraceException if the call fails
    */
@@ -1769,7 +1823,7 @@ public final class MillraceApi {
   }
 
   /**
-   * Lists runs without their inputs and results, the newest first.
+   * Lists runs, the newest first.
    *
    * @throws MillraceException if the call fails
    */
@@ -1886,6 +1940,32 @@ public final class MillraceApi {
    */
   public RetryRunsResponse retryRuns() {
     return retryRuns(new RetryRunsRequest());
+  }
+
+  /**
+   * Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
+   * next page. From feature level 5.
+   *
+   * <p>Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public DeleteRunsResponse deleteRuns(DeleteRunsRequest request) {
+    return new DeleteRunsResponse(wire.deleteRuns(request), calls);
+  }
+
+  /**
+   * Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
+   * next page. From feature level 5.
+   *
+   * <p>Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public DeleteRunsResponse deleteRuns(Consumer<DeleteRunsRequest> settings) {
+    var request = new DeleteRunsRequest();
+    settings.accept(request);
+    return deleteRuns(request);
   }
 
   /**

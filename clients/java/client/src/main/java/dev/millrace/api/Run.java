@@ -31,6 +31,7 @@ public final class Run {
   private final String queue;
   private final Boolean undoing;
   private final Integer unreadMessages;
+  private final Instant startedAt;
 
   Run(dev.millrace.contract.v1.Run wire, ApiCalls calls) {
     this.key = wire.getKey();
@@ -54,6 +55,7 @@ public final class Run {
     this.queue = wire.hasQueue() ? wire.getQueue() : null;
     this.undoing = wire.hasUndoing() ? wire.getUndoing() : null;
     this.unreadMessages = wire.hasUnreadMessages() ? wire.getUnreadMessages() : null;
+    this.startedAt = wire.hasStartedAtMs() ? Instant.ofEpochMilli(wire.getStartedAtMs()) : null;
   }
 
   /** Key of its process instance. */
@@ -96,12 +98,12 @@ public final class Run {
     return this.sequence;
   }
 
-  /** An object. Absent in lists, and for a caller who may not read it. */
+  /** An object. Absent in lists without {@code withData}, and for a caller who may not read it. */
   public Optional<Payload> input() {
     return Optional.ofNullable(this.input);
   }
 
-  /** An object. Only of a completed run, and not in lists. */
+  /** An object. Only of a completed run, and in lists only with {@code withData}. */
   public Optional<Payload> result() {
     return Optional.ofNullable(this.result);
   }
@@ -161,8 +163,13 @@ public final class Run {
     return Optional.ofNullable(this.unreadMessages);
   }
 
+  /** When a worker first got it. Only from GetRun and in lists, and only with the history. */
+  public Optional<Instant> startedAt() {
+    return Optional.ofNullable(this.startedAt);
+  }
+
   private Object[] fieldValues() {
-    return new Object[] {key, type, id, tenantId, state, attempt, tags, sequence, input, result, error, hasIncident, progress, enqueuedAt, dueAt, endedAt, changedAt, callerKey, queue, undoing, unreadMessages};
+    return new Object[] {key, type, id, tenantId, state, attempt, tags, sequence, input, result, error, hasIncident, progress, enqueuedAt, dueAt, endedAt, changedAt, callerKey, queue, undoing, unreadMessages, startedAt};
   }
 
   @Override
@@ -177,6 +184,6 @@ public final class Run {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("Run", "key type id tenantId state attempt tags sequence input result error hasIncident progress enqueuedAt dueAt endedAt changedAt callerKey queue undoing unreadMessages", fieldValues());
+    return ApiCalls.describe("Run", "key type id tenantId state attempt tags sequence input result error hasIncident progress enqueuedAt dueAt endedAt changedAt callerKey queue undoing unreadMessages startedAt", fieldValues());
   }
 }

@@ -19,13 +19,13 @@ public final class RunFilter {
   /** Makes one in which nothing is set. */
   public RunFilter() {}
 
-  /** Any of these job types. */
+  /** Any of these job types, at most 1,000. */
   public RunFilter types(Collection<String> values) {
     this.types = List.copyOf(values);
     return this;
   }
 
-  /** Any of these job types. */
+  /** Any of these job types, at most 1,000. */
   public RunFilter types(String... values) {
     this.types = List.of(values);
     return this;
@@ -43,13 +43,13 @@ public final class RunFilter {
     return this;
   }
 
-  /** All of these tags. */
+  /** All of these tags, at most 10. */
   public RunFilter tags(Collection<String> values) {
     this.tags = List.copyOf(values);
     return this;
   }
 
-  /** All of these tags. */
+  /** All of these tags, at most 10. */
   public RunFilter tags(String... values) {
     this.tags = List.of(values);
     return this;

@@ -30,6 +30,8 @@ public final class ScheduleSettings {
   private Boolean endIsDate;
   private Boolean pauseOnFailure;
   private String queue;
+  private ScheduleTags tags;
+  private Boolean waitWhenSuspended;
 
   /** Makes one in which nothing is set. */
   public ScheduleSettings() {}
@@ -51,6 +53,8 @@ public final class ScheduleSettings {
     this.endIsDate = wire.hasEndIsDate() ? wire.getEndIsDate() : null;
     this.pauseOnFailure = wire.hasPauseOnFailure() ? wire.getPauseOnFailure() : null;
     this.queue = wire.hasQueue() ? wire.getQueue() : null;
+    this.tags = wire.hasTags() ? new ScheduleTags(wire.getTags(), calls) : null;
+    this.waitWhenSuspended = wire.hasWaitWhenSuspended() ? wire.getWaitWhenSuspended() : null;
   }
 
   /** Each run is an enqueued job of this type. */
@@ -254,6 +258,41 @@ public final class ScheduleSettings {
     return this;
   }
 
+  /** Only with {@code jobType}: the tags of its runs. From feature level 5. Default (absent): none. */
+  public Optional<ScheduleTags> tags() {
+    return Optional.ofNullable(this.tags);
+  }
+
+  /** Only with {@code jobType}: the tags of its runs. From feature level 5. Default (absent): none. */
+  public ScheduleSettings tags(ScheduleTags value) {
+    this.tags = value;
+    return this;
+  }
+
+  /** Only with {@code jobType}: the tags of its runs. From feature level 5. Default (absent): none. */
+  public ScheduleSettings tags(Consumer<ScheduleTags> settings) {
+    this.tags = new ScheduleTags();
+    settings.accept(this.tags);
+    return this;
+  }
+
+  /**
+   * Only with {@code jobType}. true: while that type or its queue is suspended, a run starts and waits like
+   * an enqueued one. From feature level 5. Default: the time is dropped.
+   */
+  public Optional<Boolean> waitWhenSuspended() {
+    return Optional.ofNullable(this.waitWhenSuspended);
+  }
+
+  /**
+   * Only with {@code jobType}. true: while that type or its queue is suspended, a run starts and waits like
+   * an enqueued one. From feature level 5. Default: the time is dropped.
+   */
+  public ScheduleSettings waitWhenSuspended(boolean value) {
+    this.waitWhenSuspended = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.ScheduleSettings.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.ScheduleSettings.newBuilder();
     if (this.jobType != null) {
@@ -301,14 +340,21 @@ public final class ScheduleSettings {
     if (this.queue != null) {
       wire.setQueue(this.queue);
     }
+    if (this.tags != null) {
+      wire.setTags(this.tags.toWire(calls).build());
+    }
+    if (this.waitWhenSuspended != null) {
+      wire.setWaitWhenSuspended(this.waitWhenSuspended);
+    }
+    var coded = calls.withKeys(wire.getTags().getValuesList());
     if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables));
+      wire.setVariables(coded.writeVariables(this.variables));
     }
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {jobType, jobOptions, processId, cron, timeZone, every, variables, overlap, missed, jitter, startAt, endAt, startIsDate, endIsDate, pauseOnFailure, queue};
+    return new Object[] {jobType, jobOptions, processId, cron, timeZone, every, variables, overlap, missed, jitter, startAt, endAt, startIsDate, endIsDate, pauseOnFailure, queue, tags, waitWhenSuspended};
   }
 
   @Override
@@ -323,6 +369,6 @@ public final class ScheduleSettings {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("ScheduleSettings", "jobType jobOptions processId cron timeZone every variables overlap missed jitter startAt endAt startIsDate endIsDate pauseOnFailure queue", fieldValues());
+    return ApiCalls.describe("ScheduleSettings", "jobType jobOptions processId cron timeZone every variables overlap missed jitter startAt endAt startIsDate endIsDate pauseOnFailure queue tags waitWhenSuspended", fieldValues());
   }
 }

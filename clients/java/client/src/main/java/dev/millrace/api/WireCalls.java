@@ -612,6 +612,24 @@ public final class WireCalls {
     return calls.send(method, wire.build());
   }
 
+  public dev.millrace.contract.v1.RetryRunWithResponse retryRunWith(RetryRunWithRequest request) {
+    return retryRunWith(request.toWire(calls));
+  }
+
+  public dev.millrace.contract.v1.RetryRunWithResponse retryRunWith(dev.millrace.contract.v1.RetryRunWithRequest.Builder wire) {
+    var method = dev.millrace.contract.v1.RunsGrpc.getRetryRunWithMethod();
+    return calls.send(method, wire.build());
+  }
+
+  public dev.millrace.contract.v1.DeleteRunResponse deleteRun(DeleteRunRequest request) {
+    return deleteRun(request.toWire(calls));
+  }
+
+  public dev.millrace.contract.v1.DeleteRunResponse deleteRun(dev.millrace.contract.v1.DeleteRunRequest.Builder wire) {
+    var method = dev.millrace.contract.v1.RunsGrpc.getDeleteRunMethod();
+    return calls.send(method, wire.build());
+  }
+
   public dev.millrace.contract.v1.ListRunsResponse listRuns(ListRunsRequest request) {
     return listRuns(request.toWire(calls));
   }
@@ -653,6 +671,15 @@ public final class WireCalls {
 
   public dev.millrace.contract.v1.RetryRunsResponse retryRuns(dev.millrace.contract.v1.RetryRunsRequest.Builder wire) {
     var method = dev.millrace.contract.v1.RunsGrpc.getRetryRunsMethod();
+    return calls.send(method, wire.build());
+  }
+
+  public dev.millrace.contract.v1.DeleteRunsResponse deleteRuns(DeleteRunsRequest request) {
+    return deleteRuns(request.toWire(calls));
+  }
+
+  public dev.millrace.contract.v1.DeleteRunsResponse deleteRuns(dev.millrace.contract.v1.DeleteRunsRequest.Builder wire) {
+    var method = dev.millrace.contract.v1.RunsGrpc.getDeleteRunsMethod();
     return calls.send(method, wire.build());
   }
 

@@ -1,0 +1,107 @@
+/** Keeps a run that ends as failed in the state, and processes the commands of FAILED_RUN. See the README. */
+import { wireKey } from '../../protocol/key.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { FAILED_RUNS_LEVEL, type FailedRun } from '../../protocol/values/failed-run.ts';
+import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
+import { jobOptions, RUN_KEEP_MS_MIN } from '../../protocol/values/job-options.ts';
+import type { Processing, Processors } from '../processing.ts';
+import { isAllowed } from '../schedules/views.ts';
+import type { FailedRunRow } from '../state/failed-runs.ts';
+import { openRun, viewOfRun } from './open-run.ts';
+
+/** What the failed runs of one partition may weigh. Past it, the oldest are left to the history. */
+const FAILED_RUNS_BYTES_MAX = 256 * 1024 * 1024;
+/** Operators are warned above this share of the limit. */
+const WARNING_SHARE = 0.8;
+/** The longest time for which a run is kept, unless the broker's `--keep` has an age. Milliseconds. */
+const KEEP_MS_DEFAULT = 30 * 24 * 3_600_000;
+/** What one command lists, and what it lets expire. It ends with the run that exceeds the bytes. */
+const PAGE = { runsMax: 500, bytesMax: 1024 * 1024 };
+
+type Asked = Value<'FAILED_RUN'>;
+
+/** Must be called before the run is terminated. A child is not kept, because only its caller can be retried. */
+export function keepFailedRun(p: Processing, key: number, error: string): void {
+  const run = p.state.partition.level < FAILED_RUNS_LEVEL ? undefined : openRun(p, key);
+  if (run?.job === undefined || run.instance.parentProcessInstanceKey >= 0) return;
+  const { failedRunKeepMs = KEEP_MS_DEFAULT, partition } = p.config;
+  const { tenantId, bpmnProcessId, priority, backoffFromMs, backoffToMs, customHeaders, run: own } = run.job.value;
+  const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs } = own;
+  const keeps = { keepIdMs, keepCompletedMs, keepFailedMs };
+  const view = { ...viewOfRun(p, run, false), state: 'FAILED', error, isUndoing: false } as const;
+  const id = { tenantId, bpmnProcessId, businessId: view.businessId };
+  // Runs with one id can overlap, and then the later one may have failed first.
+  const rivals = [p.state.failedRuns.withId(id)?.value.processInstanceKey, p.state.creations.runningWith(id).at(-1)];
+  p.emit('FAILED_RUN', 'KEPT', key, {
+    processInstanceKey: key,
+    tenantId,
+    bpmnProcessId,
+    view,
+    endedAt: p.nowMs,
+    expiresAt: p.nowMs + Math.max(RUN_KEEP_MS_MIN, keepFailedMs < 0 ? failedRunKeepMs : Math.min(keepFailedMs, failedRunKeepMs)),
+    options: jobOptions.complete({ attempts, priority, backoffFromMs, backoffToMs, failsWhenExhausted, ...keeps }),
+    jobId: customHeaders[JOB_ID_HEADER] ?? String(wireKey(partition, run.jobKey)),
+    isSuperseded: rivals.some((rival = -1) => rival > key),
+  });
+  stayWithinLimit(p);
+}
+
+function stayWithinLimit(p: Processing): void {
+  const { failedRuns } = p.state;
+  const { failedRunBytesMax: bytesMax = FAILED_RUNS_BYTES_MAX } = p.config;
+  const { bytes } = failedRuns.totals;
+  if (bytes > WARNING_SHARE * bytesMax) p.effects.push({ kind: 'failedRunsPileUp', bytes, bytesMax });
+  while (failedRuns.totals.bytes > bytesMax) drop(p, failedRuns.oldest() as FailedRunRow);
+}
+
+/** Does nothing for a key that is not that of a kept run. */
+export function dropFailedRun(p: Processing, key: number): void {
+  const row = p.state.failedRuns.ofRun(key);
+  if (row !== undefined) drop(p, row);
+}
+
+function drop(p: Processing, { value: { processInstanceKey, tenantId, bpmnProcessId } }: FailedRunRow): void {
+  p.emit('FAILED_RUN', 'DROPPED', processInstanceKey, { processInstanceKey, tenantId, bpmnProcessId });
+}
+
+/** The run was retried, so only the way to its new key stays. */
+export function linkFailedRun(p: Processing, key: number, nextKey: bigint): void {
+  const kept = p.state.failedRuns.ofRun(key)?.value;
+  if (kept === undefined) return;
+  p.emit('FAILED_RUN', 'LINKED', key, { processInstanceKey: key, tenantId: kept.tenantId, bpmnProcessId: kept.bpmnProcessId, nextKey });
+}
+
+export const failedRunCommands: Processors<'FAILED_RUN'> = {
+  GET(p, { value: asked }) {
+    const { rows, cursor } = asked.cursor < 0 ? { rows: [named(p, asked) ?? []].flat(), cursor: -1 } : pageOf(p, asked.cursor);
+    const visible = rows.filter(({ value }) => isAllowed(asked.scopes, value.tenantId, value.bpmnProcessId));
+    const found = visible.map(({ value }): FailedRun => (asked.withJournal ? value : { ...value, checkpoint: '', entries: [] }));
+    p.answer(p.compose('FAILED_RUN', 'ANSWERED', -1, { found, cursor }));
+    return undefined;
+  },
+  EXPIRE(p) {
+    for (let [count, bytes] = [0, 0]; count < PAGE.runsMax && bytes < PAGE.bytesMax; count++) {
+      const row = p.state.failedRuns.firstExpired(p.nowMs);
+      if (row === undefined) break;
+      bytes += row.bytes;
+      drop(p, row);
+    }
+    return undefined;
+  },
+};
+
+function named({ state: { failedRuns } }: Processing, asked: Asked): FailedRunRow | undefined {
+  const { businessId } = asked.view;
+  return businessId === '' ? failedRuns.ofRun(asked.processInstanceKey) : failedRuns.withId({ ...asked, businessId });
+}
+
+function pageOf(p: Processing, cursor: number): { readonly rows: readonly FailedRunRow[]; readonly cursor: number } {
+  const rows: FailedRunRow[] = [];
+  let bytes = 0;
+  for (const [key, row] of p.state.failedRuns.from(cursor, PAGE.runsMax + 1)) {
+    bytes += row.bytes;
+    if (rows.length === PAGE.runsMax || (rows.length > 0 && bytes > PAGE.bytesMax)) return { rows, cursor: key };
+    rows.push(row);
+  }
+  return { rows, cursor: -1 };
+}

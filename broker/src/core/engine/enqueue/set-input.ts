@@ -1,0 +1,13 @@
+/** Replaces the input of an open run. */
+import { replaceLocal } from '../lifecycle/variables.ts';
+import { assignBuckets } from '../limits/job-keys.ts';
+import type { Processing } from '../processing.ts';
+import type { OpenRun } from './open-run.ts';
+
+export function setInput(p: Processing, { instance, jobKey }: OpenRun, input: string): void {
+  replaceLocal(p, instance, instance.key, input);
+  // The key of a limit may depend on the input.
+  const job = p.state.jobs.get(jobKey)?.value;
+  const limit = job && p.state.jobLimits.ofJob(job.type, job.run.queue);
+  if (limit !== undefined) assignBuckets(p, limit, [jobKey]);
+}

@@ -1,0 +1,42 @@
+/** Appliers of FAILED_RUN. */
+import { documentOfVariables } from '../../protocol/document.ts';
+import { failedRun } from '../../protocol/values/failed-run.ts';
+import { packOutcomes } from '../state/fan-out-outcomes.ts';
+import type { Entry } from '../state/journals.ts';
+import type { State } from '../state/state.ts';
+import { type Appliers, noStateChange } from './applier.ts';
+
+export const failedRunEvents: Appliers<'FAILED_RUN'> = {
+  KEPT(state, { key, value }) {
+    const { elements, variables, journals } = state;
+    elements.require(key);
+    const [taskKey = -1] = elements.children(key);
+    const jobKey = elements.get(taskKey)?.jobKey ?? -1;
+    const messageKeys = journals
+      .mailboxOf(key)
+      .keys()
+      .sort((one, other) => one - other);
+    state.failedRuns.add({
+      ...value,
+      view: { ...value.view, input: documentOfVariables(variables.of(key).values()) },
+      checkpoint: documentOfVariables(variables.of(taskKey).values()),
+      entries: [...journals.of(jobKey).keys(), ...messageKeys].map((entryKey) => keptEntryOf(state, entryKey)),
+    });
+  },
+  LINKED({ failedRuns }, { key, value: { nextKey } }) {
+    const { tenantId, bpmnProcessId, expiresAt } = failedRuns.ofRun(key)?.value ?? failedRun.codec.initial;
+    const link = { processInstanceKey: key, tenantId, bpmnProcessId, expiresAt, nextKey };
+    failedRuns.replace(key, failedRun.codec.complete(link));
+  },
+  DROPPED: ({ failedRuns }, { key }) => failedRuns.replace(key),
+  ANSWERED: noStateChange,
+};
+
+function keptEntryOf({ journals }: State, entryKey: number): (typeof failedRun.codec.initial.entries)[number] {
+  const entry = journals.entries.get(entryKey)?.value as Entry;
+  const { kind, name, occurrence, isFailed, failureType, failureMessage, failureCode, target, correlationKey } = entry;
+  const { form, order, startTime, endTime } = entry;
+  const value = form !== 'FAN_OUT' ? entry.value : ((order > 0 ? packOutcomes(journals, entry) : undefined) ?? '');
+  const failure = { isFailed, failureType, failureMessage, failureCode };
+  return { kind, name, occurrence, value, ...failure, target, correlationKey, form, order, startTime, endTime };
+}

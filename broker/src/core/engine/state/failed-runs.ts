@@ -1,0 +1,140 @@
+/** The runs that have ended as failed. The key of a row counts the failures of the partition, so the lowest is the oldest. */
+import { utf8Length } from '../../protocol/text-encoding.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import type { BusinessId } from './creations.ts';
+import { DueIndex } from './heap.ts';
+import { PagedIndex, PagedRows, ROWS_AHEAD } from './paged-rows.ts';
+import type { Residency } from './residency.ts';
+import { Table } from './table.ts';
+import type { UndoLog } from './undo-log.ts';
+
+type Kept = Value<'FAILED_RUN'>;
+
+export interface FailedRunRow {
+  readonly value: Kept;
+  /** What it counts towards the limit. */
+  readonly bytes: number;
+}
+
+interface Totals {
+  readonly lastKey: number;
+  readonly bytes: number;
+  /** Without those that were retried. */
+  readonly count: number;
+}
+
+/** What a run, and each of its entries, counts besides its texts. */
+const RUN_OVERHEAD_BYTES = 1_024;
+const ENTRY_OVERHEAD_BYTES = 128;
+
+const TOTALS = 'totals';
+const NO_TOTALS: Totals = { lastKey: 0, bytes: 0, count: 0 };
+const ALL = 0;
+
+export class FailedRuns {
+  readonly table: Table<number, FailedRunRow>;
+  readonly paged: PagedRows<number, FailedRunRow>;
+  readonly expiries: DueIndex<FailedRunRow>;
+  readonly #totals: Table<string, Totals>;
+  readonly #byRun: PagedIndex<number, FailedRunRow>;
+  readonly #byId: PagedIndex<string, FailedRunRow>;
+  readonly #inOrder: PagedIndex<number, FailedRunRow>;
+
+  constructor(undoLog: UndoLog, residency: Residency) {
+    const dateOf = ({ value }: FailedRunRow): number => value.expiresAt;
+    this.table = new Table('failed-runs', undoLog);
+    this.#totals = new Table('failed-run-totals', undoLog);
+    this.paged = new PagedRows(this.table, residency, { dateOf });
+    this.expiries = new DueIndex(this.table, dateOf, this.paged.dates);
+    this.#byRun = new PagedIndex(this.paged, ({ value }) => [value.processInstanceKey]);
+    this.#byId = new PagedIndex(this.paged, ({ value }) =>
+      value.isSuperseded || value.view.businessId === '' ? [] : [nameOf({ ...value, businessId: value.view.businessId })],
+    );
+    this.#inOrder = new PagedIndex(this.paged, () => [ALL]);
+  }
+
+  get totals(): Totals {
+    return this.#totals.get(TOTALS) ?? NO_TOTALS;
+  }
+
+  ofRun(processInstanceKey: number): FailedRunRow | undefined {
+    return this.#rowOf(this.#byRun.first(processInstanceKey));
+  }
+
+  /** Undefined also if a later run has had the id. */
+  withId(id: BusinessId): FailedRunRow | undefined {
+    return this.#rowOf(this.#byId.first(nameOf(id)));
+  }
+
+  oldest(): FailedRunRow | undefined {
+    const { paged, resident } = this.#inOrder;
+    const [key = Number.POSITIVE_INFINITY, [pagedKey = key]] = [resident.first(ALL), paged.of(ALL, 1)];
+    // One large run can displace thousands, so they are read together.
+    if (pagedKey < key) this.paged.require(paged.of(ALL, ROWS_AHEAD));
+    return this.#rowOf(resident.first(ALL));
+  }
+
+  /** The one that has been due for the longest time. */
+  firstExpired(nowMs: number): FailedRunRow | undefined {
+    const [key] = this.expiries.due(nowMs, 1);
+    if (key === undefined) this.paged.require(this.paged.dates.range(0, nowMs, ROWS_AHEAD));
+    return this.#rowOf(key);
+  }
+
+  /** At most `max` rows from a key on, with their keys. */
+  *from(firstKey: number, max: number): Iterable<readonly [number, FailedRunRow]> {
+    const resident = this.#inOrder.resident.keys(ALL).filter((key) => key >= firstKey);
+    const keys = [...resident.slice(0, max), ...this.#inOrder.paged.of(ALL, max, firstKey)].sort((one, other) => one - other).slice(0, max);
+    for (const [index, key] of keys.entries()) {
+      this.paged.requireFrom(keys, index);
+      yield [key, this.table.get(key) as FailedRunRow];
+    }
+  }
+
+  add(value: Kept): void {
+    const lastKey = this.totals.lastKey + 1;
+    this.#totals.put(TOTALS, { ...this.totals, lastKey });
+    this.#set(lastKey, value);
+  }
+
+  /** Without a value, it deletes the row of the run. */
+  replace(processInstanceKey: number, value?: Kept): void {
+    const key = this.#byRun.first(processInstanceKey);
+    if (key !== undefined) this.#set(key, value);
+  }
+
+  /** A new run has this id. */
+  supersede(id: BusinessId): void {
+    const value = this.table.size === 0 || id.businessId === '' ? undefined : this.withId(id)?.value;
+    if (value !== undefined) this.replace(value.processInstanceKey, { ...value, isSuperseded: true });
+  }
+
+  #set(key: number, value: Kept | undefined): void {
+    const [before, after] = [this.table.get(key), value && { value, bytes: bytesOf(value) }];
+    const countOf = (row: FailedRunRow | undefined): number => (row === undefined || row.value.nextKey >= 0n ? 0 : 1);
+    const { lastKey, bytes, count } = this.totals;
+    this.#totals.put(TOTALS, {
+      lastKey,
+      bytes: bytes + (after?.bytes ?? 0) - (before?.bytes ?? 0),
+      count: count + countOf(after) - countOf(before),
+    });
+    if (after === undefined) this.table.delete(key);
+    else this.table.put(key, after);
+  }
+
+  #rowOf(key: number | undefined): FailedRunRow | undefined {
+    return key === undefined ? undefined : this.table.get(key);
+  }
+}
+
+function nameOf({ tenantId, bpmnProcessId, businessId }: BusinessId): string {
+  return `${tenantId}\n${bpmnProcessId}\n${businessId}`;
+}
+
+function bytesOf({ view, checkpoint, entries }: Kept): number {
+  return entries.reduce(
+    (sum, { name, value, failureMessage }) =>
+      sum + ENTRY_OVERHEAD_BYTES + utf8Length(name) + utf8Length(value) + utf8Length(failureMessage),
+    RUN_OVERHEAD_BYTES + utf8Length(view.input) + utf8Length(view.error) + utf8Length(checkpoint),
+  );
+}

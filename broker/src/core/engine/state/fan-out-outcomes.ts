@@ -1,0 +1,27 @@
+/** Reads the outcomes of a fan-out from the rows of its children. */
+import { joinValues } from '../../protocol/entry-values.ts';
+import type { Entry, Journals } from './journals.ts';
+
+/** A retry of a run that has ended is one command, which brings the outcomes. */
+const RETRIED = { bytesMax: 1024 * 1024, childrenMax: 10_000 };
+
+/** The outcomes of a fan-out that has settled, in the order of the inputs. */
+export function* outcomesOf(journals: Journals, { jobKey, fanOutNumber, fanOut }: Entry, offset: number): Iterable<Entry> {
+  const children = journals.of(jobKey).fanOuts.get(fanOutNumber)?.children;
+  const keys = Array.from({ length: Math.max(0, fanOut.total - offset) }, (_, index) => children?.get(offset + index) ?? -1);
+  for (const [index, key] of keys.entries()) {
+    journals.paged.requireFrom(keys, index);
+    yield journals.entries.get(key)?.value as Entry;
+  }
+}
+
+/** What is kept for a retry: the digest, then failure and value of each child. Undefined: they are too large. */
+export function packOutcomes(journals: Journals, fanOut: Entry): string | undefined {
+  const { outcomeBytes, children } = journals.of(fanOut.jobKey).fanOuts.sums;
+  if (outcomeBytes > RETRIED.bytesMax || children > RETRIED.childrenMax) return undefined;
+  const outcomes = [...outcomesOf(journals, fanOut, 0)].flatMap(({ isFailed, failureType, failureMessage, failureCode, value }) => [
+    JSON.stringify(isFailed ? { isFailed, failureType, failureMessage, failureCode } : {}),
+    value || 'null',
+  ]);
+  return joinValues([String(fanOut.fanOut.digest), ...outcomes]);
+}

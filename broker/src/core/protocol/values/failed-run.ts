@@ -1,0 +1,51 @@
+/** Records of the runs that have ended as failed, which the state keeps. `engine/enqueue/README.md` explains them. */
+import { type FieldValue, flag, int, key, list, longText, remoteKey, shape, text } from '../field.ts';
+import { valueType } from '../value-type.ts';
+import { jobOptions } from './job-options.ts';
+import { entryFields, form } from './journal.ts';
+import { runView } from './run.ts';
+import { scopes } from './schedule.ts';
+
+export const FAILED_RUNS_LEVEL = 5;
+
+const runFields = {
+  processInstanceKey: key(),
+  tenantId: text('<default>'),
+  bpmnProcessId: text(),
+  view: runView,
+  endedAt: int(-1),
+  expiresAt: int(-1),
+  options: jobOptions,
+  /** The idempotency key of its job. */
+  jobId: text(),
+  checkpoint: longText(),
+  /** Its journal, and then its mailbox. A fan-out has the outcomes of its children as its value, unless they are too large. */
+  entries: list(shape({ ...entryFields, form, order: int(), startTime: int(-1), endTime: int(-1) })),
+  /** A later run has had its id. */
+  isSuperseded: flag(),
+  /** It was retried, and goes on with this key. Nothing else is left of it. */
+  nextKey: remoteKey(),
+};
+
+const run = shape(runFields);
+export type FailedRun = FieldValue<typeof run>;
+
+/**
+ * FAILED_RUN: KEPT precedes the termination of the run, and has no data, because its applier takes that from the state. LINKED follows
+ * a retry. DROPPED follows EXPIRE, a deletion, and a KEPT that exceeds the limit. GET names a run by its key or by `view.businessId`,
+ * or asks for a page. It gets ANSWERED, which is not written.
+ */
+export const failedRun = valueType({
+  number: 219,
+  level: FAILED_RUNS_LEVEL,
+  intents: { KEPT: 0, LINKED: 1, DROPPED: 2, EXPIRE: 3, GET: 4, ANSWERED: 5 },
+  fields: {
+    ...runFields,
+    /** The following are of GET and its answer. */
+    scopes,
+    withJournal: flag(),
+    /** Where a page begins, from 0; in the answer, where the next one does. -1: none. */
+    cursor: int(-1),
+    found: list(run),
+  },
+});

@@ -1,0 +1,97 @@
+/** Brings a job to the earlier runs of its id or sequence, which have stayed behind when the partitions or clusters changed. */
+import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists } from '@millrace/proto/v1/jobs';
+import { counterOfKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { ForwardedJob, RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
+import type { CommandCodec } from '../command-codec.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import type { Operation } from '../operations.ts';
+import type { Refusal } from '../refusal.ts';
+import { askEngine, freeHolder, runById } from '../runs/run-commands.ts';
+import { type Requester, submitCommand } from '../submit.ts';
+import { businessIdOf, commandIdOf } from './enqueue-command.ts';
+import { lacksJobDefinition } from './job-definitions.ts';
+
+/** Each round but the last has met runs that had just ended. */
+const ROUNDS_MAX = 4;
+
+type Result = EnqueueJobResponse | Refusal;
+type Start<Request> = CommandRpc<Request, EnqueueJobResponse>;
+
+export interface Forwarded<Request> {
+  readonly processInstanceKey: bigint;
+  readonly request: Request;
+}
+
+/** Makes the form of a command that goes to the partition of a run. It gets NOT_FOUND if no run of its line is left there. */
+export function byKey<Request>(rpc: Start<Request>, operation: Operation<'key', 'key'>): Start<Forwarded<Request>> {
+  const { request: inner, response } = rpc.codec as CommandCodec<Request, EnqueueJobResponse>;
+  const write = ({ processInstanceKey, request }: Forwarded<Request>): Buffer =>
+    Buffer.from(ForwardedJob.encode({ processInstanceKey, request: inner.write(request) }).finish());
+  const read = (bytes: Uint8Array): Forwarded<Request> => {
+    const { processInstanceKey, request } = ForwardedJob.decode(bytes);
+    return { processInstanceKey, request: inner.read(request) };
+  };
+  return {
+    name: `${rpc.name}ByKey`,
+    operation,
+    codec: { request: { write, read }, response },
+    keyOf: ({ processInstanceKey }) => processInstanceKey,
+    allowanceOf: ({ request }) => rpc.allowanceOf?.(request),
+    prepare({ processInstanceKey, request }, context) {
+      const command = rpc.prepare(request, context);
+      return isProblem(command) ? command : { ...command, key: counterOfKey(processInstanceKey) };
+    },
+    respond: (record, partition, context, { request }, position) => rpc.respond(record, partition, context, request, position),
+  };
+}
+
+/** Whether an ENQUEUE has met the hold of runs that its partition does not have. */
+export function isHeldElsewhere(result: unknown): result is Refusal & { readonly reason: { readonly name: 'HELD_ELSEWHERE' } } {
+  return isProblem<Refusal>(result) && result.reason?.name === 'HELD_ELSEWHERE';
+}
+
+/** Submits a command that starts `job`, and forwards it if it must. It stays refused with HELD_ELSEWHERE only while nothing can take it. */
+export async function submitJob<Request>(
+  [rpc, forwarded]: readonly [Start<Request>, Start<Forwarded<Request>>],
+  request: Request,
+  job: EnqueueJobRequest,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Result> {
+  for (let round = 0; ; round++) {
+    const result = await submitCommand(rpc, request, context, requester);
+    if (!isHeldElsewhere(result) || round === ROUNDS_MAX) return result;
+    const { type, tenantId, sequence } = job;
+    const line = { type, tenantId, id: businessIdOf(job), isSequence: sequence !== undefined, requestId: commandIdOf(job) };
+    const referred = await submitCommand(runById, RunCommand.fromPartial({ ...line, intent: 'REFER' }), context, requester);
+    const otherKey = isProblem(referred) ? 0n : (referred.holderKey ?? 0n);
+    const there = isProblem(referred)
+      ? referred
+      : await submitCommand(forwarded, { processInstanceKey: otherKey, request }, context, requester);
+    if (!isProblem(there)) return there;
+    const isTooOld = there.code === status.UNIMPLEMENTED || (there === referred && there.code === status.FAILED_PRECONDITION);
+    const isOver = there.code === status.NOT_FOUND && !lacksJobDefinition(there);
+    if (!isOver && !isTooOld && !isHeldElsewhere(there)) return there;
+    const cleared = isOver
+      ? await askEngine('FREE', { ...line, otherKey }, context, requester)
+      : await clearHolder(result, job, context, requester);
+    if (isProblem<Refusal>(cleared)) return cleared;
+  }
+}
+
+/** Makes way for a job that cannot be forwarded, as below feature level 5. Returns the refusal if it has to wait for the end of a run. */
+async function clearHolder(
+  refusal: Refusal,
+  { type, id, tenantId, ifExists, sequence }: EnqueueJobRequest,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Refusal | undefined> {
+  if (sequence !== undefined) return refusal;
+  const replaces = ifExists === IfExists.IF_EXISTS_REPLACE;
+  const answer = await askEngine(replaces ? 'CANCEL' : 'GET', { type, id, tenantId }, context, requester);
+  if (isProblem(answer)) return answer;
+  return replaces || answer.run === undefined ? await freeHolder({ type, id, tenantId }, answer, context, requester) : refusal;
+}

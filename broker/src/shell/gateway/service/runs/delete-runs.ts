@@ -1,0 +1,155 @@
+/** Deletes runs that have ended, from the history and from the state. */
+import * as wire from '@millrace/proto/v1/runs';
+import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
+import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import type { Filter } from '../../../downstream/read-model/questions.ts';
+import { textHash } from '../../../downstream/read-model/text-hash.ts';
+import { refusalOfScope } from '../authorization/command-limits.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { NO_HISTORY } from '../queries.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import type { Requester } from '../submit.ts';
+import { FailedRuns, type KeptRun } from './failed-runs.ts';
+import { CHANGED, changeEach, filterToChange, type Narrowed, refusalOfReadable, refuseUnconditional } from './many-runs.ts';
+import { KEYS_MAX, reach, targetOf } from './one-run.ts';
+import { deleteByKey } from './run-commands.ts';
+import { RunHistory } from './run-history.ts';
+import { cursorBehind, NEWEST_FIRST, ROOTS } from './run-pages.ts';
+
+const { RUN_STATE_COMPLETED, RUN_STATE_FAILED, RUN_STATE_CANCELED } = wire.RunState;
+const ENDS: readonly wire.RunState[] = [RUN_STATE_COMPLETED, RUN_STATE_FAILED, RUN_STATE_CANCELED];
+/** Begins the page tokens of the failed runs that are left in the state when the history is done. */
+const OF_STATE = 'state ';
+/** Most runs that one question finds beside those of a page. */
+const RELATED_MAX = 100_000;
+
+type Ended = Pick<Item<'runs'>, 'processInstanceKey' | 'type' | 'tenantId'>;
+type Done = Pick<wire.DeleteRunsResponse, 'count' | 'skipped'>;
+
+export async function deleteRun(
+  { ref }: wire.DeleteRunRequest,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<wire.DeleteRunResponse | Refusal> {
+  // Whoever may only read the run is told so, and not that there is none.
+  const mayRead = requester.caller?.grant(operations.getRun).refusal === undefined;
+  const look = (operation: typeof operations.getRun) => reach('GET', targetOf(ref, context), context, requester, operation);
+  const own = await look(operations.deleteRun);
+  const isHidden = !isProblem(own) && (own.open ?? own.ended ?? own.kept) === undefined && requester.caller !== undefined && mayRead;
+  const reached = isHidden ? await look(operations.getRun) : own;
+  if (isProblem(reached)) return reached === NO_HISTORY ? { deleted: false } : reached;
+  const { open, ended, kept } = reached;
+  const run = ended ?? (kept && endedOf(kept)) ?? (open && { ...open, processInstanceKey: String(open.key) });
+  if (run === undefined) return { deleted: false };
+  const denied = refusalOfScope(operations.deleteRun, requester.caller, run.tenantId, jobProcessId(run.type));
+  if (denied !== undefined) return denied;
+  const cannot = (cause: string): Refusal =>
+    refuse(status.FAILED_PRECONDITION, `Expected to delete run ${run.processInstanceKey}, but ${cause}`);
+  if (open !== undefined) return cannot('it has not ended: cancel it first');
+  if (ended?.parentProcessInstanceKey)
+    return cannot(`${ended.parentProcessInstanceKey} has called it, and it goes with that: delete that one`);
+  const done = await deleteEnded([run], context, requester);
+  if (isProblem(done)) return done;
+  return done.count === 0 ? cannot('a job that it has called has not ended: wait for that, or cancel it') : { deleted: true };
+}
+
+/** The newest come first, so the call ends although more runs do. */
+export async function deleteRuns(
+  { filter: given = wire.RunFilter.create(), pageToken, pageSize, only }: wire.DeleteRunsRequest & Narrowed,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<wire.DeleteRunsResponse | Refusal> {
+  const matching = refuseUnconditional(given, 'delete') ?? filterToChange(given, operations.deleteRuns, context, requester);
+  if (isProblem<Refusal>(matching)) return matching;
+  if (!given.states.every((state) => ENDS.includes(state)))
+    return refuse(
+      status.INVALID_ARGUMENT,
+      'Expected only the states completed, failed and canceled, but the filter has one of open runs: cancel those first',
+    );
+  const limit = Math.min(pageSize || CHANGED.limit, CHANGED.limit);
+  const hasFailed = given.states.length === 0 || given.states.includes(RUN_STATE_FAILED);
+  if (!pageToken.startsWith(OF_STATE) && context.readModel?.() !== undefined) {
+    const filter = { ...matching, ...only, ...ROOTS, isOpen: false };
+    const done = await deleteInHistory(filter, { limit, after: pageToken || undefined }, context, requester);
+    return isProblem(done) || done.nextPageToken !== '' || !hasFailed ? done : { ...done, nextPageToken: OF_STATE };
+  }
+  if (!hasFailed) return NO_HISTORY;
+  const page = await new FailedRuns(context, operations.deleteRuns, requester).page(pageToken.replace(OF_STATE, ''));
+  if (isProblem(page)) return page;
+  const runs = page.runs.filter((run) => matches(run, { ...given, tenantId: matching.tenantId }, only));
+  const done = await deleteEnded(runs.slice(0, limit).map(endedOf), context, requester);
+  if (isProblem(done)) return done;
+  const hasRest = runs.length > limit && done.count > 0;
+  return { ...done, nextPageToken: hasRest ? pageToken || OF_STATE : page.nextToken && OF_STATE + page.nextToken };
+}
+
+async function deleteInHistory(
+  filter: Filter<'runs'>,
+  page: { readonly limit: number; readonly after: string | undefined },
+  context: ServiceContext,
+  requester: Requester,
+): Promise<wire.DeleteRunsResponse | Refusal> {
+  const found = await new RunHistory(context, operations.deleteRuns, requester).search({ filter, sort: NEWEST_FIRST, page }, true);
+  if (isProblem<Refusal>(found)) return found;
+  const isNone = found.items.length === 0 && page.after === undefined;
+  const denied = isNone ? await refusalOfReadable(filter, operations.deleteRuns, context, requester) : undefined;
+  const done = denied ?? (await deleteEnded(found.items, context, requester));
+  return isProblem(done) ? done : { ...done, nextPageToken: cursorBehind(found, page.limit) };
+}
+
+function endedOf({ key, view, tenantId }: KeptRun): Ended {
+  return { processInstanceKey: key, type: view.type, tenantId };
+}
+
+function matches({ key, view, tenantId }: KeptRun, filter: wire.RunFilter, only: Narrowed['only']): boolean {
+  const { types, states: _failed, tags, queue, beforeMs, tenantId: wanted, ...others } = filter;
+  // A condition that was ignored would widen what is deleted.
+  others satisfies Record<string, never>;
+  return (
+    tenantId === wanted &&
+    (types.length === 0 || types.includes(view.type)) &&
+    tags.every((tag) => view.tags.includes(tag)) &&
+    (queue === undefined || (queue !== '' && queue === view.queue)) &&
+    (beforeMs === undefined || (view.enqueuedAt >= 0 && view.enqueuedAt < beforeMs)) &&
+    (only?.processInstanceKey?.$in.includes(key) ?? true) &&
+    (only?.errorHashCode === undefined || only.errorHashCode === textHash(errorPattern(view.error)))
+  );
+}
+
+/** Skips a run with a child that is still open. What is left of its former keys goes first, so that a repeat of the call finds it. */
+async function deleteEnded(runs: readonly Ended[], context: ServiceContext, requester: Requester): Promise<Done | Refusal> {
+  if (runs.length === 0) return { count: 0, skipped: 0 };
+  const hasHistory = context.readModel?.() !== undefined;
+  const history = new RunHistory(context, operations.deleteRuns, requester);
+  const find = async (filter: Filter<'runs'>) => (hasHistory ? await history.all(filter, RELATED_MAX) : []);
+  const children = await find({ parentProcessInstanceKey: { $in: runs.map((run) => run.processInstanceKey) }, isOpen: true });
+  if (isProblem<Refusal>(children)) return children;
+  const busy = new Set(children.map((child) => child.parentProcessInstanceKey));
+  const lines = runs.filter((run) => !busy.has(run.processInstanceKey)).map((run) => [run]);
+  const processDefinitionId = { $in: [...new Set(runs.map(({ type }) => jobProcessId(type)))] };
+  let lineOf = new Map(lines.map((line) => [line[0]?.processInstanceKey ?? '', line]));
+  for (let depth = 0; lineOf.size > 0 && depth < KEYS_MAX; depth++) {
+    const earlier = await find({ processDefinitionId, nextKey: { $in: [...lineOf.keys()] } });
+    if (isProblem<Refusal>(earlier)) return earlier;
+    const later = lineOf;
+    lineOf = new Map(earlier.map((run) => [run.processInstanceKey, later.get(run.nextKey ?? '') ?? []]));
+    for (const run of earlier) lineOf.get(run.processInstanceKey)?.unshift(run);
+  }
+  const done = await changeEach(
+    lines.map((line) => [line]),
+    CHANGED.atOnce,
+    async (line) => {
+      for (const { processInstanceKey, type, tenantId } of line) {
+        const refused = await deleteByKey({ processInstanceKey: BigInt(processInstanceKey), type, tenantId }, context, requester);
+        if (refused !== undefined) return refused;
+      }
+      return true;
+    },
+    new Set(),
+  );
+  return isProblem(done) ? done : { count: done.count, skipped: runs.length - done.count };
+}

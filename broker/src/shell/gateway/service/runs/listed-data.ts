@@ -1,0 +1,41 @@
+/** Reads the inputs and results for a page of a list. */
+import type { Run } from '@millrace/proto/v1/runs';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import type { RunHistory } from './run-history.ts';
+import { NEWEST_FIRST } from './run-pages.ts';
+
+/** A page ends before the run whose data would exceed this, unless that is its first. With the rest of the runs, it fits into a message. */
+const PAGE_DATA_BYTES_MAX = 1024 * 1024;
+/** Runs whose data is read with one question. What lies behind the end of the page is read in vain. */
+const READ_TOGETHER = 25;
+
+/** The data of the first runs, as many as fit into a page. Undefined stands for a run that was deleted meanwhile. */
+export async function dataOfPage(
+  history: RunHistory,
+  runs: readonly Item<'runs'>[],
+): Promise<readonly (Pick<Run, 'input' | 'result'> | undefined)[] | Refusal> {
+  const found: (Pick<Run, 'input' | 'result'> | undefined)[] = [];
+  let bytes = 0;
+  for (const [index, run] of runs.entries()) {
+    if (index % READ_TOGETHER === 0) await history.readAhead(runs.slice(index, index + READ_TOGETHER), ['variables', 'jobs']);
+    const data = await history.dataOf(run);
+    if (isProblem(data)) return data;
+    const jobs = await history.partsOf('jobs', run);
+    if (isProblem<Refusal>(jobs)) return jobs;
+    bytes += Buffer.byteLength(data.input) + Buffer.byteLength(data.result);
+    if (index > 0 && bytes > PAGE_DATA_BYTES_MAX) break;
+    found.push(jobs.length === 0 ? undefined : { input: data.input, result: run.state === 'COMPLETED' ? data.result : undefined });
+  }
+  return found;
+}
+
+/** The token of the page that follows these runs, where their data has cut a page short. */
+export async function cursorBehindRuns(history: RunHistory, runs: readonly Item<'runs'>[]): Promise<string | Refusal> {
+  const filter = { processInstanceKey: { $in: runs.map(({ processInstanceKey }) => processInstanceKey) } };
+  const page = await history.search({ filter, sort: NEWEST_FIRST, page: { limit: runs.length } }, false);
+  if (isProblem<Refusal>(page)) return page;
+  return page.endCursor ?? refuse(status.UNAVAILABLE, 'the runs of this page were deleted while it was read: repeat the call');
+}

@@ -1,0 +1,26 @@
+package dev.millrace;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** The edition lets the latest call with AFTER or a debounce win. */
+class EditionTest {
+  @Test
+  void sendsADebounceWithAfter() {
+    var job = NewJob.of("poll", null).id("a").debounce(Duration.ofSeconds(1));
+    assertEquals("IF_EXISTS_AFTER", Edition.E2027.fill(job).request.getIfExists().name());
+    assertFalse(Edition.NONE.fill(job).request.hasIfExists());
+  }
+
+  @Test
+  void marksAfterInACallAndInARow() {
+    var job = NewJob.of("poll", null).id("a").ifExists(NewJob.IfExists.AFTER);
+    assertTrue(Edition.E2027.fill(job).request.hasDebounceMaxMs());
+    assertTrue(OutboxOptions.of(Edition.E2027.fill(job), "").contains("\"latestWins\":true"));
+    assertFalse(OutboxOptions.of(Edition.NONE.fill(job), "").contains("latestWins"));
+  }
+}

@@ -1,0 +1,1 @@
+"""What only tries without a lasting request id need."""

@@ -1,0 +1,151 @@
+/** Every entrance takes the longest value of the contract, and refuses a longer one. */
+import { readFileSync } from 'node:fs';
+import type { Client, NewJournalEntry } from '@millrace/client';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import type { Broker } from '../../broker/src/app/broker.ts';
+import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
+import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
+import { type Cluster, startCluster } from '../cluster/cluster.ts';
+import { connect } from '../cluster/connect.ts';
+import { inProcess } from '../cluster/in-process.ts';
+import { all, codeOf, offered } from './calls.ts';
+
+type Kind = 'jobType' | 'id' | 'sequence' | 'queue' | 'tag' | 'messageName';
+type Entrance = (client: Client, text: string) => Promise<unknown>;
+
+const { bounds } = JSON.parse(readFileSync(new URL('../../proto/text-bounds.json', import.meta.url), 'utf8')) as {
+  readonly bounds: Readonly<Record<Kind, { readonly lengthMax: number; readonly countsCodePoints?: boolean }>>;
+};
+const LONG_INPUT = 4_096_000;
+const CALL = { kind: 'call', name: 'c', occurrence: 1, variables: '{}' } as const;
+const YEARLY = { id: 'yearly', job: 'any', cron: '0 0 1 1 *' };
+
+let cluster: Cluster<Broker>;
+beforeAll(async () => {
+  cluster = await startCluster(inProcess(), { flags: { partitions: 1 } });
+});
+afterAll(() => cluster.stop());
+const open = (): Client => connect(cluster.broker(0), { deadline: '1m' });
+
+/** Rejects with the code that a client would have. */
+async function rest(path: string, body: object): Promise<void> {
+  const { status } = await fetch(`http://${cluster.broker(0).restAddress}/millrace/v1${path}`, {
+    method: 'POST',
+    body: JSON.stringify(body),
+  });
+  if (status >= 300) throw Object.assign(new Error(path), { code: status === 400 ? 'INVALID_ARGUMENT' : status });
+}
+
+async function inHandler(client: Client, entry: NewJournalEntry): Promise<unknown> {
+  const { key } = await client.enqueue('caller');
+  const [job] = await offered(client, 'caller');
+  try {
+    return await client.writeJournal({ jobKey: job?.key ?? 0n, leaseToken: job?.leaseToken ?? '', known: 0, entries: [entry] });
+  } finally {
+    await client.runs.cancel(key);
+  }
+}
+
+const ENTRANCES: Readonly<Record<Kind, Readonly<Record<string, Entrance>>>> = {
+  jobType: {
+    enqueue: (client, job) => client.enqueue(job),
+    REST: (_, type) => rest('/enqueued-jobs', { type }),
+    call: (client, jobType) => inHandler(client, { ...CALL, jobType }),
+    schedule: (client, job) => client.schedules.set({ ...YEARLY, job }),
+    get: (client, job) => client.runs.get({ job, id: 'a' }),
+    send: (client, job) => client.runs.send({ job, id: 'a' }, 'm', {}, { orEnqueue: {} }),
+    list: (client, job) => all(client.runs.list({ job })),
+    count: (client, job) => client.runs.count({ job }),
+    cancelAll: (client, job) => client.runs.cancelAll({ job }),
+    retryAll: (client, job) => client.runs.retryAll({ job }),
+    'REST filter': (_, type) => rest('/runs/search', { filter: { types: [type] } }),
+  },
+  id: {
+    enqueue: (client, id) => client.enqueue('any', {}, { id }),
+    REST: (_, id) => rest('/enqueued-jobs', { type: 'any', id }),
+    get: (client, id) => client.runs.get({ job: 'any', id }),
+    send: (client, id) => client.runs.send({ job: 'any', id }, 'm', {}, { orEnqueue: {} }),
+    cancel: (client, id) => client.runs.cancel({ job: 'any', id }),
+  },
+  sequence: {
+    enqueue: (client, sequence) => client.enqueue('any', {}, { sequence }),
+    REST: (_, sequence) => rest('/enqueued-jobs', { type: 'any', sequence }),
+  },
+  queue: {
+    enqueue: (client, queue) => client.enqueue('any', {}, { queue }),
+    REST: (_, queue) => rest('/enqueued-jobs', { type: 'any', queue }),
+    call: (client, queue) => inHandler(client, { ...CALL, jobType: 'any', queue }),
+    schedule: (client, queue) => client.schedules.set({ ...YEARLY, queue }),
+    count: (client, queue) => client.api.countRuns({ filter: { queue } }),
+    cancelAll: (client, queue) => client.api.cancelRuns({ filter: { queue } }),
+  },
+  tag: {
+    enqueue: (client, tag) => client.enqueue('any', {}, { tags: [tag] }),
+    REST: (_, tag) => rest('/enqueued-jobs', { type: 'any', tags: [tag] }),
+    call: (client, tag) => inHandler(client, { ...CALL, jobType: 'any', tags: [tag] }),
+    schedule: (client, tag) => client.schedules.set({ ...YEARLY, tags: [tag] }),
+    send: (_, tag) => rest('/runs/messages', { type: 'any', id: 'new', name: 'm', orEnqueue: { tags: [tag] } }),
+    list: (client, tag) => all(client.runs.list({ tags: [tag] })),
+    cancelAll: (client, tag) => client.runs.cancelAll({ tags: [tag] }),
+  },
+  messageName: {
+    send: (client, name) => client.runs.send({ job: 'any', id: 'mail' }, name, {}, { orEnqueue: {} }),
+    REST: (_, name) => rest('/runs/messages', { type: 'any', id: 'mail', name, orEnqueue: {} }),
+    receive: (client, name) =>
+      inHandler(client, { kind: 'wait', name: 'r', occurrence: 1, messageName: '', correlationKey: '', names: [name] }),
+  },
+};
+
+describe.each(Object.keys(bounds) as Kind[])('the longest %s', (kind) => {
+  test.each(Object.entries(ENTRANCES[kind]))('passes %s, and a longer one does not', async (_name, enter) => {
+    const { lengthMax, countsCodePoints } = bounds[kind];
+    const [client, astral] = [open(), '😀'.repeat(countsCodePoints ? lengthMax : lengthMax / 2)];
+    const codes = [];
+    for (const text of ['ö'.repeat(lengthMax), astral, 'a'.repeat(lengthMax + 1), `${astral}a`, 'a'.repeat(100_000)])
+      codes.push(await codeOf(enter(client, text)));
+    expect(codes).toEqual(['OK', 'OK', ...Array(3).fill('INVALID_ARGUMENT')]);
+  });
+});
+
+test('a run and a filter have at most 10 tags, and a filter 1,000 job types', async () => {
+  const client = open();
+  const texts = (length: number): string[] => Array.from({ length }, (_, n) => String(n));
+  const codes = (more: number): Promise<string[]> =>
+    Promise.all(
+      [
+        client.enqueue('any', {}, { tags: texts(10 + more) }),
+        client.runs.count({ tags: texts(10 + more) }),
+        client.runs.count({ job: texts(1_000 + more) }),
+      ].map(codeOf),
+    );
+  expect([await codes(0), await codes(1)]).toEqual([Array(3).fill('OK'), Array(3).fill('INVALID_ARGUMENT')]);
+});
+
+test('an input of 4,000 KiB reaches a worker with the longest names', async () => {
+  const client = open();
+  const inputOf = (length: number) => ({ text: 'x'.repeat(length - '{"text":""}'.length) });
+  const [type, tags] = ['€'.repeat(128), Array.from({ length: 10 }, (_, n) => `${n}${'😀'.repeat(99)}`)];
+  await client.enqueue(type, inputOf(LONG_INPUT), { tags, id: '€'.repeat(256), queue: '€'.repeat(100) });
+  expect((await offered(client, type)).map(({ variables }) => JSON.stringify(variables).length)).toEqual([LONG_INPUT]);
+});
+
+test('a delay that may be a time is accepted with a warning', async () => {
+  const [client, warn] = [open(), vi.spyOn(process, 'emitWarning').mockReturnValue()];
+  onTestFinished(() => warn.mockRestore());
+  for (const delay of [30 * 86_400_000, '36500d'] as const) await client.enqueue('late', {}, { delay });
+  expect(warn).not.toHaveBeenCalled();
+  await client.enqueue('late', {}, { delay: Date.now() });
+  expect(warn.mock.calls).toEqual([[expect.stringContaining("pass it as 'at'"), { code: 'millrace-long-delay' }]]);
+});
+
+test("below feature level 5, only Zeebe's tags pass", async () => {
+  const platform = { ...systemPlatform, build: { id: 'older', levels: featureLevels({ min: 1, max: 4 }) } };
+  const older = await startCluster(inProcess({ platform }), {
+    flags: { partitions: 1 },
+  });
+  onTestFinished(() => older.stop());
+  const client = connect(older.broker(0), { deadline: '1m' });
+  await client.enqueue('any', {}, { tags: ['org:7'] });
+  await expect(client.enqueue('any', {}, { tags: ['7'] })).rejects.toThrow('millrace admin finalize');
+  await expect(inHandler(client, { ...CALL, jobType: 'any', tags: ['7'] })).rejects.toThrow('millrace admin finalize');
+});

@@ -1,0 +1,169 @@
+/** Tests failed runs without a history, the options of a retry, and the deletion of runs, on real brokers. */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Client, EnqueueOptions } from '@millrace/client';
+import { NonRetryable, worker } from '@millrace/worker';
+import { expect, onTestFinished, test } from 'vitest';
+import type { Broker } from '../../broker/src/app/broker.ts';
+import { millraceAt } from '../../broker/src/cli/clusters/printed.suite.ts';
+import { partitionOfMessage } from '../../broker/src/core/protocol/partition-of-message.ts';
+import { openPartition } from '../../broker/src/shell/partition/replica/open-partition.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { clientOf, PATIENT, SLOW, started } from '../history/customers.ts';
+import { all, codeOf, offered } from './calls.ts';
+
+const FAILS = { onExhausted: 'fail', attempts: 1 } as const;
+const clientAt = (cluster: Cluster<Broker>): Client => clientOf(cluster.broker(0), { deadline: '1m' });
+
+/** Ends the next job of a type, and resolves with its input. */
+async function endNext(client: Client, type: string, how: 'fail' | 'complete' = 'fail'): Promise<unknown> {
+  const [job, ...others] = await offered(client, type);
+  if (job === undefined || others.length > 0) throw new Error(`Expected one job of ${type}`);
+  const ref = { jobKey: job.key, leaseToken: job.leaseToken };
+  await (how === 'fail' ? client.failJob({ ...ref, retries: 0, message: 'down' }) : client.completeJob(ref));
+  return job.variables;
+}
+
+async function ended(client: Client, type: string, input: object, options: EnqueueOptions = {}, how?: 'complete') {
+  const run = await client.enqueue(type, input, { ...FAILS, ...options });
+  await endNext(client, type, how);
+  return run;
+}
+
+/** Fills some small segments, so that the log is cut and the new history begins with the state. */
+async function loseHistory(cluster: Cluster<Broker>): Promise<Client> {
+  const client = clientAt(cluster);
+  for (let count = 0; count < 8; count++) await ended(client, 'padding', { text: 'x'.repeat(40_000) }, {}, 'complete');
+  await client.runs.count();
+  await cluster.restartAll();
+  // Only a flush cuts the log, and a stop flushes only after a write.
+  await ended(clientAt(cluster), 'padding', {}, {}, 'complete');
+  await cluster.stopAll();
+  rmSync(join(cluster.dataDir(0), 'exporters', 'read-model'), { recursive: true });
+  await cluster.startAll();
+  return clientAt(cluster);
+}
+
+test('without a history, a failed run is read, and goes on with its steps, its mail and its idempotency key', SLOW, async () => {
+  const cluster = await started({ flags: { partitions: '2', 'read-model': 'off' } });
+  let client = clientAt(cluster);
+  const [paid, jobIds] = [[] as unknown[], new Set<string | undefined>()];
+  const serve = () =>
+    worker({ client })
+      .task('invoice', async (job, ctx) => {
+        jobIds.add(job.id);
+        await ctx.step('pay', () => paid.push(job.variables));
+        if (job.variables['address'] === undefined) throw new NonRetryable('no address');
+        paid.push(await ctx.receive('note'));
+      })
+      .run();
+  const ref = { job: 'invoice', id: 'a' };
+  const first = await client.enqueue('invoice', { n: 1 }, { ...FAILS, id: 'a', tags: ['x'], queue: 'q' });
+  await client.runs.send(first, 'note', { text: 'hi' });
+  let running = serve();
+  await expect.poll(async () => (await client.runs.get(ref).catch(() => undefined))?.state, PATIENT).toBe('failed');
+  await running.drain();
+  await cluster.restartAll();
+  client = clientAt(cluster);
+  const failed = { key: first.key, state: 'failed', hasIncident: false, attempt: 1, input: { n: 1 }, tags: ['x'], queue: 'q' };
+  for (const one of [first, ref])
+    expect(await client.runs.get(one)).toMatchObject({ ...failed, error: expect.stringContaining('no address') });
+  await expect(client.result(first.key)).rejects.toMatchObject({ details: { failure: expect.stringContaining('no address') } });
+  const second = await client.runs.retry(ref, { input: { address: 'Elm St' }, ifState: 'failed' });
+  expect(await client.runs.get(first)).toMatchObject({ key: second.key, state: 'waiting', id: 'a', tags: ['x'], queue: 'q' });
+  running = serve();
+  onTestFinished(async () => void (await running.drain()));
+  await expect.poll(() => paid, PATIENT).toMatchObject([{ n: 1 }, { data: { text: 'hi' } }]);
+  expect(jobIds.size).toBe(1);
+
+  const [one] = [await ended(client, 'mail', {}), await ended(client, 'mail', {}), await ended(client, 'other', {})];
+  expect([await client.runs.delete(one), await client.runs.delete(one)]).toEqual([true, false]);
+  expect(await client.runs.deleteAll({ job: 'mail' })).toEqual({ count: 1, skipped: 0 });
+  expect(await client.runs.deleteAll({ state: 'failed' })).toEqual({ count: 1, skipped: 0 });
+});
+
+test('a lost history changes no answer about a failed run, and hides none from an erasure or a deletion', SLOW, async () => {
+  const cluster = await started({}, { openPartition: (options) => openPartition({ ...options, segmentBytes: 64 * 1024 }) });
+  let client = clientAt(cluster);
+  const runs = {
+    own: await ended(client, 'mail', { customerId: 17 }, { id: 'own' }),
+    shared: await ended(client, 'mail', { customerId: 17, customerIds: [17, 18] }),
+    other: await ended(client, 'mail', { customerId: 18 }, { id: 'other', tags: ['x'] }),
+    tagged: await ended(client, 'mail', { customerId: 19 }, { tags: ['x', 'y'] }),
+  };
+  const before = await client.runs.get(runs.other);
+  client = await loseHistory(cluster);
+  expect(await client.runs.count()).toMatchObject({ failed: 0 });
+  expect(await client.runs.get({ job: 'mail', id: 'other' })).toEqual({ ...before, times: { ...before?.times, startedAt: undefined } });
+  expect(await client.erase({ variable: 'customerId', value: 17 })).toMatchObject({ sharedInstanceKeys: [runs.shared.key] });
+  expect(await client.runs.deleteAll({ tags: ['x', 'y'] })).toEqual({ count: 1, skipped: 0 });
+  const left = await Promise.all(Object.values(runs).map(async (run) => (await client.runs.get(run))?.key));
+  expect(left).toEqual([undefined, runs.shared.key, runs.other.key, undefined]);
+  expect(await client.runs.retry(runs.other)).toMatchObject({ input: { customerId: 18 }, id: 'other' });
+});
+
+test('a retry takes a new input, and heeds its condition', SLOW, async () => {
+  const cluster = await started({});
+  const client = clientAt(cluster);
+  const stopped = await client.enqueue('a', { old: 1 }, { attempts: 1, id: 'a' });
+  expect(await codeOf(client.runs.retry(stopped, { input: { n: 1 } }))).toBe('FAILED_PRECONDITION');
+  await endNext(client, 'a');
+  for (const ref of [stopped, { job: 'a', id: 'a' }])
+    await expect(client.runs.retry(ref, { input: { n: 2 }, ifState: ['delayed', 'retrying'] })).rejects.toThrow('but it is failed');
+  expect(await client.runs.get(stopped)).toMatchObject({ hasIncident: true, input: { old: 1 } });
+  expect(await client.runs.retry(stopped, { input: { n: 3 }, ifState: 'failed' })).toMatchObject({ key: stopped.key, state: 'waiting' });
+  expect(await endNext(client, 'a', 'complete')).toEqual({ n: 3 });
+
+  const failed = await ended(client, 'b', { old: 1 });
+  const retry = (...flags: string[]) => millraceAt(cluster.broker(0).gatewayAddress, 'runs', 'retry', failed.key, ...flags);
+  expect(await retry('--if-state', 'failed', '--variables', '{"n":4}')).toMatch(/^0 /);
+  expect(await endNext(client, 'b', 'complete')).toEqual({ n: 4 });
+  expect(await retry('--if-state', 'failed')).toMatch(/^1 .*but it is completed/);
+  const post = (body: object) =>
+    fetch(`http://${cluster.broker(0).restAddress}/millrace/v1/runs/retry`, { method: 'POST', body: JSON.stringify(body) });
+  expect((await post({ key: failed.key, ifStates: [] })).status).toBe(400);
+  expect(await (await post({ key: failed.key, ifStates: ['completed'], input: {} })).json()).toMatchObject({ run: { state: 'waiting' } });
+  expect(await endNext(client, 'b')).toEqual({});
+  for (const options of [{ ifState: [] }, { ifState: 'broken' }, { input: null }, { input: [1] }])
+    expect(await codeOf(client.runs.retry(failed, options as object))).toBe('INVALID_ARGUMENT');
+});
+
+test('a deletion takes the former keys along, spares open runs, and revives no earlier failure', SLOW, async () => {
+  const cluster = await started({ flags: { partitions: '2' } });
+  const client = clientAt(cluster);
+  const instances = async () => (await all(client.instances.search())).map(({ processInstanceKey }) => processInstanceKey).sort();
+  const retried = await ended(client, 'a', {});
+  const again = await client.runs.retry(retried);
+  expect(await codeOf(client.runs.delete(retried))).toBe('FAILED_PRECONDITION');
+  await endNext(client, 'a');
+  expect(await client.runs.delete(again)).toBe(true);
+  expect([await client.runs.get(retried), await client.runs.get(again), await instances()]).toEqual([undefined, undefined, []]);
+
+  const earlier = await ended(client, 'invoice', {}, { id: 'a' });
+  await ended(client, 'invoice', {}, { id: 'a' }, 'complete');
+  const ref = { job: 'invoice', id: 'a' };
+  expect([await client.runs.delete(ref), await client.runs.delete(ref)]).toEqual([true, false]);
+  expect(await client.runs.retryAll({ job: 'invoice' })).toEqual({ count: 0, skipped: 1 });
+
+  await ended(client, 'b', {}, { onExhausted: 'incident' });
+  for (const how of [undefined, undefined, 'complete'] as const) await ended(client, 'b', {}, {}, how);
+  for (const filter of [{}, { job: [] }, { job: '' }, { state: 'waiting' }, { type: 'b' }, { tenantId: '<default>' }])
+    expect(await codeOf(client.runs.deleteAll(filter as object))).toBe('INVALID_ARGUMENT');
+  const command = (...argv: string[]) => millraceAt(cluster.broker(0).gatewayAddress, 'runs', ...argv);
+  expect(await command('delete-all', '--job', 'b', '--id', 'x', '--yes')).toContain('--id is not an option');
+  expect(await command('delete-all', '--job', 'b', '--state', 'failed', '--rate', '1', '--yes')).toContain('Deleted 2 runs.');
+  expect(await client.runs.count({ job: 'b' })).toMatchObject({ failed: 1, completed: 1 });
+  const body = JSON.stringify({ filter: { types: ['b'], states: ['completed'] } });
+  const answer = await fetch(`http://${cluster.broker(0).restAddress}/millrace/v1/runs/batch/deletion`, { method: 'POST', body });
+  expect(await answer.json()).toEqual({ count: 1, skipped: 0 });
+  expect(await command('delete', earlier.key)).toContain('Deleted the run.');
+  await expect.poll(instances, PATIENT).toHaveLength(1);
+});
+
+test('a removal of partitions waits for their failed runs, also without a history', SLOW, async () => {
+  const client = clientAt(await started({ flags: { partitions: '2', 'read-model': 'off' } }));
+  const id = 'abcdefgh'.split('').find((one) => partitionOfMessage(one, 2) === 2);
+  await ended(client, 'a', {}, { id });
+  await client.removePartitions({ partitionCount: 1 });
+  await expect.poll(async () => JSON.stringify(await client.partitionRemoval()), PATIENT).toContain('keep failed runs (1)');
+});

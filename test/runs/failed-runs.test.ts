@@ -1,0 +1,130 @@
+/** Tests how an engine keeps failed runs: in checked engines that also restart, page everything out, and move the run. */
+
+import { describe, expect, test, vi } from 'vitest';
+import type { Engine } from '../../broker/src/core/engine/engine.ts';
+import type { Step } from '../../broker/src/core/engine/step.ts';
+import { ENVELOPE_MEMBER } from '../../broker/src/core/feel/envelope.ts';
+import type { Value } from '../../broker/src/core/protocol/value-types.ts';
+import { newEntry } from '../../broker/src/core/protocol/values/journal.ts';
+import { runView } from '../../broker/src/core/protocol/values/run.ts';
+import { callJob, RunEngines } from './run-engines.ts';
+
+const FAILS = { failsWhenExhausted: true };
+const WORK = { bpmnProcessId: 'job.work' };
+
+function answerOf(engines: RunEngines, asked: Partial<Value<'FAILED_RUN'>>): Value<'FAILED_RUN'> {
+  const answer = engines.give('FAILED_RUN', 'GET', -1, asked);
+  if (answer?.valueType !== 'FAILED_RUN' || answer.recordType !== 'EVENT') throw new Error(answer?.rejectionReason);
+  return answer.value;
+}
+
+const keptKeys = (engines: RunEngines): number[] => answerOf(engines, { cursor: 0 }).found.map((run) => run.processInstanceKey);
+const keyWithId = (engines: RunEngines, businessId: string): number | undefined =>
+  answerOf(engines, { ...WORK, view: runView.complete({ businessId }) }).found[0]?.processInstanceKey;
+
+function failAll(engines: RunEngines, type = 'work'): void {
+  for (const job of engines.offered(type)) engines.end(job, 'FAIL', { errorMessage: 'down' });
+}
+
+test.each(['plain', 'restarted', 'moved'] as const)('a failed run stays with all that a retry needs: %s', (mode) => {
+  const engines = new RunEngines(mode, { ...FAILS, attempts: 3, priority: 2 });
+  const job = engines.attempt();
+  engines.write(job, [newEntry.complete({ name: 'pay', value: '{"n":1}', durationMs: 0 })]);
+  engines.end(job, 'YIELD');
+  engines.send(7);
+  engines.move();
+  failAll(engines);
+  expect([engines.view(), engines.leftovers()]).toEqual([undefined, []]);
+  expect(answerOf(engines, { processInstanceKey: engines.key, withJournal: true }).found).toMatchObject([
+    {
+      view: { type: 'work', state: 'FAILED', input: '{"first":1}', error: 'down' },
+      options: { ...FAILS, attempts: 3, priority: 2 },
+      entries: [
+        { name: 'pay', value: '{"n":1}', order: 1 },
+        { form: 'MESSAGE', value: '{"name":"a","data":{"n":7}}' },
+      ],
+    },
+  ]);
+});
+
+describe.each(['plain', 'restarted'] as const)('%s', (mode) => {
+  test('each run goes when its own keep ends, but not within 30 seconds', () => {
+    const engines = new RunEngines(mode, { ...FAILS, keepFailedMs: 100_000 }, 'a');
+    const [short, unset] = [engines.enqueue({ ...FAILS, keepFailedMs: 0 }, 'b'), engines.enqueue(FAILS, 'c')];
+    failAll(engines);
+    const after = (seconds: number): number[] => (engines.pass(seconds), keptKeys(engines));
+    expect([after(28), after(4), after(70)]).toEqual([[engines.key, short, unset], [engines.key, unset], [unset]]);
+  });
+
+  test("a run's keep does not extend the broker's", () => {
+    const engines = new RunEngines(mode, { ...FAILS, keepFailedMs: 60 * 86_400_000 }, 'a');
+    failAll(engines);
+    const afterDays = (days: number): number[] => (engines.pass(days * 86_400), keptKeys(engines));
+    expect([afterDays(29), afterDays(2)]).toEqual([[engines.key], []]);
+  });
+
+  test('an id names a failed run only until a later run has it', () => {
+    const engines = new RunEngines(mode, FAILS, 'a');
+    failAll(engines);
+    expect([keyWithId(engines, 'a'), keyWithId(engines, 'b')]).toEqual([engines.key, undefined]);
+    const second = engines.enqueue(FAILS, 'a');
+    expect(keyWithId(engines, 'a')).toBeUndefined();
+    failAll(engines);
+    expect(keyWithId(engines, 'a')).toBe(second);
+    const [third] = [engines.enqueue(FAILS, 'a'), engines.enqueue({ ...FAILS, ifExists: 'AFTER' }, 'a')];
+    failAll(engines);
+    engines.end(engines.attempt(), 'COMPLETE');
+    expect([keyWithId(engines, 'a'), keptKeys(engines)]).toEqual([undefined, [engines.key, second, third]]);
+  });
+
+  test('past the limit the oldest go, after a warning', () => {
+    const engines = new RunEngines(mode, FAILS, 'a', { failedRunBytesMax: 5_000 });
+    const keys = [engines.key, ...['b', 'c', 'd', 'e', 'f'].map((id) => engines.enqueue(FAILS, id))];
+    const steps = vi.spyOn(engines.engines[0] as Engine, 'process');
+    const warnings = engines.offered().map((job) => {
+      steps.mockClear();
+      engines.end(job, 'FAIL');
+      const effects = steps.mock.results.flatMap(({ value }) => (value as Step).effects);
+      return effects.flatMap((effect) => (effect.kind === 'failedRunsPileUp' ? [effect.bytes > effect.bytesMax] : []));
+    });
+    expect(warnings).toEqual([[], [], [], [false], [true], [true]]);
+    expect(keptKeys(engines)).toEqual(keys.slice(2));
+  });
+
+  test('a retry and a deletion leave no data, and end its references to objects', () => {
+    const engines = new RunEngines(mode, FAILS, 'a');
+    const variables = JSON.stringify({ file: { [ENVELOPE_MEMBER]: { object: 'ab'.repeat(16), digest: 'cd'.repeat(32) } } });
+    for (const businessId of ['b', 'c']) {
+      const key = engines.enqueue(FAILS, businessId);
+      engines.give('VARIABLE_DOCUMENT', 'UPDATE', -1, { scopeKey: key, variables });
+    }
+    expect(engines.toRun('DELETE', WORK)?.rejectionType).toBe('INVALID_STATE');
+    failAll(engines);
+    const [, retried = -1, erased = -1] = keptKeys(engines);
+    const releases = engines.count('OBJECT_REFERENCE', 'RELEASED');
+    engines.toRun('DELETE', WORK);
+    engines.give('RUN', 'LINK', retried, { ...WORK, otherKey: 99n });
+    engines.give('HISTORY_DELETION', 'DELETE', -1, { processInstanceKey: erased });
+    expect(answerOf(engines, { cursor: 0, withJournal: true }).found).toMatchObject([{ nextKey: 99n, view: runView.initial }]);
+    expect(engines.count('OBJECT_REFERENCE', 'RELEASED') - releases).toBe(2);
+    expect(engines.engines[0]?.state.failedRuns.totals).toMatchObject({ count: 0 });
+  });
+});
+
+test('a child is not kept, because only its caller can be retried', () => {
+  const engines = new RunEngines('plain', FAILS, 'a');
+  engines.park(engines.attempt(), callJob());
+  failAll(engines, 'child');
+  failAll(engines);
+  expect(keptKeys(engines)).toEqual([engines.key]);
+});
+
+test('pages list each run once', () => {
+  const engines = new RunEngines('plain', FAILS, 'a');
+  const keys = [engines.key, ...Array.from({ length: 520 }, (_, index) => engines.enqueue(FAILS, `id-${index}`))];
+  failAll(engines);
+  const first = answerOf(engines, { cursor: 0 });
+  const second = answerOf(engines, { cursor: first.cursor });
+  expect([first.found.length, second.cursor]).toEqual([500, -1]);
+  expect([...first.found, ...second.found].map((run) => run.processInstanceKey)).toEqual(keys);
+});

@@ -1,0 +1,85 @@
+/** Under the edition of its caller, the latest call with `after` or `debounce` takes over the pending run of its id. */
+import type { EnqueueOptions } from '@millrace/client';
+import { outbox } from '@millrace/outbox';
+import { createTestBroker } from '@millrace/worker/testing';
+import { expect, onTestFinished, test } from 'vitest';
+import { deliver } from '../../packages/outbox/src/deliver.ts';
+import { offered } from './calls.ts';
+
+const AFTER = { id: 'a', ifExists: 'after' } as const;
+
+async function start(edition?: 2027) {
+  const broker = await createTestBroker({ edition, history: true });
+  onTestFinished(() => broker.close());
+  return broker;
+}
+
+test.each([
+  [2027, { state: 'waiting', input: { n: 3 }, queue: 'new' }],
+  [undefined, { state: 'delayed', input: { n: 3 }, queue: 'old' }],
+] as const)('with the edition %s, a call for now that meets a delayed successor leaves %j', async (edition, run) => {
+  const { client } = await start(edition);
+  await client.enqueue('poll', { n: 1 }, AFTER);
+  const [started] = await offered(client, 'poll');
+  const { key } = await client.enqueue('poll', { n: 2 }, { ...AFTER, delay: '1h', queue: 'old' });
+  expect(await client.enqueue('poll', { n: 3 }, { ...AFTER, queue: 'new' })).toMatchObject({ key, repeated: true });
+  expect(await offered(client, 'poll')).toEqual([]);
+  await client.completeJob({ jobKey: started!.key, leaseToken: started!.leaseToken });
+  expect(await client.runs.get(key)).toMatchObject(run);
+  expect(await client.runs.count({ queue: run.queue })).toMatchObject({ [run.state]: 1 });
+});
+
+test.each<[2027 | undefined, EnqueueOptions, boolean]>([
+  [2027, {}, true],
+  [undefined, { ifExists: 'after' }, true],
+  [undefined, {}, false],
+])('with the edition %s and %j, a debounce joins a run that waits for a worker: %s', async (edition, options, repeated) => {
+  const { client } = await start(edition);
+  await client.enqueue('index', {}, { id: 'a' });
+  expect(await client.enqueue('index', {}, { id: 'a', debounce: '1h', ...options })).toMatchObject({ repeated });
+});
+
+test('a run that has restarted keeps its input', async () => {
+  const broker = await start(2027);
+  const running = broker
+    .worker()
+    .task('loop', async (_, ctx) => {
+      await broker.client.suspend({ jobType: 'loop' });
+      return ctx.restart({ n: 2 });
+    })
+    .run();
+  onTestFinished(() => running.drain().then(() => {}));
+  const { key } = await broker.client.enqueue('loop', { n: 1 }, AFTER);
+  await expect.poll(async () => (await broker.client.runs.get(key))?.input, { timeout: 60_000 }).toEqual({ n: 2 });
+  expect(await broker.client.enqueue('loop', { n: 3 }, AFTER)).toMatchObject({ repeated: false });
+});
+
+test("a worker's edition decides for ctx.enqueue", async () => {
+  const broker = await start();
+  const { key } = await broker.client.enqueue('poll', { n: 1 }, { id: 'a' });
+  const running = broker
+    .worker({ edition: 2027 })
+    .task('parent', async (_, ctx) => void (await ctx.enqueue('next', 'poll', { n: 2 }, AFTER)))
+    .run();
+  onTestFinished(() => running.drain().then(() => {}));
+  await broker.client.result((await broker.client.enqueue('parent')).key);
+  expect(await broker.client.runs.get(key)).toMatchObject({ input: { n: 2 } });
+});
+
+test.each([
+  [2027, undefined, 2],
+  [undefined, 2027, 1],
+] as const)("the writer's edition %s decides for a row, and not the relay's %s", async (writer, relay, n) => {
+  const { client } = await start(relay);
+  const { key } = await client.enqueue('poll', { n: 1 }, { id: 'a' });
+  let written: string[] = [];
+  const query = async (_sql: string, values: unknown[] = []) => {
+    written = values as string[];
+    return { rows: [] };
+  };
+  await outbox({ query }, { edition: writer, requireTransaction: false }).enqueue('poll', { n: 2 }, AFTER);
+  const [id = '', kind = '', name = '', variables = '', options = ''] = written;
+  const row = { id, kind, name, variables, options, tries: 1, age_ms: 0, unsure_ms: null };
+  expect(await deliver(client, row, Date.now() + 60_000)).toBeUndefined();
+  expect(await client.runs.get(key)).toMatchObject({ input: { n } });
+});

@@ -1,0 +1,47 @@
+/** Every cell of the table holds on a broker, and the page on jobs shows the table. `-u` rewrites that part of the page. */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
+import { code, table } from '../../../tools/reference/markdown.ts';
+import { CELLS, EFFECTS, type Effect, ENQUEUES, nameOf, RUN_CALLS, STATES, type State } from './table.ts';
+import { calmWalks } from './walk-stages.ts';
+
+const PAGE = new URL('../../../docs/reference/jobs.md', import.meta.url).pathname;
+const BEGIN = '<!-- Generated from test/simulation/runs/table.ts: npx vitest run test/simulation/runs/table.test.ts -u -->';
+const END = '<!-- End of the generated tables -->';
+
+function markdownOf(head: string, { calls, rows }: { calls: readonly string[]; rows: Record<State, readonly Effect[]> }): string {
+  return table(
+    [head, ...calls.map((call) => code([call]))],
+    Object.entries(STATES).map(([state, title]) => [title, ...rows[state as State]]),
+  );
+}
+
+test('the walks of a fixed seed draw every cell, and each holds', { timeout: 600_000 }, async () => {
+  const plans = CELLS.map((first) => ({ first, randomSteps: 0, pauseMsMax: 0 }));
+  const { failure, cells } = await calmWalks(createSeededRandom(1), plans);
+  expect(failure).toBe('');
+  expect(CELLS.map(nameOf).filter((name) => !cells.has(name))).toEqual([]);
+});
+
+test.each(['brief', 'default'] as const)('runs that have ended in any way stay for their %s keep', { timeout: 600_000 }, async (keep) => {
+  const plans = (['sleeping', 'failed', 'completed'] as const).map((state) => ({
+    first: { call: 'replace', state } as const,
+    keep,
+    randomSteps: 0,
+    pauseMsMax: 0,
+  }));
+  expect(await calmWalks(createSeededRandom(1), plans)).toMatchObject({ failure: '', marks: { walks: plans.length } });
+});
+
+test('the page on jobs shows the table', async () => {
+  const page = readFileSync(PAGE, 'utf8');
+  const tables = [
+    markdownOf('`enqueue` meets', ENQUEUES),
+    markdownOf('`client.runs` meets', RUN_CALLS),
+    table(['Effect', 'Meaning'], Object.entries(EFFECTS)),
+  ];
+  await expect([page.slice(0, page.indexOf(BEGIN)) + BEGIN, ...tables, page.slice(page.indexOf(END))].join('\n\n')).toMatchFileSnapshot(
+    PAGE,
+  );
+});

@@ -1,0 +1,114 @@
+/**
+ * One walk through the table, with an id of its own. It brings a run into the state of its first cell and makes that call, takes random
+ * steps, and then works all runs off. Each step is awaited and checked, so the model knows every state exactly.
+ */
+import { IdModel, type ModelRun, type Outcome } from './id-model.ts';
+import { CALLS, type Call, type Cell, nameOf, type State } from './table.ts';
+import { WalkCaller } from './walk-caller.ts';
+import type { WalkClient } from './walk-client.ts';
+import { LostLease, WalkWorker } from './walk-worker.ts';
+
+const OUTCOMES: readonly Outcome[] = ['complete', 'backOff', 'giveUp', 'call'];
+const OUTCOME_FOR: Partial<Record<State, Outcome>> = {
+  sleeping: 'call',
+  retrying: 'backOff',
+  incident: 'giveUp',
+  failed: 'giveUp',
+  completed: 'complete',
+};
+
+export interface WalkPlan {
+  /** The state of an earlier run with the id, which has ended. */
+  readonly earlier?: 'failed' | 'completed' | 'canceled' | undefined;
+  readonly first: Cell;
+  readonly randomSteps: number;
+  /** The `keep` of its runs, which it waits for at its end. Only without faults, because the walk must take less than 10 s. */
+  readonly keep?: 'brief' | 'default';
+  /** Longest pause before a step, in virtual milliseconds. */
+  readonly pauseMsMax: number;
+}
+
+class InDoubt extends Error {}
+
+export class Walk {
+  /** What it does now. */
+  step = '';
+  /** The cells that have held. */
+  readonly cells: Cell[] = [];
+  readonly #walk: WalkClient;
+  readonly #plan: WalkPlan;
+  readonly #model = new IdModel();
+  readonly #caller: WalkCaller;
+  readonly #worker: WalkWorker;
+
+  constructor(walk: WalkClient, plan: WalkPlan) {
+    this.#walk = walk;
+    this.#plan = plan;
+    walk.isBrief = plan.keep === 'brief';
+    this.#caller = new WalkCaller(walk, this.#model);
+    this.#worker = new WalkWorker(walk, this.#model);
+  }
+
+  /** Resolves with false if a lost answer has ended it early, and runs may be left. */
+  async go(): Promise<boolean> {
+    const { earlier, first, randomSteps } = this.#plan;
+    try {
+      if (earlier !== undefined) await this.#reach(earlier);
+      await this.#reach(first.state);
+      await this.#call(first.call, earlier === undefined ? this.#model.runs.at(-1) : this.#model.runs[0]);
+      for (let left = randomSteps; left > 0; left--) await this.#anyStep();
+      for (let run = this.#model.open[0]; run !== undefined; run = this.#model.open[0]) await this.#advance(run, 'complete');
+      if (this.#plan.keep !== undefined) await this.#walk.checkRetention(this.#model);
+      return true;
+    } catch (error) {
+      if (error instanceof InDoubt || error instanceof LostLease) return false;
+      throw error;
+    }
+  }
+
+  async #reach(state: State): Promise<void> {
+    if (state === 'none') return;
+    await this.#call('after', undefined, {
+      isDelayed: state === 'delayed',
+      ...(OUTCOME_FOR[state] === 'giveUp' && { endsAsFailed: state === 'failed' }),
+    });
+    const [run, outcome] = [this.#model.runs.at(-1) as ModelRun, OUTCOME_FOR[state]];
+    if (state === 'queued') await this.#call('after');
+    else if (state === 'canceled') await this.#call('cancel', run);
+    else while (run.state !== state) await this.#advance(run, outcome ?? 'complete');
+  }
+
+  #anyStep(): Promise<void> {
+    const { world } = this.#walk.client;
+    const run = world.anyOf(this.#model.open.filter(({ state }) => state !== 'queued'));
+    if (run !== undefined && world.random.integer(2) === 0) return this.#advance(run, world.anyOf(OUTCOMES) as Outcome);
+    return this.#call(world.anyOf(CALLS) as Call, world.anyOf([undefined, ...this.#model.runs]));
+  }
+
+  /** Does what a run waits for. */
+  #advance(run: ModelRun, outcome: Outcome): Promise<void> {
+    if (run.state === 'waiting') return this.#checked('take', () => this.#worker.take());
+    if (run.state === 'running') return this.#checked(outcome, () => this.#worker.end(run, outcome));
+    if (run.state === 'sleeping') return this.#checked('complete a child', () => this.#worker.completeChild());
+    return this.#call('retry', run);
+  }
+
+  async #call(...call: Parameters<WalkCaller['call']>): Promise<void> {
+    let cells: readonly Cell[] = [];
+    await this.#checked(call[0] satisfies Call, async () => {
+      cells = await this.#caller.call(...call);
+      this.step = cells.map(nameOf).join(', ') || this.step;
+    });
+    this.cells.push(...cells);
+  }
+
+  async #checked(step: string, act: () => Promise<void>): Promise<void> {
+    const walk = this.#walk;
+    await walk.client.pause(this.#plan.pauseMsMax * walk.client.world.random.fraction());
+    walk.client.tell(`${walk.id}: ${step}, with [${this.#model.runs.map(({ label, state }) => `${label} ${state}`).join(', ')}]`);
+    this.step = step;
+    await act();
+    await walk.check(this.#model, this.step);
+    if (walk.isInDoubt) throw new InDoubt();
+  }
+}
