@@ -60,13 +60,13 @@ test.each([1, 2])('a worker that stops after %i writes leaves no result for anot
   expect(await setUp(store).run('ship')).toEqual({ by: 'ship eu' });
 });
 
-test('finished work completes its job although the store refuses the result', async () => {
+test('an attempt fails if the store refuses its result, and the worker logs that', async () => {
   const errors: unknown[] = [];
   const log = { ...silentLogger, error: (_: string, fields?: object) => void errors.push(fields) };
   const error = new Error('the store is down');
   const use = [idempotency({ store: { ...table(), set: () => Promise.reject(error) } })];
   const end = await runHandler(() => ({ charged: true }), {}, { use, ctx: { log } });
-  expect(end).toEqual({ kind: 'complete', variables: { charged: true } });
+  expect(end).toMatchObject({ kind: 'fail', message: expect.stringContaining(error.message) });
   expect(errors).toMatchObject([{ code: 'worker-completion-not-stored', error }]);
 });
 

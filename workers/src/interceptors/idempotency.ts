@@ -17,7 +17,7 @@ import { builtIn, type Interceptor } from './interceptor.ts';
 export interface CompletionStore {
   /** What was set for this key; undefined when nothing was. */
   get(key: string): Promise<Completion | undefined> | Completion | undefined;
-  /** If it throws, that is logged, and the job still completes. */
+  /** If it throws, the attempt fails, so that a transaction around the job can roll back. */
   set(key: string, completion: Completion): Promise<void> | void;
 }
 
@@ -74,7 +74,7 @@ function jsonOf(completion: Completion): string | undefined {
 }
 
 const UNSCOPED = 'used a result that an earlier SDK stored without its job type and tenant. If these share keys, see the upgrade notes';
-const NOT_STORED = 'the store of idempotency did not take a result. The job completes, but an equal job will run again';
+const NOT_STORED = 'the store of idempotency did not take a result. The attempt fails, and the next one repeats the work';
 const PARKED =
   'idempotency does not hold the key of a parked job, so an equal job can run its steps, too. Give equal jobs one id when you enqueue them';
 
@@ -129,8 +129,9 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
       try {
         await entry.write({ variables: kept.variables, result: kept.result });
       } catch (error) {
-        // A failed attempt would repeat the very work that must run once.
         ctx.log.error(NOT_STORED, { code: 'worker-completion-not-stored', type: job.type, jobKey: job.key, error });
+        // The store may share a transaction with the handler, whose work is then lost too.
+        throw error;
       }
       return end;
     };
