@@ -13,13 +13,9 @@ let hasRun = false;
 let warnAtExit: (() => void) | undefined;
 
 /** Warns if the process runs out of work before any worker has run. One that runs a worker may leave others unused. */
-export function expectRun(type: string, log: Logger): void {
+export function expectRun(unused: string, cure: string, log: Logger): void {
   if (hasRun || warnAtExit) return;
-  warnAtExit = () =>
-    log.warn('the process ends, and no worker has run. Call run() after the last task', {
-      code: 'worker-declaration-unused',
-      unused: [`task '${type}'`],
-    });
+  warnAtExit = () => log.warn(`the process ends, and no worker has run. ${cure}`, { code: 'worker-declaration-unused', unused: [unused] });
   process.once('beforeExit', warnAtExit);
 }
 

@@ -1,10 +1,13 @@
 /** Slips that plain JavaScript lets through are named, at the start or by one warning. */
-import { concatMap, NEVER, type OperatorFunction, retry, zipWith } from 'rxjs';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { concatMap, mergeMap, NEVER, type OperatorFunction, retry, zipWith } from 'rxjs';
+import { expect, onTestFinished, test } from 'vitest';
 import { circuitBreaker, idempotency, loggingContext, outcome, timeOut } from './index.ts';
 import { batchJobs, fromStream, groupByKey, type LeasedJob, mergeClusters, mergeJobs } from './rx/index.ts';
 import { type LogFields, silentLogger } from './telemetry/log.ts';
 import { closed, setUpWorker } from './testing/worker-setup.ts';
+import { pause } from './time/timing.ts';
 
 const handler = (): void => {};
 
@@ -55,6 +58,21 @@ test('jobs that wait in zip for a lease are reported with the cure', async () =>
   expect(warnings).toMatchObject([0, 1, 2].map(() => ({ code: 'worker-job-unsettled', problem: expect.stringContaining('holdJobs') })));
 });
 
+test.each([
+  [2, ['worker-limit-ignored']],
+  [1, []],
+  [Number.POSITIVE_INFINITY, []],
+])('mergeMap with the limit %d and retry warns if an error lets more jobs run: %o', async (limit, expected) => {
+  const { runPipeline, timing, codes, commands } = setUp();
+  const work = async ({ job, settle }: LeasedJob) => {
+    await pause(timing, job.variables['n'] === 0 ? 50 : 100);
+    if (job.variables['n'] === 0) throw new Error('bad');
+    await settle(outcome.complete());
+  };
+  await runPipeline((jobs$) => jobs$.pipe(mergeMap(work, limit), retry()));
+  expect([codes().filter((code) => code === 'worker-limit-ignored'), commands()]).toEqual([expected, ['fail', 'complete', 'complete']]);
+});
+
 test('a loop over a batch fails its bad job at once, and runs no job twice', async () => {
   const { runPipeline, timing, commands } = setUp();
   const runs: unknown[] = [];
@@ -92,19 +110,22 @@ test.each([
   expect(codes()).toEqual(expected);
 });
 
+const task = "worker({ gateway, log }).task('a', () => {}).task('b', () => {})";
+const source = "fromStream({ id: 'main', gateway }, 'a', { log })";
+
 test.each([
-  [false, [{ code: 'worker-declaration-unused', unused: ["task 'a'"] }]],
-  [true, []],
-])('a process with tasks warns at its end unless a worker has run: %s', async (runs, expected) => {
-  vi.resetModules();
-  const { worker } = await import('./worker.ts');
-  const { gateway, timing, log, warnings } = setUp();
-  const others = process.listeners('beforeExit');
-  const builder = worker({ gateway, timing, log }).task('a', handler).task('b', handler);
-  if (runs) await closed(builder.run().drain(), timing);
-  for (const listener of process.listeners('beforeExit').filter((one) => !others.includes(one))) {
-    process.off('beforeExit', listener);
-    listener(0);
-  }
-  expect(warnings).toEqual(expected);
+  [task, "Call run() after the last task: task 'a'"],
+  [`await ${task}.run().drain()`, ''],
+  [source, "Call subscribe() at the end of the pipeline: source 'a'"],
+  [`${source}.subscribe().unsubscribe()`, ''],
+])('a process that ends after %s warns: %s', { timeout: 60_000 }, async (statement, warning) => {
+  const program = `
+    import { silentLogger, worker } from '@millrace/worker';
+    import { fromStream } from '@millrace/worker/rx';
+    import { createMemoryGateway } from '@millrace/worker/testing';
+    const gateway = createMemoryGateway();
+    const log = { ...silentLogger, warn: (message, { unused }) => console.log(message + ': ' + unused) };
+    ${statement};`;
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program], { cwd: import.meta.dirname });
+  expect(stdout).toBe(warning && `the process ends, and no worker has run. ${warning}\n`);
 });

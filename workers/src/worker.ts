@@ -125,7 +125,7 @@ function builder<C extends object>(
       throw new RangeError(`Expected one task for each job type, but '${type}' was declared twice`);
     // Invalid options are refused here, not when the worker runs.
     create();
-    expectRun(type, guarded(adapted(options.log ?? consoleLogger)));
+    expectRun(`task '${type}'`, 'Call run() after the last task', guarded(adapted(options.log ?? consoleLogger)));
     return builder<C>(options, [...tasks, { type, create }], use, declaration.derive(`task '${type}'`));
   };
   return {

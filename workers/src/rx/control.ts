@@ -1,9 +1,10 @@
 /** The workers of one source of jobs, and how a program pauses them and asks for their health. */
 import type { Observable, Subscriber } from 'rxjs';
+import { expectRun, noteRun } from '../declaration.ts';
 import { messageOf } from '../job/errors.ts';
 import type { WorkerHealth } from '../lifecycle/health.ts';
 import { adapted } from '../telemetry/library-loggers.ts';
-import { consoleLogger, guarded } from '../telemetry/log.ts';
+import { consoleLogger, guarded, type Logger } from '../telemetry/log.ts';
 import { realTiming } from '../time/timing.ts';
 import { type PipelinePlan, PipelineWorker } from './pipeline-worker.ts';
 
@@ -36,6 +37,7 @@ const REFUSAL_DELAY_MS = 1_000;
 
 export class SourceWorkers {
   readonly #plan: PipelinePlan;
+  readonly #log: Logger;
   /** Those that do not drain. */
   readonly #workers = new Set<PipelineWorker>();
   #isPaused = false;
@@ -55,10 +57,13 @@ export class SourceWorkers {
 
   constructor(plan: PipelinePlan) {
     this.#plan = plan;
+    this.#log = guarded(adapted(plan.worker.log ?? consoleLogger));
+    expectRun(`source '${plan.type}'`, 'Call subscribe() at the end of the pipeline', this.#log);
   }
 
   /** A subscriber takes over the worker that another has left, so that `retry` stays within one `max`. */
   subscribe(subscriber: Subscriber<object>): void {
+    noteRun();
     const left = [...this.#workers].find(({ isSubscribed }) => !isSubscribed);
     let worker: PipelineWorker;
     try {
@@ -74,12 +79,11 @@ export class SourceWorkers {
 
   /** `retry()` would hide the error, and subscribe again until the stack overflows. */
   #refuse(subscriber: Subscriber<object>, error: unknown): void {
-    const { log = consoleLogger, timing = realTiming } = this.#plan.worker;
+    const { timing = realTiming } = this.#plan.worker;
     const earlier = this.#refusal;
     this.#refusal = { problem: `the pipeline cannot start: ${messageOf(error)}`, isLogged: earlier !== undefined };
     if (!earlier) return subscriber.error(error);
-    if (!earlier.isLogged)
-      guarded(adapted(log)).error('the pipeline cannot start', { code: 'worker-pipeline-refused', type: this.#plan.type, error });
+    if (!earlier.isLogged) this.#log.error('the pipeline cannot start', { code: 'worker-pipeline-refused', type: this.#plan.type, error });
     subscriber.add(timing.after(REFUSAL_DELAY_MS, () => subscriber.error(error)));
   }
 

@@ -18,6 +18,9 @@ export class Outlet implements EmissionOwner {
   /** The jobs of buffers that have failed. Each is emitted alone to find the bad ones, and all others wait. */
   readonly #suspects = new Map<Emission, Failure>();
   readonly #interruptions = new Map<Emission, number>();
+  /** Those that still run for a failed subscription, outside the limit of the next one. */
+  readonly #escaped = new Set<Emission>();
+  #hasWarned = false;
   #onTrial: Emission | undefined;
   /** Set while suspects may still be running, as in `Promise.all`. */
   #cancelGrace: Cancel | undefined;
@@ -47,11 +50,12 @@ export class Outlet implements EmissionOwner {
   add(emission: Emission): void {
     this.#all.add(emission);
     const mustWait = this.#isFlushDue || this.#due.size + this.#suspects.size > 0;
-    if (this.#subscriber?.closed === false && !mustWait) emission.emitTo(this.#subscriber);
+    if (this.#subscriber?.closed === false && !mustWait) this.#emit(emission, this.#subscriber);
     else this.discarded(emission);
   }
 
   discarded(emission: Emission): void {
+    this.#escaped.delete(emission);
     if (emission === this.#onTrial) this.#onTrial = undefined;
     const interruptions = (this.#interruptions.get(emission) ?? 0) + (emission.isWaiting ? 0 : 1);
     if (interruptions >= INTERRUPTIONS_MAX) return emission.postpone();
@@ -91,7 +95,12 @@ export class Outlet implements EmissionOwner {
     if (rest.length === 1 && this.#cancelGrace) for (const [last, { error }] of rest) last.end(outcomeOfError(error));
   }
 
+  escapedLimit(emission: Emission): void {
+    if (!this.#hasWarned) this.#escaped.add(emission);
+  }
+
   ended(emission: Emission): void {
+    this.#escaped.delete(emission);
     this.#all.delete(emission);
     if (this.#interruptions.size > 0) this.#interruptions.clear();
     this.#due.delete(emission);
@@ -99,6 +108,19 @@ export class Outlet implements EmissionOwner {
     if (!this.#suspects.delete(emission)) return;
     if (this.#suspects.size === 0) this.#endGrace();
     else this.#flushSoon();
+  }
+
+  #emit(emission: Emission, subscriber: Subscriber<object>): void {
+    // A promise that is just ending overlaps nothing.
+    if (this.#escaped.size > 0) this.#timing.soon(() => this.#warnOfLimit());
+    emission.emitTo(subscriber);
+  }
+
+  #warnOfLimit(): void {
+    const [first] = this.#escaped;
+    first?.warnOfLimit();
+    this.#hasWarned ||= first !== undefined;
+    this.#escaped.clear();
   }
 
   #suspect(emission: Emission, failure: Failure): void {
@@ -140,7 +162,7 @@ export class Outlet implements EmissionOwner {
     for (const emission of this.#suspects.size > 0 ? this.#suspects.keys() : this.#all) {
       if (subscriber.closed || isTrialOpen()) return;
       if (this.#suspects.has(emission)) this.#onTrial = emission;
-      if (this.#due.delete(emission)) emission.emitTo(subscriber);
+      if (this.#due.delete(emission)) this.#emit(emission, subscriber);
     }
   }
 }

@@ -87,6 +87,7 @@ class Stage implements Place {
   #previous: Stage | undefined;
   #inners = 0;
   readonly #queue: Queued[] = [];
+  #hasQueued = false;
   #hasTeardown = false;
   #hasEnded = false;
   #isClosed = false;
@@ -183,6 +184,7 @@ class Stage implements Place {
   }
 
   #enqueue({ stage, value, trails }: Delivery): void {
+    this.#hasQueued = true;
     const last = this.#queue.at(-1);
     if (last && [...trails, ...last.trails].every(({ hasEnded }) => hasEnded)) return void (last.count += 1);
     const paused = trails.filter(({ job, hasEnded }) => !job.isWaiting && !hasEnded);
@@ -276,11 +278,17 @@ class Stage implements Place {
   #awaitProducer(): void {
     this.#isOutlived = true;
     for (const trail of this.#within) trail.hold();
+    if (this.#isLimited()) for (const { job } of this.#within) job.escapeLimit();
     const get = (): boolean => {
       if (!failing) this.#end();
       return true;
     };
     Object.defineProperty(this.#subscriber, 'closed', { get });
+  }
+
+  /** Whether this subscriber works for an operator that has shown a limit, by making a value wait. */
+  #isLimited(): boolean {
+    return this.#next !== undefined && ((this.#work !== undefined && this.#next.#hasQueued) || this.#next.#isLimited());
   }
 
   /** An operator with a queue takes the next value at once. One that stays idle, such as `exhaustMap`, has dropped its values. */

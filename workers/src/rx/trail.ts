@@ -21,6 +21,8 @@ export interface Traveller {
   begin(): void;
   /** The queue in which the job waits has moved. */
   advance(): void;
+  /** An error has ended the subscription, but a promise goes on with the job, and no longer counts toward its operator's limit. */
+  escapeLimit(): void;
   /** The trail has changed, and the operators have returned. */
   review(): void;
 }
