@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ClientChecks } from './client-checks.mjs';
 import { withLock } from './file-lock.mjs';
-import { outdatedSql, writeSql } from './outbox-sql.mjs';
+import { outdatedCopies, writeCopies } from './generated-copies.mjs';
 import { inWords, root, run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 import { outdatedCalls, typedCalls, writeCalls } from './typed-calls.mjs';
@@ -52,7 +52,7 @@ process.exitCode = failed.length === 0 ? 0 : 1;
 
 /** Writes the generated code of each language, and notes from which contract it comes. */
 async function generate() {
-  writeSql();
+  writeCopies();
   writeCalls(await typedCalls());
   if (values['calls-only']) return [];
   const contract = await contractHash();
@@ -74,9 +74,9 @@ async function findOutdated() {
   for (const language of outdated) console.error(`clients/${language} comes from an older contract: run npm run generate:clients`);
   const files = outdatedCalls(await typedCalls());
   for (const path of files) console.error(`clients/${path} is not what the generator writes: run npm run generate:clients`);
-  const copies = outdatedSql().map(([path]) => path);
-  for (const path of copies) console.error(`${path} is not what packages/outbox/outbox.sql says: run npm run generate:clients`);
-  return [...new Set([...outdated, ...files.map((path) => path.split('/')[0]), ...copies])];
+  const copies = outdatedCopies();
+  for (const { source, path } of copies) console.error(`${path} is not what ${source} says: run npm run generate:clients`);
+  return [...new Set([...outdated, ...files.map((path) => path.split('/')[0]), ...copies.map(({ path }) => path)])];
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Makes a function of each statement in packages/outbox/outbox.sql, in each language that needs it. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { root } from './run.mjs';
 
 const SOURCE = 'packages/outbox/outbox.sql';
@@ -43,21 +43,10 @@ const COPIES = {
   ],
 };
 
-/** @returns {[path: string, content: string][]} the copies that are missing or differ, with what they should be */
-export function outdatedSql() {
-  const read = (/** @type {string} */ path) => readFileSync(join(root, path), 'utf8').replaceAll('\r\n', '\n');
-  const statements = read(SOURCE).split('\n-- name: ').slice(1).map(statementOf);
-  return Object.entries(COPIES).flatMap(([path, partsOf]) => {
-    const content = `${partsOf(statements).join('\n\n')}\n`;
-    return existsSync(join(root, path)) && read(path) === content ? [] : [[path, content]];
-  });
-}
-
-export function writeSql() {
-  for (const [path, content] of outdatedSql()) {
-    mkdirSync(dirname(join(root, path)), { recursive: true });
-    writeFileSync(join(root, path), content);
-  }
+/** @returns {import('./generated-copies.mjs').Copy[]} */
+export function sqlCopies() {
+  const statements = readFileSync(join(root, SOURCE), 'utf8').replaceAll('\r\n', '\n').split('\n-- name: ').slice(1).map(statementOf);
+  return Object.entries(COPIES).map(([path, partsOf]) => ({ source: SOURCE, path, content: `${partsOf(statements).join('\n\n')}\n` }));
 }
 
 /**

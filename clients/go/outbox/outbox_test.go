@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -26,6 +27,7 @@ func TestBadRowsAreRefusedBeforeTheStatement(t *testing.T) {
 	for _, request := range []millrace.EnqueueRequest{
 		{Variables: 1}, {ID: "\xff"}, {ID: "a", Debounce: time.Second}, {KeepID: -1}, {KeepID: time.Minute}, {Delay: -time.Second},
 		{ID: "a", Sequence: "s"}, {IfExists: millrace.IfExistsFail}, {ID: "a", IfExists: "drop"}, {Queue: "a\n"},
+		{Sequence: strings.Repeat("😀", 101)},
 		{Tags: &millrace.Tags{"\n"}}, {Tags: &millrace.Tags{"\xff"}}, {Tags: &ten, Sequence: "s"}, {At: time.Unix(time.Now().UnixMilli(), 0)},
 		{Options: millrace.JobOptions{Backoff: millrace.Backoff{From: time.Hour, To: time.Second}}},
 		{Variables: json.RawMessage(`{"scan":{"millrace:codec":{"sha256":"00"}}}`)},

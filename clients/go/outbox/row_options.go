@@ -3,9 +3,11 @@
 package outbox
 
 import (
-	"regexp"
 	"slices"
+	"strings"
 	"time"
+	"unicode"
+	"unicode/utf16"
 	"unicode/utf8"
 
 	"millrace.dev/clients/go/internal/millis"
@@ -15,16 +17,10 @@ import (
 const (
 	// keepMin leaves the relay time for a few tries.
 	keepMin = 10 * time.Minute
-	tagsMax = 10
 	yearMax = 9999
 )
 
-var (
-	tagForm      = regexp.MustCompile(`^\P{Cc}{1,100}$`)
-	sequenceForm = regexp.MustCompile(`^\P{Cc}{0,200}$`)
-	queueForm    = regexp.MustCompile(`^\P{Cc}{0,100}$`)
-	overrides    = []millrace.IfExists{millrace.IfExistsReplace, millrace.IfExistsFail, millrace.IfExistsAfter}
-)
+var overrides = []millrace.IfExists{millrace.IfExistsReplace, millrace.IfExistsFail, millrace.IfExistsAfter}
 
 // rowOptions leave defaults out, so that a relay which lacks an option can send the row.
 type rowOptions struct {
@@ -87,12 +83,22 @@ func checkJob(request *millrace.EnqueueRequest) error {
 		return invalid("expected an ID to which IfExists applies, but there is none")
 	case request.ID != "" && request.Sequence != "":
 		return invalid("expected an ID or a Sequence, but there are both: use a tag in place of the ID")
-	case !sequenceForm.MatchString(request.Sequence) || !queueForm.MatchString(request.Queue):
-		return invalid("expected a Sequence of up to 200 characters and a Queue of up to 100, without control characters")
+	case !fits(request.Sequence, sequenceLengthMax) || !fits(request.Queue, queueLengthMax):
+		return invalid("expected a Sequence of up to %d characters and a Queue of up to %d, without control characters",
+			sequenceLengthMax, queueLengthMax)
 	case request.At.Year() > yearMax:
 		return invalid("expected a time up to the year %d, but got %s", yearMax, request.At)
-	case len(tags) > room || slices.ContainsFunc(tags, func(tag string) bool { return !utf8.ValidString(tag) || !tagForm.MatchString(tag) }):
-		return invalid("expected up to %d tags of 1 to 100 characters without control characters, but got %q", room, tags)
+	case len(tags) > room || slices.ContainsFunc(tags, isBadTag):
+		return invalid("expected up to %d tags of 1 to %d characters without control characters, but got %q", room, tagLengthMax, tags)
 	}
 	return nil
+}
+
+// fits counts UTF-16 units, as the broker does.
+func fits(name string, lengthMax int) bool {
+	return !strings.ContainsFunc(name, unicode.IsControl) && len(utf16.Encode([]rune(name))) <= lengthMax
+}
+
+func isBadTag(tag string) bool {
+	return tag == "" || !utf8.ValidString(tag) || strings.ContainsFunc(tag, unicode.IsControl) || utf8.RuneCountInString(tag) > tagLengthMax
 }

@@ -1,5 +1,7 @@
 /** The column `options`, which programs in other languages write too. */
+
 import { checkNames, type EnqueueOptions } from '@millrace/client';
+import { QUEUE_LENGTH_MAX, SEQUENCE_LENGTH_MAX, TAG_LENGTH_MAX, TAGS_MAX } from './gen/text-bounds.ts';
 import { invalid } from './table.ts';
 
 /** Times are milliseconds. */
@@ -30,10 +32,7 @@ export const KEEP_MS_DEFAULT = 24 * 3_600_000;
 const KEEP_MS_MIN = 600_000;
 
 /** Limits of the broker, which would refuse a row only after the commit. */
-const TAGS_MAX = 10;
-const TAG = /^[^\p{Cc}\p{Cs}]{1,100}$/u;
-const SEQUENCE_LENGTH_MAX = 200;
-const QUEUE_LENGTH_MAX = 100;
+const TAG = new RegExp(`^[^\\p{Cc}\\p{Cs}]{1,${TAG_LENGTH_MAX}}$`, 'u');
 const TIME_MS_MAX = Date.UTC(10_000, 0) - 1;
 
 type Type = readonly [expected: string, fits: (value: unknown) => boolean];
@@ -53,7 +52,7 @@ const RUN: Readonly<Record<string, Type>> = {
   keepFailedMs: NUMBER,
   atMs: NUMBER,
   tags: [
-    'a list of texts, each of 1 to 100 characters without control characters',
+    `a list of texts, each of 1 to ${TAG_LENGTH_MAX} characters without control characters`,
     (value) => Array.isArray(value) && value.every((tag) => typeof tag === 'string' && TAG.test(tag)),
   ],
   sequence: nameOf(SEQUENCE_LENGTH_MAX),

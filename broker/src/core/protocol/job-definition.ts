@@ -1,4 +1,5 @@
 /** The process that is generated for a job type. An enqueued job is an instance of it. */
+import { JOB_TYPE_LENGTH_MAX } from './gen/text-bounds.ts';
 
 /** The feature level of enqueued jobs. */
 export const ENQUEUE_LEVEL = 3;
@@ -15,9 +16,6 @@ export const RESULT_VARIABLE = 'millrace:result';
 /** Attempts of a job whose options name none. */
 export const ATTEMPTS_DEFAULT = 20;
 
-/** Longest job type, in UTF-16 units. Its process id is at most seven times as long. */
-export const TYPE_LENGTH_MAX = 128;
-
 /** Whether a process definition was generated for a job type. */
 export function isJobDefinition({ versionTag }: { readonly versionTag: string | null }): boolean {
   return versionTag === JOB_VERSION_TAG;
@@ -25,8 +23,8 @@ export function isJobDefinition({ versionTag }: { readonly versionTag: string | 
 
 /** Why jobs of this type cannot be enqueued; undefined if they can. */
 export function jobTypeProblem(type: string): string | undefined {
-  if (type.length === 0 || type.length > TYPE_LENGTH_MAX)
-    return `Expected a job type of 1 to ${TYPE_LENGTH_MAX} characters, but it has ${type.length}`;
+  if (type.length === 0 || type.length > JOB_TYPE_LENGTH_MAX)
+    return `Expected a job type of 1 to ${JOB_TYPE_LENGTH_MAX} characters, but it has ${type.length}`;
   // A model would read these as an expression, or could not hold them.
   if (!/^[=\s]|\s$|[\p{Cc}\p{Surrogate}\uFFFE\uFFFF]/u.test(type)) return undefined;
   return `Expected a job type without control characters, spaces at its ends, or '=' at its start, but it is ${JSON.stringify(type)}`;

@@ -1,9 +1,8 @@
 /** Queues of runs. `engine/limits/README.md` explains them. */
+import { QUEUE_LENGTH_MAX } from './gen/text-bounds.ts';
 
 /** The limit and the suspension of a queue are those of a job type with this prefix. So they reach all partitions and clusters. */
 export const QUEUE_PREFIX = 'millrace:queue:';
-
-const QUEUE_LENGTH_MAX = 100;
 
 /** Why a run cannot be in this queue; undefined if it can, or names none. */
 export function queueProblem(queue: string | undefined): string | undefined {

@@ -1,9 +1,6 @@
 /** The tags of instances and of runs. */
+import { TAG_LENGTH_MAX, TAGS_MAX } from './gen/text-bounds.ts';
 import { levelProblem } from './levels.ts';
-
-const TAGS_MAX = 10;
-/** In code points, as the regular expressions of all SDKs count. */
-const TAG_LENGTH_MAX = 100;
 
 /** As in Zeebe from 8.8 on. */
 const ZEEBE_TAG = new RegExp(`^[A-Za-z][\\w\\-:.]{0,${TAG_LENGTH_MAX - 1}}$`);

@@ -2,7 +2,9 @@
  * How process instances and scopes begin: at the none start event, by an event, or at chosen
  * elements. BPMN 2.0.2 section 10.5.2.
  */
+
 import type { ExecutableElement, ExecutableProcess } from '../../model/executable.ts';
+import { ID_LENGTH_MAX } from '../../protocol/gen/text-bounds.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { JOINING_GATEWAYS, processInstance } from '../../protocol/values/process-instance.ts';
 import type { Processing } from '../processing.ts';
@@ -15,7 +17,7 @@ import { openScopeSubscriptions } from './subscriptions.ts';
 import { removeTrigger } from './trigger.ts';
 
 /** Longest business id, in characters. */
-export const BUSINESS_ID_MAX = 256;
+export const BUSINESS_ID_MAX: number = ID_LENGTH_MAX;
 
 /** What identifies a new process instance. */
 export interface NewInstance {

@@ -6,6 +6,12 @@ import re
 from typing import Any, NamedTuple
 
 from millrace._outbox.sql import schema_sql
+from millrace._outbox.text_bounds import (
+    QUEUE_LENGTH_MAX,
+    SEQUENCE_LENGTH_MAX,
+    TAG_LENGTH_MAX,
+    TAGS_MAX,
+)
 from millrace.errors import invalid_argument
 from millrace.jobs import IfExists, OnExhausted, check_word
 
@@ -20,8 +26,8 @@ _RUN: dict[str, type] = {
     "tags": list,
     "latestWins": bool,
 }
-_TAGS_MAX = 10
-_NAME_LENGTHS_MAX = {"sequence": 200, "queue": 100}
+_NAME_LENGTHS_MAX = {"sequence": SEQUENCE_LENGTH_MAX, "queue": QUEUE_LENGTH_MAX}
+_PRINTABLE = re.compile(r"[^\x00-\x1f\x7f-\x9f\ud800-\udfff]+")
 _TYPES: dict[str, dict[str, type]] = {
     "job": _KEPT | _RUN | dict.fromkeys(_JOB_NUMBERS, int),
     "instance": {"tenantId": str, "version": int, "businessId": str},
@@ -79,14 +85,19 @@ def _check_run(options: dict[str, Any]) -> None:
     if "id" not in options and options.get("ifExists", "keep") != "keep":
         raise invalid_argument("Expected an id to which if_exists applies, but there is none")
     for name, most in _NAME_LENGTHS_MAX.items():
-        pattern = rf"[^\x00-\x1f\x7f-\x9f\ud800-\udfff]{{1,{most}}}"
-        if name in options and not re.fullmatch(pattern, options[name]):
+        text = options.get(name)
+        # The broker counts these in UTF-16 units.
+        if text is not None and not (
+            _PRINTABLE.fullmatch(text) and len(text.encode("utf-16-le")) <= 2 * most
+        ):
             raise invalid_argument(f"Expected a {name} of 1 to {most} printable characters")
-    tags, most = options.get("tags", ()), _TAGS_MAX - is_known_by_tag(options)
-    pattern = r"[^\x00-\x1f\x7f-\x9f\ud800-\udfff]{1,100}"
-    fit = (isinstance(tag, str) and re.fullmatch(pattern, tag) for tag in tags)
+    tags, most = options.get("tags", ()), TAGS_MAX - is_known_by_tag(options)
+    fit = (
+        isinstance(tag, str) and _PRINTABLE.fullmatch(tag) and len(tag) <= TAG_LENGTH_MAX
+        for tag in tags
+    )
     if len(tags) > most or not all(fit):
-        expected = f"Expected up to {most} tags of 1 to 100 printable characters"
+        expected = f"Expected up to {most} tags of 1 to {TAG_LENGTH_MAX} printable characters"
         raise invalid_argument(f"{expected}, but got {tags!r}")
 
 

@@ -1,5 +1,7 @@
 /** Checks the entries of a write, and gives them the form of records. */
+
 import type * as proto from '@millrace/proto/v1/journal';
+import { MESSAGE_NAME_LENGTH_MAX } from '../../../../core/protocol/gen/text-bounds.ts';
 import { jobProcessId, jobTypeProblem } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
@@ -15,7 +17,6 @@ import { checkedVariables, durationMs } from '../request-fields.ts';
 /** Of the name of an entry, and of the type and the code of a failure, in characters. */
 const NAME_LENGTH_MAX = 256;
 const FAILURE_MESSAGE_LENGTH_MAX = 10_000;
-const MESSAGE_NAME_LENGTH_MAX = 100;
 const MESSAGE_NAMES_MAX = 100;
 const CONCURRENCY_DEFAULT = 100;
 const CONCURRENCY_MAX = 1_000;

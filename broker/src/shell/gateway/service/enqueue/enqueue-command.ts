@@ -5,6 +5,7 @@ import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists, type JobOpti
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { answeredRun } from '../../../../core/engine/enqueue/lasting-requests.ts';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
+import { SEQUENCE_LENGTH_MAX } from '../../../../core/protocol/gen/text-bounds.ts';
 import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX } from '../../../../core/protocol/job-definition.ts';
 import { FIRST_LEVEL } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -29,7 +30,6 @@ export const NEWER_PARTS = 1_000;
 /** Is added in its place for options of level 5. */
 const LEVEL_5_PARTS = 2_000;
 const DIGEST_BYTES = 18;
-export const SEQUENCE_LENGTH_MAX = 200;
 /** The end of the year 9999. */
 export const TIME_MS_MAX = 253_402_300_799_999n;
 /** The year 1971 begins here. An earlier time to start or end is a duration, or a time in seconds. */

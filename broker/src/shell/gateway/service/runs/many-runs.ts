@@ -1,6 +1,8 @@
 /** Lists, counts, cancels and retries the runs of a filter. A call does one page, so nothing is stored, and its caller sets the pace. */
+
 import * as wire from '@millrace/proto/v1/runs';
-import { jobProcessId, TYPE_LENGTH_MAX } from '../../../../core/protocol/job-definition.ts';
+import { JOB_TYPE_LENGTH_MAX } from '../../../../core/protocol/gen/text-bounds.ts';
+import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -284,8 +286,8 @@ export function filterToChange(
 
 function typesProblem(types: readonly string[]): string | undefined {
   if (types.length > FILTER_TYPES_MAX) return `Expected at most ${FILTER_TYPES_MAX} job types in a filter, but there are ${types.length}`;
-  const tooLong = types.find(({ length }) => length > TYPE_LENGTH_MAX);
-  return tooLong && `Expected job types of at most ${TYPE_LENGTH_MAX} characters, but one has ${tooLong.length}`;
+  const tooLong = types.find(({ length }) => length > JOB_TYPE_LENGTH_MAX);
+  return tooLong && `Expected job types of at most ${JOB_TYPE_LENGTH_MAX} characters, but one has ${tooLong.length}`;
 }
 
 function filterOf(given: wire.RunFilter | undefined, context: ServiceContext): (Filter<'runs'> & { readonly tenantId: string }) | Refusal {

@@ -2,6 +2,7 @@
 
 import { EnqueueJobRequest, EnqueueJobResponse } from '@millrace/proto/v1/jobs';
 import { documentEntries } from '../../../../core/protocol/document.ts';
+import { SEQUENCE_LENGTH_MAX } from '../../../../core/protocol/gen/text-bounds.ts';
 import { ATTEMPTS_DEFAULT, namesOfRun, RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -15,7 +16,7 @@ import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
 import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
-import { enqueueCommand, jobOptionsToWire, responseOf, SEQUENCE_LENGTH_MAX, textOf } from '../enqueue/enqueue-command.ts';
+import { enqueueCommand, jobOptionsToWire, responseOf, textOf } from '../enqueue/enqueue-command.ts';
 import { byKey, submitJob } from '../enqueue/forward-job.ts';
 import { ensureJobDefinition, lacksJobDefinition } from '../enqueue/job-definitions.ts';
 import type { ServiceContext } from '../gateway-context.ts';

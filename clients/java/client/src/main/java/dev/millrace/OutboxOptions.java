@@ -1,5 +1,10 @@
 package dev.millrace;
 
+import static dev.millrace.TextBounds.QUEUE_LENGTH_MAX;
+import static dev.millrace.TextBounds.SEQUENCE_LENGTH_MAX;
+import static dev.millrace.TextBounds.TAGS_MAX;
+import static dev.millrace.TextBounds.TAG_LENGTH_MAX;
+
 import dev.millrace.contract.v1.EnqueueJobRequest;
 import dev.millrace.contract.v1.IfExists;
 import java.time.Instant;
@@ -16,11 +21,9 @@ final class OutboxOptions {
   /** Leaves a relay the time for a few tries. */
   private static final long KEEP_MS_MIN = 600_000;
 
-  private static final int TAGS_MAX = 10;
   private static final long TIME_MS_END = Instant.parse("+10000-01-01T00:00:00Z").toEpochMilli();
-  private static final Pattern TAG = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1,100}");
-  private static final Pattern SEQUENCE = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1,200}");
-  private static final Pattern QUEUE = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1,100}");
+  private static final Pattern TAG = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1," + TAG_LENGTH_MAX + "}");
+  private static final Pattern NAME = Pattern.compile("[^\\p{Cc}\\p{Cs}]+");
 
   private final Map<String, Object> members = new LinkedHashMap<>();
 
@@ -90,15 +93,21 @@ final class OutboxOptions {
         "a job without a debounce, because the broker does not keep its id");
     expect(!options.hasAttempts() || options.getAttempts() >= 1, "at least 1 attempt");
     expect(options.getBackoffFromMs() <= options.getBackoffToMs(), "a backoff that rises");
+    if (job.hasQueue()) {
+      checkName("queue", job.getQueue(), QUEUE_LENGTH_MAX);
+    }
+    if (job.hasSequence()) {
+      checkName("sequence", job.getSequence(), SEQUENCE_LENGTH_MAX);
+    }
+  }
+
+  private static void checkName(String kind, String name, int lengthMax) {
     expect(
-        !job.hasQueue() || QUEUE.matcher(job.getQueue()).matches(),
-        "a queue of 1 to 100 characters without control characters");
+        name.length() <= lengthMax && NAME.matcher(name).matches(),
+        "a " + kind + " of 1 to " + lengthMax + " characters without control characters");
   }
 
   private static void checkRun(EnqueueJobRequest.Builder job) {
-    expect(
-        !job.hasSequence() || SEQUENCE.matcher(job.getSequence()).matches(),
-        "a sequence of 1 to 200 characters without control characters");
     expect(
         !job.hasSequence() || job.getId().isEmpty(),
         "an id or a sequence, but there are both: use a tag in place of the id");
@@ -112,7 +121,8 @@ final class OutboxOptions {
     var tags = job.getTags().getValuesList();
     expect(
         tags.size() <= tagsMax && tags.stream().allMatch(TAG.asMatchPredicate()),
-        "at most " + tagsMax + " tags of 1 to 100 characters without control characters");
+        "at most %d tags of 1 to %d characters without control characters"
+            .formatted(tagsMax, TAG_LENGTH_MAX));
   }
 
   static void expect(boolean holds, String what) {

@@ -1,0 +1,8 @@
+// Code generated from proto/text-bounds.json. DO NOT EDIT.
+
+package outbox
+
+const sequenceLengthMax = 200
+const queueLengthMax = 100
+const tagLengthMax = 100
+const tagsMax = 10
