@@ -61,12 +61,31 @@ test('the page of calls describes each type that it links to', { timeout: 120_00
   expect(linked.filter((name) => !page.includes(`# Type ${name}\n`))).toEqual([]);
 });
 
+const releaseRows = [...read('docs/reference/upgrades.md').matchAll(/^\| ([\d.]+) \| `(\w+)` \|/gm)].map(
+  ([, version = '', commit = '']) => ({
+    version,
+    commit,
+  }),
+);
+
+test('one table gives each release its version, and no other text for users names its commit', () => {
+  const listed = (JSON.parse(read('test/releases/releases.json')) as { commit: string }[]).toReversed();
+  expect(listed.map(({ commit }, at) => commit.slice(0, releaseRows[at]?.commit.length))).toEqual(releaseRows.map(({ commit }) => commit));
+  expect(read('CHANGELOG.md').match(/(?<=^## )\d.*/gm)).toEqual(releaseRows.map(({ version }) => version));
+  const sdks = ['typescript', 'python', 'go', 'java', 'rust'].map((language) => `clients/${language}/README.md`);
+  const mentions = [...pages, ...sdks, 'README.md', 'CHANGELOG.md'].flatMap((page) =>
+    releaseRows.flatMap(({ commit }) => read(page).split(commit).slice(1).fill(page)),
+  );
+  expect(mentions).toEqual(releaseRows.map(() => 'docs/reference/upgrades.md'));
+});
+
 test('only the pages on upgrading and the internals name feature levels or old releases', () => {
   const sdks = ['typescript', 'python', 'go', 'java', 'rust'].map((language) => `clients/${language}/README.md`);
   const forUsers = [...pages, ...sdks, 'README.md', 'docs/concepts.md', 'docs/errors.md'].filter(
     (page) => !/upgrad|worker-protocol/.test(page),
   );
-  const releases = [...read('CHANGELOG.md').matchAll(/^## .*?\b([\da-f]{7,8})\b/gm)].map(([, commit]) => commit);
+  // The first is the version of the packages, and those that are installed from a clone also have the last.
+  const releases = releaseRows.slice(1, -1).map(({ version }) => `\\b${version.replaceAll('.', '\\.')}\\b`);
   const history = new RegExp(['\\blevel(\\]\\(\\S+\\))?\\s\\d\\b', '(earlier|older)\\srelease', ...releases].join('|'), 'gi');
   expect(
     forUsers.flatMap(

@@ -17,7 +17,7 @@ const used = new Set<string>();
 /** By cluster. */
 const instances: string[] = [];
 
-const warnedOfProxies = (line: string): RegExp => new RegExp(`^0 Warning: .*proxies of release 4f4a237c.*\\n${line}\\n$`);
+const warnedOfProxies = (line: string): RegExp => new RegExp(`^0 Warning: .*proxies of release 0.3.0.*\\n${line}\\n$`);
 
 function millrace(...argv: string[]): Promise<string> {
   used.add(argv[0] ?? '').add(argv.slice(0, 2).join(' '));

@@ -168,7 +168,7 @@ export interface JobFailures {
   readonly failedWorkers: readonly string[];
   /** How often the lease ended before the worker had answered. That takes no retry, so it never becomes an incident. */
   readonly timeoutCount: number;
-  /** The number of the attempt that runs or has completed the job, or else of the next one. Brokers up to 4f4a237c leave it out. */
+  /** The number of the attempt that runs or has completed the job, or else of the next one. Brokers up to 0.3.0 leave it out. */
   readonly attempt?: number;
   /** It sleeps, or waits for a message or a call. Those brokers leave this out, too. */
   readonly isParked?: boolean;

@@ -18,7 +18,7 @@ export const ZERO_WEIGHT =
 export function costOfWeight(weight: number | undefined): readonly string[] {
   if (weight === undefined || weight === DEFAULT_WEIGHT) return [];
   return [
-    `From feature level 3, ids follow the weights, and proxies of release 4f4a237c answer calls with ids with UNAVAILABLE. If you still run one, upgrade it, or set all weights to ${DEFAULT_WEIGHT}.`,
+    `From feature level 3, ids follow the weights, and proxies of release 0.3.0 answer calls with ids with UNAVAILABLE. If you still run one, upgrade it, or set all weights to ${DEFAULT_WEIGHT}.`,
   ];
 }
 

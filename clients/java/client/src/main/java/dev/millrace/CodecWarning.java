@@ -19,7 +19,7 @@ enum CodecWarning {
           + "return its subject variable with it"),
   SEALED_NAME(
       "the name of a step is sealed: upgrade all workers of its job type, because one "
-          + "of release 323d9dbb would run the step again"),
+          + "of release 0.4.0 would run the step again"),
   ENVELOPE_AS_DATA(
       "variables that are encoded already are sent as data: open them with the codec first");
 
