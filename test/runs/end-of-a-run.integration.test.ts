@@ -13,6 +13,9 @@ import { clientOf, PATIENT, SLOW, started } from '../history/customers.ts';
 import { all, codeOf, offered } from './calls.ts';
 
 const FAILS = { onExhausted: 'fail', attempts: 1 } as const;
+const SMALL_SEGMENTS: Parameters<typeof started>[1] = {
+  openPartition: (options) => openPartition({ ...options, segmentBytes: 64 * 1024 }),
+};
 const clientAt = (cluster: Cluster<Broker>): Client => clientOf(cluster.broker(0), { deadline: '1m' });
 
 /** Ends the next job of a type, and resolves with its input. */
@@ -83,7 +86,7 @@ test('without a history, a failed run is read, and goes on with its steps, its m
 });
 
 test('a lost history changes no answer about a failed run, and hides none from an erasure or a deletion', SLOW, async () => {
-  const cluster = await started({}, { openPartition: (options) => openPartition({ ...options, segmentBytes: 64 * 1024 }) });
+  const cluster = await started({}, SMALL_SEGMENTS);
   let client = clientAt(cluster);
   const runs = {
     own: await ended(client, 'mail', { customerId: 17 }, { id: 'own' }),
@@ -93,13 +96,80 @@ test('a lost history changes no answer about a failed run, and hides none from a
   };
   const before = await client.runs.get(runs.other);
   client = await loseHistory(cluster);
-  expect(await client.runs.count()).toMatchObject({ failed: 0 });
+  expect(await client.runs.count()).toMatchObject({ failed: 4 });
   expect(await client.runs.get({ job: 'mail', id: 'other' })).toEqual({ ...before, times: { ...before?.times, startedAt: undefined } });
   expect(await client.erase({ variable: 'customerId', value: 17 })).toMatchObject({ sharedInstanceKeys: [runs.shared.key] });
   expect(await client.runs.deleteAll({ tags: ['x', 'y'] })).toEqual({ count: 1, skipped: 0 });
   const left = await Promise.all(Object.values(runs).map(async (run) => (await client.runs.get(run))?.key));
   expect(left).toEqual([undefined, runs.shared.key, runs.other.key, undefined]);
   expect(await client.runs.retry(runs.other)).toMatchObject({ input: { customerId: 18 }, id: 'other' });
+});
+
+const keysOf = (runs: readonly { readonly key: string }[]): string[] => runs.map(({ key }) => key);
+
+/** The keys of a list that is read in pages of two. */
+async function listed(client: Client, type: string): Promise<string[]> {
+  return keysOf(await all(client.api.listRunsAll({ filter: { types: [type], states: ['failed'] }, pageSize: 2 })));
+}
+
+/** Resolves when the second partition owns the id. */
+async function addPartition(client: Client, id: string | undefined): Promise<void> {
+  await client.addPartitions({ partitionCount: 2 });
+  const place = async () => BigInt((await ended(client, 'probe', {}, { id, keepId: 0 }, 'complete')).key) >> 51n;
+  await expect.poll(place, PATIENT).toBe(2n);
+}
+
+test('without a history, failed runs are listed, counted, and retried once unless they are superseded', SLOW, async () => {
+  const client = clientAt(await started({ flags: { partitions: '2', 'read-model': 'off' } }));
+  const runs = [];
+  for (const id of ['paid', 'open', 'canceled', 'twice', 'twice', undefined]) runs.push(await ended(client, 'a', { id }, { id }));
+  await ended(client, 'a', {}, { id: 'paid' }, 'complete');
+  await client.enqueue('a', {}, { id: 'open', delay: '1h' });
+  await client.runs.cancel(await client.enqueue('a', {}, { id: 'canceled' }));
+  await ended(client, 'other', { n: 1 }, { tags: ['x'] });
+  expect(await listed(client, 'a')).toEqual(keysOf(runs).reverse());
+  expect(await all(client.runs.list({ state: 'failed', tags: ['x'] }, { withData: true }))).toMatchObject([
+    { input: { n: 1 }, error: 'down' },
+  ]);
+  expect(await client.runs.count({ state: 'failed' })).toMatchObject({ failed: 7 });
+  for (const call of [client.runs.count(), all(client.runs.list()), client.runs.retryAll({ state: ['failed', 'canceled'] })])
+    expect(await codeOf(call)).toBe('UNIMPLEMENTED');
+  expect(await client.runs.retryAll({ job: 'a' })).toEqual({ count: 3, skipped: 3 });
+  expect((await offered(client, 'a')).map(({ variables }) => variables['id']).sort()).toEqual(['canceled', 'twice', undefined]);
+  expect(await listed(client, 'a')).toEqual(keysOf(runs.filter((_, index) => [0, 1, 3].includes(index))).reverse());
+});
+
+test.each(['off', 'lost'])('a bulk retry keeps the order of a sequence, and leaves runs that fail again: history %s', SLOW, async (how) => {
+  const cluster = await started(how === 'off' ? { flags: { 'read-model': 'off' } } : {}, SMALL_SEGMENTS);
+  let client = clientAt(cluster);
+  const runs = [];
+  for (let n = 0; n < 6; n++) {
+    if (n === 3 && how === 'lost') client = await loseHistory(cluster);
+    runs.push(await ended(client, 'a', { n }, { sequence: 's' }));
+  }
+  expect(await listed(client, 'a')).toEqual(keysOf(runs).reverse());
+  expect(await all(client.runs.list({ job: 'a', state: 'failed' }, { withData: true }))).toHaveLength(6);
+  expect(await client.runs.count({ job: 'a', state: 'failed' })).toMatchObject({ failed: 6 });
+  const retried = [];
+  let pageToken = '';
+  do {
+    const page = await client.api.retryRuns({ filter: { types: ['a'] }, pageSize: 1, pageToken });
+    if (page.count > 0) retried.push(await endNext(client, 'a'));
+    pageToken = page.nextPageToken;
+  } while (pageToken !== '' && retried.length <= runs.length);
+  expect(retried).toEqual(runs.map((_, n) => ({ n })));
+  expect(await client.runs.deleteAll({ job: 'a' })).toEqual({ count: 6, skipped: 0 });
+});
+
+test('a run of the new owner of an id supersedes a failed one, also without a history', SLOW, async () => {
+  const client = clientAt(await started({ flags: { partitions: '1', 'read-model': 'off' } }));
+  const [paid, again, left] = 'abcdefghijkl'.split('').filter((one) => partitionOfMessage(one, 2) === 2);
+  for (const id of [paid, again, left]) await ended(client, 'a', { id }, { id });
+  await addPartition(client, paid);
+  await ended(client, 'a', {}, { id: paid }, 'complete');
+  await ended(client, 'a', { id: 'later' }, { id: again });
+  expect(await client.runs.retryAll({ job: 'a' })).toEqual({ count: 2, skipped: 2 });
+  expect((await offered(client, 'a')).map(({ variables }) => variables['id']).sort()).toEqual([left, 'later'].sort());
 });
 
 test('a retry takes a new input, and heeds its condition', SLOW, async () => {

@@ -77,6 +77,19 @@ describe.each(['plain', 'restarted'] as const)('%s', (mode) => {
     expect([keyWithId(engines, 'a'), keptKeys(engines)]).toEqual([undefined, [engines.key, second, third]]);
   });
 
+  test('a later run outdates a failed one, unless it is canceled', () => {
+    const engines = new RunEngines(mode, FAILS, 'a');
+    const isOutdated = () => answerOf(engines, { processInstanceKey: engines.key }).found[0]?.isOutdated;
+    failAll(engines);
+    const canceled = engines.enqueue(FAILS, 'a');
+    expect(isOutdated()).toBe(true);
+    engines.give('RUN', 'CANCEL', canceled, { processInstanceKey: canceled });
+    expect(isOutdated()).toBe(false);
+    engines.enqueue(FAILS, 'a');
+    engines.end(engines.attempt(), 'COMPLETE');
+    expect(isOutdated()).toBe(true);
+  });
+
   test('past the limit the oldest go, after a warning', () => {
     const engines = new RunEngines(mode, FAILS, 'a', { failedRunBytesMax: 5_000 });
     const keys = [engines.key, ...['b', 'c', 'd', 'e', 'f'].map((id) => engines.enqueue(FAILS, id))];
@@ -105,7 +118,8 @@ describe.each(['plain', 'restarted'] as const)('%s', (mode) => {
     engines.toRun('DELETE', WORK);
     engines.give('RUN', 'LINK', retried, { ...WORK, otherKey: 99n });
     engines.give('HISTORY_DELETION', 'DELETE', -1, { processInstanceKey: erased });
-    expect(answerOf(engines, { cursor: 0, withJournal: true }).found).toMatchObject([{ nextKey: 99n, view: runView.initial }]);
+    const left = [engines.key, retried, erased].flatMap((processInstanceKey) => answerOf(engines, { processInstanceKey }).found);
+    expect(left).toMatchObject([{ nextKey: 99n, view: runView.initial }]);
     expect(engines.count('OBJECT_REFERENCE', 'RELEASED') - releases).toBe(2);
     expect(engines.engines[0]?.state.failedRuns.totals).toMatchObject({ count: 0 });
   });
@@ -127,4 +141,7 @@ test('pages list each run once', () => {
   const second = answerOf(engines, { cursor: first.cursor });
   expect([first.found.length, second.cursor]).toEqual([500, -1]);
   expect([...first.found, ...second.found].map((run) => run.processInstanceKey)).toEqual(keys);
+  const latest = answerOf(engines, { cursor: 0, isBackward: true });
+  const rest = answerOf(engines, { cursor: latest.cursor, isBackward: true });
+  expect([...latest.found, ...rest.found].map((run) => run.processInstanceKey).reverse()).toEqual(keys);
 });

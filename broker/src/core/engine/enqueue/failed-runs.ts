@@ -4,8 +4,10 @@ import type { Value } from '../../protocol/value-types.ts';
 import { FAILED_RUNS_LEVEL, type FailedRun } from '../../protocol/values/failed-run.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
 import { jobOptions, RUN_KEEP_MS_MIN } from '../../protocol/values/job-options.ts';
+import { decides } from '../lifecycle/routing.ts';
 import type { Processing, Processors } from '../processing.ts';
 import { isAllowed } from '../schedules/views.ts';
+import type { BusinessId } from '../state/creations.ts';
 import type { FailedRunRow } from '../state/failed-runs.ts';
 import { openRun, viewOfRun } from './open-run.ts';
 
@@ -31,7 +33,7 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
   const view = { ...viewOfRun(p, run, false), state: 'FAILED', error, isUndoing: false } as const;
   const id = { tenantId, bpmnProcessId, businessId: view.businessId };
   // Runs with one id can overlap, and then the later one may have failed first.
-  const rivals = [p.state.failedRuns.withId(id)?.value.processInstanceKey, p.state.creations.runningWith(id).at(-1)];
+  const isOutdated = (p.state.failedRuns.withId(id)?.value.processInstanceKey ?? -1) > key;
   p.emit('FAILED_RUN', 'KEPT', key, {
     processInstanceKey: key,
     tenantId,
@@ -41,9 +43,14 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
     expiresAt: p.nowMs + Math.max(RUN_KEEP_MS_MIN, keepFailedMs < 0 ? failedRunKeepMs : Math.min(keepFailedMs, failedRunKeepMs)),
     options: jobOptions.complete({ attempts, priority, backoffFromMs, backoffToMs, failsWhenExhausted, ...keeps }),
     jobId: customHeaders[JOB_ID_HEADER] ?? String(wireKey(partition, run.jobKey)),
-    isSuperseded: rivals.some((rival = -1) => rival > key),
+    isSuperseded: isOutdated || hasOpenSuccessor(p, id, key),
+    isOutdated,
   });
   stayWithinLimit(p);
+}
+
+function hasOpenSuccessor(p: Processing, id: BusinessId, key: number): boolean {
+  return (p.state.creations.runningWith(id).at(-1) ?? -1) > key;
 }
 
 function stayWithinLimit(p: Processing): void {
@@ -73,10 +80,10 @@ export function linkFailedRun(p: Processing, key: number, nextKey: bigint): void
 
 export const failedRunCommands: Processors<'FAILED_RUN'> = {
   GET(p, { value: asked }) {
-    const { rows, cursor } = asked.cursor < 0 ? { rows: [named(p, asked) ?? []].flat(), cursor: -1 } : pageOf(p, asked.cursor);
-    const visible = rows.filter(({ value }) => isAllowed(asked.scopes, value.tenantId, value.bpmnProcessId));
-    const found = visible.map(({ value }): FailedRun => (asked.withJournal ? value : { ...value, checkpoint: '', entries: [] }));
-    p.answer(p.compose('FAILED_RUN', 'ANSWERED', -1, { found, cursor }));
+    const { runs, cursor } = asked.cursor < 0 ? { runs: oneRun(p, asked), cursor: -1 } : pageOf(p, asked);
+    const visible = runs.filter((run) => isAllowed(asked.scopes, run.tenantId, run.bpmnProcessId));
+    const found = visible.map((run) => (asked.withJournal ? run : { ...run, checkpoint: '', entries: [] }));
+    p.answer(p.compose('FAILED_RUN', 'ANSWERED', -1, { found, cursor, lastCursor: p.state.failedRuns.totals.lastKey }));
     return undefined;
   },
   EXPIRE(p) {
@@ -90,18 +97,36 @@ export const failedRunCommands: Processors<'FAILED_RUN'> = {
   },
 };
 
-function named({ state: { failedRuns } }: Processing, asked: Asked): FailedRunRow | undefined {
-  const { businessId } = asked.view;
-  return businessId === '' ? failedRuns.ofRun(asked.processInstanceKey) : failedRuns.withId({ ...asked, businessId });
+/** An id names a failed run only until a later run has it. */
+function named({ state: { failedRuns } }: Processing, key: number, id: BusinessId): Asked | undefined {
+  if (id.businessId === '') return failedRuns.ofRun(key)?.value;
+  const run = failedRuns.withId(id)?.value;
+  return run?.isSuperseded ? undefined : run;
 }
 
-function pageOf(p: Processing, cursor: number): { readonly rows: readonly FailedRunRow[]; readonly cursor: number } {
-  const rows: FailedRunRow[] = [];
-  let bytes = 0;
-  for (const [key, row] of p.state.failedRuns.from(cursor, PAGE.runsMax + 1)) {
+function oneRun(p: Processing, asked: Asked): readonly FailedRun[] {
+  const run = named(p, asked.processInstanceKey, { ...asked, businessId: asked.view.businessId });
+  if (run === undefined) return [];
+  const { businessId } = run.view;
+  const isOutdated = run.isOutdated || hasOpenSuccessor(p, { ...run, businessId }, run.processInstanceKey);
+  return [{ ...run, isOutdated, isAway: businessId !== '' && !decides(p, businessId) }];
+}
+
+function pageOf(
+  p: Processing,
+  { cursor, isBackward, endedUntil }: Asked,
+): { readonly runs: readonly FailedRun[]; readonly cursor: number } {
+  const { failedRuns } = p.state;
+  const isLate = (row: FailedRunRow | undefined): boolean => row === undefined || (endedUntil >= 0 && row.value.endedAt > endedUntil);
+  const runs: FailedRun[] = [];
+  if (isLate(failedRuns.firstFailed())) return { runs, cursor: -1 };
+  let [count, bytes] = [0, 0];
+  for (const [place, row] of failedRuns.from(isBackward ? cursor || failedRuns.totals.lastKey : cursor, PAGE.runsMax + 1, isBackward)) {
     bytes += row.bytes;
-    if (rows.length === PAGE.runsMax || (rows.length > 0 && bytes > PAGE.bytesMax)) return { rows, cursor: key };
-    rows.push(row);
+    if (count === PAGE.runsMax || (count > 0 && bytes > PAGE.bytesMax)) return { runs, cursor: place };
+    count++;
+    if (!isLate(row)) runs.push({ ...row.value, place });
+    else if (!isBackward) break;
   }
-  return { rows, cursor: -1 };
+  return { runs, cursor: -1 };
 }

@@ -30,6 +30,7 @@ const ENTRY_OVERHEAD_BYTES = 128;
 const TOTALS = 'totals';
 const NO_TOTALS: Totals = { lastKey: 0, bytes: 0, count: 0 };
 const ALL = 0;
+const NOT_RETRIED = 1;
 
 export class FailedRuns {
   readonly table: Table<number, FailedRunRow>;
@@ -48,9 +49,9 @@ export class FailedRuns {
     this.expiries = new DueIndex(this.table, dateOf, this.paged.dates);
     this.#byRun = new PagedIndex(this.paged, ({ value }) => [value.processInstanceKey]);
     this.#byId = new PagedIndex(this.paged, ({ value }) =>
-      value.isSuperseded || value.view.businessId === '' ? [] : [nameOf({ ...value, businessId: value.view.businessId })],
+      value.isOutdated || value.view.businessId === '' ? [] : [nameOf({ ...value, businessId: value.view.businessId })],
     );
-    this.#inOrder = new PagedIndex(this.paged, () => [ALL]);
+    this.#inOrder = new PagedIndex(this.paged, ({ value }) => (value.nextKey < 0n ? [ALL, NOT_RETRIED] : [ALL]));
   }
 
   get totals(): Totals {
@@ -61,9 +62,14 @@ export class FailedRuns {
     return this.#rowOf(this.#byRun.first(processInstanceKey));
   }
 
-  /** Undefined also if a later run has had the id. */
+  /** The run with the id that is not outdated. There is at most one. */
   withId(id: BusinessId): FailedRunRow | undefined {
-    return this.#rowOf(this.#byId.first(nameOf(id)));
+    return this.table.size === 0 || id.businessId === '' ? undefined : this.#rowOf(this.#byId.first(nameOf(id)));
+  }
+
+  /** Of the runs that were not retried. */
+  firstFailed(): FailedRunRow | undefined {
+    return this.#rowOf(this.#inOrder.first(NOT_RETRIED));
   }
 
   oldest(): FailedRunRow | undefined {
@@ -81,10 +87,15 @@ export class FailedRuns {
     return this.#rowOf(key);
   }
 
-  /** At most `max` rows from a key on, with their keys. */
-  *from(firstKey: number, max: number): Iterable<readonly [number, FailedRunRow]> {
-    const resident = this.#inOrder.resident.keys(ALL).filter((key) => key >= firstKey);
-    const keys = [...resident.slice(0, max), ...this.#inOrder.paged.of(ALL, max, firstKey)].sort((one, other) => one - other).slice(0, max);
+  /** At most `max` runs that were not retried, from a key on, with their keys. */
+  *from(firstKey: number, max: number, isBackward: boolean): Iterable<readonly [number, FailedRunRow]> {
+    const { resident, paged } = this.#inOrder;
+    const sign = isBackward ? -1 : 1;
+    const keys = [resident.keys(NOT_RETRIED), isBackward ? paged.of(NOT_RETRIED) : paged.of(NOT_RETRIED, max, firstKey)]
+      .map((all) => all.filter((key) => sign * key >= sign * firstKey))
+      .flatMap((rest) => (isBackward ? rest.slice(-max) : rest.slice(0, max)))
+      .sort((one, other) => sign * (one - other))
+      .slice(0, max);
     for (const [index, key] of keys.entries()) {
       this.paged.requireFrom(keys, index);
       yield [key, this.table.get(key) as FailedRunRow];
@@ -92,6 +103,7 @@ export class FailedRuns {
   }
 
   add(value: Kept): void {
+    this.outdate({ ...value, businessId: value.view.businessId }, value.processInstanceKey);
     const lastKey = this.totals.lastKey + 1;
     this.#totals.put(TOTALS, { ...this.totals, lastKey });
     this.#set(lastKey, value);
@@ -105,8 +117,15 @@ export class FailedRuns {
 
   /** A new run has this id. */
   supersede(id: BusinessId): void {
-    const value = this.table.size === 0 || id.businessId === '' ? undefined : this.withId(id)?.value;
-    if (value !== undefined) this.replace(value.processInstanceKey, { ...value, isSuperseded: true });
+    const value = this.withId(id)?.value;
+    if (value?.isSuperseded === false) this.replace(value.processInstanceKey, { ...value, isSuperseded: true });
+  }
+
+  /** A run with this id has completed or failed. */
+  outdate(id: BusinessId, processInstanceKey: number): void {
+    const value = this.withId(id)?.value;
+    if (value !== undefined && value.processInstanceKey < processInstanceKey)
+      this.replace(value.processInstanceKey, { ...value, isSuperseded: true, isOutdated: true });
   }
 
   #set(key: number, value: Kept | undefined): void {

@@ -23,6 +23,12 @@ const runFields = {
   entries: list(shape({ ...entryFields, form, order: int(), startTime: int(-1), endTime: int(-1) })),
   /** A later run has had its id. */
   isSuperseded: flag(),
+  /** Such a run has completed or failed; in an answer about one run, it may also be open. A canceled one does not count. */
+  isOutdated: flag(),
+  /** Only in an answer about one run: its id has another owner now, so the two flags above do not know of all later runs. */
+  isAway: flag(),
+  /** Only in a page: the cursor that begins with it. */
+  place: int(),
   /** It was retried, and goes on with this key. Nothing else is left of it. */
   nextKey: remoteKey(),
 };
@@ -46,6 +52,10 @@ export const failedRun = valueType({
     withJournal: flag(),
     /** Where a page begins, from 0; in the answer, where the next one does. -1: none. */
     cursor: int(-1),
+    lastCursor: int(),
+    isBackward: flag(),
+    /** A page leaves out runs that have failed later. -1: none. */
+    endedUntil: int(-1),
     found: list(run),
   },
 });

@@ -23,7 +23,7 @@ export async function withFailedRuns(
   const [instances, sealedKeys] = [[...matches.instances], [...matches.sealedKeys]];
   let token = '';
   do {
-    const page = await failedRuns.page(token, true);
+    const page = await failedRuns.page(token, { withJournal: true });
     if (isProblem<Refusal>(page)) return page;
     const runs = page.runs.filter((run) => run.tenantId === (tenantId ?? run.tenantId));
     const known = new Set(keysOf(await history.all('processInstances', ofInstances(runs.map(keyOf), {}))));
@@ -35,7 +35,7 @@ export async function withFailedRuns(
       if (verdict !== 'erased' && textsOf(run).some((json) => sealedFor(idsOf(json)).includes(subject.text))) sealedKeys.push(run.key);
     }
     if (instances.length > BATCH_ITEMS_MAX) throw tooMany('instances');
-    token = page.nextToken;
+    token = page.tokenAt();
   } while (token !== '');
   const sameIdCount = matches.sameIdCount + keys.sameId.length;
   return { ...matches, instances, sealedKeys, sharedKeys: keys.shared, mentionKeys: keys.mention, sameIdCount };

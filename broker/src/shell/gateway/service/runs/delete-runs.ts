@@ -1,29 +1,26 @@
 /** Deletes runs that have ended, from the history and from the state. */
 import * as wire from '@millrace/proto/v1/runs';
-import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter } from '../../../downstream/read-model/questions.ts';
-import { textHash } from '../../../downstream/read-model/text-hash.ts';
 import { refusalOfScope } from '../authorization/command-limits.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { NO_HISTORY } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
-import { FailedRuns, type KeptRun } from './failed-runs.ts';
-import { CHANGED, changeEach, filterToChange, type Narrowed, refusalOfReadable, refuseUnconditional } from './many-runs.ts';
+import type { KeptRun } from './failed-runs.ts';
+import { CHANGED, changeEach, filterToChange, refusalOfReadable, refuseUnconditional } from './many-runs.ts';
 import { KEYS_MAX, reach, targetOf } from './one-run.ts';
 import { deleteByKey } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { cursorBehind, NEWEST_FIRST, ROOTS } from './run-pages.ts';
+import { hasHistory, includesFailed, type Narrowed, OF_STATE, stateOnlyRuns } from './state-only-runs.ts';
 
 const { RUN_STATE_COMPLETED, RUN_STATE_FAILED, RUN_STATE_CANCELED } = wire.RunState;
 const ENDS: readonly wire.RunState[] = [RUN_STATE_COMPLETED, RUN_STATE_FAILED, RUN_STATE_CANCELED];
-/** Begins the page tokens of the failed runs that are left in the state when the history is done. */
-const OF_STATE = 'state ';
 /** Most runs that one question finds beside those of a page. */
 const RELATED_MAX = 100_000;
 
@@ -71,20 +68,17 @@ export async function deleteRuns(
       'Expected only the states completed, failed and canceled, but the filter has one of open runs: cancel those first',
     );
   const limit = Math.min(pageSize || CHANGED.limit, CHANGED.limit);
-  const hasFailed = given.states.length === 0 || given.states.includes(RUN_STATE_FAILED);
-  if (!pageToken.startsWith(OF_STATE) && context.readModel?.() !== undefined) {
+  if (!pageToken.startsWith(OF_STATE) && hasHistory(context)) {
     const filter = { ...matching, ...only, ...ROOTS, isOpen: false };
     const done = await deleteInHistory(filter, { limit, after: pageToken || undefined }, context, requester);
-    return isProblem(done) || done.nextPageToken !== '' || !hasFailed ? done : { ...done, nextPageToken: OF_STATE };
+    return isProblem(done) || done.nextPageToken !== '' || !includesFailed(given) ? done : { ...done, nextPageToken: OF_STATE };
   }
-  if (!hasFailed) return NO_HISTORY;
-  const page = await new FailedRuns(context, operations.deleteRuns, requester).page(pageToken.replace(OF_STATE, ''));
+  if (!includesFailed(given)) return NO_HISTORY;
+  const wanted = { filter: { ...given, tenantId: matching.tenantId }, ...(only && { only }) };
+  const page = await stateOnlyRuns(wanted, pageToken, operations.deleteRuns, context, requester);
   if (isProblem(page)) return page;
-  const runs = page.runs.filter((run) => matches(run, { ...given, tenantId: matching.tenantId }, only));
-  const done = await deleteEnded(runs.slice(0, limit).map(endedOf), context, requester);
-  if (isProblem(done)) return done;
-  const hasRest = runs.length > limit && done.count > 0;
-  return { ...done, nextPageToken: hasRest ? pageToken || OF_STATE : page.nextToken && OF_STATE + page.nextToken };
+  const done = await deleteEnded(page.runs.slice(0, limit).map(endedOf), context, requester);
+  return isProblem(done) ? done : { ...done, nextPageToken: page.tokenAt(page.runs[limit]) };
 }
 
 async function deleteInHistory(
@@ -105,27 +99,11 @@ function endedOf({ key, view, tenantId }: KeptRun): Ended {
   return { processInstanceKey: key, type: view.type, tenantId };
 }
 
-function matches({ key, view, tenantId }: KeptRun, filter: wire.RunFilter, only: Narrowed['only']): boolean {
-  const { types, states: _failed, tags, queue, beforeMs, tenantId: wanted, ...others } = filter;
-  // A condition that was ignored would widen what is deleted.
-  others satisfies Record<string, never>;
-  return (
-    tenantId === wanted &&
-    (types.length === 0 || types.includes(view.type)) &&
-    tags.every((tag) => view.tags.includes(tag)) &&
-    (queue === undefined || (queue !== '' && queue === view.queue)) &&
-    (beforeMs === undefined || (view.enqueuedAt >= 0 && view.enqueuedAt < beforeMs)) &&
-    (only?.processInstanceKey?.$in.includes(key) ?? true) &&
-    (only?.errorHashCode === undefined || only.errorHashCode === textHash(errorPattern(view.error)))
-  );
-}
-
 /** Skips a run with a child that is still open. What is left of its former keys goes first, so that a repeat of the call finds it. */
 async function deleteEnded(runs: readonly Ended[], context: ServiceContext, requester: Requester): Promise<Done | Refusal> {
   if (runs.length === 0) return { count: 0, skipped: 0 };
-  const hasHistory = context.readModel?.() !== undefined;
   const history = new RunHistory(context, operations.deleteRuns, requester);
-  const find = async (filter: Filter<'runs'>) => (hasHistory ? await history.all(filter, RELATED_MAX) : []);
+  const find = async (filter: Filter<'runs'>) => (hasHistory(context) ? await history.all(filter, RELATED_MAX) : []);
   const children = await find({ parentProcessInstanceKey: { $in: runs.map((run) => run.processInstanceKey) }, isOpen: true });
   if (isProblem<Refusal>(children)) return children;
   const busy = new Set(children.map((child) => child.parentProcessInstanceKey));

@@ -12,13 +12,16 @@ import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { type Operation, operations } from '../operations.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import type { Refusal } from '../refusal.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import type { Target } from './run-commands.ts';
 import { runOfView } from './run-messages.ts';
+import { BAD_TOKEN } from './run-pages.ts';
 
 /** The answers of a partition that keeps none: it is gone, below the feature level, or of an earlier release. */
 const KEEPS_NONE: ReadonlySet<number> = new Set([status.NOT_FOUND, status.FAILED_PRECONDITION, status.UNIMPLEMENTED]);
+/** A part of a page token: a key whose counter is the cursor in its partition, and the last cursor that the first page has seen there. */
+const PLACE = /^(\d{1,19})-(\d{1,16})$/;
 
 /** A failed run with the keys that clients know. `nextKey`: it was retried, and nothing else is left of it. */
 export interface KeptRun extends Omit<FailedRun, 'processInstanceKey' | 'nextKey' | 'options'> {
@@ -31,6 +34,16 @@ interface Found {
   readonly runs: readonly KeptRun[];
   /** Of the next page. */
   readonly cursor: number | undefined;
+  readonly lastCursor: number;
+}
+
+/** Which runs the pages have. Without a member: all, the earliest failure first, without journals. */
+export type Walk = Partial<Pick<FailedRunsQuery, 'withJournal' | 'isBackward' | 'endedUntilMs'>>;
+
+export interface KeptPage {
+  readonly runs: readonly KeptRun[];
+  /** The token of the page that begins with this run, or else behind all. Empty if nothing is left. */
+  tokenAt(run?: KeptRun): string;
 }
 
 export const failedRunsAt: CommandRpc<FailedRunsQuery, FailedRunsAnswer> = {
@@ -40,30 +53,34 @@ export const failedRunsAt: CommandRpc<FailedRunsQuery, FailedRunsAnswer> = {
   keyOf: ({ key }) => key,
   permissionOf: ({ permission }) =>
     permission === 'read' ? operations.getRun : permission === 'operate' ? operations.retryRun : operations.failedRunsAt,
-  prepare({ key, type, id, tenantId, cursor, withJournal }) {
+  prepare({ key, type, id, tenantId, cursor, withJournal, isBackward, endedUntilMs }) {
     const named = { processInstanceKey: counterOfKey(key), tenantId, bpmnProcessId: type && jobProcessId(type) };
     const value = failedRun.codec.complete({
       ...named,
       view: runView.complete({ businessId: id }),
       cursor: Number(cursor ?? -1),
       withJournal,
+      isBackward,
+      endedUntil: Number(endedUntilMs ?? -1),
     });
     return { valueType: 'FAILED_RUN', intent: 'GET', key: -1, value };
   },
   respond(record, partition) {
     const answer = expectRecord(record, 'FAILED_RUN');
     if (isProblem(answer)) return answer;
-    const { found, cursor } = answer.value;
+    const { found, cursor, lastCursor } = answer.value;
     const runs = found.map((run) => JSON.stringify(keptRunOf(partition.number, run)));
-    return { runs, cursor: cursor < 0 ? undefined : BigInt(cursor) };
+    return { runs, cursor: cursor < 0 ? undefined : BigInt(cursor), lastCursor: BigInt(lastCursor) };
   },
 };
 
 function keptRunOf(partition: number, run: FailedRun): KeptRun {
-  const { processInstanceKey, nextKey, tenantId, bpmnProcessId, view, endedAt, expiresAt, jobId, checkpoint, entries, isSuperseded } = run;
+  const { processInstanceKey, nextKey, tenantId, bpmnProcessId, view, endedAt, expiresAt, jobId, checkpoint, entries } = run;
+  const { isSuperseded, isOutdated, isAway, place } = run;
   const { runKey: _runKey, inSequence: _inSequence, ...options } = run.options;
   const keys = { key: String(wireKey(partition, processInstanceKey)), nextKey: nextKey < 0n ? undefined : String(nextKey) };
-  return { ...keys, tenantId, bpmnProcessId, view, endedAt, expiresAt, options, jobId, checkpoint, entries, isSuperseded };
+  const standing = { isSuperseded, isOutdated, isAway, place };
+  return { ...keys, ...standing, tenantId, bpmnProcessId, view, endedAt, expiresAt, options, jobId, checkpoint, entries };
 }
 
 /** The failed runs that the caller may use an operation on. */
@@ -91,36 +108,58 @@ export class FailedRuns {
     );
   }
 
-  /** One page of all partitions, which may be empty. `token`: that of the page before, or empty; the last page has an empty one. */
-  async page(token: string, withJournal = false): Promise<{ readonly runs: readonly KeptRun[]; readonly nextToken: string } | Refusal> {
-    if (!/^(\d{1,19})?$/.test(token))
-      return refuse(status.INVALID_ARGUMENT, 'Expected the page token of an earlier response, but got another text');
-    // A token is a key: its counter is the cursor within its partition.
-    const place = BigInt(token);
-    const [partition, next] = this.#context.repairs
-      .partitionNumbers()
-      .filter((number) => number >= partitionOfKey(place))
-      .sort((one, other) => one - other);
-    if (partition === undefined) return { runs: [], nextToken: '' };
-    const cursor = BigInt(partition === partitionOfKey(place) ? counterOfKey(place) : 0);
-    const found = await this.#ask({ key: firstKeyOf(partition), cursor, withJournal });
-    if (isProblem<Refusal>(found)) return found;
-    const nextPlace = found.cursor === undefined ? next && wireKey(next, 0) : wireKey(partition, found.cursor);
-    return { runs: found.runs.filter(({ nextKey }) => nextKey === undefined), nextToken: String(nextPlace ?? '') };
+  /** One page of all partitions, which may be empty. `token`: empty for the first. Runs that fail after that are left out. */
+  async page(token: string, walk: Walk = {}): Promise<KeptPage | Refusal> {
+    const given = token === '' ? [] : token.split(',').map((part) => PLACE.exec(part));
+    const places = given.flatMap((match) => (match === null ? [] : [{ key: BigInt(match[1] as string), last: Number(match[2]) }]));
+    if (new Set(places.map(({ key }) => partitionOfKey(key))).size < given.length) return BAD_TOKEN;
+    const starts = this.#context.repairs.partitionNumbers().flatMap((partition) => {
+      const place = token === '' ? { key: 0n, last: undefined } : places.find(({ key }) => partitionOfKey(key) === partition);
+      return place === undefined ? [] : [{ partition, cursor: BigInt(counterOfKey(place.key)), last: place.last }];
+    });
+    const parts = await Promise.all(
+      starts.map(async ({ partition, cursor: first, last }) => {
+        const found = await this.#ask({ ...walk, key: firstKeyOf(partition), cursor: first });
+        if (isProblem<Refusal>(found)) return found;
+        const lastCursor = last ?? found.lastCursor;
+        const cursor = (found.cursor ?? 0) <= lastCursor ? found.cursor : undefined;
+        return { partition, runs: found.runs.filter(({ place }) => place <= lastCursor), cursor, lastCursor };
+      }),
+    );
+    const found = parts.flatMap((part) => (isProblem<Refusal>(part) ? [] : [part]));
+    return parts.find((part) => isProblem<Refusal>(part)) ?? merged(found, walk.isBackward ? -1 : 1);
   }
 
   async #ask(query: Partial<FailedRunsQuery>): Promise<Found | Refusal> {
     const request = FailedRunsQuery.fromPartial({ ...query, permission: this.#operation.permission.join() });
     const answer = await submitCommand(failedRunsAt, request, this.#context, this.#requester);
-    if (isProblem<Refusal>(answer)) return KEEPS_NONE.has(answer.code) ? { runs: [], cursor: undefined } : answer;
+    if (isProblem<Refusal>(answer)) return KEEPS_NONE.has(answer.code) ? { runs: [], cursor: undefined, lastCursor: 0 } : answer;
     // A command takes only the cluster's rules along, and those of a proxy may be narrower.
     const runs = answer.runs
       .map((text) => JSON.parse(text) as KeptRun)
       .filter(
         ({ tenantId, bpmnProcessId }) => refusalOfScope(this.#operation, this.#requester.caller, tenantId, bpmnProcessId) === undefined,
       );
-    return { runs, cursor: answer.cursor === undefined ? undefined : Number(answer.cursor) };
+    return { runs, cursor: answer.cursor === undefined ? undefined : Number(answer.cursor), lastCursor: Number(answer.lastCursor) };
   }
+}
+
+/** It ends with the last run of a partition that has more, because the next one of that may precede those of the others. */
+function merged(parts: readonly (Found & { readonly partition: number })[], sign: number): KeptPage {
+  const all = parts.flatMap(({ runs }) => runs).sort((one, other) => sign * (one.endedAt - other.endedAt));
+  const ends = parts.filter(({ cursor }) => cursor !== undefined).map(({ runs }) => all.findLastIndex((run) => run === runs.at(-1)) + 1);
+  const runs = all.slice(0, Math.min(all.length, ...ends));
+  return {
+    runs,
+    tokenAt(run) {
+      const left = new Set(all.slice(run === undefined ? runs.length : all.indexOf(run)));
+      const places = parts.flatMap(({ partition, runs: own, cursor, lastCursor }) => {
+        const next = own.find((one) => left.has(one))?.place ?? cursor;
+        return next === undefined ? [] : [`${wireKey(partition, next)}-${lastCursor}`];
+      });
+      return places.join();
+    },
+  };
 }
 
 function firstKeyOf(partition: number): bigint {

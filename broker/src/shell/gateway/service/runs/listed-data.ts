@@ -4,6 +4,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import { type Refusal, refuse } from '../refusal.ts';
+import type { KeptRun } from './failed-runs.ts';
 import type { RunHistory } from './run-history.ts';
 import { NEWEST_FIRST } from './run-pages.ts';
 
@@ -30,6 +31,16 @@ export async function dataOfPage(
     found.push(jobs.length === 0 ? undefined : { input: data.input, result: run.state === 'COMPLETED' ? data.result : undefined });
   }
   return found;
+}
+
+/** How many of these runs fit into a page with their data. */
+export function countWithData(runs: readonly KeptRun[]): number {
+  let bytes = 0;
+  for (const [index, { view }] of runs.entries()) {
+    bytes += Buffer.byteLength(view.input);
+    if (index > 0 && bytes > PAGE_DATA_BYTES_MAX) return index;
+  }
+  return runs.length;
 }
 
 /** The token of the page that follows these runs, where their data has cut a page short. */

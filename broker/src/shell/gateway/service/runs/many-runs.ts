@@ -18,13 +18,15 @@ import { type Operation, operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import type { Requester } from '../submit.ts';
-import { cursorBehindRuns, dataOfPage } from './listed-data.ts';
-import { restart, sourceInHistory } from './restart-run.ts';
+import { FailedRuns, type KeptRun, runOfKept } from './failed-runs.ts';
+import { countWithData, cursorBehindRuns, dataOfPage } from './listed-data.ts';
+import { restart, sourceInHistory, sourceInState } from './restart-run.ts';
 import { askEngine } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { RETRIABLE, runOfItem, stateWords } from './run-messages.ts';
-import { cursorBehind, linesOf, NEWEST_FIRST, pageToCancel, pageToRetry } from './run-pages.ts';
-import { supersededAmong } from './superseded-runs.ts';
+import { cursorBehind, linesOf, NEWEST_FIRST, NO_CURSOR, pageToCancel, pageToRetry, RETRIED_SLOWLY } from './run-pages.ts';
+import { hasHistory, type Narrowed, OF_STATE, refuseWithoutHistory, stateOnlyRuns } from './state-only-runs.ts';
+import { isSuperseded, supersededAmong } from './superseded-runs.ts';
 
 const LISTED_DEFAULT = 100;
 const LISTED_MAX = 500;
@@ -49,14 +51,6 @@ type Run = Item<'runs'>;
 /** Whether a run was changed. One that has ended with its caller is neither counted nor skipped. */
 type Outcome = boolean | 'withCaller' | Refusal;
 
-/** Conditions beside the filter, with which the web page acts on chosen rows or on one error. */
-export interface Narrowed {
-  readonly only?: {
-    readonly processInstanceKey: { readonly $in: readonly string[] } | undefined;
-    readonly errorHashCode: number | undefined;
-  };
-}
-
 export async function listRuns(
   request: wire.ListRunsRequest,
   context: ServiceContext,
@@ -67,9 +61,40 @@ export async function listRuns(
     return refuse(status.INVALID_ARGUMENT, `Expected a page size of at most ${LISTED_MAX}, but it is ${pageSize}`);
   const matching = filterOf(request.filter, context);
   if (isProblem<Refusal>(matching)) return matching;
-  const filter = changedSinceMs === undefined ? matching : { ...matching, changeDate: { $gte: dateOf(changedSinceMs) } };
+  const given = { ...(request.filter ?? NO_FILTER), tenantId: matching.tenantId };
   const limit = pageSize || LISTED_DEFAULT;
-  const history = new RunHistory(context, operations.listRuns, requester);
+  const listed =
+    hasHistory(context) && !pageToken.startsWith(OF_STATE)
+      ? await listInHistory(request, matching, limit, new RunHistory(context, operations.listRuns, requester))
+      : (refuseWithoutHistory(given, context) ?? { runs: [], nextPageToken: '' });
+  if (isProblem(listed) || listed.nextPageToken !== '') return listed;
+  const wanted = { filter: given, endedSinceMs: changedSinceMs, isBackward: true };
+  const page = await stateOnlyRuns(wanted, pageToken.startsWith(OF_STATE) ? pageToken : '', operations.listRuns, context, requester);
+  if (isProblem(page)) return page;
+  const { withData = false } = request;
+  // The data of both sources together might not fit into a message.
+  const room = withData && listed.runs.length > 0 ? 0 : limit - listed.runs.length;
+  const kept = page.runs.slice(0, withData ? Math.min(room, countWithData(page.runs)) : room);
+  return { runs: [...listed.runs, ...kept.map((run) => listedOf(run, withData))], nextPageToken: page.tokenAt(page.runs[kept.length]) };
+}
+
+function listedOf(kept: KeptRun, withData: boolean): wire.Run {
+  const { input, error, ...run } = runOfKept(kept);
+  return { ...run, input: withData ? input : undefined, error: error && shortened(error), changedAtMs: run.endedAtMs };
+}
+
+function shortened(error: string): string {
+  return wellFormed(error.slice(0, ERROR_LENGTH_MAX));
+}
+
+async function listInHistory(
+  request: wire.ListRunsRequest,
+  matching: Filter<'runs'>,
+  limit: number,
+  history: RunHistory,
+): Promise<wire.ListRunsResponse | Refusal> {
+  const { pageToken, changedSinceMs } = request;
+  const filter = changedSinceMs === undefined ? matching : { ...matching, changeDate: { $gte: dateOf(changedSinceMs) } };
   const page = await history.search({ filter, sort: NEWEST_FIRST, page: { limit, after: pageToken || undefined } });
   if (isProblem<Refusal>(page)) return page;
   const data = request.withData === true ? await dataOfPage(history, page.items) : page.items.map(() => ({}));
@@ -78,7 +103,7 @@ export async function listRuns(
   const nextPageToken = listed.length < page.items.length ? await cursorBehindRuns(history, listed) : cursorBehind(page, limit);
   if (isProblem<Refusal>(nextPageToken)) return nextPageToken;
   const runs = listed.map((item, index) => ({
-    ...runOfItem({ ...item, errorMessage: item.errorMessage && wellFormed(item.errorMessage.slice(0, ERROR_LENGTH_MAX)) }),
+    ...runOfItem({ ...item, errorMessage: item.errorMessage && shortened(item.errorMessage) }),
     changedAtMs: BigInt(Date.parse(item.changeDate)),
     ...data[index],
   }));
@@ -91,10 +116,19 @@ export async function countRuns(
   requester: Requester,
 ): Promise<wire.CountRunsResponse | Refusal> {
   const filter = filterOf(request.filter, context);
-  const groups = isProblem<Refusal>(filter) ? filter : await new RunHistory(context, operations.countRuns, requester).count(filter);
+  if (isProblem<Refusal>(filter)) return filter;
+  const given = { ...(request.filter ?? NO_FILTER), tenantId: filter.tenantId };
+  const history = new RunHistory(context, operations.countRuns, requester);
+  const groups = hasHistory(context) ? await history.count(filter) : (refuseWithoutHistory(given, context) ?? []);
   if (isProblem<Refusal>(groups)) return groups;
   const counts = wire.CountRunsResponse.create();
   for (const { state, count } of groups) counts[state.toLowerCase() as Lowercase<typeof state>] += BigInt(count);
+  for (let token = OF_STATE; token !== ''; ) {
+    const page = await stateOnlyRuns({ filter: given }, token, operations.countRuns, context, requester);
+    if (isProblem(page)) return page;
+    counts.failed += BigInt(page.runs.length);
+    token = page.tokenAt();
+  }
   return counts;
 }
 
@@ -150,24 +184,63 @@ export async function cancelRuns(
   return isProblem(done) ? done : { ...done, nextPageToken };
 }
 
-/** The oldest come first, so a sequence keeps its order. A run that a later one with its id has superseded is skipped. */
+type RetryRequest = wire.RetryRunsRequest & Narrowed & { readonly fromStep?: string };
+
+/**
+ * The oldest come first, so a sequence keeps its order. Those are the runs that the history no longer has. A run that a later one with
+ * its id has superseded is skipped.
+ */
 export async function retryRuns(
-  {
-    filter: given = NO_FILTER,
-    pageToken,
-    pageSize,
-    only,
-    fromStep = '',
-  }: wire.RetryRunsRequest & Narrowed & { readonly fromStep?: string },
+  request: RetryRequest,
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.RetryRunsResponse | Refusal> {
+  const { filter: given = NO_FILTER, pageToken, pageSize, only, fromStep = '' } = request;
   const states = given.states.length > 0 ? given.states : [wire.RunState.RUN_STATE_FAILED];
   const matching = filterToChange({ ...given, states }, operations.retryRuns, context, requester);
   if (isProblem<Refusal>(matching)) return matching;
-  const filter = { ...matching, ...only };
+  const wanted = { filter: { ...given, states, tenantId: matching.tenantId }, ...(only && { only }) };
+  const refused = refuseWithoutHistory(wanted.filter, context);
+  if (refused !== undefined) return refused;
   const history = new RunHistory(context, operations.retryRuns, requester);
-  const found = await pageToRetry(history, filter, pageToken, Math.min(pageSize || CHANGED.limit, CHANGED.limit));
+  // They are noted first, so that the history does not offer a run of the state that has failed again.
+  const lastKeys = pageToken === '' && hasHistory(context) ? await history.lastKeys() : pageToken.split(' ').slice(1);
+  if (isProblem<Refusal>(lastKeys)) return lastKeys;
+  const limit = Math.min(pageSize || CHANGED.limit, CHANGED.limit);
+  const inHistory = (token: string) =>
+    retryInHistory({ ...request, ...wanted }, { ...matching, ...only }, { token, limit }, context, requester);
+  if (pageToken !== '' && !pageToken.startsWith(OF_STATE)) return await inHistory(pageToken);
+  const page = await stateOnlyRuns(wanted, pageToken.split(' ')[0] ?? '', operations.retryRuns, context, requester);
+  if (isProblem(page)) return page;
+  const runs = page.runs.slice(0, Math.min(limit, RETRIED_SLOWLY.limit));
+  const rest = page.tokenAt(page.runs[runs.length]) || (hasHistory(context) ? NO_CURSOR : '');
+  const nextPageToken = rest && [rest, ...lastKeys].join(' ');
+  if (runs.length === 0 && rest === NO_CURSOR) return await inHistory(nextPageToken);
+  const lines = linesOf(runs.map(({ key, view }) => ({ processInstanceKey: key, businessId: view.businessId || null })));
+  const done = await changeEach(lines, RETRIED_SLOWLY.atOnce, (run) => retryKept(run.processInstanceKey, fromStep, context, requester));
+  return isProblem(done) ? done : { ...done, nextPageToken };
+}
+
+async function retryKept(key: string, fromStep: string, context: ServiceContext, requester: Requester): Promise<Outcome> {
+  const kept = await new FailedRuns(context, operations.retryRuns, requester).find({ processInstanceKey: BigInt(key) }, true);
+  if (isProblem<Refusal>(kept)) return kept;
+  if (kept === undefined || kept.nextKey !== undefined) return false;
+  const superseded = await isSuperseded(kept, operations.retryRuns, context, requester);
+  if (superseded !== false) return isProblem(superseded) && superseded;
+  const source = sourceInState(kept, { fromStep });
+  const nextKey = isProblem(source) ? source : await restart(source, { fromStep }, context, requester);
+  return isProblem(nextKey) ? nextKey : true;
+}
+
+async function retryInHistory(
+  { filter: { states }, pageToken, only, fromStep = '' }: RetryRequest & { readonly filter: wire.RunFilter },
+  filter: Filter<'runs'>,
+  page: { readonly token: string; readonly limit: number },
+  context: ServiceContext,
+  requester: Requester,
+): Promise<wire.RetryRunsResponse | Refusal> {
+  const history = new RunHistory(context, operations.retryRuns, requester);
+  const found = await pageToRetry(history, filter, page.token, page.limit);
   if (isProblem<Refusal>(found)) return found;
   const { runs, nextPageToken, atOnce = CHANGED.atOnce } = found;
   const refused = await (runs.length === 0 && pageToken === ''

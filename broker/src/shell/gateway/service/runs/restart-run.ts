@@ -158,7 +158,7 @@ function lossOf({ input, checkpoint, resultKey }: RunVariables, { jobKey }: Item
 }
 
 /** The runs of a schedule share an id, but each is work of its own. As a sequence, their retries neither refuse nor overlap each other. */
-function namesOfRetry(businessId: string, input: string): ReturnType<typeof namesOfRun> {
+export function namesOfRetry(businessId: string, input: string): ReturnType<typeof namesOfRun> {
   const isOfSchedule = businessId.startsWith(scheduleText('')) && documentEntries(input).has('scheduledAt');
   return isOfSchedule ? { id: '', sequence: wellFormed(businessId.slice(0, SEQUENCE_LENGTH_MAX)) } : namesOfRun(businessId);
 }

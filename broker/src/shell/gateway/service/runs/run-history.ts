@@ -1,7 +1,7 @@
 /** Reads runs from the history for one call, as far as its caller may see them, and with all that was confirmed before. */
 import { documentOfVariables } from '../../../../core/protocol/document.ts';
 import { RESULT_VARIABLE, RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
-import { partitionOfKey } from '../../../../core/protocol/key.ts';
+import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { FIRST_LEVEL, levelProblem } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -98,6 +98,12 @@ export class RunHistory {
       keys.push(...page.items.map(({ processInstanceKey }) => processInstanceKey));
     }
     return keys;
+  }
+
+  /** Runs that have ended up to this time may be missing, ms. Undefined: none is. It does not wait for the latest writes. */
+  async incompleteUntil(): Promise<number | Refusal | undefined> {
+    const page = await this.search({ filter: { processInstanceKey: String(wireKey(1, 0)) }, page: { limit: 1 } }, false);
+    return isProblem<Refusal>(page) ? page : page.completeSince === null ? undefined : Date.parse(page.completeSince);
   }
 
   async count(filter: Filter<'runs'>): Promise<readonly Statistics['runs']['item'][] | Refusal> {

@@ -8,14 +8,14 @@ import { type Refusal, refuse } from '../refusal.ts';
 import type { RunHistory } from './run-history.ts';
 
 /** For runs that are large, or wait for each other. */
-const RETRIED_SLOWLY = { limit: 100, atOnce: 10 };
+export const RETRIED_SLOWLY = { limit: 100, atOnce: 10 };
 
 export const NEWEST_FIRST = [{ field: 'startDate', order: 'DESC' }] as const;
 const OLDEST_FIRST = [{ field: 'startDate' }] as const;
 export const ROOTS = { parentProcessInstanceKey: { $exists: false } };
 const CHILDREN = { parentProcessInstanceKey: { $exists: true } };
-const NO_CURSOR = '-';
-const BAD_TOKEN = refuse(status.INVALID_ARGUMENT, 'Expected the page token of an earlier response, but got another text');
+export const NO_CURSOR = '-';
+export const BAD_TOKEN = refuse(status.INVALID_ARGUMENT, 'Expected the page token of an earlier response, but got another text');
 
 type Run = Item<'runs'>;
 
@@ -57,10 +57,9 @@ async function lastKeysIfAny(history: RunHistory, filter: Filter<'runs'>): Promi
 
 /** Finds as many runs as one call has the time and the memory for. The token has the newest keys, so a run that fails again is left. */
 export async function pageToRetry(history: RunHistory, filter: Filter<'runs'>, token: string, limit: number): Promise<RunPage | Refusal> {
-  const [after, ...known] = token === '' ? [] : token.split(' ');
-  if (!known.every(isKey)) return BAD_TOKEN;
-  const lastKeys = after === undefined ? await history.lastKeys() : known;
-  if (isProblem<Refusal>(lastKeys)) return lastKeys;
+  const [place, ...lastKeys] = token.split(' ');
+  if (!lastKeys.every(isKey)) return BAD_TOKEN;
+  const after = place === NO_CURSOR ? undefined : place;
   if (lastKeys.length === 0) return { runs: [], nextPageToken: '' };
   const page = await history.search({ filter: { ...filter, ...upTo(lastKeys) }, sort: OLDEST_FIRST, page: { limit, after } });
   if (isProblem<Refusal>(page)) return page;
@@ -81,8 +80,8 @@ function upTo(lastKeys: readonly string[]): Filter<'runs'> {
 }
 
 /** Groups the runs that share an id or a sequence. */
-export function linesOf(runs: readonly Run[]): readonly (readonly Run[])[] {
-  const lines = new Map<string, readonly Run[]>();
+export function linesOf<R extends Pick<Run, 'businessId' | 'processInstanceKey'>>(runs: readonly R[]): readonly (readonly R[])[] {
+  const lines = new Map<string, readonly R[]>();
   for (const run of runs) {
     const name = run.businessId ?? run.processInstanceKey;
     lines.set(name, [...(lines.get(name) ?? []), run]);

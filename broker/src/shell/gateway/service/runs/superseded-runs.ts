@@ -3,9 +3,16 @@ import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter } from '../../../downstream/read-model/questions.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import type { Operation } from '../operations.ts';
 import type { Refusal } from '../refusal.ts';
-import { isScheduled } from './restart-run.ts';
-import type { RunHistory } from './run-history.ts';
+import type { Requester } from '../submit.ts';
+import { FailedRuns, type KeptRun } from './failed-runs.ts';
+import { isScheduled, namesOfRetry } from './restart-run.ts';
+import { askEngine } from './run-commands.ts';
+import { RunHistory } from './run-history.ts';
+import { ROOTS } from './run-pages.ts';
+import { hasHistory } from './state-only-runs.ts';
 
 /** Runs that are read with one question. */
 const READ_MAX = 1_000;
@@ -60,6 +67,29 @@ export async function supersededAmong(
     }
   }
   return superseded;
+}
+
+/** The same for a failed run of the state. Its partition knows of the later runs, unless one has moved or the id has a new owner. */
+export async function isSuperseded(
+  kept: KeptRun,
+  operation: Operation,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<boolean | Refusal> {
+  const { type, tenantId, businessId, input, enqueuedAt } = kept.view;
+  const { id } = namesOfRetry(businessId, input);
+  if (id === '') return false;
+  if (kept.isOutdated || !(kept.isAway || kept.isSuperseded)) return kept.isOutdated;
+  const held = await askEngine('GET', { type, id, tenantId }, context, requester);
+  if (isProblem(held)) return held;
+  if ((held.run ?? held.holderKey) !== undefined) return true;
+  const failed = await new FailedRuns(context, operation, requester).find({ type, id, tenantId });
+  if (isProblem<Refusal>(failed)) return failed;
+  if (failed !== undefined && failed.view.enqueuedAt > enqueuedAt) return true;
+  if (!hasHistory(context)) return false;
+  const filter = { type, tenantId, businessId, ...ROOTS, ...NOT_CANCELED, startDate: { $gt: new Date(enqueuedAt).toISOString() } };
+  const later = await new RunHistory(context, operation, requester).search({ filter, page: { limit: 1 } });
+  return isProblem<Refusal>(later) ? later : later.items.length > 0;
 }
 
 /** Each question leaves out the ids that are answered, so an id with very many runs fills only one page. */

@@ -1,0 +1,107 @@
+/** Finds the failed runs of a filter that only the state has, because the history is off, was lost, or has deleted them. */
+import { type RunFilter, RunState } from '@millrace/proto/v1/runs';
+import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
+import { FIRST_LEVEL } from '../../../../core/protocol/levels.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { FAILED_RUNS_LEVEL } from '../../../../core/protocol/values/failed-run.ts';
+import { textHash } from '../../../downstream/read-model/text-hash.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import type { Operation } from '../operations.ts';
+import { NO_HISTORY } from '../queries.ts';
+import type { Refusal } from '../refusal.ts';
+import type { Requester } from '../submit.ts';
+import { FailedRuns, type KeptPage, type KeptRun } from './failed-runs.ts';
+import { RunHistory } from './run-history.ts';
+
+/** Begins the page tokens of these runs. Alone, it stands for their first page. */
+export const OF_STATE = 'state:';
+/** A history dates its loss by the clock of its broker, and the time of a partition can be ahead of that. Milliseconds. */
+const CLOCK_MARGIN_MS = 3_600_000;
+/** The pages of the state that one call reads without finding a run. */
+const EMPTY_PAGES_MAX = 20;
+
+const NO_RUNS: KeptPage = { runs: [], tokenAt: () => '' };
+
+/** Conditions beside the filter, with which the web page acts on chosen rows or on one error. */
+export interface Narrowed {
+  readonly only?: {
+    readonly processInstanceKey: { readonly $in: readonly string[] } | undefined;
+    readonly errorHashCode: number | undefined;
+  };
+}
+
+interface Wanted extends Narrowed {
+  /** It must name its tenant. */
+  readonly filter: RunFilter;
+  readonly endedSinceMs?: bigint | undefined;
+  /** true: the latest failure comes first. */
+  readonly isBackward?: boolean;
+}
+
+export function hasHistory(context: ServiceContext): boolean {
+  return context.readModel?.() !== undefined;
+}
+
+/** Without a history, the answer for any other state, or below the feature level, would falsely say that there are no runs. */
+export function refuseWithoutHistory({ states }: RunFilter, context: ServiceContext): Refusal | undefined {
+  const level = context.cluster.upgrade?.level ?? FIRST_LEVEL;
+  // A new cluster names the first level until its first command.
+  const keepsRuns = level === FIRST_LEVEL || level >= FAILED_RUNS_LEVEL;
+  const isOfFailed = states.length > 0 && states.every((state) => state === RunState.RUN_STATE_FAILED);
+  return hasHistory(context) || (keepsRuns && isOfFailed) ? undefined : NO_HISTORY;
+}
+
+export function includesFailed({ states }: RunFilter): boolean {
+  return states.length === 0 || states.includes(RunState.RUN_STATE_FAILED);
+}
+
+/** The page may be empty although more follow. The history must have caught up in this call or an earlier one. */
+export async function stateOnlyRuns(
+  wanted: Wanted,
+  token: string,
+  operation: Operation,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<KeptPage | Refusal> {
+  if (!includesFailed(wanted.filter)) return NO_RUNS;
+  const history = hasHistory(context) ? new RunHistory(context, operation, requester) : undefined;
+  const untilMs = history === undefined ? Number.POSITIVE_INFINITY : await history.incompleteUntil();
+  if (isProblem<Refusal>(untilMs)) return untilMs;
+  // A watch asks twice a second for what has just changed, and the history has that.
+  if (untilMs === undefined || untilMs < (wanted.endedSinceMs ?? 0)) return NO_RUNS;
+  const walk = { isBackward: wanted.isBackward === true, endedUntilMs: history && BigInt(untilMs + CLOCK_MARGIN_MS) };
+  const failedRuns = new FailedRuns(context, operation, requester);
+  for (let [pages, next] = [1, token.slice(OF_STATE.length)]; ; pages++) {
+    const page = await failedRuns.page(next, walk);
+    if (isProblem<Refusal>(page)) return page;
+    const matching = page.runs.filter((run) => matches(run, wanted));
+    const runs = history === undefined || matching.length === 0 ? matching : await unknownTo(history, matching);
+    if (isProblem<Refusal>(runs)) return runs;
+    next = page.tokenAt();
+    if (runs.length > 0 || next === '' || pages === EMPTY_PAGES_MAX)
+      return { runs, tokenAt: (run) => page.tokenAt(run) && OF_STATE + page.tokenAt(run) };
+  }
+}
+
+async function unknownTo(history: RunHistory, runs: readonly KeptRun[]): Promise<readonly KeptRun[] | Refusal> {
+  const known = await history.all({ processInstanceKey: { $in: runs.map(({ key }) => key) }, isEndUnknown: false }, runs.length);
+  if (isProblem<Refusal>(known)) return known;
+  const keys = new Set(known.map(({ processInstanceKey }) => processInstanceKey));
+  return runs.filter(({ key }) => !keys.has(key));
+}
+
+function matches({ key, view, tenantId, endedAt }: KeptRun, { filter, only, endedSinceMs = 0n }: Wanted): boolean {
+  const { types, states: _failed, tags, queue, beforeMs, tenantId: wanted, ...others } = filter;
+  // A condition that was ignored would widen what is changed.
+  others satisfies Record<string, never>;
+  return (
+    tenantId === wanted &&
+    endedAt >= endedSinceMs &&
+    (types.length === 0 || types.includes(view.type)) &&
+    tags.every((tag) => view.tags.includes(tag)) &&
+    (queue === undefined || (queue !== '' && queue === view.queue)) &&
+    (beforeMs === undefined || (view.enqueuedAt >= 0 && view.enqueuedAt < beforeMs)) &&
+    (only?.processInstanceKey?.$in.includes(key) ?? true) &&
+    (only?.errorHashCode === undefined || only.errorHashCode === textHash(errorPattern(view.error)))
+  );
+}
