@@ -7,8 +7,11 @@ const INTERCEPTORS = 'workers/src/interceptors/interceptors.test.ts';
 export const exemptions: readonly Exemption[] = [
   {
     until: '66f18899',
-    reason: 'It expects the refusal of a tag that begins with a digit, which runs may now have.',
-    tests: ['release/clients/go/outbox > TestBadRowsAreRefusedBeforeTheStatement'],
+    reason: 'It expects the refusal of a tag that begins with a digit or has a space, which runs may now have.',
+    tests: [
+      'release/clients/go/outbox > TestBadRowsAreRefusedBeforeTheStatement',
+      'test/outbox/rows.test.ts > the options {"tags":["a b"]} of a run are refused before the commit',
+    ],
   },
   {
     until: '66f18899',
