@@ -127,6 +127,17 @@ test('the deletion of a run supersedes the earlier one with its id, and no other
   ]);
 });
 
+test('a run whose time changes twice within one write has only its last timer', async () => {
+  const { enqueue, found } = await begin();
+  const reschedule = (delayMs: number): void => enqueue('a', { ifExists: 'AFTER', latestWins: true, delayMs });
+  reschedule(60_000);
+  expect(await found('runs')).toMatchObject([{ state: 'DELAYED' }]);
+  for (const delayMs of [0, 70_000]) reschedule(delayMs);
+  expect(await found('timers')).toHaveLength(1);
+  for (const delayMs of [80_000, 0]) reschedule(delayMs);
+  expect(await found('timers')).toEqual([]);
+});
+
 test('a history that begins with a snapshot knows the states and options of runs, and their later ends', async () => {
   const { cluster, enqueue, found, ask, skipToSnapshot } = await begin();
   enqueue('a', { failsWhenExhausted: true });

@@ -112,7 +112,7 @@ export const jobs: Projection<'JOB'> = {
   // It counts as parked, so that no alert or autoscaler takes it for a job that lacks a worker. The wait shows as a timer.
   DELAYED(tables, { key, value }) {
     tables.jobs.change(key, { state: PARKED_JOB, retries: value.retries, priority: value.priority });
-    tables.timers.create(key, { key, ...placeOf(value), due: value.recurringTime, repetitions: 1 });
+    tables.timers.replace(key, { key, ...placeOf(value), due: value.recurringTime, repetitions: 1 });
   },
   YIELDED: offeredAgain,
   RECURRED_AFTER_BACKOFF(tables, record) {

@@ -26,7 +26,9 @@ export class RowBuffer<R extends { readonly [C in keyof R]: SqlValue }> {
   #created = new Map<number, R>();
   #changed = new Map<number, Partial<R>>();
   #increased = new Map<string, { readonly key: number; readonly column: string; by: number }>();
-  #deleted: number[] = [];
+  #deleted = new Set<number>();
+  /** Of the created rows, those that the database may have already. */
+  #replaced = new Set<number>();
 
   constructor(table: string, columns: ColumnsOf<R>) {
     this.#table = table;
@@ -35,7 +37,7 @@ export class RowBuffer<R extends { readonly [C in keyof R]: SqlValue }> {
 
   /** Number of rows that the next {@link write} touches. */
   get size(): number {
-    return this.#created.size + this.#changed.size + this.#deleted.length;
+    return this.#created.size + this.#changed.size + this.#deleted.size;
   }
 
   /** Keys of the rows that were created in this transaction. */
@@ -49,6 +51,13 @@ export class RowBuffer<R extends { readonly [C in keyof R]: SqlValue }> {
 
   create(key: number, row: R): void {
     this.#created.set(key, row);
+  }
+
+  /** Like {@link create}, for a key that may have a row, or whose row this transaction has deleted. */
+  replace(key: number, row: R): void {
+    this.#deleted.delete(key);
+    this.#replaced.add(key);
+    this.create(key, row);
   }
 
   /** The row, if it is new and not written yet. Frequent events change it in place, which costs less than {@link change}. */
@@ -82,7 +91,7 @@ export class RowBuffer<R extends { readonly [C in keyof R]: SqlValue }> {
 
   delete(key: number): void {
     this.#changed.delete(key);
-    if (!this.#created.delete(key)) this.#deleted.push(key);
+    if (!this.#created.delete(key) || this.#replaced.has(key)) this.#deleted.add(key);
   }
 
   /** Writes only the new rows that `isFinal` selects. If one changes after all, it is updated like a row of an earlier transaction. */
@@ -106,7 +115,8 @@ export class RowBuffer<R extends { readonly [C in keyof R]: SqlValue }> {
     this.#created = new Map();
     this.#changed = new Map();
     this.#increased = new Map();
-    this.#deleted = [];
+    this.#deleted = new Set();
+    this.#replaced = new Set();
   }
 
   /** Returns the changes of the same columns together. */
