@@ -111,7 +111,12 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   const client = connect({ retry: false });
   const patient = connect();
   await patient.enqueueAll([
-    ...['chain', 'replaced', 'mailbox', 'canceled', 'ended'].map((job) => ({ job, variables: { n: 1 }, id, keepId: '300d' as const })),
+    ...['chain', 'replaced', 'mailbox', 'canceled', 'ended', 'kept'].map((job) => ({
+      job,
+      variables: { n: 1 },
+      id,
+      keepId: '300d' as const,
+    })),
     { job: 'debounced', variables: { n: 1 }, id, debounce: '300d' },
     ...[1, 2].map((n) => ({ job: 'ordered', variables: { n }, sequence, id: `event-${n}` })),
   ]);
@@ -154,6 +159,11 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
 
   expect(await client.enqueue('debounced', { n: 2 }, { id, debounce: 1 })).toMatchObject({ key: debounced?.key, repeated: true });
   expect(await workOff(client, 'debounced', 1)).toEqual([2]);
+
+  // A debounce does not take the id from a run that keeps it.
+  const kept = await client.enqueue('kept', {}, { id });
+  await client.enqueue('kept', { n: 2 }, { id, debounce: '300d' });
+  expect(await client.enqueue('kept', {}, { id })).toMatchObject({ key: kept.key, repeated: true });
 
   await client.enqueue('canceled', { n: 2 }, { id, ifExists: 'after' });
   await client.runs.cancel({ job: 'canceled', id });

@@ -54,6 +54,26 @@ test('a run that has restarted keeps its input', async () => {
   expect(await broker.client.enqueue('loop', { n: 3 }, AFTER)).toMatchObject({ repeated: false });
 });
 
+test('the retry of a failed run keeps its input, because it has the same job id', async () => {
+  const { client } = await start(2027);
+  const { key } = await client.enqueue('charge', { n: 1 }, AFTER);
+  const [job] = await offered(client, 'charge');
+  await client.failJob({ jobKey: job!.key, leaseToken: job!.leaseToken, retries: 0 });
+  await client.runs.retry(key);
+  expect(await client.enqueue('charge', { n: 2 }, AFTER)).toMatchObject({ repeated: false });
+  expect(await client.runs.get(key)).toMatchObject({ input: { n: 1 } });
+});
+
+test('a cancellation by id also frees the id of a completed run beside a debounced one', async () => {
+  const { client } = await start();
+  await client.enqueue('index', {}, { id: 'a' });
+  const [job] = await offered(client, 'index');
+  await client.completeJob({ jobKey: job!.key, leaseToken: job!.leaseToken });
+  await client.enqueue('index', {}, { id: 'a', debounce: '1h' });
+  await client.runs.cancel({ job: 'index', id: 'a' });
+  expect(await client.enqueue('index', {}, { id: 'a' })).toMatchObject({ repeated: false });
+});
+
 test("a worker's edition decides for ctx.enqueue", async () => {
   const broker = await start();
   const { key } = await broker.client.enqueue('poll', { n: 1 }, { id: 'a' });

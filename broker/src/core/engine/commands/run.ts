@@ -13,7 +13,7 @@ import { creationWith, freeId, holderOf, isShared } from '../enqueue/held-ids.ts
 import { entriesBefore, withoutFinalFailures } from '../enqueue/kept-entries.ts';
 import { advanceLine, frozenOfLine } from '../enqueue/lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../enqueue/open-run.ts';
-import { endReferral, refer, referralOf } from '../enqueue/referrals.ts';
+import { endReferral, hasStayed, refer, referralOf } from '../enqueue/referrals.ts';
 import { refuseRetry } from '../enqueue/retry-conditions.ts';
 import { enqueueAndSend, recipientAmong, sendTo } from '../enqueue/send.ts';
 import { setInput } from '../enqueue/set-input.ts';
@@ -166,11 +166,18 @@ function cancel(p: Processing, asked: Asked, newest: OpenRun, runs: readonly Ope
   const { key, parentProcessInstanceKey } = newest.instance;
   if (parentProcessInstanceKey >= 0 && !p.state.journals.isCalled(key))
     return rejection('INVALID_STATE', 'Expected to cancel a run, but a call activity waits for it: cancel the instance of that');
-  const view = viewFor(p, asked, newest);
+  const [view, ended] = [viewFor(p, asked, newest), endedHolder(p, asked)];
   for (const run of runs)
     if (isUndoing(p, run) && stateOfRun(p, run) === 'FAILED') finishUndo(p, run.jobKey);
     else endRun(p, run.instance.key);
+  if (ended !== undefined) freeId(p, lineOf(asked, ended));
   return answer(p, newest, { ...view, state: 'CANCELED', isUndoing: isUndoing(p, newest) });
+}
+
+/** A completed run keeps its id beside a debounced one that is open. */
+function endedHolder(p: Processing, asked: Asked): bigint | undefined {
+  const holder = asked.businessId === '' ? undefined : holderOf(p, lineOf(asked));
+  return holder !== undefined && hasStayed(p, holder.latestKey) && !isShared(p, lineOf(asked, holder.runKey)) ? holder.runKey : undefined;
 }
 
 function retry(p: Processing, asked: Asked, run: OpenRun): Rejection | undefined {

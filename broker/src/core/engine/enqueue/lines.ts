@@ -46,8 +46,11 @@ export function sharedKeyOf(p: Processing, creation: Creation): bigint | undefin
   const { creations } = p.state;
   if (isInSequence(creation)) return creations.get(creations.firstOfSequence(creation) ?? -1)?.value.enqueued.runKey;
   if (!joinsAway(p, creation)) return undefined;
-  const keys = lineOfId(p, creation).map(({ instance }) => creations.get(instance.key)?.value.enqueued.runKey ?? -1n);
-  return keys.findLast((key) => key >= 0n) ?? -1n;
+  const line = lineOfId(p, creation).flatMap(({ instance }) => creations.get(instance.key)?.value.enqueued ?? []);
+  const { debounceMs, latestWins } = creation.enqueued;
+  // As where the id belongs, a debounce alone takes it only from a debounced run.
+  const givers = debounceMs > 0 && !latestWins ? line.slice(-1).filter((last) => last.debounceMs > 0) : line;
+  return givers.findLast(({ runKey }) => runKey >= 0n)?.runKey ?? -1n;
 }
 
 /** Must be called just before the last event of an instance. */

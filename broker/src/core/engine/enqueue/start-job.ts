@@ -1,5 +1,5 @@
 /** Starts the instance of an enqueued job. */
-import { isJobDefinition, JOB_TASK_ID, jobProcessId, RUNS_LEVEL } from '../../protocol/job-definition.ts';
+import { isJobDefinition, JOB_TASK_ID, jobProcessId, LINES_LEVEL, RUNS_LEVEL } from '../../protocol/job-definition.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -91,7 +91,14 @@ export function planOf(p: Processing, definitionKey: number, options: JobOptions
 
 export function membersOf(p: Processing, options: JobOptions, { id = '', jobId }: RunStart): Partial<Value<'JOB'>> | undefined {
   if (p.state.partition.level < RUNS_LEVEL) return undefined;
-  return { enqueuedAt: p.nowMs, run: runOptionsOf(options, id), customHeaders: jobId ? { [JOB_ID_HEADER]: jobId } : NO_HEADERS };
+  const run = runOptionsOf(options, id);
+  if (!jobId) return { enqueuedAt: p.nowMs, run, customHeaders: NO_HEADERS };
+  // It has the idempotency keys of the run that it continues, so it must not take the input of another call.
+  return {
+    enqueuedAt: p.nowMs,
+    run: { ...run, hasRestarted: p.state.partition.level >= LINES_LEVEL },
+    customHeaders: { [JOB_ID_HEADER]: jobId },
+  };
 }
 
 /** Plain runs share one object, for which nothing is written. */

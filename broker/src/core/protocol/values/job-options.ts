@@ -55,7 +55,7 @@ export const runOptions = shape({
   renewedIn: int(1),
   /** The run has taken a message before one of its restarts. */
   hasReceived: flag(),
-  /** The job is not the first of its run. */
+  /** The job is not the first of its run, or continues a run that has ended. */
   hasRestarted: since(5, flag()),
   /** The `id` is one within a sequence, so the business id does not tell it. */
   isInSequence: since(5, flag()),
