@@ -1,5 +1,5 @@
-/** The runs of one id, and their children, as the table says they must be. It makes no call. */
-import { type Call, type Cell, type Effect, effectOf, isDebounce, isOption, type State } from './table.ts';
+/** The runs of one id or one sequence, and their children, as the table says they must be. It makes no call. */
+import { type BulkCall, type Call, type Cell, type Effect, effectOf, isDebounce, isIdle, isOption, isRetry, type State } from './table.ts';
 
 export interface ModelRun {
   /** Any key that it has or had. 0 until an answer names it. */
@@ -20,6 +20,12 @@ export interface ModelRun {
   isDebounced: boolean;
   /** It has ended, and a later run goes on in its place. */
   isRetried: boolean;
+  /** The run in whose place it goes on. */
+  former: ModelRun | undefined;
+  /** It had ended when the next run of its id was deleted. So the id no longer names it, and a bulk retry skips it. */
+  isOutdated: boolean;
+  /** Only in a sequence can a run have none. */
+  hasId: boolean;
 }
 
 /** What a call brings: the input and the options of a run, or a message. */
@@ -46,6 +52,8 @@ const ENDED: readonly State[] = ['failed', 'completed', 'canceled'];
 
 export const isOpen = ({ state }: ModelRun): boolean => !ENDED.includes(state);
 
+const firstState = ({ isDelayed }: Draft): 'delayed' | 'waiting' => (isDelayed ? 'delayed' : 'waiting');
+
 /** The state as the contract names it. */
 export function shownState(state: State): State {
   if (state === 'queued') return 'waiting';
@@ -54,10 +62,15 @@ export function shownState(state: State): State {
 
 export class IdModel {
   /** A run that sleeps waits for its last one. */
-  readonly children: { readonly caller: ModelRun; state: 'waiting' | 'completed' | 'canceled' }[] = [];
+  children: { readonly caller: ModelRun; state: 'waiting' | 'completed' | 'canceled' }[] = [];
+  readonly isSequence: boolean;
   readonly #all: ModelRun[] = [];
   /** The run that has taken the id last, unless it has freed it. `debounce` alone takes it only from another debounced run. */
   #holder: ModelRun | undefined;
+
+  constructor(isSequence: boolean) {
+    this.isSequence = isSequence;
+  }
 
   /** The oldest first. */
   get runs(): readonly ModelRun[] {
@@ -70,9 +83,9 @@ export class IdModel {
 
   /** Applies a call for one run: `byKey`, or else the run that the id stands for. */
   call(call: Call, draft: Draft, byKey?: ModelRun): Expected {
-    const subject = byKey ?? this.#subjectOf(call);
+    const subject = byKey ?? this.subjectOf(call);
     const cell = { call, state: subject?.state ?? 'none' } as const;
-    if (call === 'cancel' && byKey === undefined) {
+    if (call === 'cancel' && byKey === undefined && !this.isSequence) {
       for (const run of this.open.filter((other) => other !== subject)) this.#apply({ call, state: run.state }, draft, run);
       this.#holder = undefined;
     }
@@ -82,9 +95,10 @@ export class IdModel {
   }
 
   /** Applies a bulk call. Returns the cells that it meets, and how many runs it changes. */
-  bulk(call: 'cancelAll' | 'retryAll', { state, namesChildren }: BulkFilter, draft: Draft): { cells: readonly Cell[]; count: number } {
+  bulk(call: BulkCall, { state, namesChildren }: BulkFilter, draft: Draft): { cells: readonly Cell[]; count: number } {
     const matches = (other: State): boolean => state === undefined || shownState(other) === state;
-    const runs = this.runs.filter((run) => matches(run.state) && (call === 'cancelAll' || !this.#isSuperseded(run)));
+    const runs = this.runs.filter((run) => matches(run.state) && (call !== 'retryAll' || !this.#isSuperseded(run)));
+    const isEmpty = this.runs.length === 0;
     const results = runs.map((run) => this.#apply({ call, state: run.state }, draft, run));
     const children = this.children.filter(
       (child) => call === 'cancelAll' && namesChildren && child.state === 'waiting' && matches('waiting'),
@@ -92,8 +106,8 @@ export class IdModel {
     for (const { caller } of children) this.endChild(caller, 'canceled');
     this.#passTurn();
     return {
-      cells: this.runs.length === 0 ? [{ call, state: 'none' }] : results.map(({ cell }) => cell),
-      count: results.filter(({ effect }) => effect !== 'ignores' && effect !== 'refuses').length + children.length,
+      cells: isEmpty ? [{ call, state: 'none' }] : results.map(({ cell }) => cell),
+      count: results.filter(({ effect }) => !isIdle(effect)).length + children.length,
     };
   }
 
@@ -118,12 +132,12 @@ export class IdModel {
     if (caller.state === 'sleeping') caller.state = 'waiting';
   }
 
-  /** The newest open run. A retry and a message go to one whose turn it is. */
-  #subjectOf(call: Call): ModelRun | undefined {
-    const [open, last] = [this.open, this.runs.at(-1)];
-    if (open.length > 0) return call === 'retry' || call === 'send' ? this.#inTurn : open.at(-1);
-    if (!isOption(call)) return last;
-    return this.#holder ?? (last?.state === 'completed' ? undefined : last);
+  /** The newest open run. A retry and a message go to one whose turn it is. Of all calls, only `enqueue` finds an id in a sequence. */
+  subjectOf(call: Call): ModelRun | undefined {
+    const [open, last] = [this.open, this.runs.findLast(({ hasId }) => hasId)];
+    if (open.length > 0 && !this.isSequence) return isRetry(call) || call === 'send' ? this.#inTurn : open.at(-1);
+    if (isOption(call)) return this.#holder ?? (last?.state === 'completed' ? undefined : last);
+    return this.isSequence || last?.isOutdated === true ? undefined : last;
   }
 
   get #inTurn(): ModelRun | undefined {
@@ -131,8 +145,8 @@ export class IdModel {
   }
 
   #apply(cell: Cell, draft: Draft, subject: ModelRun | undefined): Expected {
-    const isInTheWay = (effect: Effect): boolean =>
-      (effect === 'resumes' || effect === 'repeats') && subject !== undefined && !isOpen(subject) && this.open.length > 0;
+    const isIdTaken = subject?.hasId === true && !isOpen(subject) && this.open.some(({ hasId }) => hasId);
+    const isInTheWay = (effect: Effect): boolean => (effect === 'resumes' || effect === 'repeats') && isIdTaken;
     const listed = effectOf(cell) === 'reschedules' && subject?.wasTaken === true ? 'follows' : effectOf(cell);
     const effect = isInTheWay(listed) ? 'refuses' : listed;
     return { cell, effect, run: this.#take(effect, cell.call, draft, subject as ModelRun) };
@@ -143,6 +157,8 @@ export class IdModel {
       case 'ignores':
       case 'misses':
       case 'refuses':
+      case 'declines':
+      case 'recalls':
         return undefined;
       case 'returns':
         return isOption(call) ? (this.#holder ?? subject) : subject;
@@ -150,25 +166,25 @@ export class IdModel {
         for (const run of this.open) this.#cancel(run);
         return this.#take('starts', call, draft, subject);
       case 'starts':
-        return this.#start({ ...draft, mail: call === 'orEnqueue' ? [draft.label] : [] }, draft.isDelayed ? 'delayed' : 'waiting', call);
+        return this.#start({ ...draft, mail: call === 'orEnqueue' ? [draft.label] : [] }, firstState(draft), call);
       case 'follows':
+      case 'joins':
         return this.#start({ ...draft, mail: [] }, 'queued', call);
       case 'updates':
         return Object.assign(subject, { label: draft.label });
       case 'reschedules':
-        subject.isDebounced ||= call !== 'debounce';
-        return Object.assign(subject, draft, { state: subject.state === 'queued' ? 'queued' : 'delayed' });
+        if (call !== 'debounce') subject.isDebounced = isDebounce(call);
+        return Object.assign(subject, draft, { state: subject.state === 'queued' ? 'queued' : firstState(draft) });
+      case 'deletes':
+        this.#delete(subject);
+        return undefined;
       case 'cancels':
         return this.#cancel(subject);
       case 'offers':
       case 'resumes':
       case 'repeats':
-        if (isOpen(subject)) return Object.assign(subject, { state: 'waiting' });
-        subject.isRetried = true;
-        return Object.assign(this.#start({ ...subject, mail: effect === 'resumes' ? subject.mail : [] }, 'waiting', call), {
-          key: subject.key,
-          wasTaken: effect === 'resumes',
-        });
+        if (call === 'retry + input') subject.label = draft.label;
+        return isOpen(subject) ? Object.assign(subject, { state: 'waiting' }) : this.#restart(subject, effect === 'resumes');
       case 'delivers':
         return Object.assign(subject, { mail: [...subject.mail, draft.label] });
       case 'forwards':
@@ -177,22 +193,29 @@ export class IdModel {
   }
 
   #start({ label, endsAsFailed, isDelayed, mail }: Draft & Pick<ModelRun, 'mail'>, state: ModelRun['state'], call: Call): ModelRun {
-    const run = {
-      key: 0n,
-      label,
-      state,
-      endsAsFailed,
-      isDelayed,
-      mail,
-      hasFailedAttempt: false,
-      wasTaken: false,
-      isDebounced: isDebounce(call),
-      isRetried: false,
-    };
+    const marks = { hasFailedAttempt: false, wasTaken: false, isRetried: false, isOutdated: false };
+    const kind = { isDebounced: isDebounce(call), hasId: call !== 'sequence' };
+    const run = { key: 0n, label, state, endsAsFailed, isDelayed, mail, former: undefined, ...marks, ...kind };
     const takesId = call !== 'debounce' || this.#holder === undefined || (this.#holder === this.open.at(-1) && this.#holder.isDebounced);
     this.#all.push(run);
-    if (takesId) this.#holder = run;
+    if (takesId && run.hasId) this.#holder = run;
     return run;
+  }
+
+  /** It goes to the back of its sequence. Of its id, no other run is open. */
+  #restart(former: ModelRun, goesOn: boolean): ModelRun {
+    former.isRetried = true;
+    const run = this.#start({ ...former, isDelayed: false, mail: goesOn ? former.mail : [] }, 'queued', former.hasId ? 'keep' : 'sequence');
+    return Object.assign(run, { key: former.key, wasTaken: goesOn, former });
+  }
+
+  #delete(run: ModelRun): void {
+    if (run.former !== undefined) this.#delete(run.former);
+    const index = this.#all.indexOf(run);
+    const before = this.#all.slice(0, index).findLast((other) => !isOpen(other));
+    if (before !== undefined) before.isOutdated = true;
+    this.#all.splice(index, 1);
+    this.children = this.children.filter(({ caller }) => caller !== run);
   }
 
   #cancel(run: ModelRun): ModelRun {
@@ -208,16 +231,19 @@ export class IdModel {
 
   #passTurn(): void {
     const [first] = this.open;
-    if (first?.state === 'queued') first.state = first.isDelayed ? 'delayed' : 'waiting';
+    if (first?.state === 'queued') first.state = firstState(first);
   }
 
   /** The rules of "Bulk calls" on the page on jobs. */
   #isSuperseded(run: ModelRun): boolean {
     const hasBegun = ({ state, hasFailedAttempt }: ModelRun): boolean =>
       hasFailedAttempt || !['waiting', 'queued', 'delayed'].includes(state);
+    if (this.isSequence) return false;
+    if (run.isOutdated) return true;
     return this.#all.slice(this.#all.indexOf(run) + 1).some((later) => {
-      if (run.state === 'failed') return later.state !== 'canceled';
-      if (run.state === 'incident') return later.state !== 'canceled' && hasBegun(later);
+      const counts = later.state !== 'canceled' || later.isOutdated;
+      if (run.state === 'failed') return counts;
+      if (run.state === 'incident') return counts && hasBegun(later);
       return run.state === 'canceled' || (run.state === 'completed' && later.state === 'completed' && !later.isRetried);
     });
   }

@@ -3,16 +3,20 @@
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
 import { ScheduleDraft } from '../../../broker/src/core/engine/schedules/schedule-draft.ts';
 import { Jobs } from '../../../broker/src/core/engine/state/jobs.ts';
+import { LastingRequests } from '../../../broker/src/core/engine/state/lasting-requests.ts';
 import { Messages } from '../../../broker/src/core/engine/state/messages.ts';
 import { Schedules } from '../../../broker/src/core/engine/state/schedules.ts';
+import type { RecordOf } from '../../../broker/src/core/protocol/record.ts';
 import type { JobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
 import { RunHistory } from '../../../broker/src/shell/gateway/service/runs/run-history.ts';
+import { DiskMonitor } from '../../../broker/src/shell/partition/replica/disk-monitor.ts';
+import { PageStore } from '../../../broker/src/shell/partition/replica/state/page-store.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { method, type PlantedMember, replacing, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';
 import type { Cell } from './table.ts';
 import type { WalkPlan } from './walk.ts';
-import { calmWalks } from './walk-stages.ts';
+import { budgetWalks, calmWalks } from './walk-stages.ts';
 import { runSeed, type StageName } from './world.ts';
 
 interface PlantedRunBug extends Bug {
@@ -31,10 +35,17 @@ function misreading(change: (options: JobOptions) => Partial<JobOptions>): Plant
   });
 }
 
+function misreadingRun(change: (command: RecordOf<'RUN'>) => Partial<RecordOf<'RUN'>>): PlantedMember {
+  return method(Engine.prototype, 'process', (sound, command, ...rest) =>
+    sound(command.valueType === 'RUN' ? { ...command, ...change(command) } : command, ...rest),
+  );
+}
+
+const planOf = (first: Cell, more: Partial<WalkPlan> = {}): WalkPlan => ({ first, randomSteps: 0, pauseMsMax: 0, ...more });
+
 /** Several, because a walk draws its filters and options. */
-function walksTo(first: Cell, earlier?: WalkPlan['earlier']): PlantedRunBug['stage'] {
-  const plans = Array.from({ length: WALKS }, () => ({ earlier, first, randomSteps: 0, pauseMsMax: 0 }));
-  return (random) => calmWalks(random, plans);
+function walksTo(first: Cell, more?: Partial<WalkPlan>): PlantedRunBug['stage'] {
+  return (random) => calmWalks(random, Array<WalkPlan>(WALKS).fill(planOf(first, more)));
 }
 
 /** The search for the later runs of an id finds none. */
@@ -93,19 +104,17 @@ export const plantedBugs: readonly PlantedRunBug[] = [
     name: 'a retry is confirmed and changes nothing',
     stage: 'fleet',
     breaks: /^not retried/,
-    member: method(Engine.prototype, 'process', (sound, command, ...rest) =>
-      sound(command.valueType === 'RUN' && command.intent === 'RETRY' ? { ...command, intent: 'GET' } : command, ...rest),
-    ),
+    member: misreadingRun(({ intent }) => (intent === 'RETRY' ? { intent: 'GET' } : {})),
   },
   {
     name: 'retryAll repeats work that has since completed',
-    stage: walksTo({ call: 'retryAll', state: 'completed' }, 'failed'),
+    stage: walksTo({ call: 'retryAll', state: 'completed' }, { earlier: 'failed' }),
     breaks: /^wrong count: retryAll .* expected 0, but found 1/,
     member: seesNoLaterRun,
   },
   {
     name: 'retryAll picks the oldest input of an id',
-    stage: walksTo({ call: 'retryAll', state: 'failed' }, 'failed'),
+    stage: walksTo({ call: 'retryAll', state: 'failed' }, { earlier: 'failed' }),
     breaks: /^wrong run: retryAll on failed/,
     member: seesNoLaterRun,
   },
@@ -124,6 +133,65 @@ export const plantedBugs: readonly PlantedRunBug[] = [
     member: method(Jobs.prototype, 'put', function stayParked(sound, key, state, value, bucket) {
       sound(key, this.get(key)?.state === 'PARKED' && state === 'ACTIVATABLE' ? 'PARKED' : state, value, bucket);
     }),
+  },
+  {
+    name: 'a deletion is confirmed and leaves the run',
+    stage: walksTo({ call: 'delete', state: 'failed' }),
+    breaks: /^not deleted/,
+    member: misreadingRun(({ intent }) => (intent === 'DELETE' ? { intent: 'GET' } : {})),
+  },
+  {
+    name: 'retryAll repeats work whose completed run was deleted',
+    stage: walksTo({ call: 'retryAll', state: 'completed' }, { earlier: 'failed', before: ['delete'] }),
+    breaks: /^wrong count: retryAll .* expected 0, but found 1/,
+    member: method(RunHistory.prototype, 'search', async (sound, ...rest) => {
+      const page = await sound(...rest);
+      return 'items' in page ? { ...page, items: page.items.map((run) => ({ ...run, isSuperseded: false })) } : page;
+    }),
+  },
+  {
+    name: 'a retry keeps the old input',
+    stage: walksTo({ call: 'retry + input', state: 'incident' }),
+    breaks: /^wrong answer: retry \+ input|^wrong run: retry \+ input/,
+    member: misreadingRun(({ value }) => ({ value: { ...value, newInput: '' } })),
+  },
+  {
+    name: 'a retry ignores ifState',
+    stage: walksTo({ call: 'retry + ifState', state: 'delayed' }),
+    breaks: /^wrong answer: retry \+ ifState/,
+    member: misreadingRun(({ value }) => ({ value: { ...value, ifStates: [] } })),
+  },
+  {
+    name: 'a lasting request id is forgotten',
+    stage: walksTo({ call: 'requestId', state: 'waiting' }, { before: ['keep', 'keep', 'after'] }),
+    breaks: /^request forgotten/,
+    member: replacing(LastingRequests.prototype, 'find', () => undefined),
+  },
+  {
+    name: 'an id within a sequence does not deduplicate',
+    stage: walksTo({ call: 'sequence + keep', state: 'completed' }, { isSequence: true }),
+    breaks: /^wrong answer: sequence \+ keep on completed/,
+    member: misreading(({ inSequence }) => ({ inSequence: { ...inSequence, id: '' } })),
+  },
+  {
+    name: 'the edition leaves an id two pending runs',
+    stage: walksTo({ call: 'after + edition', state: 'delayed' }),
+    breaks: /^wrong answer: after \+ edition on delayed/,
+    member: misreading(() => ({ latestWins: false })),
+  },
+  {
+    name: 'a full disk refuses the steps of accepted work',
+    stage: (random) => budgetWalks(random, 'disk', [planOf({ call: 'send', state: 'running' })]),
+    breaks: /^work stops/,
+    member: method(DiskMonitor.prototype, 'allowanceRefusal', (sound, share, ...rest) => sound(share > 1 ? share : 0, ...rest)),
+  },
+  {
+    name: 'a run that was paged out does not come back',
+    stage: (random) => budgetWalks(random, 'memory', [planOf({ call: 'retry', state: 'incident' })]),
+    breaks: /^work stops|^wrong answer/,
+    member: method(PageStore.prototype, 'load', async (sound, missing) =>
+      missing.keys.length > 0 ? { problem: 'the page is lost' } : await sound(missing),
+    ),
   },
 ];
 

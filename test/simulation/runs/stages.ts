@@ -11,7 +11,7 @@ import { Operator, ROUTES } from '../upgrades/operator.ts';
 import { drawKnobs, Faults, type Knobs } from '../world/faults.ts';
 import { PartitionAdder } from '../world/partition-adder.ts';
 import { ReplicaChecks } from '../world/replica-checks.ts';
-import { SimBrokers } from '../world/sim-brokers.ts';
+import { SimBrokers, type SimBrokersOptions } from '../world/sim-brokers.ts';
 import { World } from '../world/world.ts';
 import { clusterChannels } from './cluster-channels.ts';
 import { Workload } from './workload.ts';
@@ -35,7 +35,7 @@ export interface Cluster {
 }
 
 /** `fixed`: what the seed does not draw. */
-export function createCluster(random: Random, fixed: Partial<Knobs> = {}): Cluster {
+export function createCluster(random: Random, fixed: Partial<Knobs & Pick<SimBrokersOptions, 'limits' | 'partitions'>> = {}): Cluster {
   const knobs = { ...drawKnobs(random), brokers: 3, clockStepShare: 0, partitions: 1 + random.integer(2), ...fixed };
   const cluster = new SimBrokers(random.uint32(), {
     ...knobs,

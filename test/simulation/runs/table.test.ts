@@ -3,7 +3,22 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
 import { code, table } from '../../../tools/reference/markdown.ts';
-import { CELLS, EFFECTS, type Effect, ENQUEUES, nameOf, RUN_CALLS, STATES, type State } from './table.ts';
+import {
+  CELLS,
+  callsFor,
+  EFFECTS,
+  type Effect,
+  ENQUEUES,
+  effectOf,
+  isIdle,
+  nameOf,
+  REPAIRS,
+  RUN_CALLS,
+  SEQUENCES,
+  STATES,
+  type State,
+} from './table.ts';
+import type { WalkPlan } from './walk.ts';
 import { calmWalks } from './walk-stages.ts';
 
 const PAGE = new URL('../../../docs/reference/jobs.md', import.meta.url).pathname;
@@ -17,8 +32,17 @@ function markdownOf(head: string, { calls, rows }: { calls: readonly string[]; r
   );
 }
 
+/** Calls that change nothing share a walk with one that does. */
+function plansFor(state: State, isSequence: boolean): WalkPlan[] {
+  const calls = callsFor(isSequence).filter((call) => !isSequence || !callsFor(false).includes(call));
+  const idleCalls = calls.filter((call) => isIdle(effectOf({ call, state })));
+  return calls
+    .filter((call) => !idleCalls.includes(call))
+    .map((call, index) => ({ first: { call, state }, isSequence, before: index === 0 ? idleCalls : [], randomSteps: 0, pauseMsMax: 0 }));
+}
+
 test('the walks of a fixed seed draw every cell, and each holds', { timeout: 600_000 }, async () => {
-  const plans = CELLS.map((first) => ({ first, randomSteps: 0, pauseMsMax: 0 }));
+  const plans = (Object.keys(STATES) as State[]).flatMap((state) => [...plansFor(state, false), ...plansFor(state, true)]);
   const { failure, cells } = await calmWalks(createSeededRandom(1), plans);
   expect(failure).toBe('');
   expect(CELLS.map(nameOf).filter((name) => !cells.has(name))).toEqual([]);
@@ -38,7 +62,9 @@ test('the page on jobs shows the table', async () => {
   const page = readFileSync(PAGE, 'utf8');
   const tables = [
     markdownOf('`enqueue` meets', ENQUEUES),
+    markdownOf('`enqueue` meets', SEQUENCES),
     markdownOf('`client.runs` meets', RUN_CALLS),
+    markdownOf('`client.runs` meets', REPAIRS),
     table(['Effect', 'Meaning'], Object.entries(EFFECTS)),
   ];
   await expect([page.slice(0, page.indexOf(BEGIN)) + BEGIN, ...tables, page.slice(page.indexOf(END))].join('\n\n')).toMatchFileSnapshot(

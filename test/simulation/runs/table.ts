@@ -21,14 +21,18 @@ export const EFFECTS = {
   refuses: 'Fails with ALREADY_EXISTS',
   replaces: 'Cancels every open run of the id and starts a new one, atomically',
   follows: 'A new run starts when the open ones have ended',
+  joins: 'A new run starts when all earlier runs of the sequence have ended',
+  recalls: 'Gives the answer of the first call, and changes nothing',
   updates: 'The run gets the new input, and is returned with `repeated`',
   reschedules: 'Like updates, with the new options and time. If a handler has begun the run, a new one follows it instead',
   ignores: 'Changes no run and returns none',
   misses: 'Fails with NOT_FOUND',
+  declines: 'Fails with FAILED_PRECONDITION',
+  deletes: 'Deletes the run with its children and former keys. Its id stays taken for as long as it would have',
   cancels: 'Cancels the run and its children, and frees its id',
   offers: 'Workers get the run now',
   resumes: 'The run gets all its attempts again, and keeps its finished steps and unread messages',
-  repeats: 'The run starts from the beginning, with the same input and options',
+  repeats: 'The run starts from the beginning, with the same options, and the same input unless the call has one',
   delivers: "Adds the message to the run's mailbox",
   forwards: 'The run before it gets the message',
 } as const;
@@ -46,18 +50,33 @@ function table<const Calls extends readonly string[]>(calls: Calls, rows: Table<
   return { calls, rows };
 }
 
-export const ENQUEUES = table(['keep', 'fail', 'replace', 'after', 'debounce', 'after + debounce'], {
-  none: ['starts', 'starts', 'starts', 'starts', 'starts', 'starts'],
-  delayed: ['returns', 'refuses', 'replaces', 'follows', 'reschedules', 'reschedules'],
-  waiting: ['returns', 'refuses', 'replaces', 'follows', 'starts', 'reschedules'],
-  queued: ['returns', 'refuses', 'replaces', 'updates', 'starts', 'reschedules'],
-  running: ['returns', 'refuses', 'replaces', 'follows', 'starts', 'follows'],
-  sleeping: ['returns', 'refuses', 'replaces', 'follows', 'starts', 'follows'],
-  retrying: ['returns', 'refuses', 'replaces', 'follows', 'starts', 'follows'],
-  incident: ['returns', 'refuses', 'replaces', 'follows', 'starts', 'follows'],
-  failed: ['starts', 'starts', 'starts', 'starts', 'starts', 'starts'],
-  completed: ['returns', 'refuses', 'starts', 'starts', 'starts', 'starts'],
-  canceled: ['starts', 'starts', 'starts', 'starts', 'starts', 'starts'],
+export const ENQUEUES = table(['keep', 'fail', 'replace', 'after', 'debounce', 'after + debounce', 'after + edition', 'requestId'], {
+  none: ['starts', 'starts', 'starts', 'starts', 'starts', 'starts', 'starts', 'recalls'],
+  delayed: ['returns', 'refuses', 'replaces', 'follows', 'reschedules', 'reschedules', 'reschedules', 'recalls'],
+  waiting: ['returns', 'refuses', 'replaces', 'follows', 'starts', 'reschedules', 'reschedules', 'recalls'],
+  queued: ['returns', 'refuses', 'replaces', 'updates', 'starts', 'reschedules', 'reschedules', 'recalls'],
+  running: ['returns', 'refuses', 'replaces', 'follows', 'starts', 'follows', 'follows', 'recalls'],
+  sleeping: ['returns', 'refuses', 'replaces', 'follows', 'starts', 'follows', 'follows', 'recalls'],
+  retrying: ['returns', 'refuses', 'replaces', 'follows', 'starts', 'follows', 'follows', 'recalls'],
+  incident: ['returns', 'refuses', 'replaces', 'follows', 'starts', 'follows', 'follows', 'recalls'],
+  failed: ['starts', 'starts', 'starts', 'starts', 'starts', 'starts', 'starts', 'recalls'],
+  completed: ['returns', 'refuses', 'starts', 'starts', 'starts', 'starts', 'starts', 'recalls'],
+  canceled: ['starts', 'starts', 'starts', 'starts', 'starts', 'starts', 'starts', 'recalls'],
+});
+
+/** The state is that of the run which has the id, or had it last. */
+export const SEQUENCES = table(['sequence', 'sequence + keep', 'sequence + fail'], {
+  none: ['joins', 'joins', 'joins'],
+  delayed: ['joins', 'returns', 'refuses'],
+  waiting: ['joins', 'returns', 'refuses'],
+  queued: ['joins', 'returns', 'refuses'],
+  running: ['joins', 'returns', 'refuses'],
+  sleeping: ['joins', 'returns', 'refuses'],
+  retrying: ['joins', 'returns', 'refuses'],
+  incident: ['joins', 'returns', 'refuses'],
+  failed: ['joins', 'joins', 'joins'],
+  completed: ['joins', 'returns', 'refuses'],
+  canceled: ['joins', 'joins', 'joins'],
 });
 
 export const RUN_CALLS = table(['get', 'cancel', 'retry', 'send', 'orEnqueue', 'cancelAll', 'retryAll'], {
@@ -74,19 +93,56 @@ export const RUN_CALLS = table(['get', 'cancel', 'retry', 'send', 'orEnqueue', '
   canceled: ['returns', 'ignores', 'repeats', 'misses', 'starts', 'ignores', 'repeats'],
 });
 
-export type Option = (typeof ENQUEUES.calls)[number];
-export type Call = Option | (typeof RUN_CALLS.calls)[number];
+/** `ifState` does not name the state of the run. One that does changes nothing about a retry. */
+export const REPAIRS = table(['retry + input', 'retry + ifState', 'delete', 'deleteAll'], {
+  none: ['misses', 'misses', 'ignores', 'ignores'],
+  delayed: ['offers', 'declines', 'declines', 'ignores'],
+  waiting: ['declines', 'declines', 'declines', 'ignores'],
+  queued: ['declines', 'declines', 'declines', 'ignores'],
+  running: ['declines', 'declines', 'declines', 'ignores'],
+  sleeping: ['declines', 'declines', 'declines', 'ignores'],
+  retrying: ['offers', 'declines', 'declines', 'ignores'],
+  incident: ['resumes', 'declines', 'declines', 'ignores'],
+  failed: ['resumes', 'declines', 'deletes', 'deletes'],
+  completed: ['repeats', 'declines', 'deletes', 'deletes'],
+  canceled: ['repeats', 'declines', 'deletes', 'deletes'],
+});
+
+const TABLES = [ENQUEUES, SEQUENCES, RUN_CALLS, REPAIRS] as const;
+
+export type Option = (typeof ENQUEUES.calls | typeof SEQUENCES.calls)[number];
+export type Call = (typeof TABLES)[number]['calls'][number];
+export type BulkCall = Extract<Call, `${string}All`>;
 
 export interface Cell {
   readonly call: Call;
   readonly state: State;
 }
 
-export const CALLS: readonly Call[] = [...ENQUEUES.calls, ...RUN_CALLS.calls];
+export const CALLS: readonly Call[] = TABLES.flatMap(({ calls }) => calls);
 export const CELLS: readonly Cell[] = (Object.keys(STATES) as State[]).flatMap((state) => CALLS.map((call) => ({ call, state })));
 
 export function isOption(call: Call): call is Option {
-  return ENQUEUES.calls.some((option) => option === call);
+  return [...ENQUEUES.calls, ...SEQUENCES.calls].some((option) => option === call);
+}
+
+export function isBulk(call: Call): call is BulkCall {
+  return call === 'cancelAll' || call === 'retryAll' || call === 'deleteAll';
+}
+
+export function isRetry(call: Call): boolean {
+  return call === 'retry' || call === 'retry + input' || call === 'retry + ifState';
+}
+
+/** The calls for the runs of a sequence, or for those of an id that is in none. */
+export function callsFor(isSequence: boolean): readonly Call[] {
+  const onlyOthers: readonly Call[] = isSequence ? [...ENQUEUES.calls, 'orEnqueue'] : SEQUENCES.calls;
+  return CALLS.filter((call) => call === 'requestId' || !onlyOthers.includes(call));
+}
+
+/** Whether all runs stay as they are. */
+export function isIdle(effect: Effect): boolean {
+  return ['returns', 'recalls', 'refuses', 'ignores', 'misses', 'declines'].includes(effect);
 }
 
 export function isDebounce(call: Call): boolean {
@@ -94,7 +150,7 @@ export function isDebounce(call: Call): boolean {
 }
 
 export function effectOf({ call, state }: Cell): Effect {
-  return [...ENQUEUES.rows[state], ...RUN_CALLS.rows[state]][CALLS.indexOf(call)] as Effect;
+  return TABLES.flatMap(({ rows }) => rows[state])[CALLS.indexOf(call)] as Effect;
 }
 
 export function nameOf({ call, state }: Cell): string {

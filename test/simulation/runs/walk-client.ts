@@ -1,6 +1,7 @@
 /** The calls of one walk, and what it can see of its runs. */
 import { ListRunsRequest, type Run, RunRef, RunState, RunsService } from '@millrace/proto/v1/runs';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
+import { status } from '../../../broker/src/core/protocol/status.ts';
 import type { CallFailure, ChannelMethod } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import { type Client, PASSING, REPEAT_MS } from './client.ts';
 import { type IdModel, isOpen, type ModelRun, shownState } from './id-model.ts';
@@ -15,6 +16,9 @@ const DELETED_MS = 45_000;
 export const labelOf = (json: string | undefined): number | undefined => (JSON.parse(json ?? '{}') as { label?: number }).label;
 export const wireState = (state: State): RunState => RunState[`RUN_STATE_${state.toUpperCase()}` as keyof typeof RunState];
 export const stateOf = (run: Run): string => String((Object.keys(STATES) as State[]).find((state) => wireState(state) === run.state));
+
+/** A broker that is short of memory or disk space has refused new work. */
+export class NoRoom extends Error {}
 
 export class WalkClient {
   /** A call has got no answer, and may still arrive. So the walk ends after the check of this step. */
@@ -40,12 +44,23 @@ export class WalkClient {
   }
 
   /** Repeats a call until it is confirmed or refused for good. */
-  async change<Request, Response>(method: ChannelMethod<Request, Response>, request: Request): Promise<Response | CallFailure> {
+  async change<Request, Response>(
+    method: ChannelMethod<Request, Response>,
+    request: Request,
+    isNewWork = false,
+  ): Promise<Response | CallFailure> {
     for (; ; await this.client.pause(REPEAT_MS)) {
       const result = await this.client.call(method, request);
       if (!isProblem<CallFailure>(result) || !PASSING.has(result.code)) return result;
-      this.isInDoubt ||= !result.isUnwritten && result.reason?.name !== 'NOT_WRITTEN';
+      const lacksRoom = result.code === status.RESOURCE_EXHAUSTED;
+      if (lacksRoom && isNewWork && !this.isInDoubt) throw new NoRoom();
+      this.isInDoubt ||= !result.isUnwritten && !lacksRoom && result.reason?.name !== 'NOT_WRITTEN';
     }
+  }
+
+  /** The same for a call that a full broker may refuse. Throws {@link NoRoom}. */
+  addWork<Request, Response>(method: ChannelMethod<Request, Response>, request: Request): Promise<Response | CallFailure> {
+    return this.change(method, request, true);
   }
 
   async get(key: bigint): Promise<Run | undefined> {
@@ -54,6 +69,10 @@ export class WalkClient {
 
   /** Reads the runs that must have changed, and lists all. `step` names what was done last. */
   async check(model: IdModel, step: string): Promise<void> {
+    for (const run of [...this.#checked.keys()].filter((known) => !known.isRetried && !model.runs.includes(known))) {
+      this.expect('not deleted', step, (await this.get(run.key))?.key, undefined);
+      this.#checked.delete(run);
+    }
     for (const run of model.runs) {
       const expected = describe(shownState(run.state), run.state === 'incident', run.label, isOpen(run) ? run.mail.length : 0);
       if (this.#checked.get(run) === expected) continue;

@@ -1,20 +1,27 @@
-/** Where walks and chains go: brokers with a history, calm or under the faults of the other stages. */
+/** Where walks and chains go: brokers with a history, calm, short of room, or under the faults of the other stages. */
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { startProcesses, workWithFaults } from '../fleet/world.ts';
 import type { Outcome } from '../simulation.ts';
 import { CALM } from '../world/faults.ts';
 import { PartitionAdder } from '../world/partition-adder.ts';
 import { SimHistory } from '../world/sim-history.ts';
+import { Ballast } from './ballast.ts';
 import { Chains } from './chains.ts';
 import { Client } from './client.ts';
 import { clusterChannels } from './cluster-channels.ts';
 import { type Cluster, crashAndGrow, createCluster, createFleet, runCluster } from './stages.ts';
 import type { WalkPlan } from './walk.ts';
-import { Walks } from './walks.ts';
+import { drawPlan, Walks } from './walks.ts';
 
 const ONE_CALM_BROKER = { ...CALM, brokers: 1, gateways: 0, losesDisk: false, breakShare: 0, syncMsMax: 1, delayMsMax: 1 };
 /** Virtual milliseconds. */
 const BEFORE_GROWTH_MS = 1_000;
+const BEFORE_BALLAST_MS = 2_000;
+const WHILE_FULL_MS = 15_000;
+const MIB = 1024 * 1024;
+/** The heap leaves the smallest memory budget. The ballast fits the larger disk, and is paged out. */
+const SMALL = { disk: { heapBytes: 80 * MIB, diskBytes: 32 * MIB }, memory: { heapBytes: 80 * MIB, diskBytes: 512 * MIB } };
+const CROWDED_WALKS = 20;
 
 /** With the names of the cells that have held. */
 export type WalkOutcome = Outcome & { readonly cells: ReadonlySet<string> };
@@ -95,4 +102,38 @@ function fleetWalks(random: Random): Promise<Outcome> {
   return closing(histories, world.run(knobs, script));
 }
 
-export const walkStages = { crashWalks, fleetWalks } as const;
+/** Walks wait in their first state while a broker is filled. They must end while it is full, or after their rows were paged out. */
+export function budgetWalks(
+  random: Random,
+  short: keyof typeof SMALL = random.integer(2) === 0 ? 'disk' : 'memory',
+  plans?: readonly WalkPlan[],
+): Promise<Outcome> {
+  const cluster = createCluster(random, { ...ONE_CALM_BROKER, partitions: 1, limits: SMALL[short] });
+  const { world } = cluster;
+  const { client, history } = withHistory(cluster);
+  world.cluster.exportedPosition = (id) => history.positionOf(id);
+  let open = (): void => undefined;
+  const gate = new Promise<void>((resolve) => {
+    open = resolve;
+  });
+  const drawn = plans ?? Array.from({ length: CROWDED_WALKS }, () => drawPlan(world));
+  const walks = world.add(
+    new Walks(
+      client,
+      drawn.map((plan) => ({ ...plan, gate, pauseMsMax: 0 })),
+    ),
+  );
+  const ballast = world.add(new Ballast(client));
+  const script = async (): Promise<void> => {
+    walks.begin(drawn.length);
+    await world.work(BEFORE_BALLAST_MS);
+    await world.settled(ballast.fill(), 'work is accepted or refused: the broker does neither');
+    open();
+    // A disk counts as full for 20 s after space has come back.
+    await world.work(WHILE_FULL_MS);
+    if (walks.stopped !== undefined) throw new Error(walks.stopped);
+  };
+  return closing([history], runCluster(cluster, script));
+}
+
+export const walkStages = { crashWalks, fleetWalks, budgetWalks } as const;

@@ -1,11 +1,11 @@
 /**
- * One walk through the table, with an id of its own. It brings a run into the state of its first cell and makes that call, takes random
+ * One walk through the table, with an id or a sequence of its own. It brings a run into the state of its first cell and makes that call, takes random
  * steps, and then works all runs off. Each step is awaited and checked, so the model knows every state exactly.
  */
 import { IdModel, type ModelRun, type Outcome } from './id-model.ts';
-import { CALLS, type Call, type Cell, nameOf, type State } from './table.ts';
+import { type Call, type Cell, nameOf, type State } from './table.ts';
 import { WalkCaller } from './walk-caller.ts';
-import type { WalkClient } from './walk-client.ts';
+import { NoRoom, type WalkClient } from './walk-client.ts';
 import { LostLease, WalkWorker } from './walk-worker.ts';
 
 const OUTCOMES: readonly Outcome[] = ['complete', 'backOff', 'giveUp', 'call'];
@@ -20,7 +20,13 @@ const OUTCOME_FOR: Partial<Record<State, Outcome>> = {
 export interface WalkPlan {
   /** The state of an earlier run with the id, which has ended. */
   readonly earlier?: 'failed' | 'completed' | 'canceled' | undefined;
+  /** Its runs are in a sequence. It has no `earlier` run then. */
+  readonly isSequence?: boolean;
   readonly first: Cell;
+  /** Calls about the same run, before that of `first`. */
+  readonly before?: readonly Call[];
+  /** It waits for this in the state of `first`. */
+  readonly gate?: Promise<void>;
   readonly randomSteps: number;
   /** The `keep` of its runs, which it waits for at its end. Only without faults, because the walk must take less than 10 s. */
   readonly keep?: 'brief' | 'default';
@@ -37,13 +43,14 @@ export class Walk {
   readonly cells: Cell[] = [];
   readonly #walk: WalkClient;
   readonly #plan: WalkPlan;
-  readonly #model = new IdModel();
+  readonly #model: IdModel;
   readonly #caller: WalkCaller;
   readonly #worker: WalkWorker;
 
   constructor(walk: WalkClient, plan: WalkPlan) {
     this.#walk = walk;
     this.#plan = plan;
+    this.#model = new IdModel(plan.isSequence === true);
     walk.isBrief = plan.keep === 'brief';
     this.#caller = new WalkCaller(walk, this.#model);
     this.#worker = new WalkWorker(walk, this.#model);
@@ -51,11 +58,13 @@ export class Walk {
 
   /** Resolves with false if a lost answer has ended it early, and runs may be left. */
   async go(): Promise<boolean> {
-    const { earlier, first, randomSteps } = this.#plan;
+    const { earlier, first, before = [], gate, randomSteps } = this.#plan;
     try {
       if (earlier !== undefined) await this.#reach(earlier);
       await this.#reach(first.state);
-      await this.#call(first.call, earlier === undefined ? this.#model.runs.at(-1) : this.#model.runs[0]);
+      await gate;
+      for (const call of before) await this.#plannedCall(call, -1);
+      await this.#plannedCall(first.call, earlier === undefined ? -1 : 0);
       for (let left = randomSteps; left > 0; left--) await this.#anyStep();
       for (let run = this.#model.open[0]; run !== undefined; run = this.#model.open[0]) await this.#advance(run, 'complete');
       if (this.#plan.keep !== undefined) await this.#walk.checkRetention(this.#model);
@@ -66,23 +75,36 @@ export class Walk {
     }
   }
 
+  /** It gives up if the run is refused for lack of room. */
   async #reach(state: State): Promise<void> {
     if (state === 'none') return;
-    await this.#call('after', undefined, {
+    const [{ isSequence, runs }, outcome] = [this.#model, OUTCOME_FOR[state]];
+    if (state === 'queued') await this.#call(isSequence ? 'sequence' : 'after', undefined, { isDelayed: false });
+    await this.#call(isSequence ? 'sequence + keep' : 'after', undefined, {
       isDelayed: state === 'delayed',
-      ...(OUTCOME_FOR[state] === 'giveUp' && { endsAsFailed: state === 'failed' }),
+      ...(outcome === 'giveUp' && { endsAsFailed: state === 'failed' }),
     });
-    const [run, outcome] = [this.#model.runs.at(-1) as ModelRun, OUTCOME_FOR[state]];
-    if (state === 'queued') await this.#call('after');
-    else if (state === 'canceled') await this.#call('cancel', run);
+    const run = this.#model.runs.at(-1);
+    if (run === undefined || runs.includes(run) || state === 'queued') return;
+    if (state === 'canceled') await this.#call('cancel', run);
     else while (run.state !== state) await this.#advance(run, outcome ?? 'complete');
+  }
+
+  /** `index`: of the run that it is about. */
+  async #plannedCall(call: Call, index: number): Promise<void> {
+    // Without a run, only the request of a deleted one can be repeated.
+    if (!this.#caller.calls.includes(call)) {
+      await this.#reach('canceled');
+      await this.#call('delete', this.#model.runs.at(-1));
+    }
+    if (this.#caller.calls.includes(call)) await this.#call(call, this.#model.runs.at(index));
   }
 
   #anyStep(): Promise<void> {
     const { world } = this.#walk.client;
     const run = world.anyOf(this.#model.open.filter(({ state }) => state !== 'queued'));
     if (run !== undefined && world.random.integer(2) === 0) return this.#advance(run, world.anyOf(OUTCOMES) as Outcome);
-    return this.#call(world.anyOf(CALLS) as Call, world.anyOf([undefined, ...this.#model.runs]));
+    return this.#call(world.anyOf(this.#caller.calls) as Call, world.anyOf([undefined, ...this.#model.runs]));
   }
 
   /** Does what a run waits for. */
@@ -107,7 +129,10 @@ export class Walk {
     await walk.client.pause(this.#plan.pauseMsMax * walk.client.world.random.fraction());
     walk.client.tell(`${walk.id}: ${step}, with [${this.#model.runs.map(({ label, state }) => `${label} ${state}`).join(', ')}]`);
     this.step = step;
-    await act();
+    await act().catch((error: unknown) => {
+      if (!(error instanceof NoRoom)) throw error;
+      walk.client.world.mark('refusals');
+    });
     await walk.check(this.#model, this.step);
     if (walk.isInDoubt) throw new InDoubt();
   }

@@ -1,13 +1,23 @@
 /** Clients that each take one walk after another, while the stage has its faults. Every walk must come to its end. */
-import type { Part } from '../world/world.ts';
+import type { Part, World } from '../world/world.ts';
 import type { Client } from './client.ts';
-import { CELLS, type Cell, nameOf } from './table.ts';
+import { CELLS, type Cell, callsFor, nameOf } from './table.ts';
 import { Walk, type WalkPlan } from './walk.ts';
 import { WalkClient } from './walk-client.ts';
 
 const WALKERS = 5;
 const RANDOM_STEPS_MAX = 12;
 const PAUSE_MS_MAX = 200;
+/** One in so many walks is in a sequence, if its first call allows both. */
+const SEQUENCE_ODDS = 4;
+
+export function drawPlan(world: World): WalkPlan {
+  const first = world.anyOf(CELLS) as Cell;
+  const wanted = world.random.integer(SEQUENCE_ODDS) === 0;
+  const isSequence = callsFor(wanted).includes(first.call) ? wanted : !wanted;
+  const earlier = isSequence ? undefined : world.anyOf([undefined, undefined, undefined, 'failed', 'completed', 'canceled'] as const);
+  return { earlier, isSequence, first, randomSteps: world.random.integer(RANDOM_STEPS_MAX), pauseMsMax: PAUSE_MS_MAX };
+}
 
 export class Walks implements Part {
   /** The names of the cells that have held. */
@@ -24,16 +34,21 @@ export class Walks implements Part {
     this.#plans = plans && [...plans];
   }
 
-  begin(): void {
-    for (let walker = 0; walker < WALKERS; walker++) this.#client.spawn(this.#walkAll());
+  begin(walkers = WALKERS): void {
+    for (let walker = 0; walker < walkers; walker++) this.#client.spawn(this.#walkAll());
   }
 
   heal(): void {
     this.#isHealed = true;
   }
 
+  /** Names a walk that is under way. */
+  get stopped(): string | undefined {
+    return [...this.#underWay].map(([id, { step }]) => `work stops: ${step} of ${id} does not end`)[0];
+  }
+
   async check(): Promise<string> {
-    await this.#client.world.retry(() => [...this.#underWay].map(([id, { step }]) => `work stops: ${step} of ${id} does not end`)[0]);
+    await this.#client.world.retry(() => this.stopped);
     return `${this.#count} ${this.cells.size}`;
   }
 
@@ -55,9 +70,6 @@ export class Walks implements Part {
   }
 
   #next(): WalkPlan | undefined {
-    if (this.#plans !== undefined || this.#isHealed) return this.#plans?.shift();
-    const { world } = this.#client;
-    const earlier = world.anyOf([undefined, undefined, undefined, 'failed', 'completed', 'canceled'] as const);
-    return { earlier, first: world.anyOf(CELLS) as Cell, randomSteps: world.random.integer(RANDOM_STEPS_MAX), pauseMsMax: PAUSE_MS_MAX };
+    return this.#plans !== undefined || this.#isHealed ? this.#plans?.shift() : drawPlan(this.#client.world);
   }
 }

@@ -5,8 +5,8 @@ import { stages } from './stages.ts';
 import { walkStages } from './walk-stages.ts';
 
 const { fleet, ...others } = stages;
-/** The fixed seed of the tests takes the last one. */
-const STAGES = { ...others, ...walkStages, fleet };
+/** The fixed seed of the tests takes the first one. */
+const STAGES = { fleet, ...others, ...walkStages };
 
 export type StageName = keyof typeof STAGES;
 

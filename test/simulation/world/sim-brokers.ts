@@ -29,8 +29,6 @@ import type { Machines } from './world.ts';
 
 /** Small segments, so that logs are deleted and followers that are far behind need a snapshot. */
 const SMALL_PARTS = { segmentBytes: 64 * 1024, waitingInMemoryMax: 0 };
-/** These brokers have no history that would release their log. */
-const NOTHING_EXPORTED = { exportedPosition: () => Number.MAX_SAFE_INTEGER };
 
 /** How much the clocks of two machines can differ at the start, and how much faster one can be than real time. */
 const CLOCK_OFFSET_MS_MAX = 5_000;
@@ -100,6 +98,8 @@ export class SimBrokers implements Machines {
   refused: (member: number, reason: string) => boolean = () => false;
   /** The history that the gateways query, from their next start on. */
   readModel: GatewayContext['readModel'];
+  /** With `limits`: the log of a partition is kept behind this. Default: there is no history that needs it. */
+  exportedPosition: (partitionId: number) => number = () => Number.MAX_SAFE_INTEGER;
   /** Members that do not start. */
   readonly switchedOff = new Set<number>();
   readonly #random: Random;
@@ -279,7 +279,11 @@ export class SimBrokers implements Machines {
           if (!this.losesCommand(command)) options.send(to, command);
           if (isAlive()) this.commandSent(member, command);
         };
-        const paged = { ...options, send, ...(limits === undefined ? SMALL_PARTS : NOTHING_EXPORTED) };
+        const paged = {
+          ...options,
+          send,
+          ...(limits === undefined ? SMALL_PARTS : { exportedPosition: () => this.exportedPosition(options.id) }),
+        };
         const opened = await openPartition(paged, limits === undefined ? (folder) => stores.open(folder) : openOnDisk);
         if ('exportSource' in opened) sources.set(options.id, opened.exportSource);
         if ('partition' in opened && isAlive()) this.replicaOpened(member, opened.partition);

@@ -117,6 +117,11 @@ export class SimHistory implements AnswerSource, Part {
     return { answers, freshness: this.freshness() };
   }
 
+  /** The last position that it has read of a partition. */
+  positionOf(number: number): number {
+    return this.#partitions.get(number)?.position ?? 0;
+  }
+
   freshness(): Freshness {
     return { behindMs: 0, completeSince: null };
   }
@@ -147,7 +152,7 @@ export class SimHistory implements AnswerSource, Part {
         .sort((one, other) => other.partition.status().term - one.partition.status().term)[0];
       if (leader !== undefined && leader.partition.status().processedPosition >= position)
         target = Math.min(target ?? Infinity, leader.source.lastPosition);
-      if (target !== undefined && (this.#partitions.get(number)?.position ?? 0) >= target) return true;
+      if (target !== undefined && this.positionOf(number) >= target) return true;
       await new Promise<void>((resolve) => void world.cluster.scheduler.at(world.nowMs + LOOK_MS, resolve));
     }
     return false;
