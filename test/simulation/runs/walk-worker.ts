@@ -7,7 +7,7 @@ import type { CallFailure } from '../../../broker/src/shell/gateway/fleet/channe
 import { REPEAT_MS } from './client.ts';
 import type { IdModel, ModelRun, Outcome } from './id-model.ts';
 import { MESSAGE_NAME } from './walk-caller.ts';
-import { FOREVER_MS, labelOf, type WalkClient } from './walk-client.ts';
+import { FOREVER_MS, labelOf, stateOf, type WalkClient } from './walk-client.ts';
 
 /** A lease was granted, and its job has not arrived. It outlasts the seed, so the walk cannot go on. */
 export class LostLease extends Error {}
@@ -17,6 +17,7 @@ export class WalkWorker {
   readonly #model: IdModel;
   readonly #jobs = new Map<ModelRun, ActivatedJob>();
   #entries = 0;
+  #hasGotTwice = false;
 
   constructor(walk: WalkClient, model: IdModel) {
     this.#walk = walk;
@@ -26,6 +27,7 @@ export class WalkWorker {
   /** Takes any of the runs that wait for a worker. */
   async take(): Promise<void> {
     const job = await this.#activate(this.#walk.type, this.#model.runs.filter(({ state }) => state === 'running').length);
+    this.#hasGotTwice ||= [...this.#jobs].some(([{ state }, { variables }]) => state === 'running' && variables === job.variables);
     const run = this.#runOf(job, 'waiting');
     run.state = 'running';
     run.wasTaken = true;
@@ -45,6 +47,13 @@ export class WalkWorker {
     if (outcome === 'call') await this.#callChild(job, run);
     else await this.#report(job, outcome);
     this.#model.handled(run, outcome);
+  }
+
+  /** Whether the broker has offered a run again that this worker has. `earlier`: those that it had before the last step. */
+  async hasLost(earlier: readonly ModelRun[]): Promise<boolean> {
+    const leased = [...earlier.filter(({ state }) => state === 'canceled'), ...this.#model.runs.filter(({ state }) => state === 'running')];
+    const found = await Promise.all(leased.map(({ key }) => this.#walk.get(key)));
+    return this.#hasGotTwice || found.some((run) => run !== undefined && stateOf(run) === 'waiting');
   }
 
   #runOf({ variables, type }: ActivatedJob, state: ModelRun['state']): ModelRun {

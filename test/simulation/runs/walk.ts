@@ -27,6 +27,8 @@ export interface WalkPlan {
   readonly before?: readonly Call[];
   /** It waits for this in the state of `first`. */
   readonly gate?: Promise<void>;
+  /** A broker may die, and the jobs that went through its gateway are offered again. That ends the walk. */
+  readonly losesLeases?: boolean;
   readonly randomSteps: number;
   /** The `keep` of its runs, which it waits for at its end. Only without faults, because the walk must take less than 10 s. */
   readonly keep?: 'brief' | 'default';
@@ -129,11 +131,18 @@ export class Walk {
     await walk.client.pause(this.#plan.pauseMsMax * walk.client.world.random.fraction());
     walk.client.tell(`${walk.id}: ${step}, with [${this.#model.runs.map(({ label, state }) => `${label} ${state}`).join(', ')}]`);
     this.step = step;
-    await act().catch((error: unknown) => {
-      if (!(error instanceof NoRoom)) throw error;
-      walk.client.world.mark('refusals');
-    });
-    await walk.check(this.#model, this.step);
+    const leased = this.#model.runs.filter(({ state }) => state === 'running');
+    try {
+      await act().catch((error: unknown) => {
+        if (!(error instanceof NoRoom)) throw error;
+        walk.client.world.mark('refusals');
+      });
+      await walk.check(this.#model, this.step);
+    } catch (error) {
+      if (this.#plan.losesLeases !== true || !(await this.#worker.hasLost(leased))) throw error;
+      walk.client.world.mark('leasesTakenBack');
+      throw new InDoubt();
+    }
     if (walk.isInDoubt) throw new InDoubt();
   }
 }

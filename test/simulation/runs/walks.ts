@@ -70,6 +70,6 @@ export class Walks implements Part {
   }
 
   #next(): WalkPlan | undefined {
-    return this.#plans !== undefined || this.#isHealed ? this.#plans?.shift() : drawPlan(this.#client.world);
+    return this.#plans !== undefined || this.#isHealed ? this.#plans?.shift() : { ...drawPlan(this.#client.world), losesLeases: true };
   }
 }
