@@ -35,7 +35,7 @@ export function admit(p: Processing, value: Creation): Admission {
   }
   if (debounceMs > 0 && !latestWins) return isOutOfReach(p, value, holder) ? heldElsewhere(value) : debounce(p, value);
   const { creations } = p.state;
-  const running = isInSequence(value) ? creations.firstOfSequence(value) : creations.runningWith(value).at(-1);
+  const running = isInSequence(value) ? creations.firstOfSequence(value) : lastRunning(p, value);
   const runKey = holder?.latestKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
   if (runKey === undefined) return 'free';
   // Its id is free, but its undo must not take back the work of the next run.
@@ -46,6 +46,14 @@ export function admit(p: Processing, value: Creation): Admission {
   const isKnown = running !== undefined || (!isInSequence(value) && hasStayed(p, runKey));
   if (!isKnown || (isAway(p, value) && !joinsAway(p, value))) return heldElsewhere(value);
   return isInSequence(value) ? 'blocked' : succeed(p, value);
+}
+
+/** Where the hold has left, a run that shares it counts before a debounced one that does not. */
+function lastRunning(p: Processing, value: Creation): number | undefined {
+  const { creations } = p.state;
+  const keys = creations.runningWith(value);
+  const shares = (key: number): boolean => (creations.get(key)?.value.enqueued.runKey ?? -1n) >= 0n;
+  return (keys.length > 1 && isAway(p, value) ? keys.findLast(shares) : undefined) ?? keys.at(-1);
 }
 
 function keep(p: Processing, value: Creation, runKey: bigint, running: number | undefined): Admission {
