@@ -26,7 +26,10 @@ interface Options {
 interface History {
   readonly cluster: JournalCluster;
   readonly ask: (question: Question, visible?: Visible) => Promise<unknown>;
-  readonly found: (collection: 'jobs' | 'journalEntries' | 'jobPhases' | 'runs', visible?: Visible) => Promise<readonly object[]>;
+  readonly found: (
+    collection: 'jobs' | 'journalEntries' | 'jobPhases' | 'timers' | 'runs',
+    visible?: Visible,
+  ) => Promise<readonly object[]>;
   readonly counts: () => Promise<readonly Statistics['jobs']['item'][]>;
   readonly writer: ReadModelWriter;
   readonly skipToSnapshot: () => Promise<void>;
