@@ -14,7 +14,7 @@ import { PagedEngine } from '../scenarios/driver/paged-engine.ts';
 
 /** What a run does beside its instance: it holds an id, gets a bucket, or waits. These stand before or behind a plain event. */
 function isBeside({ valueType, intent }: AnyRecord): boolean {
-  return ['MESSAGE', 'JOB_LIMIT_KEY'].includes(valueType) || ['JOINED', 'DELAYED', 'PARKED'].includes(intent);
+  return ['MESSAGE', 'RUN_ID', 'JOB_LIMIT_KEY'].includes(valueType) || ['JOINED', 'DELAYED', 'PARKED'].includes(intent);
 }
 
 /** The encoded size of moved rows depends on whether they share their defaults, which a replay and paging change, too. */

@@ -98,6 +98,8 @@ type LaterField =
   | 'lastingDigest'
   | 'waitsWhenSuspended'
   | 'latestWins'
+  | 'sharedHold'
+  | 'holds'
   | 'inSequence';
 
 /** Other values had these names before jobs, their options and the entries of journals got them. */

@@ -4,7 +4,7 @@ import { Engine } from '../../../broker/src/core/engine/engine.ts';
 import { ScheduleDraft } from '../../../broker/src/core/engine/schedules/schedule-draft.ts';
 import { Jobs } from '../../../broker/src/core/engine/state/jobs.ts';
 import { LastingRequests } from '../../../broker/src/core/engine/state/lasting-requests.ts';
-import { Messages } from '../../../broker/src/core/engine/state/messages.ts';
+import { RunIds } from '../../../broker/src/core/engine/state/run-ids.ts';
 import { Schedules } from '../../../broker/src/core/engine/state/schedules.ts';
 import type { RecordOf } from '../../../broker/src/core/protocol/record.ts';
 import type { JobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
@@ -70,7 +70,7 @@ export const plantedBugs: readonly PlantedRunBug[] = [
     name: 'an id is forgotten when its run ends or moves',
     stage: 'fleet',
     breaks: /^id forgotten/,
-    member: replacing(Messages.prototype, 'keyOfId', () => undefined),
+    member: replacing(RunIds.prototype, 'keyOf', () => -1),
   },
   {
     name: 'a time passes without a run',

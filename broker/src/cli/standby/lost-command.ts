@@ -15,7 +15,7 @@ import { print, printError } from '../output.ts';
 
 /** Records that only follow from others, or that the brokers write for themselves. */
 const DETAILS =
-  /^(TIMELINE|PARTITION|VARIABLE|PROCESS_EVENT|COMMAND_DISTRIBUTION|LINKED_CLUSTER|REQUEST_BATCH|LASTING_REQUEST|JOB_PERMIT|.*_SUBSCRIPTION)$/;
+  /^(TIMELINE|PARTITION|VARIABLE|PROCESS_EVENT|COMMAND_DISTRIBUTION|LINKED_CLUSTER|REQUEST_BATCH|LASTING_REQUEST|RUN_ID|JOB_PERMIT|.*_SUBSCRIPTION)$/;
 
 export interface LostOptions {
   readonly archive: string;

@@ -34,8 +34,9 @@ export function dueCommands(
   for (const key of state.jobs.leases.due(untilMs, max)) commands.push(dueCommand('JOB', 'TIME_OUT', key));
   for (const index of [state.jobs.backoffs, state.jobs.delays])
     for (const key of index.due(untilMs, max)) commands.push(dueCommand('JOB', 'RECUR_AFTER_BACKOFF', key));
-  const messageKeys = state.messages.deadlines.due(untilMs, max);
+  const messageKeys = [state.messages, state.runIds].flatMap(({ deadlines }) => deadlines.due(untilMs, max));
   if (messageKeys.length > 0) commands.push({ valueType: 'MESSAGE_BATCH', intent: 'EXPIRE', key: -1, value: { messageKeys } });
+  if (!standsStill && state.runIds.migration.next() !== undefined) commands.push(dueCommand('RUN_ID', 'MIGRATE', -1));
   const keys = state.lastingRequests.deadlines.due(untilMs, max);
   if (keys.length > 0)
     commands.push({ valueType: 'LASTING_REQUEST', intent: 'FORGET', key: -1, value: lastingRequest.codec.complete({ keys }) });

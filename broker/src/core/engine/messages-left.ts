@@ -9,7 +9,7 @@ import type { State } from './state/state.ts';
 
 /** A broker of an earlier release reports no findings about places. */
 export interface MessagesReport extends Partial<PlaceFindings> {
-  /** Messages whose time to live has not ended. */
+  /** Messages whose time to live has not ended, and holds of ids. */
   readonly bufferedMessages: number;
   /** Signals, messages, offers, subscriptions and moves that another partition has not answered, and the schedules of a draining cluster. */
   readonly deliveries: number;
@@ -48,7 +48,7 @@ export class MessagesLeft {
     const leaving = fleet.list && entryOf(fleet.list, clusterIdOf(this.#config))?.state === 'draining' ? schedules.size : 0;
     const unanswered = ids.reduce((sum, id) => sum + subscriptions.unanswered(id), messageSubscriptions.offeredAbroad);
     return {
-      bufferedMessages: messages.table.size,
+      bufferedMessages: messages.table.size + this.#state.runIds.table.size,
       deliveries:
         signals.table.size + messageDeliveries.table.size + fleetDeliveries.pending.total + unanswered + moves.openCount + leaving,
       requestIds: requests.creates.size + requests.table.size + this.#state.enqueueRequests.table.size,

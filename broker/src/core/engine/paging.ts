@@ -1,7 +1,6 @@
 /** Foresees what is needed of the rows that are paged out, so that few reads bring it. No result depends on this. */
 import type { AnyRecord } from '../protocol/record.ts';
 import type { Value } from '../protocol/value-types.ts';
-import { messageOf } from './enqueue/held-ids.ts';
 import { isInSequence } from './state/creations.ts';
 import type { MissingRows, TableKeys } from './state/residency.ts';
 import type { State } from './state/state.ts';
@@ -16,8 +15,12 @@ export function missingRowsOf(state: State, records: readonly AnyRecord[]): Miss
 }
 
 /** Returns the first `max` paged-out rows of each table that are due. They become commands only when they are in memory. */
-export function missingDueRows({ timers, jobs, messages, lastingRequests }: State, nowMs: number, max: number): MissingRows | undefined {
-  const rows = [timers.paged, jobs.pagedDelays, messages.paged, lastingRequests.paged]
+export function missingDueRows(
+  { timers, jobs, messages, runIds, lastingRequests }: State,
+  nowMs: number,
+  max: number,
+): MissingRows | undefined {
+  const rows = [timers.paged, jobs.pagedDelays, messages.paged, runIds.paged, lastingRequests.paged]
     .filter(({ dates }) => dates.firstRank <= nowMs)
     .map(({ table, dates }) => ({ table: table.id, keys: dates.range(Number.NEGATIVE_INFINITY, nowMs, max) }));
   return rows.length === 0 ? undefined : { keys: [], queues: [], rows };
@@ -60,8 +63,8 @@ class Needs {
   #named(record: AnyRecord): void {
     const { messages, creations, messageSubscriptions: subscriptions } = this.#state;
     if (record.valueType === 'MESSAGE' && record.intent === 'PUBLISH') this.#all(subscriptions.paged, subscriptions.pagedFor(record.value));
-    else if (record.valueType === 'MESSAGE') this.#row(messages.paged, record.key);
-    else if (record.valueType === 'MESSAGE_BATCH') for (const key of record.value.messageKeys) this.#row(messages.paged, key);
+    else if (record.valueType === 'MESSAGE' || record.valueType === 'RUN_ID') this.#buffered(record.key);
+    else if (record.valueType === 'MESSAGE_BATCH') for (const key of record.value.messageKeys) this.#buffered(key);
     else if (record.valueType === 'MESSAGE_SUBSCRIPTION') {
       this.#row(messages.paged, record.value.messageKey);
       this.#row(subscriptions.paged, record.key);
@@ -100,9 +103,12 @@ class Needs {
     if (!this.#row(incidents.paged, key)) this.#instance(incidents.get(key)?.value.processInstanceKey ?? -1);
   }
 
-  #heldId(creation: Value<'PROCESS_INSTANCE_CREATION'>): void {
-    const { messages } = this.#state;
-    if (messages.paged.size > 0) this.#all(messages.paged, messages.pagedWithId(messageOf(creation, 0)));
+  #buffered(key: number): void {
+    if (!this.#row(this.#state.messages.paged, key)) this.#row(this.#state.runIds.paged, key);
+  }
+
+  #heldId({ tenantId, businessId, enqueued: { idScope } }: Value<'PROCESS_INSTANCE_CREATION'>): void {
+    for (const key of this.#state.runIds.pagedWith({ tenantId, idScope, businessId })) this.#buffered(key);
   }
 
   /** Returns whether the row is paged out. */

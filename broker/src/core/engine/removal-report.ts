@@ -42,7 +42,7 @@ export function removalReport(state: State, partition: number): RemovalReport {
   const { open } = state.removal;
   return {
     instances: instanceCount(state),
-    messages: state.messages.table.size,
+    messages: state.messages.table.size + state.runIds.table.size,
     failedRuns: state.failedRuns.totals.count,
     isSettled: open !== undefined && isSettled(state, open),
     isClosed: open?.isClosed === true,

@@ -3,6 +3,7 @@
  * exists is told as if it had just been created.
  */
 
+import { messageOfHold } from '../protocol/legacy-holds.ts';
 import { FIRST_LEVEL } from '../protocol/levels.ts';
 import type { AnyRecord } from '../protocol/record.ts';
 import { type Intent, type Value, type ValueTypeName, valueTypes } from '../protocol/value-types.ts';
@@ -13,6 +14,7 @@ import type { PageRow } from './state/instance-pages.ts';
 import { isDelayed, type JobRow, type UserTaskRow } from './state/jobs.ts';
 import type { EntryRow } from './state/journals.ts';
 import { expandRow } from './state/plain-runs.ts';
+import type { HoldRow } from './state/run-ids.ts';
 import type { State } from './state/state.ts';
 import { completeRow } from './state/stored-rows.ts';
 import type { SuspensionRow } from './state/suspensions.ts';
@@ -98,6 +100,7 @@ const ROW_EVENTS = new Map<number, readonly [ValueTypeName, string]>([
 
 /** Returns the event of a row that is paged out, if it has one. It belongs behind {@link instanceRecords}. */
 export function rowRecords({ table, key, row }: TableRow, moment: Moment): Records {
+  if (table === TABLES['run-ids']) return holdRecords([[Number(key), row as HoldRow]], moment);
   const [valueType, intent = ''] = ROW_EVENTS.get(table) ?? [];
   if (valueType === undefined) return [];
   return events([[Number(key), row as Pick<Told, 'value'>]], ({ value }, own) => ({ ...moment, key: own, valueType, intent, value }));
@@ -126,6 +129,7 @@ export function instanceRecords(state: State, moment: Moment, pagedItems: Readon
     tell(state.incidents.table.entries(), 'INCIDENT', 'CREATED', valueOfRow),
     tell(state.timers.table.entries(), 'TIMER', 'CREATED', valueOfRow),
     tell(state.messages.table.entries(), 'MESSAGE', 'PUBLISHED', valueOfRow),
+    holdRecords(state.runIds.table.entries(), moment),
     tell(state.messageSubscriptions.table.entries(), 'MESSAGE_SUBSCRIPTION', 'CREATED', valueOfRow),
     tell(state.processMessageSubscriptions.table.entries(), 'PROCESS_MESSAGE_SUBSCRIPTION', 'CREATED', valueOfRow),
     tell(state.messageStarts.table.entries(), 'MESSAGE_START_EVENT_SUBSCRIPTION', 'CREATED', valueOfRow),
@@ -157,6 +161,10 @@ export function arrivedRecords(arrived: Moment & { readonly value: Value<'INSTAN
     tell(keyed(rows.signals), 'SIGNAL_SUBSCRIPTION', 'CREATED', valueOfRow),
     tell(keyed(rows.conditions), 'CONDITIONAL_SUBSCRIPTION', 'CREATED', valueOfRow),
   ]);
+}
+
+function holdRecords(rows: Iterable<readonly [number, HoldRow]>, moment: Moment): Records {
+  return tellAt(moment)(rows, 'MESSAGE', 'PUBLISHED', ({ value }) => messageOfHold(value));
 }
 
 function suspensionsOf({ suspensions }: State, ofInstances: boolean): readonly (readonly [number, SuspensionRow])[] {

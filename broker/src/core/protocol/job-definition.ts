@@ -56,18 +56,6 @@ export function namesOfRun(businessId: string): { readonly id: string; readonly 
     : { id: businessId, sequence: '' };
 }
 
-const HELD_ID_PREFIX = 'millrace:id:';
-
-/** The name of the messages that hold the ids of the jobs of a process; see `engine/enqueue/held-ids.ts`. */
-export function heldIdName(processId: string): string {
-  return HELD_ID_PREFIX + processId;
-}
-
-/** Whether a message holds the id of a job. */
-export function isHeldId({ name }: { readonly name: string }): boolean {
-  return name.startsWith(HELD_ID_PREFIX);
-}
-
 /** The file of the definition. Deployments compare its bytes, so it never changes. */
 export function jobResource(type: string): { readonly resourceName: string; readonly resource: Uint8Array } {
   const id = jobProcessId(type);

@@ -43,6 +43,7 @@ import {
   processInstanceResult,
 } from './values/process-instance.ts';
 import { run } from './values/run.ts';
+import { runId } from './values/run-id.ts';
 import { schedule, scheduleList } from './values/schedule.ts';
 import { fullQueue, heldCommand, instanceSuspension, suspension } from './values/suspension.ts';
 import { timeline } from './values/timeline.ts';
@@ -121,6 +122,7 @@ export const valueTypes = {
   LINKED_CLUSTER: linkedCluster,
   FLEET_DELIVERY: fleetDelivery,
   REQUEST_BATCH: requestBatch,
+  RUN_ID: runId,
   LASTING_REQUEST: lastingRequest,
   TIMELINE: timeline,
   JOURNAL: journal,

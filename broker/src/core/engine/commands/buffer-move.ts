@@ -1,17 +1,18 @@
 /**
- * Moves the buffered messages of a draining cluster to the owners of their correlation keys. A message stays in the buffer, for
+ * Moves the buffered messages and the holds of a draining cluster to the owners of their texts. A message stays in the buffer, for
  * no process, until the owner has it. So one of the two clusters always refuses its id.
  */
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { LEAVING } from '../../protocol/values/message.ts';
+import { moveHold } from '../enqueue/holds.ts';
 import { isDraining, processesStartedBy } from '../lifecycle/claims.ts';
 import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
-import { offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
+import { expireMessage, offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import { PIECES } from '../state/counter-pieces.ts';
-import { groupOf, LEAVING, type MessageRow } from '../state/messages.ts';
-import { expireMessage } from './message.ts';
+import { groupOf, type MessageRow } from '../state/messages.ts';
 
 /** Most messages that one command looks at. */
 const SEEN_MAX = 10_000;
@@ -21,40 +22,50 @@ const DELIVERIES_MAX = 1_000;
 /** Sends some messages. The caller repeats it until it is rejected with NOT_FOUND. */
 export function moveBuffer(p: Processing): Rejection | undefined {
   if (!isDraining(p)) return rejection('INVALID_STATE', 'Expected to move the messages of a draining cluster, but it is not draining');
-  const { messages, messageSubscriptions, fleetDeliveries } = p.state;
+  const { messageSubscriptions } = p.state;
   // An element may still refuse an offer, and then another one gets the message.
   const offered = new Set(messageSubscriptions.offers.keys().map((key) => messageSubscriptions.get(key)?.value.messageKey));
   let isBusy = false;
   for (const group of movableGroups(p)) {
     isBusy = true;
-    if (fleetDeliveries.pending.total >= DELIVERIES_MAX || !p.hasRoom) break;
-    for (const key of group) {
-      const row = messages.get(key);
-      if (row === undefined || offered.has(key) || fleetDeliveries.pending.total >= DELIVERIES_MAX || !p.hasRoom) break;
-      // It is only for subscriptions of this partition.
-      if (row.value.timeToLive <= 0) break;
-      if (row.value.onlyProcessId !== LEAVING) send(p, key, row);
-      // It has come from another partition, which gets the acknowledgement.
-      else if (fleetDeliveries.pending.total === 0) expireMessage(p, key);
-    }
+    if (!hasRoom(p)) break;
+    for (const key of group) if (offered.has(key) || !hasRoom(p) || !move(p, key)) break;
   }
   if (!isBusy) return rejection('NOT_FOUND', 'Expected buffered messages that can move, but there are none');
   p.answer(p.emit('FLEET_DELIVERY', 'BUFFER_MOVING', -1, {}));
   return undefined;
 }
 
+function hasRoom(p: Processing): boolean {
+  return p.state.fleetDeliveries.pending.total < DELIVERIES_MAX && p.hasRoom;
+}
+
+/** Returns whether the next one of its group may follow. */
+function move(p: Processing, key: number): boolean {
+  const hold = p.state.runIds.table.get(key)?.value;
+  if (hold !== undefined) moveHold(p, key, hold);
+  const row = p.state.messages.get(key);
+  // Without a time to live, it is only for subscriptions of this partition.
+  if (row === undefined || row.value.timeToLive <= 0) return false;
+  if (row.value.onlyProcessId !== LEAVING) send(p, key, row);
+  // It has come from another partition, which gets the acknowledgement.
+  else if (p.state.fleetDeliveries.pending.total === 0) expireMessage(p, key);
+  return true;
+}
+
 /** Yields the keys of messages with one name and correlation key in their order. Those that wait for a start lock stay with it. */
 function* movableGroups(p: Processing): Iterable<Iterable<number>> {
-  const { messages, messageStarts } = p.state;
+  const { buffered, messages, messageStarts } = p.state;
   const groups = new Set<string>();
   let seen = 0;
   for (let piece = 0; piece < PIECES; piece++) {
-    const keys = messages.table.countersOf(piece);
+    const keys = buffered.table.countersOf(piece);
     for (const [index, key] of keys.entries()) {
       if (seen++ >= SEEN_MAX) return;
-      messages.paged.requireFrom(keys, index);
-      const value = messages.get(key)?.value;
-      if (value === undefined || groups.has(groupOf(value))) continue;
+      buffered.requireFrom(keys, index);
+      const value = buffered.table.get(key)?.value;
+      if (value !== undefined && 'businessId' in value && decides(p, value.businessId)) yield [key];
+      if (value === undefined || 'businessId' in value || groups.has(groupOf(value))) continue;
       groups.add(groupOf(value));
       const isLocked = processesStartedBy(p, value).some((id) => messageStarts.isLocked(value.tenantId, id, value.correlationKey));
       if (!isLocked && decides(p, value.correlationKey)) yield messages.alike(value);

@@ -6,6 +6,7 @@ import { compileLookup } from '../../protocol/compile-lookup.ts';
 import { type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
 import type { ValueTypeName } from '../../protocol/value-types.ts';
 import { failedRunCommands } from '../enqueue/failed-runs.ts';
+import { runIdCommands } from '../enqueue/holds.ts';
 import { lastingRequestCommands } from '../enqueue/lasting-requests.ts';
 import { instanceWatchCommands } from '../enqueue/watches.ts';
 import { keyLookupCommands } from '../move/old-keys.ts';
@@ -120,6 +121,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   LINKED_CLUSTER: linkedClusterCommands,
   FLEET_DELIVERY: fleetDeliveryCommands,
   REQUEST_BATCH: requestBatchCommands,
+  RUN_ID: runIdCommands,
   LASTING_REQUEST: lastingRequestCommands,
   TIMELINE: timelineCommands,
   JOB_LIMIT: jobLimitCommands,

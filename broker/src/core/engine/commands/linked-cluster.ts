@@ -1,10 +1,11 @@
 /** Processors of LINKED_CLUSTER and FLEET_DELIVERY. Each delivery may come twice or late. */
-import { isHeldId } from '../../protocol/job-definition.ts';
+
 import { counterOfKey } from '../../protocol/key.ts';
+import { holdOfDelivery } from '../../protocol/legacy-holds.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { ownerOf } from '../../protocol/text-owner.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
-import { changeHold, namesLatest } from '../enqueue/held-ids.ts';
+import { changeHold, receiveHold } from '../enqueue/holds.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import { startElsewhere, startInCluster, takesStart } from '../lifecycle/event-starts.ts';
 import {
@@ -17,13 +18,13 @@ import {
   stopAsking,
 } from '../lifecycle/fleet-deliveries.ts';
 import { continueWith } from '../lifecycle/linked-clusters.ts';
-import { handOverNext } from '../lifecycle/messages.ts';
+import { expireMessage, handOverNext } from '../lifecycle/messages.ts';
 import { isOfPairing } from '../lifecycle/pairing.ts';
 import { takesHere } from '../lifecycle/places.ts';
 import { decides, partitionOf } from '../lifecycle/routing.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
 import { bufferMoved, moveBuffer } from './buffer-move.ts';
-import { bufferMessage, expireMessage } from './message.ts';
+import { bufferMessage } from './message.ts';
 
 type Delivery = Value<'FLEET_DELIVERY'>;
 
@@ -119,12 +120,14 @@ function arrive(p: Processing, delivery: Delivery): void {
   const message = valueTypes.MESSAGE.codec.complete(draft);
   if (delivery.isFree)
     return takesHere(p, correlationKey) ? void bufferMessage(p, message) : dispatchMessage(p, { ...delivery, asked: [] });
-  if (!isMoved && (isHeldId(message) ? changeHold(p, message) : p.state.messages.hasId(message))) return;
+  const hold = holdOfDelivery(delivery);
+  if (!isMoved && (hold === undefined ? p.state.messages.hasId(message) : changeHold(p, hold))) return;
   const ownId = clusterIdOf(p.config);
   const era = p.state.fleet.list?.era ?? 0;
   const asked = { ...delivery, era, asked: [...(era === delivery.era ? delivery.asked : []), ownId] };
   if (!p.state.messageStarts.isLocked(tenantId, onlyProcessId, correlationKey) && nextClusterOf(p, asked) !== ownId)
     dispatchMessage(p, asked);
+  else if (hold !== undefined) receiveHold(p, hold, isMoved);
   else if (isMoved) bufferMoved(p, message);
-  else if (!namesLatest(message)) bufferMessage(p, message);
+  else bufferMessage(p, message);
 }

@@ -7,11 +7,10 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import { refuseCreate } from '../fleet/membership.ts';
 import { answerRepeat, answerStartedInstance, notCorrelatedText } from '../lifecycle/answers.ts';
 import { hasStartLock, isDraining, processesStartedBy, refuseMessage, refuseOtherPlace, startsHere } from '../lifecycle/claims.ts';
-import { offerToStartEvents, offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
+import { expireMessage, offerToStartEvents, offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
 import { redirectMessage } from '../lifecycle/routing.ts';
 import type { Processing, Processors } from '../processing.ts';
 import { refuseForFullQueue } from '../suspension/full-queues.ts';
-import { expireMessage } from './message.ts';
 
 export const messageCorrelationCommands: Processors<'MESSAGE_CORRELATION'> = { CORRELATE: correlate };
 

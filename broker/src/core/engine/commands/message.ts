@@ -1,13 +1,15 @@
 /** Processors of MESSAGE and MESSAGE_BATCH: publish messages and end their buffering. */
 
-import { isHeldId } from '../../protocol/job-definition.ts';
 import { counterOfKey } from '../../protocol/key.ts';
+import { holdOfMessage, isHeldId } from '../../protocol/legacy-holds.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { LEAVING } from '../../protocol/values/message.ts';
 import { answerRepeat } from '../lifecycle/answers.ts';
 import { refuseMessage } from '../lifecycle/claims.ts';
 import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
 import {
+  expireMessage,
   expireUnlessAwaited,
   offerToStartEvents,
   offerToSubscriptions,
@@ -18,7 +20,6 @@ import {
 import { takesHere } from '../lifecycle/places.ts';
 import { decides, forward, redirectMessage } from '../lifecycle/routing.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
-import { LEAVING } from '../state/messages.ts';
 import { refuseForFullQueue } from '../suspension/full-queues.ts';
 
 /** Longest time for which a message without a time to live waits for its turn, in milliseconds. */
@@ -53,7 +54,9 @@ function publish(p: Processing, command: RecordOf<'MESSAGE'>): Rejection | undef
   }
   const elsewhere = redirectMessage(p, value.correlationKey);
   if (elsewhere !== undefined) return elsewhere;
-  if (p.state.messages.hasId(value)) {
+  // A message in the form of a hold would be migrated, and take the id from its run.
+  const hold = holdOfMessage(value);
+  if (p.state.messages.hasId(value) || (hold !== undefined && p.state.runIds.keyOf(hold) >= 0)) {
     return rejection(
       'ALREADY_EXISTS',
       `Expected to publish a new message with id '${value.messageId}', but a message with that id was already published`,
@@ -125,10 +128,4 @@ function expire(p: Processing, command: RecordOf<'MESSAGE'>): Rejection | undefi
     return rejection('NOT_FOUND', `Expected to expire message ${command.key}, but no such message was found`);
   expireMessage(p, command.key);
   return undefined;
-}
-
-/** Ends the buffering of a message, if it still exists. */
-export function expireMessage(p: Processing, key: number): void {
-  const row = p.state.messages.get(key);
-  if (row !== undefined) p.emit('MESSAGE', 'EXPIRED', key, row.value);
 }

@@ -160,14 +160,14 @@ describe('an id', () => {
     // No step has removed it yet.
     cluster.nowMs += HOUR_MS;
     expect(cluster.enqueue({}, id).repeated).toBe(false);
-    expect(cluster.engines[0]?.state.messages.heldIds.total).toBe(1);
+    expect(cluster.engines[0]?.state.runIds.use.total).toBe(1);
   });
 
   test('is free at the end without keepId, and a repeated request is no second call', () => {
     const cluster = new Jobs();
     const first = cluster.enqueue({ keepIdMs: 0 }, { ...id, requestId: 'r' });
     cluster.finish();
-    expect(cluster.engines[0]?.state.messages.heldIds.total).toBe(0);
+    expect(cluster.engines[0]?.state.runIds.use.total).toBe(0);
     expect(cluster.enqueue({ keepIdMs: 0 }, { ...id, requestId: 'r' })).toEqual(first);
     expect(cluster.enqueue({}, id).repeated).toBe(false);
   });
@@ -207,7 +207,7 @@ describe('an id', () => {
       const repeats = runs.map(({ key }) => ({ key, repeated: true }));
       this.nowMs += 48 * HOUR_MS;
       this.pass(2);
-      expect(this.engine(clusterId, partitionId).state.messages.heldIds.total).toBeGreaterThan(0);
+      expect(this.engine(clusterId, partitionId).state.runIds.use.total).toBeGreaterThan(0);
       expect(this.enqueueAll(clusterId, partitionId)).toEqual(repeats);
       for (const key of this.keysIn('jobs')) this.to(key, 'JOB', 'COMPLETE');
       this.pass(2);
@@ -326,7 +326,7 @@ test('a tenant that has used up the ids leaves the others a share', () => {
     ['north', 10_000],
   ] as const) {
     cluster.deployType('mail', tenantId);
-    cluster.engines[0]?.state.messages.heldIds.add(tenantId, max - 1);
+    cluster.engines[0]?.state.runIds.use.add(tenantId, max - 1);
     expect(cluster.enqueue({}, { tenantId, businessId: 'last' }).repeated).toBe(false);
     expect(() => cluster.enqueue({}, { tenantId, businessId: 'more' })).toThrow('at most 10000000 ids');
   }

@@ -79,7 +79,7 @@ export function start(p: Processing, value: Creation, isBlocked: boolean): Comma
   const sharedKey = sharedKeyOf(p, value);
   const holdsId =
     id !== '' && sharedKey === undefined && decides(p, id) && (options.debounceMs === 0 || options.latestWins || holdsDebounced(p, value));
-  if ((holdsId || options.inSequence.id !== '') && !p.state.messages.heldIds.hasRoom(HELD_IDS, value.tenantId, 1))
+  if ((holdsId || options.inSequence.id !== '') && !p.state.runIds.use.hasRoom(HELD_IDS, value.tenantId, 1))
     return rejection(
       'INVALID_STATE',
       `Expected at most ${HELD_IDS.sharedMax} ids of jobs in partition ${p.config.partitionId}, but there would be more: use a shorter keepId, or add partitions`,

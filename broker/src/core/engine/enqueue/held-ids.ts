@@ -1,28 +1,21 @@
-/**
- * Holds the ids of enqueued jobs. A held id is a buffered message with a reserved name, whose correlation key is the id. So it expires,
- * follows a change of the routing, leaves a draining cluster, and is reported in a fleet, as any message with an id.
- */
-
-import { heldIdName, isHeldId } from '../../protocol/job-definition.ts';
-import { counterOfKey, partitionOfKey } from '../../protocol/key.ts';
+/** When runs take, share, keep and free their ids and sequences. */
+import { counterOfKey } from '../../protocol/key.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import { ownerOf } from '../../protocol/text-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { jobOptions } from '../../protocol/values/job-options.ts';
-import { message } from '../../protocol/values/message.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
+import { type Hold, idHold } from '../../protocol/values/run-id.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import { sharedList } from '../lifecycle/claims.ts';
-import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import { type BusinessId, isInSequence } from '../state/creations.ts';
-import { LEAVING } from '../state/messages.ts';
 import { notesRequest, REQUEST_KEPT_MS } from '../state/requests.ts';
+import { changeHold, sendToHold, sendToOwner, writeHold } from './holds.ts';
 import { isUndoing, openRun } from './open-run.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
-type Message = Value<'MESSAGE'>;
 
 /** The ids that one partition holds: those of running jobs, and those that are kept after the end. */
 export const HELD_IDS: SharedLimit = { sharedMax: 10_000_000, tenantShare: 10_000, totalMax: 12_500_000 };
@@ -30,52 +23,25 @@ export const HELD_IDS: SharedLimit = { sharedMax: 10_000_000, tenantShare: 10_00
 /** An id is held for so long after the delay, in case the end of its run is lost with a cluster. Milliseconds. */
 const RUNNING_MS_MAX = 366 * 24 * 3_600_000;
 
-/** Name and correlation key say which id is held, so all have the same message id. */
-const MESSAGE_ID = 'id';
-
-/** Stands first among the takers of a hold that notes a latest run, but no request. The id of a request has a line feed. */
-const NO_REQUEST = '-';
-
-export interface Holder {
-  /** The key with which the run began that took the id. */
-  readonly runKey: bigint;
-  /** The same for the newest of the runs that share the hold. */
-  readonly latestKey: bigint;
-  /** The request that took the id, if the id notes it. */
-  readonly requestId: string | undefined;
-}
-
 /** Undefined: the id of the command is free. */
-export function holderOf(p: Processing, creation: Creation): Holder | undefined {
-  const held = p.state.messages.get(p.state.messages.keyOfId(messageOf(creation, 0)) ?? -1)?.value;
-  const digits = held !== undefined && held.deadline > p.nowMs ? /^\{"key":"(\d{1,19})"\}$/.exec(held.variables)?.[1] : undefined;
-  if (held === undefined || digits === undefined) return undefined;
-  const [runKey, [requestId]] = [BigInt.asIntN(64, BigInt(digits)), held.processIds];
-  return { runKey, latestKey: latestOf(held) ?? runKey, requestId: requestId === NO_REQUEST ? undefined : requestId };
-}
-
-function latestOf({ processIds: [, digits = ''] }: Message): bigint | undefined {
-  return /^\d{1,19}$/.test(digits) ? BigInt.asIntN(64, BigInt(digits)) : undefined;
-}
-
-/** Whether a message is that of {@link shareHold}. It takes no id that is free. */
-export function namesLatest(message: Message): boolean {
-  return isHeldId(message) && latestOf(message) !== undefined;
+export function holderOf(p: Processing, creation: Creation): Hold | undefined {
+  const held = p.state.runIds.get(p.state.runIds.keyOf(holdOf(creation, 0)));
+  return held !== undefined && held.deadline > p.nowMs ? held : undefined;
 }
 
 /** Tells the hold in `runKey`, wherever it is, of a further run that shares it. */
 export function shareHold(p: Processing, creation: Creation, latestKey: bigint): void {
-  sendToHold(p, { ...messageOf(creation, RUNNING_MS_MAX), processIds: [NO_REQUEST, String(latestKey)] });
+  sendToHold(p, { ...holdOf(creation, 0), latestKey });
 }
 
-/** Takes the id of a new run. No process gets this message, so its list of takers can hold the request: see {@link notesRequest}. */
+/** Takes the id of a new run. */
 export function holdId(p: Processing, creation: Creation, timeToLive = runningMsOf(p, creation)): void {
-  const requestIds = notesRequest(creation, p.state.partition.level) ? [creation.requestId] : [];
-  const held = messageOf(creation, timeToLive);
-  const expired = p.state.messages.keyOfId(held);
-  if (expired !== undefined && (creation.enqueued.ifExists !== 'KEEP' || creation.enqueued.debounceMs > 0)) keepRequest(p, creation);
-  if (expired !== undefined) p.emitWhole('MESSAGE', 'EXPIRED', expired, held);
-  p.emitWhole('MESSAGE', 'PUBLISHED', p.nextKey(), { ...held, processIds: requestIds, deadline: p.nowMs + held.timeToLive });
+  const requestId = notesRequest(creation, p.state.partition.level) ? creation.requestId : '';
+  const held = holdOf(creation, timeToLive);
+  const expired = p.state.runIds.keyOf(held);
+  if (expired >= 0 && (creation.enqueued.ifExists !== 'KEEP' || creation.enqueued.debounceMs > 0)) keepRequest(p, creation);
+  if (expired >= 0) writeHold(p, 'RELEASED', expired, held);
+  writeHold(p, 'HELD', p.nextKey(), { ...held, requestId, deadline: p.nowMs + timeToLive });
 }
 
 function runningMsOf(p: Processing, { enqueued }: Creation): number {
@@ -93,22 +59,16 @@ export function holdIdInSequence(p: Processing, created: Creation): void {
   const id = idInSequence(created);
   if (decides(p, id.businessId) && holderOf(p, created) !== undefined) return holdId(p, id);
   holdId(p, id, REQUEST_KEPT_MS);
-  sendToOwner(p, messageOf(id, runningMsOf(p, id)), true);
+  sendToOwner(p, holdOf(id, runningMsOf(p, id)), true);
 }
 
 function keepIdInSequence(p: Processing, creation: Creation, isFreed: boolean): void {
-  const kept = messageOf(idInSequence(creation), isFreed ? 0 : creation.enqueued.keepIdMs);
+  const kept = holdOf(idInSequence(creation), isFreed ? 0 : creation.enqueued.keepIdMs);
   const [list, isDecided] = [sharedList(p), decides(p, creation.businessId)];
   if (isDecided && (list === undefined || ownerOf(list, creation.businessId) === clusterIdOf(p.config))) return sendToHold(p, kept);
   changeHold(p, isDecided ? kept : { ...kept, timeToLive: Math.min(kept.timeToLive, REQUEST_KEPT_MS) });
   // A former owner is asked only while it has rows from before the change.
   sendToOwner(p, kept, false);
-}
-
-function sendToOwner(p: Processing, { name, correlationKey, messageId, timeToLive, variables, tenantId }: Message, isMoved: boolean): void {
-  const { era = 0, clusters = [] } = p.state.fleet.list ?? {};
-  const asked = clusters.map(({ id }) => id);
-  dispatchMessage(p, { name, correlationKey, messageId, timeToLive, variables, tenantId, isMoved, era, asked });
 }
 
 /** Must be called before an instance ends. Its id stays taken for `keepIdMs`, wherever it is held, unless it `isFreed` or debounced. */
@@ -122,7 +82,7 @@ export function keepId(p: Processing, processInstanceKey: number, isFreed = fals
   if (isFreed || debounceMs > 0) return freeId(p, row.value);
   // A later call may have shortened the time for which the id was to note the request of the first.
   if (latestWins && keepIdMs < REQUEST_KEPT_MS) keepOwnRequest(p, row.value);
-  sendToHold(p, messageOf(row.value, keepIdMs));
+  sendToHold(p, holdOf(row.value, keepIdMs));
 }
 
 /** Whether a run of this partition, other than `exceptKey`, still needs the hold in `runKey`. */
@@ -139,7 +99,7 @@ export function isShared(p: Processing, creation: Creation, exceptKey = -1): boo
 /** Frees the id of a creation, wherever it is held, unless another run than that of its `runKey` has it. */
 export function freeId(p: Processing, creation: Creation): void {
   keepOwnRequest(p, creation);
-  sendToHold(p, messageOf(creation, 0));
+  sendToHold(p, holdOf(creation, 0));
 }
 
 function keepOwnRequest(p: Processing, creation: Creation): void {
@@ -149,7 +109,7 @@ function keepOwnRequest(p: Processing, creation: Creation): void {
 /** An id that ends early cannot tell a repeat of its request any more, so that gets the row which {@link notesRequest} has saved. */
 function keepRequest(p: Processing, creation: Creation): void {
   const holder = holderOf(p, creation);
-  if (holder?.requestId === undefined) return;
+  if (holder === undefined || holder.requestId === '') return;
   const { runKey, requestId } = holder;
   p.emit('PROCESS_INSTANCE_CREATION', 'JOINED', p.nextKey(), {
     ...creationWith(creation, runKey),
@@ -168,32 +128,6 @@ export function creationWith({ tenantId, bpmnProcessId, businessId }: BusinessId
   });
 }
 
-function sendToHold(p: Processing, kept: Message): void {
-  if (decides(p, kept.correlationKey) && changeHold(p, kept)) return;
-  const { name, correlationKey, messageId, timeToLive, variables, tenantId, processIds } = kept;
-  dispatchMessage(p, { name, correlationKey, messageId, timeToLive, variables, tenantId, processIds });
-}
-
-/** Gives a hold the latest run of `kept`, or else its time to live, unless another run has the id. Returns false if it is not held here. */
-export function changeHold(p: Processing, kept: Message): boolean {
-  const key = isHeldId(kept) ? p.state.messages.keyOfId(kept) : undefined;
-  const held = p.state.messages.get(key ?? -1)?.value;
-  if (key === undefined || held === undefined || held.onlyProcessId === LEAVING) return false;
-  if (held.variables !== kept.variables) return true;
-  const [latest, known = -1n] = [latestOf(kept), latestOf(held)];
-  // Deliveries can overtake each other.
-  if (latest !== undefined && latest < known && partitionOfKey(latest) === partitionOfKey(known)) return true;
-  // It keeps its key, because the search for held texts looks at each key once.
-  if (latest !== undefined)
-    p.emitWhole('MESSAGE', 'PUBLISHED', key, { ...held, processIds: [held.processIds[0] ?? NO_REQUEST, String(latest)] });
-  else if (kept.timeToLive > 0) p.emitWhole('MESSAGE', 'PUBLISHED', key, { ...held, deadline: p.nowMs + kept.timeToLive });
-  else p.emitWhole('MESSAGE', 'EXPIRED', key, held);
-  return true;
-}
-
-/** The message that holds the id of a creation. */
-export function messageOf({ tenantId, businessId, enqueued }: Creation, timeToLive: number): Message {
-  const variables = `{"key":"${enqueued.runKey}"}`;
-  const name = heldIdName(enqueued.idScope);
-  return message.codec.complete({ tenantId, name, correlationKey: businessId, messageId: MESSAGE_ID, timeToLive, variables });
+function holdOf({ tenantId, businessId, enqueued: { idScope, runKey } }: Creation, timeToLive: number): Hold {
+  return idHold.complete({ tenantId, idScope, businessId, runKey, latestKey: runKey, timeToLive });
 }

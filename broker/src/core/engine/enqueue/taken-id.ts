@@ -1,15 +1,17 @@
 /** What ENQUEUE does about the runs that have its id or its sequence. */
+
 import { LINES_LEVEL, namesOfRun } from '../../protocol/job-definition.ts';
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { isUntried } from '../../protocol/values/job.ts';
+import type { Hold } from '../../protocol/values/run-id.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
 import { endRun } from '../lifecycle/run-end.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
 import { isBlocked, isDelayed, type JobRow } from '../state/jobs.ts';
-import { type Holder, holderOf } from './held-ids.ts';
+import { holderOf } from './held-ids.ts';
 import { frozenOfLine, isAway, joinsAway, lineOfId } from './lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
 import { hasStayed } from './referrals.ts';
@@ -24,7 +26,7 @@ export type Admission = 'answered' | 'free' | 'blocked' | 'replacing' | Rejectio
 export function admit(p: Processing, value: Creation): Admission {
   const { debounceMs, ifExists, latestWins } = value.enqueued;
   const holder = holderOf(p, value);
-  if (holder?.requestId === value.requestId) {
+  if (value.requestId !== '' && holder?.requestId === value.requestId) {
     p.answer(
       p.compose('PROCESS_INSTANCE_CREATION', 'CREATED', -1, {
         ...joined(value, holder.runKey),
@@ -63,7 +65,7 @@ function keep(p: Processing, value: Creation, runKey: bigint, running: number | 
 }
 
 /** Whether a debounced run with the id may be on another partition, or on its way there. */
-function isOutOfReach(p: Processing, value: Creation, holder: Holder | undefined): boolean {
+function isOutOfReach(p: Processing, value: Creation, holder: Hold | undefined): boolean {
   if (p.state.partition.level < LINES_LEVEL) return false;
   if (p.state.creations.runningWith(value).length > 0) return isAway(p, value) && frozenOfLine(p, value) !== undefined;
   return holder !== undefined && !hasStayed(p, holder.latestKey);

@@ -193,6 +193,11 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   FORWARDED_COMMAND: {},
   LINKED_CLUSTER: linkedClusterEvents,
   FLEET_DELIVERY: fleetDeliveryEvents,
+  RUN_ID: {
+    HELD: (state, { key, value }) => state.runIds.put(key, value.hold),
+    RELEASED: (state, { key }) => state.runIds.delete(key),
+    MIGRATED: (state, { value }) => state.runIds.migrate(value.keys),
+  },
   LASTING_REQUEST: {
     REMEMBERED: (state, { key, value }) => state.lastingRequests.table.put(key, value.answer),
     FORGOTTEN: (state, { value }) => state.lastingRequests.forget(value.keys),

@@ -15,7 +15,7 @@ export const linkedClusterEvents: Appliers<'LINKED_CLUSTER'> = {
 export const fleetDeliveryEvents: Appliers<'FLEET_DELIVERY'> = {
   QUEUED(state, { key, value }) {
     state.fleetDeliveries.table.put(key, { value, sent: undefined });
-    if (value.messageKey >= 0) state.messages.markLeaving(value.messageKey);
+    if (value.messageKey >= 0) for (const rows of [state.messages, state.runIds]) rows.markLeaving(value.messageKey);
   },
   BUFFER_MOVING: () => undefined,
   SENDING(state, { key, timestampMs }) {

@@ -4,14 +4,14 @@
  */
 
 import type { FleetEntry, FleetList } from '../../protocol/fleet-list.ts';
-import { isHeldId } from '../../protocol/job-definition.ts';
+import { isHeldId } from '../../protocol/legacy-holds.ts';
 import { isPlace } from '../../protocol/message-places.ts';
 import { type HashedText, HELD_HASHES_MAX, hashed, ownerOf, type TextHolders, textOfMessage } from '../../protocol/text-owner.ts';
+import { LEAVING } from '../../protocol/values/message.ts';
 import { scheduleName, scheduleText } from '../../protocol/values/schedule.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import { requestIdOf } from '../state/enqueue-requests.ts';
-import { LEAVING } from '../state/messages.ts';
-import type { PagedRows } from '../state/paged-rows.ts';
+import type { WalkedRows } from '../state/paged-rows.ts';
 import type { RequestRow } from '../state/requests.ts';
 import type { State } from '../state/state.ts';
 import type { Table } from '../state/table.ts';
@@ -80,7 +80,7 @@ export class HeldTextSearch<T extends Text = string> {
 }
 
 function* heldTexts(state: State): Generator<HeldText<Text>> {
-  const { creations, messageStarts, messages, requests, enqueueRequests, lastingRequests, schedules } = state;
+  const { creations, messageStarts, buffered, requests, enqueueRequests, lastingRequests, schedules } = state;
   // By name, because a schedule leaves its table while it moves, and may return.
   for (const { tenantId, scheduleId } of [...schedules.all()]) {
     const name = scheduleName(tenantId, scheduleId);
@@ -88,7 +88,7 @@ function* heldTexts(state: State): Generator<HeldText<Text>> {
   }
   yield* pagedTextsOf(creations.paged, ({ value, isCalled }) => (isCalled === true ? '' : value.businessId));
   yield* textsOf(messageStarts.locks, ({ correlationKey }) => correlationKey);
-  yield* pagedTextsOf(messages.paged, ({ value }) => (value.messageId === '' ? '' : textOfMessage(value)));
+  yield* pagedTextsOf(buffered, ({ value }) => ('businessId' in value ? value.businessId : value.messageId && textOfMessage(value)));
   for (const { paged } of [requests.createsByAge, requests.byAge]) yield* textsAt(paged, paged.allKeys(), textOfRequest);
   for (const name of enqueueRequests.byAge.paged.allKeys()) yield () => (enqueueRequests.table.has(name) ? requestIdOf(name) : '');
   yield* pagedTextsOf(lastingRequests.paged, ({ routedBy }) => routedBy);
@@ -114,13 +114,13 @@ function* textsOf<R extends object>(table: Table<number, R>, textOf: (row: R) =>
       };
 }
 
-function* pagedTextsOf<R extends object, T>(paged: PagedRows<number, R>, textOf: (row: R) => T): Generator<HeldText<T>> {
+function* pagedTextsOf<R extends object, T>(paged: WalkedRows<number, R>, textOf: (row: R) => T): Generator<HeldText<T>> {
   for (let piece = 0; piece < PIECES; piece++) yield* textsAt(paged, paged.table.countersOf(piece), textOf);
 }
 
 /** Where rows are paged out, each is loaded for its first look only. */
 function* textsAt<K extends number | string, R extends object, T>(
-  paged: PagedRows<K, R>,
+  paged: WalkedRows<K, R>,
   keys: readonly K[],
   textOf: (row: R) => T,
 ): Generator<HeldText<T>> {

@@ -1,5 +1,5 @@
 /**
- * After a change of the routing, each partition sends the lasting requests, messages, subscriptions and locks of all
+ * After a change of the routing, each partition sends the lasting requests, messages, holds of ids, subscriptions and locks of all
  * correlation keys that have left it to the partitions that they belong to now.
  *
  * 1. The partition offers no further messages for these keys, and waits until all earlier offers are answered.
@@ -12,12 +12,13 @@
 import { partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { messageHash, partitionOfHash } from '../../protocol/partition-of-message.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
+import { writeHold } from '../enqueue/holds.ts';
 import type { Processing } from '../processing.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
 import { type Place, STAGES } from '../state/message-transfers.ts';
 import { holdsOffer, isHeld } from './held-offers.ts';
-import { offerBuffered } from './messages.ts';
+import { expireMessage, offerBuffered } from './messages.ts';
 import { isPairingOver } from './pairing.ts';
 import { askedBefore, completeRouting } from './routing.ts';
 
@@ -33,7 +34,7 @@ const OFFER_RETRY_MS = 1_000;
 const OFFERS_REPEATED_MAX = 100;
 
 type Slice = Value<'MESSAGE_TRANSFER'>;
-type Content = Pick<Slice, 'messages' | 'subscriptions' | 'locks' | 'requests'>;
+type Content = Pick<Slice, 'messages' | 'subscriptions' | 'locks' | 'requests' | 'holds'>;
 
 /** Begins to send what belongs to other partitions now. Those that were added have nothing. */
 export function beginTransfer(p: Processing): void {
@@ -74,6 +75,7 @@ export function takeSlice(p: Processing, { partitionId, partitionCount, number, 
   p.emit('MESSAGE_TRANSFER', 'TAKEN', highest, { partitionId, partitionCount, number, lastKey, isLast });
   for (const { key, value } of content.requests) p.emit('LASTING_REQUEST', 'REMEMBERED', keyOffset + key, { answer: value });
   for (const { key, value } of content.messages) p.emitWhole('MESSAGE', 'PUBLISHED', keyOffset + key, value);
+  for (const { key, value } of content.holds) writeHold(p, 'HELD', keyOffset + key, value);
   for (const { key, value, hasHeldOffer } of content.subscriptions) {
     if (!hasHeldOffer && isPairingOver(p, value.subscriptionKey, value.pairing)) continue;
     p.emitWhole('MESSAGE_SUBSCRIPTION', 'CREATED', keyOffset + key, { ...value, variables: '{}' });
@@ -146,7 +148,7 @@ function stage(name: keyof typeof STAGES): Place {
 
 function sendSlice(p: Processing, { partitionId, partitionCount, number, from, until, partitions }: Slice): void {
   const contents = new Map<number, Writable<Content>>(
-    partitions.map((id) => [id, { messages: [], subscriptions: [], locks: [], requests: [] }]),
+    partitions.map((id) => [id, { messages: [], subscriptions: [], locks: [], requests: [], holds: [] }]),
   );
   if (partitions.length > 0)
     for (const place of leavingBetween(p, from, until)) {
@@ -163,9 +165,16 @@ function sendSlice(p: Processing, { partitionId, partitionCount, number, from, u
 type Writable<T> = { [K in keyof T]: T[K] extends readonly (infer E)[] ? E[] : T[K] };
 
 /** Adds the row at a place to what a partition gets. */
-function add(p: Processing, { table, key }: Place, to: number, { messages, subscriptions, locks, requests }: Writable<Content>): void {
+function add(
+  p: Processing,
+  { table, key }: Place,
+  to: number,
+  { messages, subscriptions, locks, requests, holds }: Writable<Content>,
+): void {
   const answer = table === STAGES.requests ? p.state.lastingRequests.table.get(key) : undefined;
   if (answer !== undefined) requests.push({ key, value: answer });
+  const hold = table === STAGES.messages ? p.state.runIds.table.get(key) : undefined;
+  if (hold !== undefined) holds.push({ key, value: hold.value });
   const message = table === STAGES.messages ? p.state.messages.get(key) : undefined;
   const row = table === STAGES.subscriptions ? p.state.messageSubscriptions.get(key) : undefined;
   if (message !== undefined)
@@ -191,10 +200,9 @@ function lockAt(p: Processing, key: number): Value<'MESSAGE_START_LOCK'> {
 
 /** Removes the row at a place, which another partition has. The lock of an instance stays with it, too. */
 function remove(p: Processing, { table, key }: Place): void {
-  const message = table === STAGES.messages ? p.state.messages.get(key) : undefined;
   const subscription = table === STAGES.subscriptions ? p.state.messageSubscriptions.get(key) : undefined;
   if (table === STAGES.requests) p.emit('LASTING_REQUEST', 'FORGOTTEN', -1, { keys: [key] });
-  if (message !== undefined) p.emit('MESSAGE', 'EXPIRED', key, message.value);
+  if (table === STAGES.messages) expireMessage(p, key);
   // It is not settled, because it has not ended.
   if (subscription !== undefined) p.emit('MESSAGE_SUBSCRIPTION', 'DELETED', key, { ...subscription.value, firstUnacknowledged: -1 });
   if (table === STAGES.locks && p.state.messageStarts.locks.get(key)?.processInstanceKey !== undefined)
@@ -220,15 +228,15 @@ function isBehind(one: Place, other: Place): boolean {
 
 /** All rows behind a place, in an order that depends on the state alone. */
 function* placesBehind(p: Processing, from: Place): Generator<Place> {
-  const { messages, messageSubscriptions, messageStarts, lastingRequests } = p.state;
-  const tables = [messages.table, messageSubscriptions.table, messageStarts.locks];
+  const { buffered, messageSubscriptions, messageStarts, lastingRequests } = p.state;
+  const tables = [buffered.table, messageSubscriptions.table, messageStarts.locks];
   for (let { table, piece, key: after } = from; table < tables.length; table++, piece = 0) {
     for (; piece < PIECES; piece++, after = -1) {
       const keys =
         (table === STAGES.requests ? lastingRequests.table : tables[table])?.countersOf(piece).filter((key) => key > after) ?? [];
       for (const [index, key] of keys.entries()) {
         if (table === STAGES.requests) lastingRequests.paged.requireFrom(keys, index);
-        if (table === STAGES.messages) messages.paged.requireFrom(keys, index);
+        if (table === STAGES.messages) buffered.requireFrom(keys, index);
         if (table === STAGES.subscriptions) messageSubscriptions.paged.requireFrom(keys, index);
         yield { table, piece, key };
       }
@@ -242,8 +250,8 @@ function hashAt(p: Processing, place: Place): number {
 }
 
 function correlationKeyAt(p: Processing, { table, key }: Place): string {
-  const { messages, messageSubscriptions, messageStarts } = p.state;
-  if (table === STAGES.messages) return messages.get(key)?.value.correlationKey ?? '';
+  const { messages, runIds, messageSubscriptions, messageStarts } = p.state;
+  if (table === STAGES.messages) return messages.get(key)?.value.correlationKey ?? runIds.get(key)?.businessId ?? '';
   if (table === STAGES.subscriptions) return messageSubscriptions.get(key)?.value.correlationKey ?? '';
   return messageStarts.locks.get(key)?.correlationKey ?? '';
 }

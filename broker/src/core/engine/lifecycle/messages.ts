@@ -284,3 +284,11 @@ export function rejectOffer(p: Processing, row: MessageSubscriptionRow): void {
   if (next !== undefined) offerBuffered(p, next);
   handOverRefused(p, row.value.messageKey, bpmnProcessId);
 }
+
+/** Ends the buffering of a message, or the hold of an id, if it still exists. */
+export function expireMessage(p: Processing, key: number): void {
+  const value = p.state.buffered.table.get(key)?.value;
+  if (value === undefined) return;
+  if ('businessId' in value) p.emit('RUN_ID', 'RELEASED', key, { hold: value });
+  else p.emit('MESSAGE', 'EXPIRED', key, value);
+}

@@ -39,6 +39,7 @@ export const MOVED_TABLES: Readonly<Record<TableName, keyof InstanceRows | 'stay
   'create-requests': 'stays',
   'enqueue-requests': 'stays',
   'lasting-requests': 'stays',
+  'run-ids': 'stays',
   erasures: 'stays',
   'failed-runs': 'stays',
   'failed-run-totals': 'stays',

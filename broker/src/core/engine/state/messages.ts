@@ -1,7 +1,7 @@
 /** Published messages while they are buffered: by name and correlation key, by id, by deadline. */
-import { isHeldId } from '../../protocol/job-definition.ts';
-import { TenantUse } from '../../protocol/shared-limit.ts';
+import { isHeldId } from '../../protocol/legacy-holds.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { LEAVING } from '../../protocol/values/message.ts';
 import { GroupIndex, groupName, OrderedGroups } from './group-index.ts';
 import { DueIndex } from './heap.ts';
 import { type PagedGroups, PagedRows, ROWS_AHEAD } from './paged-rows.ts';
@@ -29,9 +29,6 @@ export function timeLeft(message: Value<'MESSAGE'> | undefined, nowMs: number): 
   return message === undefined || message.timeToLive <= 0 ? 0 : Math.max(0, message.deadline - nowMs);
 }
 
-/** As `onlyProcessId`: the message is on its way to another cluster, and stays only for its id. No process can have this id. */
-export const LEAVING = '<leaving>';
-
 /** Messages looked at for a process before the place is remembered: few groups are longer. */
 const SCANNED_MAX = 16;
 
@@ -43,8 +40,6 @@ export class Messages {
   readonly table: Table<number, MessageRow>;
   readonly paged: PagedRows<number, MessageRow>;
   readonly deadlines: DueIndex<MessageRow>;
-  /** Messages that hold the id of a job. */
-  readonly heldIds = new TenantUse();
   readonly #byName = new OrderedGroups<number>((a, b) => a - b);
   readonly #byId = new GroupIndex<string, number>();
   readonly #pagedByName: PagedGroups<number>;
@@ -67,7 +62,6 @@ export class Messages {
       if (value === undefined) return;
       if (after !== undefined && this.#correlatedBelow.size > 0) this.#uncorrelated(key, after);
       if (before !== undefined && after !== undefined) return;
-      if (isHeldId(value) && !this.paged.isMoving) this.heldIds.add(value.tenantId, after === undefined ? -1 : 1);
       const group = groupOf(value);
       if (after === undefined) this.#leave(group, key);
       else this.#byName.add(group, key);

@@ -169,6 +169,35 @@ export class PagedRows<K extends Key = Key, R extends object = object> implement
   }
 }
 
+/** What a walk through paged rows needs. */
+export interface WalkedRows<K extends Key, R extends object> extends Pick<PagedRows<K, R>, 'size' | 'has' | 'requireFrom' | 'pageOut'> {
+  readonly table: Pick<Table<K, R>, 'get' | 'countersOf'>;
+}
+
+/** Two tables as one, so that a walk does not miss a row that passes from one to the other with its key. */
+export function joinRows<A extends object, B extends object>(
+  one: PagedRows<number, A>,
+  other: PagedRows<number, B>,
+): WalkedRows<number, A | B> {
+  const both = [one, other];
+  return {
+    get size() {
+      return one.size + other.size;
+    },
+    has: (key) => one.has(key) || other.has(key),
+    requireFrom(keys, index) {
+      for (const rows of both) rows.requireFrom(keys, index);
+    },
+    pageOut(key) {
+      for (const rows of both) rows.pageOut(key);
+    },
+    table: {
+      get: (key) => one.table.get(key) ?? other.table.get(key),
+      countersOf: (piece) => both.flatMap(({ table }) => table.countersOf(piece)).sort((a, b) => a - b),
+    },
+  };
+}
+
 /** A {@link GroupIndex} of a table whose rows are paged. It stops a step whose answer depends on a row that is not in memory. */
 export class PagedIndex<G extends Key, R extends object> {
   readonly paged: PagedGroups<number>;

@@ -84,6 +84,7 @@ export const ROW_PAYLOADS: Readonly<Record<TableName, ((row: never) => Payload) 
   'delayed-jobs': undefined,
   'enqueue-requests': undefined,
   'lasting-requests': undefined,
+  'run-ids': undefined,
   'journal-calls': undefined,
   fleet: undefined,
   'start-schedule': undefined,

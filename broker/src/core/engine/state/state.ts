@@ -29,7 +29,7 @@ import {
 import { MessageTransfers } from './message-transfers.ts';
 import { Messages } from './messages.ts';
 import { Moves } from './moves.ts';
-import type { PagedRows } from './paged-rows.ts';
+import { joinRows, type PagedRows } from './paged-rows.ts';
 import { PartitionRemoval } from './partition-removal.ts';
 import { PartitionState } from './partition-state.ts';
 import { PermitLinks } from './permit-links.ts';
@@ -40,6 +40,7 @@ import { Requests } from './requests.ts';
 import type { ResendIndex } from './resending.ts';
 import { Residency } from './residency.ts';
 import { Routing } from './routing.ts';
+import { RunIds } from './run-ids.ts';
 import { Schedules } from './schedules.ts';
 import { Suspensions } from './suspensions.ts';
 import type { Table } from './table.ts';
@@ -92,6 +93,9 @@ export class State {
   readonly creations = new Creations(this.undoLog, this.residency);
   readonly failedRuns = new FailedRuns(this.undoLog, this.residency);
   readonly messages = new Messages(this.undoLog, this.residency);
+  readonly runIds = new RunIds(this.undoLog, this.residency, this.messages, this.partition);
+  /** Messages and holds. Both follow their text to other partitions and clusters. */
+  readonly buffered = joinRows(this.messages.paged, this.runIds.paged);
   readonly messageSubscriptions = new MessageSubscriptions(this.undoLog, this.residency);
   readonly settledSubscriptions = new SettledSubscriptions(this.undoLog);
   readonly processMessageSubscriptions = new ProcessMessageSubscriptions(this.undoLog, this.residency, this.#isBanned);
@@ -128,6 +132,7 @@ export class State {
     this.jobs.pagedDelays,
     this.journals.paged,
     this.lastingRequests.paged,
+    this.runIds.paged,
     this.failedRuns.paged,
     this.messageSubscriptions.paged,
     this.processMessageSubscriptions.paged,
@@ -158,6 +163,8 @@ export class State {
     this.jobs.lanes.returns,
     this.permitPools.schedule,
     this.messages.deadlines,
+    this.runIds.deadlines,
+    this.runIds.migration,
     this.lastingRequests.deadlines,
     this.failedRuns.expiries,
     this.routing.settling,

@@ -76,6 +76,7 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   'delayed-jobs': undefined,
   'enqueue-requests': undefined,
   'lasting-requests': undefined,
+  'run-ids': undefined,
   erasures: undefined,
   'failed-runs': keeping('FAILED_RUN'),
   'failed-run-totals': undefined,

@@ -67,6 +67,7 @@ export const TABLES = {
   'delayed-jobs': 120,
   'enqueue-requests': 121,
   'lasting-requests': 124,
+  'run-ids': 160,
   'journal-entries': 127,
   'journal-calls': 128,
   fleet: 80,

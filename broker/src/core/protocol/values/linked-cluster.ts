@@ -1,5 +1,5 @@
 /** Records of what a partition exchanges with the other clusters of its fleet: subscriptions, signals and messages. */
-import { definitionKey, documentText, flag, int, key, list, remoteKey, since, text, word } from '../field.ts';
+import { definitionKey, documentText, flag, int, key, list, remoteKey, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /**
@@ -110,5 +110,7 @@ export const fleetDelivery = valueType({
     isFree: since(3, flag()),
     isAsking: since(3, flag()),
     processDefinitionKey: since(3, definitionKey()),
+    /** Of the hold of an id that several runs share: see RUN_ID. */
+    sharedHold: since(5, shape({ runKey: remoteKey(), latestKey: remoteKey() })),
   },
 });

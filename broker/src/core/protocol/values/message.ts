@@ -4,6 +4,7 @@ import { bytes, definitionKey, documentText, flag, int, key, list, remoteKey, sh
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
 import { firstAnswer } from './lasting-request.ts';
+import { idHold } from './run-id.ts';
 
 /**
  * MESSAGE: a published message in the buffer of its correlation key's partition. Ours are the
@@ -34,7 +35,10 @@ export const message = valueType({
   },
 });
 
-/** MESSAGE_BATCH: many expired messages removed in one step. */
+/** As `onlyProcessId`: the message is on its way to another cluster, and stays only for its id. No process can have this id. */
+export const LEAVING = '<leaving>';
+
+/** MESSAGE_BATCH: many expired messages and holds of ids removed in one step. */
 export const messageBatch = valueType({ number: 35, intents: { EXPIRE: 0 }, fields: { messageKeys: list(key()) } });
 
 /**
@@ -205,6 +209,7 @@ export const messageTransfer = valueType({
     subscriptions: list(shape({ key: int(), value: messageSubscription.codec, hasHeldOffer: since(3, flag()) })),
     locks: list(shape({ key: int(), value: messageStartLock.codec })),
     requests: since(5, list(shape({ key: int(), value: firstAnswer }))),
+    holds: since(5, list(shape({ key: int(), value: idHold }))),
   },
 });
 

@@ -68,7 +68,7 @@ function* recordsOf({ bytes, start, firstPosition }: PackedRecords, isOnlyEvents
   while (reader.next()) {
     if (isOnlyEvents && eventNumberOf(bytes, reader.start) < 0) continue;
     const record = reader.record();
-    if (record.valueType !== 'PLAIN_RUN') yield record;
+    if (record.valueType !== 'PLAIN_RUN' && record.valueType !== 'RUN_ID') yield record;
     else yield* expandRecord(record).filter(({ position }) => position >= firstPosition);
   }
 }

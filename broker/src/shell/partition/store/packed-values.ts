@@ -2,10 +2,12 @@
  * The most numerous rows keep the value of a record, most of whose members have their defaults. From feature level 4, the store has that
  * value in the binary form of the log, which leaves them out. Decoded values then share the defaults, as new ones do.
  */
+
 import { TABLES } from '../../../core/engine/state/tables.ts';
 import { ByteReader, ByteWriter } from '../../../core/protocol/bytes.ts';
 import type { Field } from '../../../core/protocol/field.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
+import { idHold } from '../../../core/protocol/values/run-id.ts';
 import type { Allocate } from './row-key.ts';
 import type { Row } from './state-store.ts';
 
@@ -19,6 +21,7 @@ const CODECS = new Map<number, Field<unknown>>([
   [TABLES.creations, valueTypes.PROCESS_INSTANCE_CREATION.codec],
   [TABLES['create-requests'], valueTypes.PROCESS_INSTANCE_CREATION.codec],
   [TABLES.messages, valueTypes.MESSAGE.codec],
+  [TABLES['run-ids'], idHold],
 ]);
 
 interface Members {

@@ -1,6 +1,7 @@
 /** Projects messages, the subscriptions that wait for them, and which message reached which one. */
-import { isHeldId } from '../../../../core/protocol/job-definition.ts';
+
 import { wireKey } from '../../../../core/protocol/key.ts';
+import { isHeldId } from '../../../../core/protocol/legacy-holds.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { collections } from '../collections.ts';
 import { comparedForms } from '../json-value.ts';

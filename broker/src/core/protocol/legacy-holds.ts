@@ -1,0 +1,83 @@
+/**
+ * A hold as a buffered message, which is its released form. The state and the log have it only from below feature level 5. Exporters
+ * still get it, and so do other clusters, whose level no sender knows.
+ */
+import type { AnyCommand } from './record.ts';
+import type { Value } from './value-types.ts';
+import { fleetDelivery } from './values/linked-cluster.ts';
+import { LEAVING, message } from './values/message.ts';
+import { type Hold, type HoldName, idHold, RUN_IDS_LEVEL } from './values/run-id.ts';
+
+type Message = Value<'MESSAGE'>;
+type Delivery = Value<'FLEET_DELIVERY'>;
+type Sent = Pick<Message & Delivery, 'tenantId' | 'name' | 'correlationKey' | 'messageId' | 'timeToLive' | 'variables' | 'processIds'>;
+
+const NAME_PREFIX = 'millrace:id:';
+/** Name and correlation key say which id is held, so all have the same message id. */
+const MESSAGE_ID = 'id';
+const VARIABLES = /^\{"key":"(-1|\d{1,19})"\}$/;
+
+/** The intents of MESSAGE for those of RUN_ID. */
+export const MESSAGE_INTENTS = { HELD: 'PUBLISHED', RELEASED: 'EXPIRED' } as const;
+
+/** Whether a message has the name of a hold. */
+export function isHeldId({ name }: { readonly name: string }): boolean {
+  return name.startsWith(NAME_PREFIX);
+}
+
+/** A user can publish under such a name, too. */
+export function isHold(sent: Sent): boolean {
+  return isHeldId(sent) && sent.messageId === MESSAGE_ID && VARIABLES.test(sent.variables);
+}
+
+/** Enough of a message to find that of a hold. */
+export function messageNamed({ tenantId, idScope, businessId }: HoldName): Message {
+  return message.codec.complete({ tenantId, name: NAME_PREFIX + idScope, correlationKey: businessId, messageId: MESSAGE_ID });
+}
+
+/** No process gets it, so its list of takers has the request. */
+export function messageOfHold(hold: Hold): Message {
+  const { runKey, requestId, timeToLive, deadline, isLeaving } = hold;
+  const [variables, processIds] = [`{"key":"${runKey}"}`, requestId === '' ? [] : [requestId]];
+  return { ...messageNamed(hold), variables, processIds, timeToLive, deadline, onlyProcessId: isLeaving ? LEAVING : '' };
+}
+
+/** Undefined for any other message. */
+export function holdOfMessage(value: Message): Hold | undefined {
+  return isHold(value) ? { ...holdOf(value), deadline: value.deadline, isLeaving: value.onlyProcessId === LEAVING } : undefined;
+}
+
+/** `isMoved`: the hold itself travels, and not a change of it. */
+export function deliveryOfHold(hold: Hold, isMoved: boolean): Partial<Delivery> {
+  const { tenantId, name, correlationKey, messageId, timeToLive, variables, processIds } = messageOfHold(hold);
+  const sent = { tenantId, name, correlationKey, messageId, timeToLive, variables, processIds, isMoved };
+  const { runKey, latestKey } = hold;
+  if (latestKey === runKey) return sent;
+  // A cluster below level 5 reads no shared hold. Without the key, the change means nothing there.
+  return { ...sent, variables: isMoved ? variables : '{}', sharedHold: { runKey, latestKey } };
+}
+
+/** Undefined for any other delivery. */
+export function holdOfDelivery(delivery: Delivery): Hold | undefined {
+  if (delivery.sharedHold.latestKey >= 0n) return { ...holdOf(delivery), ...delivery.sharedHold };
+  return isHold(delivery) ? holdOf(delivery) : undefined;
+}
+
+/** Below the level, a partition takes a delivery as an earlier release does. A refused one would hold up all behind it. */
+export function withoutSharedHold(command: AnyCommand, level: number): AnyCommand {
+  if (command.valueType !== 'FLEET_DELIVERY' || level >= RUN_IDS_LEVEL) return command;
+  return { ...command, value: { ...command.value, sharedHold: fleetDelivery.codec.initial.sharedHold } };
+}
+
+function holdOf({ tenantId, name, correlationKey: businessId, timeToLive, variables, processIds: [requestId = ''] }: Sent): Hold {
+  const runKey = BigInt.asIntN(64, BigInt(VARIABLES.exec(variables)?.[1] ?? -1));
+  return idHold.complete({
+    tenantId,
+    idScope: name.slice(NAME_PREFIX.length),
+    businessId,
+    runKey,
+    latestKey: runKey,
+    requestId,
+    timeToLive,
+  });
+}
