@@ -15,6 +15,14 @@ export const exemptions: readonly Exemption[] = [
   },
   {
     until: '66f18899',
+    reason: 'It expects the refusal of an id within a sequence, which works now.',
+    tests: [
+      'dev.millrace.testing.OperationTest$Calls > optionsOfRunsReachTheBroker',
+      'test/outbox/rows.test.ts > the options {"id":"a","sequence":"b"} of a run are refused before the commit',
+    ],
+  },
+  {
+    until: '66f18899',
     reason: "It reads the release's own sources, which are deleted here, and runs nothing of this build.",
     tests: ['clients/typescript/src/loading.test.ts > no module is loaded on demand, which Jest cannot do by default'],
   },

@@ -441,9 +441,9 @@ class OperationTest {
               .code());
       assertFalse(client.enqueue(job.ifExists(NewJob.IfExists.REPLACE)).isRepeated());
       assertThrows(NoResult.class, () -> client.result(first, WAIT));
-      assertThrows(
-          MillraceException.class,
-          () -> client.enqueue(NewJob.of("named", null).id("B").sequence("excludes an id")));
+      var lined = NewJob.of("named", null).id("B").sequence("s");
+      assertFalse(client.enqueue(lined).isRepeated());
+      assertTrue(client.enqueue(lined).isRepeated());
       assertThrows(
           IllegalArgumentException.class,
           () -> NewSchedule.ofJob("daily", NewJob.of("named", null).sequence("s")));
