@@ -1,4 +1,5 @@
 /** What runs and schedules go through. The machines, faults and operators are those of the other simulators, with right clocks. */
+import { expandRecord } from '../../../broker/src/core/protocol/expand-record.ts';
 import { RUNS_LEVEL } from '../../../broker/src/core/protocol/job-definition.ts';
 import { type Build, featureLevels, LEVELS } from '../../../broker/src/core/protocol/levels.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
@@ -102,7 +103,12 @@ function restore(random: Random): Promise<Outcome> {
     await workload.throughRestore(async () => {
       await operator.recover();
       const { past } = operator.site;
-      const variables = past.partitionIds.flatMap((id) => past.records(id).filter((record) => record.valueType === 'VARIABLE'));
+      const variables = past.partitionIds.flatMap((id) =>
+        past
+          .records(id)
+          .flatMap(expandRecord)
+          .filter((record) => record.valueType === 'VARIABLE'),
+      );
       return new Set(variables.flatMap(({ value }) => (value.name === 'label' ? Number(value.value) : [])));
     });
     await world.work(AFTERWARDS_MS);
