@@ -22,6 +22,21 @@ tests:
         exp_alerts: *runsFailed
   - interval: 1m
     input_series:
+      - series: 'millrace_failed_runs_used_ratio{partition="1", instance="a"}'
+        values: 0.8x4 0.9x5
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: MillraceFailedRunsNearLimit
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: MillraceFailedRunsNearLimit
+        exp_alerts:
+          - exp_labels: { severity: warning, partition: "1" }
+            exp_annotations:
+              summary: The failed runs of partition 1 use 90% of their limit
+              description: Past it, new jobs of an edition are refused, and other failed runs are dropped. Run 'millrace runs retry-all' or 'delete-all'.
+  - interval: 1m
+    input_series:
       - series: 'millrace_partition_memory_bytes{partition="1", instance="a"}'
         values: 40x10
       - series: 'millrace_partition_memory_bytes{partition="2", instance="a"}'

@@ -116,6 +116,12 @@ groups:
         annotations:
           summary: Runs of {{ $labels.type }} have failed for good in the last 15 minutes
           description: List them with 'millrace runs --state failed'. After a fix, run 'millrace runs retry-all'.
+      - alert: MillraceFailedRunsNearLimit
+        expr: max by (partition) (millrace_failed_runs_used_ratio) > 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: The failed runs of partition {{ $labels.partition }} use {{ $value | humanizePercentage }} of their limit
+          description: Past it, new jobs of an edition are refused, and other failed runs are dropped. Run 'millrace runs retry-all' or 'delete-all'.
       - alert: MillraceJobsWaitTooLong
         expr: max by (process, type) (millrace_jobs_oldest_age_seconds) > 600
         for: 5m

@@ -3,11 +3,15 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client, EnqueueOptions } from '@millrace/client';
 import { NonRetryable, worker } from '@millrace/worker';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { millraceAt } from '../../broker/src/cli/clusters/printed.suite.ts';
+import { Engine } from '../../broker/src/core/engine/engine.ts';
+import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import { partitionOfMessage } from '../../broker/src/core/protocol/partition-of-message.ts';
 import { openPartition } from '../../broker/src/shell/partition/replica/open-partition.ts';
+import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
+import { deliver } from '../../packages/outbox/src/deliver.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { clientOf, PATIENT, SLOW, started } from '../history/customers.ts';
 import { all, codeOf, offered } from './calls.ts';
@@ -170,6 +174,101 @@ test('a run of the new owner of an id supersedes a failed one, also without a hi
   await ended(client, 'a', { id: 'later' }, { id: again });
   expect(await client.runs.retryAll({ job: 'a' })).toEqual({ count: 2, skipped: 2 });
   expect((await offered(client, 'a')).map(({ variables }) => variables['id']).sort()).toEqual([left, 'later'].sort());
+});
+
+const editionAt = (cluster: Cluster<Broker>): Client => clientOf(cluster.broker(0), { deadline: '1m', edition: 2027 });
+
+/** Serves a type until its handler has received `count` messages, and resolves with their numbers. */
+async function received(client: Client, type: string, count: number): Promise<unknown[]> {
+  let numbers: unknown[] = [];
+  const running = worker({ client })
+    .task(type, async (_, ctx) => {
+      const own = [];
+      for (let index = 0; index < count; index++) own.push((await ctx.receive<{ n: number }>('note'))?.data.n);
+      numbers = own;
+    })
+    .run();
+  await expect.poll(() => numbers, PATIENT).toHaveLength(count);
+  await running.drain();
+  return numbers;
+}
+
+test.each(['sqlite', 'off'])('under the edition, a retry gets the mail of its failed run in order: history %s', SLOW, async (history) => {
+  const cluster = await started({ flags: { partitions: '1', 'read-model': history } });
+  const [plain, client] = [clientAt(cluster), editionAt(cluster)];
+  const [id = '', other = ''] = 'abcdefghijkl'.split('').filter((one) => partitionOfMessage(one, 2) === 2);
+  const ref = { job: 'a', id };
+  const { key } = await client.runs.send(ref, 'note', { n: 0 }, { orEnqueue: {} });
+  await endNext(client, 'a');
+  await ended(client, 'b', {}, { id: other });
+  expect(await codeOf(plain.runs.send(ref, 'note', {}))).toBe('NOT_FOUND');
+  let n = 1;
+  for (const isAway of [false, true]) {
+    if (isAway) await addPartition(plain, id);
+    for (const [to, options] of [[key], [ref], [ref, { orEnqueue: {} }]] as const) {
+      const once = { ...options, requestId: `note-${n}` };
+      for (const _ of [1, 2]) expect(await client.runs.send(to, 'note', { n }, once)).toEqual({ key, enqueued: false });
+      n++;
+    }
+  }
+  expect(await plain.runs.send({ job: 'b', id: other }, 'note', {}, { orEnqueue: {} })).toMatchObject({ enqueued: true });
+  await endNext(client, 'b', 'complete');
+  expect(await client.runs.send({ job: 'b', id: other }, 'note', {}, { orEnqueue: {} })).toMatchObject({ enqueued: true });
+  const retried = client.runs.retryAll({ job: 'a' });
+  for (; n < 20; n++) await client.runs.send(n % 2 === 0 ? key : ref, 'note', { n });
+  expect(await retried).toEqual({ count: 1, skipped: 0 });
+  expect(await received(plain, 'a', n)).toEqual(Array.from({ length: n }, (_, index) => index));
+});
+
+test('below feature level 5, the edition enqueues, and its send is refused with the cure', SLOW, async () => {
+  const client = editionAt(await started({}, { platform: { ...systemPlatform, build: { id: 'old', levels: { ...LEVELS, max: 4 } } } }));
+  const run = await client.enqueue('a');
+  await expect(client.runs.send(run, 'note', {})).rejects.toThrow(/level 5.*finalize/);
+});
+
+test('an erasure sees the messages that a run has got after its failure', SLOW, async () => {
+  const client = editionAt(await started({}));
+  const run = await ended(client, 'a', {});
+  await client.runs.send(run, 'note', { customerId: 17 });
+  await client.erase({ variable: 'customerId', value: 17, includesMentions: true });
+  expect(await client.runs.get(run)).toBeUndefined();
+});
+
+test('past the limit of failed runs, each entrance of the edition is refused, and a retry is the cure', SLOW, async () => {
+  const { process: real } = Engine.prototype;
+  const limited = vi.spyOn(Engine.prototype, 'process').mockImplementation(function (this: Engine, ...given) {
+    Object.assign(this.config, { failedRunBytesMax: 1_000 });
+    return real.apply(this, given);
+  });
+  onTestFinished(() => limited.mockRestore());
+  const cluster = await started({ flags: { partitions: '1' } });
+  const [plain, client] = [clientAt(cluster), editionAt(cluster)];
+  await client.schedules.set({ id: 'nightly', job: 'a', every: '1d' });
+  await ended(client, 'a', {}, { sequence: 's' });
+  const metrics = await (await fetch(`http://${cluster.broker(0).managementAddress}/metrics`)).text();
+  expect(metrics).toMatch(/millrace_failed_runs_used_ratio\{partition="1"\} 1\.0/);
+  const cure = /of them are of 'a': retry or delete/;
+  await expect(client.enqueue('a')).rejects.toThrow(cure);
+  await expect(client.runs.send({ job: 'a', id: 'new' }, 'note', {}, { orEnqueue: {} })).rejects.toThrow(cure);
+  await expect(client.schedules.run('nightly')).rejects.toThrow(cure);
+  const row = { id: 'r', kind: 'job', name: 'a', variables: '{}', options: '{"edition":2027}', age_ms: 0, unsure_ms: null, tries: 1 };
+  expect(await deliver(plain, row, Date.now() + 60_000)).toMatchObject({ error: expect.stringMatching(cure), is_final: false });
+  const running = worker({ client: plain, edition: 2027 })
+    .task('parent', async (_, ctx) => void (await ctx.enqueue('next', 'a', {})))
+    .run();
+  await expect(plain.result((await plain.enqueue('parent', {}, FAILS)).key)).rejects.toThrow(cure);
+  await running.drain();
+  await ended(plain, 'a', {});
+  await client.enqueue('b');
+  const [kept] = (await all(client.runs.list({ job: 'a' }))).filter(({ sequence }) => sequence === 's');
+  await client.runs.retry(kept?.key ?? '');
+  await endNext(client, 'a');
+  await expect(client.enqueue('a')).rejects.toThrow(cure);
+  await client.runs.deleteAll({ job: 'a' });
+  // The history knows the edition of a run, too.
+  await client.runs.retry(await ended(client, 'a', {}, {}, 'complete'));
+  await endNext(client, 'a');
+  await expect(client.enqueue('a')).rejects.toThrow(cure);
 });
 
 test('a retry takes a new input, and heeds its condition', SLOW, async () => {

@@ -5,9 +5,10 @@ import type { Engine } from '../../broker/src/core/engine/engine.ts';
 import type { Step } from '../../broker/src/core/engine/step.ts';
 import { ENVELOPE_MEMBER } from '../../broker/src/core/feel/envelope.ts';
 import type { Value } from '../../broker/src/core/protocol/value-types.ts';
+import { jobOptions } from '../../broker/src/core/protocol/values/job-options.ts';
 import { newEntry } from '../../broker/src/core/protocol/values/journal.ts';
 import { runView } from '../../broker/src/core/protocol/values/run.ts';
-import { callJob, RunEngines } from './run-engines.ts';
+import { callJob, RunEngines, UNDO, undoable } from './run-engines.ts';
 
 const FAILS = { failsWhenExhausted: true };
 const WORK = { bpmnProcessId: 'job.work' };
@@ -102,6 +103,56 @@ describe.each(['plain', 'restarted'] as const)('%s', (mode) => {
     });
     expect(warnings).toEqual([[], [], [], [false], [true], [true]]);
     expect(keptKeys(engines)).toEqual(keys.slice(2));
+  });
+
+  test('past the limit, runs of an edition stay, and the type that fills it is refused until some go', () => {
+    const edition = { ...FAILS, edition: 2027 };
+    const engines = new RunEngines(mode, FAILS, 'a', { failedRunBytesMax: 12_000 });
+    const ofOtherType = () =>
+      engines.give('PROCESS_INSTANCE_CREATION', 'ENQUEUE', -1, { bpmnProcessId: 'job.child', enqueued: jobOptions.complete(edition) });
+    const keys = Array.from({ length: 11 }, (_, index) => engines.enqueue(edition, `id-${index}`));
+    failAll(engines);
+    expect(keptKeys(engines)).toEqual(keys);
+    expect(engines.enqueue({ ...edition, delayMs: 60_000 }, 'below')).toBeGreaterThan(0);
+    ofOtherType();
+    failAll(engines, 'child');
+    expect(keptKeys(engines)).toHaveLength(12);
+    expect(engines.enqueue(edition, 'above')).toBe(-1);
+    expect(ofOtherType()?.rejectionReason).toBe('');
+    for (const options of [FAILS, { ...edition, isRetry: true }]) expect(engines.enqueue(options, '')).toBeGreaterThan(0);
+    engines.give('RUN', 'DELETE', keys[0] ?? -1, WORK);
+    expect(engines.enqueue(edition, 'above')).toBeGreaterThan(0);
+  });
+
+  test('a failed run takes each message once, but none while it is sealed or full', () => {
+    const engines = new RunEngines(mode, FAILS, 'a');
+    const send = (n: number, more = {}) => engines.send(n, { reachesFailed: true, ...more })?.rejectionReason;
+    engines.send(1);
+    failAll(engines);
+    expect(engines.send(2)?.rejectionType).toBe('NOT_FOUND');
+    expect([send(3, { requestId: 'r' }), send(3, { requestId: 'r' })]).toEqual(['', '']);
+    expect(engines.toRun('SEAL')?.value).toMatchObject({ view: { unreadMessages: 2, input: '' } });
+    engines.pass(600);
+    expect(send(4)).toContain('is being retried');
+    engines.pass(61);
+    expect(send(5)).toBe('');
+    const { entries = [] } = answerOf(engines, { processInstanceKey: engines.key, withJournal: true }).found[0] ?? {};
+    expect(entries.map(({ value }) => JSON.parse(value).data.n)).toEqual([1, 3, 5]);
+    const large = { variables: JSON.stringify({ text: 'x'.repeat(900_000) }) };
+    expect([6, 7, 8, 9].map((n) => send(n, large))).toEqual(['', '', '', expect.stringContaining('it is full: retry or delete it')]);
+  });
+
+  test('a message that comes during the undo of a failure is kept for the retry', () => {
+    const engines = new RunEngines(mode, FAILS, 'a');
+    const job = engines.attempt();
+    engines.write(job, [UNDO, undoable('pay')]);
+    engines.end(job, 'FAIL');
+    expect(engines.view()).toMatchObject({ isUndoing: true });
+    expect([engines.send(1)?.rejectionType, engines.send(2, { reachesFailed: true })?.rejectionReason]).toEqual(['NOT_FOUND', '']);
+    engines.end(engines.attempt(), 'FAIL');
+    engines.toRun('CANCEL');
+    const { entries = [] } = answerOf(engines, { processInstanceKey: engines.key, withJournal: true }).found[0] ?? {};
+    expect(entries.filter(({ form }) => form === 'MESSAGE')).toMatchObject([{ value: '{"name":"a","data":{"n":2}}' }]);
   });
 
   test('a retry and a deletion leave no data, and end its references to objects', () => {

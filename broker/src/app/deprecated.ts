@@ -100,6 +100,8 @@ type LaterField =
   | 'latestWins'
   | 'sharedHold'
   | 'holds'
+  | 'edition'
+  | 'isRetry'
   | 'inSequence';
 
 /** Other values had these names before jobs, their options and the entries of journals got them. */

@@ -2250,6 +2250,12 @@ type JobOptions struct {
 
 	// The same after it has ended as failed.
 	KeepFailed *time.Duration
+
+	// The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
+	// runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
+	// fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
+	// none.
+	Edition *int32
 }
 
 // RunTags is the tags of a run.
@@ -3337,7 +3343,7 @@ type SendToRunRequest struct {
 	// Required.
 	Ref RunRef
 
-	// 1 to 100 characters. Required.
+	// 1 to 100 characters. Required, but empty beside NameUnderEdition.
 	Name string
 
 	// An object. Default (empty): {}.
@@ -3349,6 +3355,11 @@ type SendToRunRequest struct {
 	// Unless a run with the id of Ref is open, the same command starts this one. Its type, id and tenant
 	// are those of Ref; its RequestID, RequestPart, IfExists and debounce are ignored.
 	OrEnqueue *EnqueueJobRequest
+
+	// The name, from a caller with an edition: a run that has ended as failed then takes the message for
+	// its retry, and OrEnqueue starts none. From feature level 5. It replaces Name, so that an older
+	// gateway refuses the call.
+	NameUnderEdition *string
 }
 
 // SendToRunResponse is the run that has got the message.

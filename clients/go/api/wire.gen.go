@@ -954,6 +954,9 @@ func (m JobOptions) toWire(c converter) *millracepb.JobOptions {
 	if m.KeepFailed != nil {
 		w.KeepFailedMs = Ptr(milliseconds[int64](c, *m.KeepFailed))
 	}
+	if m.Edition != nil {
+		w.Edition = Ptr(*m.Edition)
+	}
 	return w
 }
 
@@ -1310,6 +1313,9 @@ func (m SendToRunRequest) toWire(c converter) *millracepb.SendToRunRequest {
 	w.Ref = m.Ref.toWire(c)
 	w.Name = m.Name
 	w.RequestId = m.RequestID
+	if m.NameUnderEdition != nil {
+		w.NameUnderEdition = Ptr(*m.NameUnderEdition)
+	}
 	c.keys = append(c.keys, w.GetRef().GetId())
 	c.tenantID = w.GetRef().GetTenantId()
 	c.keys = append(c.keys, w.GetName())
@@ -2572,6 +2578,9 @@ func jobOptionsFrom(c converter, w *millracepb.JobOptions) (m JobOptions) {
 	}
 	if has(w, "keep_failed_ms") {
 		m.KeepFailed = Ptr(duration(w.GetKeepFailedMs()))
+	}
+	if has(w, "edition") {
+		m.Edition = Ptr(w.GetEdition())
 	}
 	return m
 }

@@ -257,6 +257,7 @@ func (o JobOptions) typed(edition int) *api.JobOptions {
 	return &api.JobOptions{
 		Attempts: unlessZero(o.Attempts), BackoffFrom: unlessZero(o.Backoff.From), BackoffTo: unlessZero(o.Backoff.To), Priority: o.Priority,
 		FailWhenExhausted: unlessZero(o.OnExhausted == ExhaustedFail), KeepCompleted: kept(o.KeepCompleted), KeepFailed: kept(o.KeepFailed),
+		Edition: unlessZero(int32(edition)),
 	}
 }
 

@@ -19,7 +19,8 @@ func TestTheEditionLetsTheLatestCallWin(t *testing.T) {
 		{EnqueueRequest{IfExists: IfExistsAfter}, 0, IfExistsAfter, false},
 	} {
 		job, err := one.request.typed(one.edition)
-		if err != nil || IfExists(job.IfExists) != one.rule || (job.DebounceMax != nil) != one.hasMax {
+		if err != nil || IfExists(job.IfExists) != one.rule || (job.DebounceMax != nil) != one.hasMax ||
+			int(valueOf(valueOf(job.Options).Edition)) != one.edition {
 			t.Errorf("%+v gives %+v, %v", one, job, err)
 		}
 	}

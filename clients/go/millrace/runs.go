@@ -35,10 +35,14 @@ type SendRequest struct {
 
 // SendToRun adds a message to the mailbox of a run, where it stays until the handler takes it with worker.Receive. It returns the key
 // of that run, and whether this call has started it. It needs feature level 4. It fails with NotFound if no such run is open, and
-// with FailedPrecondition if the mailbox is full.
+// with FailedPrecondition if the mailbox is full. Under the edition, it needs level 5, and a run that has ended as failed takes the
+// message for its retry.
 func (c *Client) SendToRun(ctx context.Context, request SendRequest) (key int64, enqueued bool, err error) {
 	to := request.To
 	message := api.SendToRunRequest{Ref: to.typed(), Name: request.Name, Data: request.Data, RequestID: request.RequestID}
+	if c.Edition() != 0 {
+		message.Name, message.NameUnderEdition = "", &request.Name
+	}
 	if request.OrEnqueue != nil {
 		job := *request.OrEnqueue
 		job.Type, job.ID, job.TenantID = to.Type, to.ID, to.TenantID

@@ -171,7 +171,11 @@ type JobOptions struct {
 	// broker's `--keep`.
 	KeepCompletedMs *int64 `protobuf:"varint,6,opt,name=keep_completed_ms,json=keepCompletedMs,proto3,oneof" json:"keep_completed_ms,omitempty"`
 	// The same after it has ended as failed.
-	KeepFailedMs  *int64 `protobuf:"varint,7,opt,name=keep_failed_ms,json=keepFailedMs,proto3,oneof" json:"keep_failed_ms,omitempty"`
+	KeepFailedMs *int64 `protobuf:"varint,7,opt,name=keep_failed_ms,json=keepFailedMs,proto3,oneof" json:"keep_failed_ms,omitempty"`
+	// The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
+	// runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type fills
+	// it. Below feature level 5 there is no such limit, and it has no effect. Default (absent): none.
+	Edition       *int32 `protobuf:"varint,8,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -251,6 +255,13 @@ func (x *JobOptions) GetKeepCompletedMs() int64 {
 func (x *JobOptions) GetKeepFailedMs() int64 {
 	if x != nil && x.KeepFailedMs != nil {
 		return *x.KeepFailedMs
+	}
+	return 0
+}
+
+func (x *JobOptions) GetEdition() int32 {
+	if x != nil && x.Edition != nil {
+		return *x.Edition
 	}
 	return 0
 }
@@ -1024,7 +1035,7 @@ var File_millrace_v1_jobs_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\n" +
-	"\x16millrace/v1/jobs.proto\x12\vmillrace.v1\x1a\x1amillrace/v1/position.proto\"\xa4\x03\n" +
+	"\x16millrace/v1/jobs.proto\x12\vmillrace.v1\x1a\x1amillrace/v1/position.proto\"\xcf\x03\n" +
 	"\n" +
 	"JobOptions\x12\x1f\n" +
 	"\battempts\x18\x01 \x01(\x05H\x00R\battempts\x88\x01\x01\x12+\n" +
@@ -1033,13 +1044,16 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\bpriority\x18\x04 \x01(\x05R\bpriority\x123\n" +
 	"\x13fail_when_exhausted\x18\x05 \x01(\bH\x03R\x11failWhenExhausted\x88\x01\x01\x12/\n" +
 	"\x11keep_completed_ms\x18\x06 \x01(\x03H\x04R\x0fkeepCompletedMs\x88\x01\x01\x12)\n" +
-	"\x0ekeep_failed_ms\x18\a \x01(\x03H\x05R\fkeepFailedMs\x88\x01\x01B\v\n" +
+	"\x0ekeep_failed_ms\x18\a \x01(\x03H\x05R\fkeepFailedMs\x88\x01\x01\x12\x1d\n" +
+	"\aedition\x18\b \x01(\x05H\x06R\aedition\x88\x01\x01B\v\n" +
 	"\t_attemptsB\x12\n" +
 	"\x10_backoff_from_msB\x10\n" +
 	"\x0e_backoff_to_msB\x16\n" +
 	"\x14_fail_when_exhaustedB\x14\n" +
 	"\x12_keep_completed_msB\x11\n" +
-	"\x0f_keep_failed_ms\"!\n" +
+	"\x0f_keep_failed_msB\n" +
+	"\n" +
+	"\b_edition\"!\n" +
 	"\aRunTags\x12\x16\n" +
 	"\x06values\x18\x01 \x03(\tR\x06values\"\xd6\x06\n" +
 	"\x11EnqueueJobRequest\x12\x12\n" +

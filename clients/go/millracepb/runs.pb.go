@@ -1743,7 +1743,7 @@ type SendToRunRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
 	Ref *RunRef `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
-	// 1 to 100 characters. Required.
+	// 1 to 100 characters. Required, but empty beside `name_under_edition`.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// JSON text of an object. Default (empty): `{}`.
 	Data string `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
@@ -1751,9 +1751,13 @@ type SendToRunRequest struct {
 	RequestId string `protobuf:"bytes,4,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
 	// are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
-	OrEnqueue     *EnqueueJobRequest `protobuf:"bytes,5,opt,name=or_enqueue,json=orEnqueue,proto3,oneof" json:"or_enqueue,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OrEnqueue *EnqueueJobRequest `protobuf:"bytes,5,opt,name=or_enqueue,json=orEnqueue,proto3,oneof" json:"or_enqueue,omitempty"`
+	// The name, from a caller with an edition: a run that has ended as failed then takes the message for
+	// its retry, and `or_enqueue` starts none. From feature level 5. It replaces `name`, so that an older
+	// gateway refuses the call.
+	NameUnderEdition *string `protobuf:"bytes,6,opt,name=name_under_edition,json=nameUnderEdition,proto3,oneof" json:"name_under_edition,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *SendToRunRequest) Reset() {
@@ -1819,6 +1823,13 @@ func (x *SendToRunRequest) GetOrEnqueue() *EnqueueJobRequest {
 		return x.OrEnqueue
 	}
 	return nil
+}
+
+func (x *SendToRunRequest) GetNameUnderEdition() string {
+	if x != nil && x.NameUnderEdition != nil {
+		return *x.NameUnderEdition
+	}
+	return ""
 }
 
 // The run that has got the message.
@@ -2132,7 +2143,7 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x12DeleteRunsResponse\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x05R\x05count\x12\x18\n" +
 	"\askipped\x18\x02 \x01(\x05R\askipped\x12&\n" +
-	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xd3\x01\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\x9d\x02\n" +
 	"\x10SendToRunRequest\x12%\n" +
 	"\x03ref\x18\x01 \x01(\v2\x13.millrace.v1.RunRefR\x03ref\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -2140,8 +2151,10 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tR\trequestId\x12B\n" +
 	"\n" +
-	"or_enqueue\x18\x05 \x01(\v2\x1e.millrace.v1.EnqueueJobRequestH\x00R\torEnqueue\x88\x01\x01B\r\n" +
-	"\v_or_enqueue\"A\n" +
+	"or_enqueue\x18\x05 \x01(\v2\x1e.millrace.v1.EnqueueJobRequestH\x00R\torEnqueue\x88\x01\x01\x121\n" +
+	"\x12name_under_edition\x18\x06 \x01(\tH\x01R\x10nameUnderEdition\x88\x01\x01B\r\n" +
+	"\v_or_enqueueB\x15\n" +
+	"\x13_name_under_edition\"A\n" +
 	"\x11SendToRunResponse\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x1a\n" +
 	"\benqueued\x18\x02 \x01(\bR\benqueued\"=\n" +

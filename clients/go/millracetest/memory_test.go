@@ -1,6 +1,7 @@
 package millracetest_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -199,5 +200,24 @@ func tellStories(t *testing.T, broker *millracetest.Broker) {
 		} else if _, err := job.Result(t.Context(), broker.Client(), run.Key); errors.As(err, new(*millrace.ResultError)) == strings.Contains(got, "completed") {
 			t.Errorf("%s: expected a result that fits the state, but got %v", name, err)
 		}
+	}
+}
+
+func TestAFailedRunTakesAMessageUnderTheEdition(t *testing.T) {
+	t.Setenv("MILLRACE_EDITION", "2027")
+	broker := millracetest.InMemory(t)
+	s, w := &stage{Broker: broker, t: t}, worker.New(broker.Client(), worker.Options{Logger: slog.New(slog.DiscardHandler)})
+	w.Handle("note", func(ctx context.Context, _ *worker.Job) (any, error) {
+		_, _, err := worker.Receive[number](ctx, 0, "add")
+		return nil, cmp.Or(err, worker.Permanent(errors.New("declined")))
+	})
+	broker.Serve(w)
+	request := millrace.SendRequest{To: millrace.RunRef{Type: "note", ID: "a"}, Name: "add", OrEnqueue: &millrace.EnqueueRequest{}}
+	first, _, err := broker.Client().SendToRun(t.Context(), request)
+	s.check(nil, err)
+	s.key = first
+	state := s.after(0).State
+	if key, enqueued, err := broker.Client().SendToRun(t.Context(), request); state != "failed" || key != first || enqueued || err != nil {
+		t.Errorf("expected the failed run %d, but it is %s, and got %d, %t, %v", first, state, key, enqueued, err)
 	}
 }

@@ -89,7 +89,7 @@ func (o Outbox) Enqueue(ctx context.Context, request millrace.EnqueueRequest) (i
 		return "", err
 	}
 	options := jobOptions(&request)
-	options.LatestWins = year != 0 && request.IfExists == millrace.IfExistsAfter
+	options.Edition = year
 	return o.insert(ctx, "job", request.Type, request.Variables, options)
 }
 

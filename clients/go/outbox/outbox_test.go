@@ -68,7 +68,8 @@ func TestTheEditionOfTheWriterDecides(t *testing.T) {
 	t.Setenv("MILLRACE_EDITION", "2027")
 	write(outbox.SQL(tx), 0)
 	write(outbox.SQL(tx), millrace.ExhaustedIncident)
-	if want := []any{`{}`, `{"onExhausted":"fail"}`, `{"onExhausted":"fail"}`, `{}`}; !slices.Equal(tx.options, want) {
+	fails := `{"onExhausted":"fail","edition":2027}`
+	if want := []any{`{}`, fails, fails, `{"edition":2027}`}; !slices.Equal(tx.options, want) {
 		t.Errorf("expected %v, but got %v", want, tx.options)
 	}
 }

@@ -36,7 +36,7 @@ type rowOptions struct {
 	KeepCompletedMs *int64            `json:"keepCompletedMs,omitempty"`
 	KeepFailedMs    *int64            `json:"keepFailedMs,omitempty"`
 	IfExists        millrace.IfExists `json:"ifExists,omitempty"`
-	LatestWins      bool              `json:"latestWins,omitempty"`
+	Edition         int               `json:"edition,omitempty"`
 	AtMs            int64             `json:"atMs,omitempty"`
 	Tags            []string          `json:"tags,omitempty"`
 	Sequence        string            `json:"sequence,omitempty"`

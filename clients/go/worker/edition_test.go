@@ -41,6 +41,13 @@ func testEdition(r *rig) {
 	}), &result))
 	r.equal(hasIncident(result.Key, nil), false)
 
+	note := millrace.SendRequest{To: millrace.RunRef{Key: result.Key}, Name: "note"}
+	key, _, err := client.SendToRun(r.ctx, note)
+	r.must(err)
+	r.equal(key, result.Key)
+	_, _, err = r.client.SendToRun(r.ctx, note)
+	r.equal(errors.Is(err, millrace.NotFound), true)
+
 	request := bad.Request(order{})
 	r.equal(hasIncident(keyOf(client.Enqueue(r.ctx, request))), false)
 	r.equal(hasIncident(keyOf(r.client.Enqueue(r.ctx, request))), true)

@@ -82,7 +82,21 @@ def test_the_edition_lets_the_latest_call_win(options, edition, sent):
     assert (request.if_exists, request.debounce_max) == sent
 
 
-@pytest.mark.parametrize(("edition", "written"), [(2027, True), (None, None)])
-def test_a_row_tells_that_the_latest_call_wins(edition, written):
-    box = Outbox(lambda values: json.loads(values[-1]).get("latestWins"), edition)
-    assert box.enqueue("poll", id="a", if_exists="after") is written
+@pytest.mark.parametrize("edition", [2027, None])
+def test_a_job_and_a_row_tell_the_edition(edition):
+    assert request_of(NewJob(WATCHED), edition).options.edition == edition
+    assert (
+        Outbox(lambda values: json.loads(values[-1]).get("edition"), edition).enqueue("a")
+        == edition
+    )
+
+
+async def test_a_failed_run_takes_a_message(broker):
+    worker = Worker(broker.client)
+    worker.task("bad")(lambda job: 1 / 0)
+    async with worker, Client(broker.address, edition=2027) as client:
+        run = await client.enqueue(BAD, {}, id="a")
+        assert await end_of(client, run.key) == "failed"
+        sent = await client.runs.send(RunId(BAD, "a"), "hello", or_enqueue={})
+        assert (sent.key, sent.enqueued) == (run.key, False)
+        assert (await broker.client.runs.send(RunId(BAD, "a"), "hello", or_enqueue={})).enqueued

@@ -66,8 +66,7 @@ async function send(client: Commands, row: Row, options: RowOptions, untilMs: nu
     const name = sequence === undefined ? { id, keepId: keepMs } : { sequence };
     await client.enqueue(row.name, variables, {
       // The writer's edition has decided the row's options.
-      ...(client.edition && { onExhausted: 'incident' }),
-      ...((options.latestWins ?? client.edition) && { [Symbol.for('millrace.latestWins')]: options.latestWins === true }),
+      ...((options.edition ?? client.edition) && { onExhausted: 'incident', [Symbol.for('millrace.editionOfJob')]: options.edition }),
       ...jobOptionsOf(row, options),
       ...runOptionsOf(row, options),
       ...name,

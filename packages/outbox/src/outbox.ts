@@ -141,7 +141,7 @@ export function outbox(transaction: Database, settings: OutboxOptions = {}): Out
       const issues = input && (await input['~standard'].validate(parseJson(text || '{}'))).issues;
       if (issues) throw invalid(`Expected variables whose JSON fits the input schema of '${type}', but ${describeIssues(issues)}`);
       const row = jobOptionsOf(options, { ...defaults, onExhausted: defaults.onExhausted ?? (edition && 'fail') });
-      return insert('job', type ?? '', text, edition && row.ifExists === 'after' ? { ...row, latestWins: true } : row);
+      return insert('job', type ?? '', text, { ...row, edition });
     },
     async createInstance(request) {
       checkNames('members of createInstance in an outbox', request, INSTANCE_NAMES);

@@ -1,6 +1,6 @@
 /** The column `options`, which programs in other languages write too. */
 
-import { checkNames, type EnqueueOptions } from '@millrace/client';
+import { checkNames, type Edition, type EnqueueOptions } from '@millrace/client';
 import { QUEUE_LENGTH_MAX, SEQUENCE_LENGTH_MAX, TAG_LENGTH_MAX, TAGS_MAX } from './gen/text-bounds.ts';
 import { invalid } from './table.ts';
 
@@ -20,8 +20,8 @@ export interface RowOptions extends Pick<EnqueueOptions, 'onExhausted' | 'ifExis
   readonly atMs?: number | undefined;
   readonly keepCompletedMs?: number | undefined;
   readonly keepFailedMs?: number | undefined;
-  /** With `ifExists: 'after'`: the writer had the edition. */
-  readonly latestWins?: true | undefined;
+  /** That of the writer, which has filled in `onExhausted` itself. */
+  readonly edition?: Edition | undefined;
   readonly version?: number | undefined;
   readonly businessId?: string | undefined;
   readonly correlationKey?: string | undefined;
@@ -47,7 +47,7 @@ const nameOf = (lengthMax: number): Type => [
 const RUN: Readonly<Record<string, Type>> = {
   onExhausted: oneOf('incident', 'fail'),
   ifExists: oneOf('keep', 'replace', 'fail', 'after'),
-  latestWins: ['true', (value) => value === true],
+  edition: ['2027', (value) => value === 2027],
   keepCompletedMs: NUMBER,
   keepFailedMs: NUMBER,
   atMs: NUMBER,

@@ -102,7 +102,7 @@ export class JobRun implements AttemptScope {
     const client = clients.get(this.gateway);
     if (client === undefined) return undefined;
     // The worker's edition decides, also if its client has none.
-    const ofEdition = this.stepRules.edition === undefined ? {} : { [Symbol.for('millrace.latestWins')]: true };
+    const ofEdition = this.stepRules.edition === undefined ? {} : { [Symbol.for('millrace.editionOfJob')]: this.stepRules.edition };
     return (job, variables, options) => {
       const caller = { callerJobKey: BigInt(this.#raw.key), callerLeaseToken: this.#held.lease.token };
       const ofHandler = { ...options, ...ofEdition, [CALLER]: caller };

@@ -56,6 +56,10 @@ func (r *run) takePublished(entry *openEntry) *millracepb.JournalEntry {
 
 func (b *broker) sendToRun(_ context.Context, request *millracepb.SendToRunRequest) (*millracepb.SendToRunResponse, error) {
 	r := b.openRun(request.Ref)
+	if failed := b.failedRun(request.Ref); failed != nil && request.NameUnderEdition != nil {
+		// No run is retried here, so nobody reads the message.
+		return &millracepb.SendToRunResponse{Key: failed.key}, nil
+	}
 	isNew := r == nil
 	if isNew && request.OrEnqueue == nil {
 		return nil, status.Error(codes.NotFound, "expected an open run, but there is none")
@@ -63,7 +67,7 @@ func (b *broker) sendToRun(_ context.Context, request *millracepb.SendToRunReque
 	if isNew {
 		r = b.start(request.OrEnqueue)
 	}
-	r.mailbox = append(r.mailbox, &message{Name: request.Name, Data: []byte(cmp.Or(request.Data, "{}"))})
+	r.mailbox = append(r.mailbox, &message{Name: cmp.Or(request.GetNameUnderEdition(), request.Name), Data: []byte(cmp.Or(request.Data, "{}"))})
 	return &millracepb.SendToRunResponse{Key: r.key, Enqueued: isNew}, nil
 }
 

@@ -133,6 +133,20 @@ func (b *broker) openRun(ref *millracepb.RunRef) *run {
 	return b.find(func(r *run) bool { return r.isNamedBy(ref) && r.outcome == nil })
 }
 
+// failedRun returns the newest run with this name, if that has ended as failed.
+func (b *broker) failedRun(ref *millracepb.RunRef) *run {
+	var newest *run
+	for _, r := range b.runs {
+		if r.isNamedBy(ref) {
+			newest = r
+		}
+	}
+	if newest == nil || newest.state != ended || newest.outcome.GetFailure().GetType() != "Failed" {
+		return nil
+	}
+	return newest
+}
+
 func (b *broker) enqueueJob(_ context.Context, request *millracepb.EnqueueJobRequest) (*millracepb.EnqueueJobResponse, error) {
 	if request.IfExists != nil || request.Sequence != nil || request.DebounceMs != 0 {
 		return nil, unsupported("IfExists, Sequence and Debounce")

@@ -1511,6 +1511,12 @@ class JobOptions:
     """
     keep_failed: timedelta | None = None
     """The same after it has ended as failed."""
+    edition: int | None = None
+    """The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
+    runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
+    fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
+    none.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -5168,6 +5174,7 @@ class Api:
         data: Record | None = None,
         request_id: str | None = None,
         or_enqueue: EnqueueJobRequest | None = None,
+        name_under_edition: str | None = None,
     ) -> SendToRunResponse:
         """Adds a message to the mailbox of a run, where it stays until the handler receives it. It needs the
         permission to operate.
@@ -5177,13 +5184,16 @@ class Api:
 
         Args:
             ref: Required.
-            name: 1 to 100 characters. Required.
+            name: 1 to 100 characters. Required, but empty beside `name_under_edition`.
             data: An object. Default (empty): `{}`.
             request_id: Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch.
             or_enqueue: Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
                 are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
+            name_under_edition: The name, from a caller with an edition: a run that has ended as failed then takes the message for
+                its retry, and `or_enqueue` starts none. From feature level 5. It replaces `name`, so that an older
+                gateway refuses the call.
         """
-        return await self._caller.call(_CALL_SEND_TO_RUN, ref, name, data, request_id, or_enqueue)
+        return await self._caller.call(_CALL_SEND_TO_RUN, ref, name, data, request_id, or_enqueue, name_under_edition)
 
     async def set_schedule(
         self,
@@ -6779,6 +6789,7 @@ _JOB_OPTIONS = Shape(
     Field("fail_when_exhausted", "fail_when_exhausted", "scalar", "optional"),
     Field("keep_completed", "keep_completed_ms", "duration", "optional"),
     Field("keep_failed", "keep_failed_ms", "duration", "optional"),
+    Field("edition", "edition", "scalar", "optional"),
 )
 _RUN_TAGS = Shape(
     RunTags,
@@ -8572,6 +8583,7 @@ _CALL_SEND_TO_RUN: Call[SendToRunResponse] = Call(
         Field("data", "data", "variables", "plain"),
         Field("request_id", "request_id", "scalar", "plain"),
         Field("or_enqueue", "or_enqueue", _ENQUEUE_JOB_REQUEST, "optional"),
+        Field("name_under_edition", "name_under_edition", "scalar", "optional"),
     ),
     _SEND_TO_RUN_RESPONSE,
     is_idempotent=True,

@@ -309,12 +309,12 @@ def definition_of(
     return JobDefinition(job, **chosen) if isinstance(job, str) else replace(job, **chosen)
 
 
-def options_of(job: JobOptions) -> api.JobOptions | None:
+def options_of(job: JobOptions, edition: Edition | None = None) -> api.JobOptions | None:
     """Return how a job is tried; None if all has its default. Raise INVALID_ARGUMENT."""
     check_word("on_exhausted", OnExhausted, job.on_exhausted)
     fails: Any = job.on_exhausted == "fail" or None
     given = (job.attempts, job.priority, job.backoff, fails, job.keep_completed, job.keep_failed)
-    if all(one is None for one in given):
+    if edition is None and all(one is None for one in given):
         return None
     for name, number, least in (
         ("attempts", job.attempts, 1),
@@ -336,6 +336,7 @@ def options_of(job: JobOptions) -> api.JobOptions | None:
         fail_when_exhausted=fails,
         keep_completed=checked_delta("keep_completed", job.keep_completed),
         keep_failed=checked_delta("keep_failed", job.keep_failed),
+        edition=edition,
     )
 
 
@@ -377,7 +378,7 @@ def request_of(new: NewJob, edition: Edition | None = None) -> api.EnqueueJobReq
         keep_id=checked_delta("keep_id", job.keep_id),
         delay=checked_delta("delay", job.delay or None),
         debounce=checked_delta("debounce", job.debounce or None),
-        options=options_of(job),
+        options=options_of(job, edition),
         if_exists=None if rule == "keep" else rule,
         at=datetime.fromtimestamp(0, timezone.utc) if is_ancient else new.at,
         tags=api.RunTags(values=new.tags) if new.tags else None,

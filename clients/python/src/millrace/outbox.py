@@ -122,7 +122,7 @@ class Outbox(Generic[R]):
             # Defaults are left out, because an earlier relay refuses these names.
             onExhausted=None if one.on_exhausted == "incident" else one.on_exhausted,
             ifExists=None if rule == "keep" else rule,
-            latestWins=True if self._edition and rule == "after" else None,
+            edition=self._edition,
             keepCompletedMs=optional_ms("keep_completed", one.keep_completed),
             keepFailedMs=optional_ms("keep_failed", one.keep_failed),
             queue=one.queue,

@@ -88,6 +88,7 @@ class Runs:
         Unless a run with the `RunId` is open, one is started with the input `or_enqueue`. After an
         unknown outcome the call is repeated, and adds no second message; nor does a later call with
         the same `request_id`. Raises NOT_FOUND, or FAILED_PRECONDITION for a full mailbox.
+        Under the edition, a run that has ended as failed takes the message for its retry.
         """
         ref, new = _ref_of(run), None
         if or_enqueue is not None:
@@ -95,8 +96,14 @@ class Runs:
                 raise invalid_argument("Expected a RunId with or_enqueue, but got a run or a key")
             job = NewJob(run.job, or_enqueue, run.id, tenant_id=ref.tenant_id)
             new = request_of(job, self._client._edition)
+        has_edition = self._client._edition is not None
         answer = await self._client._caller.api.send_to_run(
-            ref, name, data=data, request_id=request_id, or_enqueue=new
+            ref,
+            "" if has_edition else name,
+            data=data,
+            request_id=request_id,
+            or_enqueue=new,
+            name_under_edition=name if has_edition else None,
         )
         return SentMessage(answer.key, answer.enqueued)
 

@@ -163,7 +163,7 @@ class Schedules:
         check_word("missed", Missed, missed)
         settings = api.ScheduleSettings(
             job_type=definition.type,
-            job_options=options_of(definition),
+            job_options=options_of(definition, self._edition if job else None),
             queue=definition.queue,
             wait_when_suspended=True if job and self._edition else None,
             process_id=process or "",

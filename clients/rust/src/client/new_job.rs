@@ -49,10 +49,12 @@ struct Options {
     on_exhausted: Option<OnExhausted>,
     keep_completed: Option<Duration>,
     keep_failed: Option<Duration>,
+    edition: Option<Edition>,
 }
 
 impl Options {
-    const DEFAULTS: Self = Self { attempts: None, backoff: None, priority: 0, on_exhausted: None, keep_completed: None, keep_failed: None };
+    const DEFAULTS: Self =
+        Self { attempts: None, backoff: None, priority: 0, on_exhausted: None, keep_completed: None, keep_failed: None, edition: None };
 
     fn wire(self) -> wire::JobOptions {
         wire::JobOptions {
@@ -63,6 +65,7 @@ impl Options {
             fail_when_exhausted: (self.on_exhausted == Some(OnExhausted::Fail)).then_some(true),
             keep_completed_ms: self.keep_completed.map(millis),
             keep_failed_ms: self.keep_failed.map(millis),
+            edition: self.edition.map(|Edition::E2027| 2027),
         }
     }
 }
@@ -328,6 +331,7 @@ impl<Out> NewJob<Out> {
 
     /// Fills in the defaults of the caller's edition.
     pub(crate) fn under(mut self, edition: Option<Edition>) -> Self {
+        self.options.edition = edition;
         self.options.on_exhausted = self.options.on_exhausted.or(edition.map(|_| OnExhausted::Fail));
         // The broker has one pending run for `After` with a debounce, which may take no time.
         let after = Some(wire::IfExists::After.into());

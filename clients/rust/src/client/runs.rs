@@ -34,6 +34,7 @@ impl Client {
     /// 1 to 100 characters, and the data is a JSON object. Returns the key of the run. The client's own retries add it once.
     ///
     /// It fails with `NotFound` when there is no such run or it has ended, and with `FailedPrecondition` when the mailbox is full.
+    /// Under an [`Edition`](crate::Edition), a run that has ended as failed takes the message for its retry.
     pub async fn send_to_run(&self, run: RunRef, name: &str, data: &impl Serialize) -> Result<i64, Error> {
         let run = wire::RunRef { tenant_id: self.tenant_id.clone(), ..run.0 };
         Ok(self.send_message(run, name, Variables::of(data), None).await?.key)
@@ -61,7 +62,9 @@ impl Client {
         or_enqueue: Option<wire::EnqueueJobRequest>,
     ) -> Result<wire::SendToRunResponse, Error> {
         let data = self.encode_for(&run.tenant_id, data.text()?, &[name, &run.id]).await?;
-        let mut request = wire::SendToRunRequest { r#ref: Some(run), name: name.to_owned(), data, request_id: String::new(), or_enqueue };
+        let (name, name_under_edition) = if self.edition.is_some() { (String::new(), Some(name.into())) } else { (name.into(), None) };
+        let mut request =
+            wire::SendToRunRequest { r#ref: Some(run), name, name_under_edition, data, request_id: String::new(), or_enqueue };
         self.send(rpcs::SEND_TO_RUN.with_id(&mut request.request_id), request).await
     }
 

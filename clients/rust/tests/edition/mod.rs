@@ -36,6 +36,8 @@ async fn the_edition_of_the_caller_decides() -> Result<(), Box<dyn std::error::E
     ] {
         assert!(matches!(client.result::<Value>(key, WAIT_MAX).await, Err(ResultError::Failed { .. })));
     }
+    assert!(client.send_or_enqueue(NewJob::of("bad").id("a"), "hello", &json!({})).await?.repeated);
+    assert!(!plain.send_or_enqueue(NewJob::of("bad").id("a"), "hello", &json!({})).await?.repeated);
     for run in [
         plain.enqueue(NewJob::of("bad")).await?,
         client.enqueue(NewJob::of("bad").on_exhausted(OnExhausted::Incident)).await?,

@@ -61,8 +61,8 @@ const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, req
 const OPTION_NAMES = { ...OWN_NAMES, ...CALL_OPTION_NAMES };
 const ITEM_NAMES = { ...OWN_NAMES, job: true, variables: true };
 const NO_OPTIONS: EnqueueOptions = {};
-/** An option by which a worker or a relay says whether the edition counts for `after` and `debounce`, whatever its client has. */
-const LATEST_WINS = Symbol.for('millrace.latestWins');
+/** An option by which a worker or a relay sets the edition of a job, or none, whatever its client has. */
+const EDITION = Symbol.for('millrace.editionOfJob');
 /** Under this key, the options of `ctx.enqueue` name the job of its handler. */
 const CALLER: unique symbol = Symbol.for('millrace.caller');
 type OfHandler = { readonly [CALLER]?: Pick<EnqueueJobRequest, 'callerJobKey' | 'callerLeaseToken'> };
@@ -272,8 +272,9 @@ export function requestOf(
   job: Job,
   variables: object | undefined,
   own: EnqueueOptions,
-  { tenantId, edition }: Transport,
+  { tenantId, edition: ofClient }: Transport,
 ): EnqueueJobRequest {
+  const edition = EDITION in own ? (own[EDITION] as Edition | undefined) : ofClient;
   const [type, defaults = NO_OPTIONS] = typeof job === 'string' ? [job] : [job?.type, job?.defaults];
   if (typeof type !== 'string') throw invalidArgument(`Expected a job type or a definition of defineJob, but got ${typeof job}`);
   const id = optionalText('an id', own.id);
@@ -302,7 +303,7 @@ export function requestOf(
     queue: checkedQueue(own.queue ?? defaults.queue),
     debounceMaxMs: msOf(own.maxDebounce ?? (debounceMs > 0n ? defaults.maxDebounce : undefined)),
   };
-  return (Reflect.get(own, LATEST_WINS) ?? edition) ? withLatestWinning(request) : request;
+  return edition ? withLatestWinning(request) : request;
 }
 
 /** The wire has an empty text for none, so an empty one is refused. */
@@ -373,6 +374,7 @@ function endToWire(own: EnqueueOptions, defaults: EnqueueOptions, edition: Editi
     failWhenExhausted: numberOf('onExhausted', ['fail', 'incident'], onExhausted) === 1 || undefined,
     keepCompletedMs: msOf(own.keep?.completed ?? defaults.keep?.completed),
     keepFailedMs: msOf(own.keep?.failed ?? defaults.keep?.failed),
+    edition,
   };
 }
 

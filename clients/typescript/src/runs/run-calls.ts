@@ -28,6 +28,10 @@ const { RunsService: service } = wire;
 const STATES: readonly RunState[] = ['delayed', 'waiting', 'running', 'sleeping', 'retrying', 'completed', 'failed', 'canceled'];
 const FILTER_NAMES: NamesOf<RunFilter> = { job: true, queue: true, state: true, tags: true, before: true, tenantId: true };
 const PAGE_SIZE = 250;
+const NAME_LENGTH_MAX = 100;
+const NO_NAME = /the name of a message must have/;
+const NEEDS_LEVEL_5 =
+  "Under the edition, 'send' needs Millrace at feature level 5: upgrade all brokers, gateways and proxies, then run 'millrace admin finalize'";
 
 export function runCalls(transport: Transport, api: Api): Runs {
   const read = <Q, A>(method: Method<Q, A>, request: Q, options: CallOptions | undefined): Promise<A> => {
@@ -126,13 +130,18 @@ async function send(
   checkNames('options of send', given, { ...CALL_OPTION_NAMES, orEnqueue: true, requestId: true });
   const { orEnqueue, requestId = randomUUID(), ...options } = given;
   if (typeof name !== 'string') throw invalidArgument(`Expected the name of the message before its data, but got ${typeof name}`);
-  const request: wire.SendToRunRequest = { ref: refToWire(ref, transport), name, data: encodeVariables(data), requestId };
+  const names = transport.edition === undefined ? { name } : { name: '', nameUnderEdition: name };
+  const request: wire.SendToRunRequest = { ref: refToWire(ref, transport), ...names, data: encodeVariables(data), requestId };
   if (orEnqueue !== undefined) {
     if (typeof ref !== 'object' || 'key' in ref) throw invalidArgument("Expected { job, id } with 'orEnqueue', but got the key of a run");
     request.orEnqueue = requestOf(ref.job as EnqueueItem['job'], orEnqueue as object, { id: ref.id, tenantId: ref.tenantId }, transport);
     await checkInput(ref.job, request.orEnqueue.variables);
   }
-  const { key, enqueued } = await sendCall(transport, CALLS.sendToRun, request, { options });
+  const { key, enqueued } = await sendCall(transport, CALLS.sendToRun, request, { options }).catch((error: unknown) => {
+    // Only a gateway that lacks the field misses a name that fits.
+    const isUnread = request.nameUnderEdition && name.length <= NAME_LENGTH_MAX && MillraceError.is(error) && NO_NAME.test(error.message);
+    throw isUnread ? new MillraceError('UNIMPLEMENTED', NEEDS_LEVEL_5, { cause: error }) : error;
+  });
   return { key: keyFromWire<'processInstance'>(key), enqueued };
 }
 

@@ -105,8 +105,8 @@ export interface ChangeRunsOptions extends CallOptions {
 }
 
 /**
- * Finds, cancels, retries and deletes runs. Each call sees all that any client had confirmed before it. Filters, and completed or canceled
- * runs, need the history: UNIMPLEMENTED without one, as in a test broker without `history: true`.
+ * Finds, cancels, retries and deletes runs. Each call sees all that any client had confirmed before it. Except for runs that have ended as failed,
+ * filters and ended runs need the history: UNIMPLEMENTED without one, as in a test broker without `history: true`.
  */
 export interface Runs {
   /**
@@ -146,7 +146,8 @@ export interface Runs {
   delete(ref: RunRef<unknown, unknown>, options?: CallOptions): Promise<boolean>;
   /**
    * Adds a message to the mailbox of a run, where it stays until `ctx.receive` takes it. `enqueued` says whether `orEnqueue` has started
-   * the run. Errors: NOT_FOUND when no such run is open; FAILED_PRECONDITION when the mailbox is full.
+   * the run. Errors: NOT_FOUND when no such run is open; FAILED_PRECONDITION when the mailbox is full. Under the edition, a run that has
+   * ended as failed takes the message for its retry.
    *
    * @example
    * await client.runs.send({ job: 'subscription', id: 'ada' }, 'upgrade', { plan: 'pro' });

@@ -8,14 +8,14 @@ import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { RunView } from '../../protocol/values/run.ts';
-import { dropFailedRun, linkFailedRun } from '../enqueue/failed-runs.ts';
+import { dropFailedRun, linkFailedRun, sealFailedRun } from '../enqueue/failed-runs.ts';
 import { creationWith, freeId, holderOf, isShared } from '../enqueue/held-ids.ts';
 import { entriesBefore, withoutFinalFailures } from '../enqueue/kept-entries.ts';
 import { advanceLine, frozenOfLine } from '../enqueue/lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../enqueue/open-run.ts';
 import { endReferral, hasStayed, refer, referralOf } from '../enqueue/referrals.ts';
 import { refuseRetry } from '../enqueue/retry-conditions.ts';
-import { enqueueAndSend, recipientAmong, sendTo } from '../enqueue/send.ts';
+import { enqueueAndSend, failedRecipient, failingRecipient, recipientAmong, sendTo, sendToFailed } from '../enqueue/send.ts';
 import { setInput } from '../enqueue/set-input.ts';
 import { refuseEra } from '../lifecycle/claims.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
@@ -51,6 +51,12 @@ export const runCommands: Processors<'RUN'> = {
     if (refused !== undefined) return refused;
     linkFailedRun(p, key, otherKey);
     p.answer(p.emit('RUN', 'LINKED', key, { processInstanceKey: key, tenantId, bpmnProcessId, otherKey }));
+    return undefined;
+  },
+  SEAL(p, { key, value }) {
+    const kept = sealFailedRun(p, key);
+    if (kept === undefined || !isAllowed(value.scopes, kept.tenantId, kept.bpmnProcessId)) return NO_RUN;
+    p.answer(p.compose('RUN', 'ANSWERED', key, { view: { ...kept.view, input: '' } }));
     return undefined;
   },
   DELETE(p, { key, value }) {
@@ -128,6 +134,10 @@ function send(p: Processing, command: Command): Rejection | undefined {
   }
   const isById = command.key < 0 && asked.businessId !== '';
   if (isById && referralOf(p, asked) !== undefined) return referToHolder(p, asked);
+  const failing = failingRecipient(p, asked, command.key);
+  if (failing !== undefined) return sendTo(p, asked, failing, false);
+  const failed = failedRecipient(p, asked, command.key);
+  if (failed !== undefined) return sendToFailed(p, asked, failed);
   const starts = isById && asked.orEnqueue.input !== '' && recipientAmong(p, openRunsWith(p, asked)) === undefined;
   return starts ? enqueueAndSend(p, asked) : sendToOpen(p, command);
 }

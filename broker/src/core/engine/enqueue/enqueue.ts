@@ -18,6 +18,7 @@ import { endRun } from '../lifecycle/run-end.ts';
 import { setLocal } from '../lifecycle/variables.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
+import { refuseWhileFull } from './failed-runs.ts';
 import { HELD_IDS, holderOf, holdId, holdIdInSequence, shareHold } from './held-ids.ts';
 import { enqueueOnce } from './lasting-requests.ts';
 import { frozenOfLine, isAway, joinsAway, sharedKeyOf } from './lines.ts';
@@ -61,12 +62,13 @@ function refuseWay(p: Processing, value: Creation, key: number): Rejection | und
 
 /** Starts a run whose id is free or passes to it, unless that is up to another partition. Returns the event CREATED. */
 export function startHere(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
-  const { businessId: id } = value;
-  if (joinsAway(p, value)) return start(p, value, isBlocked);
+  const { businessId: id, enqueued } = value;
+  const full = enqueued.edition === 0 || enqueued.isRetry ? undefined : refuseWhileFull(p, value);
+  if (joinsAway(p, value)) return full ?? start(p, value, isBlocked);
   // While held ids move to another partition, none decides about them.
   const elsewhere = (id === '' ? redirectRequest(p, value.requestId) : redirectMessage(p, id)) ?? refuseEra(p, value);
   const refused = elsewhere ?? (value.claim === 'IF_HELD' ? verdict('notHeld') : refuseCreate(p));
-  return refused ?? start(p, value, isBlocked);
+  return refused ?? full ?? start(p, value, isBlocked);
 }
 
 /** Only the successor of a run can start where its id does not belong, and then takes no hold of its own. */

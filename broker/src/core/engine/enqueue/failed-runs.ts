@@ -1,20 +1,27 @@
 /** Keeps a run that ends as failed in the state, and processes the commands of FAILED_RUN. See the README. */
+import { jobTypeOfProcess } from '../../protocol/job-definition.ts';
 import { wireKey } from '../../protocol/key.ts';
+import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { FAILED_RUNS_LEVEL, type FailedRun } from '../../protocol/values/failed-run.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
 import { jobOptions, RUN_KEEP_MS_MIN } from '../../protocol/values/job-options.ts';
 import { decides } from '../lifecycle/routing.ts';
-import type { Processing, Processors } from '../processing.ts';
+import type { EngineConfig, Processing, Processors } from '../processing.ts';
 import { isAllowed } from '../schedules/views.ts';
 import type { BusinessId } from '../state/creations.ts';
-import type { FailedRunRow } from '../state/failed-runs.ts';
+import type { FailedRunRow, JobType } from '../state/failed-runs.ts';
+import { REQUEST_KEPT_MS } from '../state/requests.ts';
 import { openRun, viewOfRun } from './open-run.ts';
 
-/** What the failed runs of one partition may weigh. Past it, the oldest are left to the history. */
+/** What the failed runs of one partition may weigh. Past it, the oldest without an edition are left to the history. */
 const FAILED_RUNS_BYTES_MAX = 256 * 1024 * 1024;
 /** Operators are warned above this share of the limit. */
 const WARNING_SHARE = 0.8;
+/** A job type fills the limit if it has this share of it, or at least the average of all types. */
+const FILLING_SHARE = 0.1;
+/** A repeated retry gets the run of the first one for as long as its request id is known, so it must have the same mail. */
+const SEALED_MS = REQUEST_KEPT_MS + 60_000;
 /** The longest time for which a run is kept, unless the broker's `--keep` has an age. Milliseconds. */
 const KEEP_MS_DEFAULT = 30 * 24 * 3_600_000;
 /** What one command lists, and what it lets expire. It ends with the run that exceeds the bytes. */
@@ -28,8 +35,8 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
   if (run?.job === undefined || run.instance.parentProcessInstanceKey >= 0) return;
   const { failedRunKeepMs = KEEP_MS_DEFAULT, partition } = p.config;
   const { tenantId, bpmnProcessId, priority, backoffFromMs, backoffToMs, customHeaders, run: own } = run.job.value;
-  const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs } = own;
-  const keeps = { keepIdMs, keepCompletedMs, keepFailedMs };
+  const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, edition } = own;
+  const keeps = { keepIdMs, keepCompletedMs, keepFailedMs, edition };
   const view = { ...viewOfRun(p, run, false), state: 'FAILED', error, isUndoing: false } as const;
   const id = { tenantId, bpmnProcessId, businessId: view.businessId };
   // Runs with one id can overlap, and then the later one may have failed first.
@@ -53,12 +60,30 @@ function hasOpenSuccessor(p: Processing, id: BusinessId, key: number): boolean {
   return (p.state.creations.runningWith(id).at(-1) ?? -1) > key;
 }
 
-function stayWithinLimit(p: Processing): void {
+export function failedRunBytesMax(config: EngineConfig): number {
+  return config.failedRunBytesMax ?? FAILED_RUNS_BYTES_MAX;
+}
+
+export function stayWithinLimit(p: Processing): void {
   const { failedRuns } = p.state;
-  const { failedRunBytesMax: bytesMax = FAILED_RUNS_BYTES_MAX } = p.config;
-  const { bytes } = failedRuns.totals;
+  const [{ bytes }, bytesMax] = [failedRuns.totals, failedRunBytesMax(p.config)];
   if (bytes > WARNING_SHARE * bytesMax) p.effects.push({ kind: 'failedRunsPileUp', bytes, bytesMax });
-  while (failedRuns.totals.bytes > bytesMax) drop(p, failedRuns.oldest() as FailedRunRow);
+  while (failedRuns.totals.bytes > bytesMax) {
+    const row = failedRuns.oldestWithoutEdition();
+    if (row === undefined) return;
+    drop(p, row);
+  }
+}
+
+/** Refuses new work under an edition. Only runs of an edition are left past the limit, so at least one type has their average. */
+export function refuseWhileFull(p: Processing, type: JobType): Rejection | undefined {
+  const { failedRuns } = p.state;
+  const [{ bytes, types }, bytesMax] = [failedRuns.totals, failedRunBytesMax(p.config)];
+  if (bytes <= bytesMax || failedRuns.bytesOfType(type) < Math.min(FILLING_SHARE * bytesMax, bytes / types)) return undefined;
+  return rejection(
+    'INVALID_STATE',
+    `Expected at most ${bytesMax} bytes of failed runs in partition ${p.config.partitionId}, but there are ${bytes}, and ${failedRuns.bytesOfType(type)} of them are of '${jobTypeOfProcess(type.bpmnProcessId)}': retry or delete those, with 'millrace runs retry-all' or 'millrace runs delete-all'`,
+  );
 }
 
 /** Does nothing for a key that is not that of a kept run. */
@@ -76,6 +101,15 @@ export function linkFailedRun(p: Processing, key: number, nextKey: bigint): void
   const kept = p.state.failedRuns.ofRun(key)?.value;
   if (kept === undefined) return;
   p.emit('FAILED_RUN', 'LINKED', key, { processInstanceKey: key, tenantId: kept.tenantId, bpmnProcessId: kept.bpmnProcessId, nextKey });
+}
+
+/** A retry takes the mailbox along, so that must not change until the run is linked. Returns the run, unless it is gone or retried. */
+export function sealFailedRun(p: Processing, key: number): Asked | undefined {
+  const kept = p.state.failedRuns.ofRun(key)?.value;
+  if (kept === undefined || kept.nextKey >= 0n) return undefined;
+  const { tenantId, bpmnProcessId } = kept;
+  p.emit('FAILED_RUN', 'SEALED', key, { processInstanceKey: key, tenantId, bpmnProcessId, sealedUntil: p.nowMs + SEALED_MS });
+  return kept;
 }
 
 export const failedRunCommands: Processors<'FAILED_RUN'> = {
@@ -98,14 +132,14 @@ export const failedRunCommands: Processors<'FAILED_RUN'> = {
 };
 
 /** An id names a failed run only until a later run has it. */
-function named({ state: { failedRuns } }: Processing, key: number, id: BusinessId): Asked | undefined {
+export function namedFailedRun({ state: { failedRuns } }: Processing, key: number, id: BusinessId): Asked | undefined {
   if (id.businessId === '') return failedRuns.ofRun(key)?.value;
   const run = failedRuns.withId(id)?.value;
   return run?.isSuperseded ? undefined : run;
 }
 
 function oneRun(p: Processing, asked: Asked): readonly FailedRun[] {
-  const run = named(p, asked.processInstanceKey, { ...asked, businessId: asked.view.businessId });
+  const run = namedFailedRun(p, asked.processInstanceKey, { ...asked, businessId: asked.view.businessId });
   if (run === undefined) return [];
   const { businessId } = run.view;
   const isOutdated = run.isOutdated || hasOpenSuccessor(p, { ...run, businessId }, run.processInstanceKey);

@@ -6,11 +6,15 @@ import { isProblem } from '../../protocol/problem.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { type FailedRun, keptFailedEntry } from '../../protocol/values/failed-run.ts';
 import { entryOfJob, journalBytesMax } from '../lifecycle/journal.ts';
 import { deliverMessages, storeMessage } from '../lifecycle/mailbox.ts';
+import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
+import { isAllowed } from '../schedules/views.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { start, startHere } from './enqueue.ts';
+import { namedFailedRun, refuseWhileFull, stayWithinLimit } from './failed-runs.ts';
 import { creationWith, holderOf } from './held-ids.ts';
 import { frozenOfLine, isAway, joinsAway, lineOfId } from './lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
@@ -21,6 +25,8 @@ type Asked = Value<'RUN'>;
 
 const MESSAGES_MAX = 10_000;
 const MAILBOX_BYTES_MAX = 4 * 1024 * 1024;
+/** All of a failed run must fit into the command of its retry. */
+const FAILED_RUN_BYTES_MAX = 3 * 1024 * 1024;
 
 /** Of the runs with one id, the one whose handler can receive a message first. */
 export function recipientAmong(p: Processing, runs: readonly OpenRun[]): OpenRun | undefined {
@@ -35,6 +41,20 @@ export function sendTo(
   isEnqueued: boolean,
 ): Rejection | undefined {
   const { state, value: owner } = job as JobRow;
+  const value = accept(p, asked, key, isEnqueued);
+  if (isProblem(value)) return value;
+  storeMessage(p, p.nextKey(), { ...entryOfJob(p, jobKey, owner), value, keptValue: isEnqueued ? '' : asked.orEnqueue.input });
+  deliverMessages(p, jobKey, state === 'PARKED');
+  const { size, bytes } = p.state.journals.mailboxOf(key);
+  if (size <= MESSAGES_MAX && bytes <= MAILBOX_BYTES_MAX) return undefined;
+  return rejection(
+    'INVALID_STATE',
+    `Expected at most ${MESSAGES_MAX} unread messages and ${MAILBOX_BYTES_MAX} bytes in the mailbox of run ${wireKey(p.config.partition, key)}, but it is full: repeat the call when its handler has received some`,
+  );
+}
+
+/** Answers the command, and returns the value of its message. */
+function accept(p: Processing, asked: Asked, key: number, isEnqueued: boolean): string | Rejection {
   const value = messageValue(asked.messageName, asked.variables);
   // One that fits no journal would block all behind it.
   const bytesMax = Math.floor(journalBytesMax(p) / 2);
@@ -45,14 +65,49 @@ export function sendTo(
     );
   const { processInstanceKey, tenantId, bpmnProcessId, businessId, requestId } = asked;
   p.answer(p.emit('RUN', 'SENT', key, { processInstanceKey, tenantId, bpmnProcessId, businessId, requestId, isEnqueued }));
-  storeMessage(p, p.nextKey(), { ...entryOfJob(p, jobKey, owner), value, keptValue: isEnqueued ? '' : asked.orEnqueue.input });
-  deliverMessages(p, jobKey, state === 'PARKED');
-  const { size, bytes } = p.state.journals.mailboxOf(key);
-  if (size <= MESSAGES_MAX && bytes <= MAILBOX_BYTES_MAX) return undefined;
-  return rejection(
-    'INVALID_STATE',
-    `Expected at most ${MESSAGES_MAX} unread messages and ${MAILBOX_BYTES_MAX} bytes in the mailbox of run ${wireKey(p.config.partition, key)}, but it is full: repeat the call when its handler has received some`,
-  );
+  return value;
+}
+
+/** The run that will end as failed when its steps are undone, and takes the message for its retry. `key`: that of the command. */
+export function failingRecipient(p: Processing, asked: Asked, key: number): OpenRun | undefined {
+  if (!asked.reachesFailed) return undefined;
+  const run = asked.businessId === '' ? openRun(p, key) : openRunsWith(p, asked).at(-1);
+  if (run?.job === undefined || p.state.journals.of(run.jobKey).undoing?.failureType !== 'Failed') return undefined;
+  const { parentProcessInstanceKey, tenantId, bpmnProcessId } = run.instance;
+  return parentProcessInstanceKey < 0 && isAllowed(asked.scopes, tenantId, bpmnProcessId) ? run : undefined;
+}
+
+/** The run that has ended as failed, and takes the message. `key`: that of the command. */
+export function failedRecipient(p: Processing, asked: Asked, key: number): FailedRun | undefined {
+  if (!asked.reachesFailed) return undefined;
+  const run = namedFailedRun(p, key, asked);
+  if (run === undefined || run.nextKey >= 0n || !isAllowed(asked.scopes, run.tenantId, run.bpmnProcessId)) return undefined;
+  if (asked.businessId === '') return run;
+  // A later run of the id may be on another partition, unless the gateway has looked there and names this one.
+  const isLatest =
+    key < 0 ? decides(p, asked.businessId) && holderOf(p, creationWith(asked)) === undefined : key === run.processInstanceKey;
+  return isLatest && recipientAmong(p, openRunsWith(p, asked)) === undefined ? run : undefined;
+}
+
+export function sendToFailed(p: Processing, asked: Asked, run: FailedRun): Rejection | undefined {
+  const { processInstanceKey: key, tenantId, bpmnProcessId } = run;
+  const name = `run ${wireKey(p.config.partition, key)}`;
+  if (p.nowMs < run.sealedUntil)
+    return rejection('INVALID_STATE', `${name} is being retried: repeat the call, and also the retry if that has failed`, {
+      name: 'NOT_WRITTEN',
+    });
+  const value = refuseWhileFull(p, run) ?? accept(p, asked, key, false);
+  if (isProblem(value)) return value;
+  const times = { startTime: p.nowMs, endTime: p.nowMs };
+  const message = keptFailedEntry.complete({ kind: 'WAIT', form: 'MESSAGE', name: asked.messageName, order: -1, value, ...times });
+  p.emit('FAILED_RUN', 'MAILED', key, { processInstanceKey: key, tenantId, bpmnProcessId, entries: [message] });
+  if (run.view.unreadMessages >= MESSAGES_MAX || (p.state.failedRuns.ofRun(key)?.bytes ?? 0) > FAILED_RUN_BYTES_MAX)
+    return rejection(
+      'INVALID_STATE',
+      `Expected at most ${MESSAGES_MAX} unread messages in the failed ${name}, and ${FAILED_RUN_BYTES_MAX} bytes with its input and steps, but it is full: retry or delete it`,
+    );
+  stayWithinLimit(p);
+  return undefined;
 }
 
 /** For an id without a recipient here. If its run may be elsewhere, the gateway gets the key, and frees the id unless it finds the run. */

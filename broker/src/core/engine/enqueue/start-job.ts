@@ -112,6 +112,7 @@ export function runOptionsOf(options: JobOptions, id: string): RunOptions {
     isInSequence: inner !== '',
     attempts,
     failsWhenExhausted,
+    edition: failsWhenExhausted ? options.edition : 0,
     keepIdMs,
     keepCompletedMs,
     keepFailedMs,

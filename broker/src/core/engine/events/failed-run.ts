@@ -1,6 +1,7 @@
 /** Appliers of FAILED_RUN. */
 import { documentOfVariables } from '../../protocol/document.ts';
 import { failedRun } from '../../protocol/values/failed-run.ts';
+import { EDITION } from '../../protocol/values/job-options.ts';
 import { packOutcomes } from '../state/fan-out-outcomes.ts';
 import type { Entry } from '../state/journals.ts';
 import type { State } from '../state/state.ts';
@@ -27,6 +28,22 @@ export const failedRunEvents: Appliers<'FAILED_RUN'> = {
     const { tenantId, bpmnProcessId, expiresAt } = failedRuns.ofRun(key)?.value ?? failedRun.codec.initial;
     const link = { processInstanceKey: key, tenantId, bpmnProcessId, expiresAt, nextKey };
     failedRuns.replace(key, failedRun.codec.complete(link));
+  },
+  MAILED({ failedRuns }, { key, value: { entries } }) {
+    const run = failedRuns.ofRun(key)?.value;
+    if (run === undefined) return;
+    failedRuns.replace(key, {
+      ...run,
+      view: { ...run.view, unreadMessages: run.view.unreadMessages + entries.length },
+      // Only this row has the message, so the limit must not drop it.
+      options: { ...run.options, edition: EDITION },
+      entries: [...run.entries, ...entries],
+      hasLateMail: true,
+    });
+  },
+  SEALED({ failedRuns }, { key, value: { sealedUntil } }) {
+    const run = failedRuns.ofRun(key)?.value;
+    if (run !== undefined) failedRuns.replace(key, { ...run, sealedUntil });
   },
   DROPPED: ({ failedRuns }, { key }) => failedRuns.replace(key),
   ANSWERED: noStateChange,

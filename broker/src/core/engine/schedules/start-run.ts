@@ -4,6 +4,7 @@ import { isProblem } from '../../protocol/problem.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import { type ScheduleValue, scheduleText } from '../../protocol/values/schedule.ts';
+import { refuseWhileFull } from '../enqueue/failed-runs.ts';
 import { jobDefinitionOf, startJob } from '../enqueue/start-job.ts';
 import { noneStartOf, startProcess } from '../lifecycle/start.ts';
 import { setLocal } from '../lifecycle/variables.ts';
@@ -34,7 +35,8 @@ export function startableOf(p: Processing, target: Target): ProcessRow | Rejecti
   const { queue } = settings.jobOptions;
   if (drops && suspensions.hasQueue(tenantId, queue))
     return rejection('INVALID_STATE', `Expected to start '${settings.jobType}', but its queue '${queue}' is suspended: resume it`);
-  const row = definitionOf(p, target);
+  const full = settings.jobOptions.edition === 0 ? undefined : refuseWhileFull(p, { tenantId, bpmnProcessId: settings.processId });
+  const row = full ?? definitionOf(p, target);
   // Users do not deploy the process of a job type, which a forced home may have deleted.
   const isGenerated = isProblem(row) && settings.jobType !== '' && row.reason === DEFINITION_NOT_FOUND;
   return isGenerated ? { ...row, problem: `${row.problem}: set the schedule again, or enqueue a job of its type` } : row;

@@ -9,6 +9,7 @@ import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
 type Kept = Value<'FAILED_RUN'>;
+export type JobType = Pick<Kept, 'tenantId' | 'bpmnProcessId'>;
 
 export interface FailedRunRow {
   readonly value: Kept;
@@ -21,6 +22,8 @@ interface Totals {
   readonly bytes: number;
   /** Without those that were retried. */
   readonly count: number;
+  /** The job types that have runs of an edition. */
+  readonly types: number;
 }
 
 /** What a run, and each of its entries, counts besides its texts. */
@@ -28,15 +31,16 @@ const RUN_OVERHEAD_BYTES = 1_024;
 const ENTRY_OVERHEAD_BYTES = 128;
 
 const TOTALS = 'totals';
-const NO_TOTALS: Totals = { lastKey: 0, bytes: 0, count: 0 };
-const ALL = 0;
+const NO_TOTALS: Totals = { lastKey: 0, bytes: 0, count: 0, types: 0 };
+const WITHOUT_EDITION = 0;
 const NOT_RETRIED = 1;
 
 export class FailedRuns {
   readonly table: Table<number, FailedRunRow>;
   readonly paged: PagedRows<number, FailedRunRow>;
   readonly expiries: DueIndex<FailedRunRow>;
-  readonly #totals: Table<string, Totals>;
+  /** Beside the totals, the bytes that the runs of an edition have, for each job type. */
+  readonly #totals: Table<string, Partial<Totals>>;
   readonly #byRun: PagedIndex<number, FailedRunRow>;
   readonly #byId: PagedIndex<string, FailedRunRow>;
   readonly #inOrder: PagedIndex<number, FailedRunRow>;
@@ -51,11 +55,19 @@ export class FailedRuns {
     this.#byId = new PagedIndex(this.paged, ({ value }) =>
       value.isOutdated || value.view.businessId === '' ? [] : [nameOf({ ...value, businessId: value.view.businessId })],
     );
-    this.#inOrder = new PagedIndex(this.paged, ({ value }) => (value.nextKey < 0n ? [ALL, NOT_RETRIED] : [ALL]));
+    this.#inOrder = new PagedIndex(this.paged, ({ value }) => [
+      ...(value.options.edition === 0 ? [WITHOUT_EDITION] : []),
+      ...(value.nextKey < 0n ? [NOT_RETRIED] : []),
+    ]);
   }
 
   get totals(): Totals {
-    return this.#totals.get(TOTALS) ?? NO_TOTALS;
+    return (this.#totals.get(TOTALS) as Totals | undefined) ?? NO_TOTALS;
+  }
+
+  /** What the runs of an edition weigh that have this job type. */
+  bytesOfType(type: JobType): number {
+    return this.#totals.get(nameOf({ ...type, businessId: '' }))?.bytes ?? 0;
   }
 
   ofRun(processInstanceKey: number): FailedRunRow | undefined {
@@ -72,12 +84,12 @@ export class FailedRuns {
     return this.#rowOf(this.#inOrder.first(NOT_RETRIED));
   }
 
-  oldest(): FailedRunRow | undefined {
+  oldestWithoutEdition(): FailedRunRow | undefined {
     const { paged, resident } = this.#inOrder;
-    const [key = Number.POSITIVE_INFINITY, [pagedKey = key]] = [resident.first(ALL), paged.of(ALL, 1)];
+    const [key = Number.POSITIVE_INFINITY, [pagedKey = key]] = [resident.first(WITHOUT_EDITION), paged.of(WITHOUT_EDITION, 1)];
     // One large run can displace thousands, so they are read together.
-    if (pagedKey < key) this.paged.require(paged.of(ALL, ROWS_AHEAD));
-    return this.#rowOf(resident.first(ALL));
+    if (pagedKey < key) this.paged.require(paged.of(WITHOUT_EDITION, ROWS_AHEAD));
+    return this.#rowOf(resident.first(WITHOUT_EDITION));
   }
 
   /** The one that has been due for the longest time. */
@@ -131,14 +143,25 @@ export class FailedRuns {
   #set(key: number, value: Kept | undefined): void {
     const [before, after] = [this.table.get(key), value && { value, bytes: bytesOf(value) }];
     const countOf = (row: FailedRunRow | undefined): number => (row === undefined || row.value.nextKey >= 0n ? 0 : 1);
-    const { lastKey, bytes, count } = this.totals;
+    const { lastKey, bytes, count, types } = this.totals;
     this.#totals.put(TOTALS, {
       lastKey,
       bytes: bytes + (after?.bytes ?? 0) - (before?.bytes ?? 0),
       count: count + countOf(after) - countOf(before),
+      types: types + this.#weigh(before, -1) + this.#weigh(after, 1),
     });
     if (after === undefined) this.table.delete(key);
     else this.table.put(key, after);
+  }
+
+  /** Returns by how much the number of types changes. */
+  #weigh(row: FailedRunRow | undefined, sign: number): number {
+    if (row === undefined || row.value.options.edition === 0) return 0;
+    const [name, before] = [nameOf({ ...row.value, businessId: '' }), this.bytesOfType(row.value)];
+    const bytes = before + sign * row.bytes;
+    if (bytes === 0) this.#totals.delete(name);
+    else this.#totals.put(name, { bytes });
+    return Math.sign(bytes) - Math.sign(before);
   }
 
   #rowOf(key: number | undefined): FailedRunRow | undefined {

@@ -8,6 +8,8 @@ import { scopes } from './schedule.ts';
 
 export const FAILED_RUNS_LEVEL = 5;
 
+export const keptFailedEntry = shape({ ...entryFields, form, order: int(), startTime: int(-1), endTime: int(-1) });
+
 const runFields = {
   processInstanceKey: key(),
   tenantId: text('<default>'),
@@ -20,7 +22,7 @@ const runFields = {
   jobId: text(),
   checkpoint: longText(),
   /** Its journal, and then its mailbox. A fan-out has the outcomes of its children as its value, unless they are too large. */
-  entries: list(shape({ ...entryFields, form, order: int(), startTime: int(-1), endTime: int(-1) })),
+  entries: list(keptFailedEntry),
   /** A later run has had its id. */
   isSuperseded: flag(),
   /** Such a run has completed or failed; in an answer about one run, it may also be open. A canceled one does not count. */
@@ -29,6 +31,10 @@ const runFields = {
   isAway: flag(),
   /** Only in a page: the cursor that begins with it. */
   place: int(),
+  /** A retry has read its mailbox, which takes no message before this time. */
+  sealedUntil: int(-1),
+  /** It has got messages after its end, which the history does not have. */
+  hasLateMail: flag(),
   /** It was retried, and goes on with this key. Nothing else is left of it. */
   nextKey: remoteKey(),
 };
@@ -39,12 +45,12 @@ export type FailedRun = FieldValue<typeof run>;
 /**
  * FAILED_RUN: KEPT precedes the termination of the run, and has no data, because its applier takes that from the state. LINKED follows
  * a retry. DROPPED follows EXPIRE, a deletion, and a KEPT that exceeds the limit. GET names a run by its key or by `view.businessId`,
- * or asks for a page. It gets ANSWERED, which is not written.
+ * or asks for a page. It gets ANSWERED, which is not written. MAILED adds its `entries` to the mailbox, and SEALED closes that.
  */
 export const failedRun = valueType({
   number: 219,
   level: FAILED_RUNS_LEVEL,
-  intents: { KEPT: 0, LINKED: 1, DROPPED: 2, EXPIRE: 3, GET: 4, ANSWERED: 5 },
+  intents: { KEPT: 0, LINKED: 1, DROPPED: 2, EXPIRE: 3, GET: 4, ANSWERED: 5, MAILED: 6, SEALED: 7 },
   fields: {
     ...runFields,
     /** The following are of GET and its answer. */

@@ -8,6 +8,8 @@ const HOUR_MS = 3_600_000;
 /** Those who wait for a result or watch a run must see its end, so neither a size nor a run's `keep` takes it sooner. Milliseconds. */
 export const RUN_KEEP_MS_MIN = 30_000;
 
+export const EDITION = 2027;
+
 /** In the order of their numbers in the contract. RESTART is that of a retry: it fails unless the run with the id has ended. */
 export const IF_EXISTS = ['KEEP', 'REPLACE', 'FAIL', 'AFTER', 'RESTART'] as const;
 
@@ -38,6 +40,10 @@ export const jobOptions = shape({
   queue: since(4, text()),
   /** With AFTER: the id has at most one run that has not started, which gets the input, the time and the options of each call. */
   latestWins: since(5, flag()),
+  /** That of its caller; 0: none. It matters only for the limit of failed runs. */
+  edition: since(5, int()),
+  /** With an edition: it is the retry of a run that has ended, which that limit does not refuse. */
+  isRetry: since(5, flag()),
   /** Of a run with an id in a sequence. The members above with these names are then those of the sequence. */
   inSequence: since(5, shape({ id: text(), idScope: text(), ifExists: word(IF_EXISTS, 'KEEP'), runKey: remoteKey() })),
 });
@@ -59,12 +65,16 @@ export const runOptions = shape({
   hasRestarted: since(5, flag()),
   /** The `id` is one within a sequence, so the business id does not tell it. */
   isInSequence: since(5, flag()),
+  /** Only of a run that fails when it is exhausted. */
+  edition: since(5, int()),
 });
 
 export type RunOptions = FieldValue<typeof runOptions>;
 
 /** Whether all but the id have their defaults. */
-export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived' | 'hasRestarted' | 'isInSequence'>): boolean {
+export function hasRunDefaults(
+  options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived' | 'hasRestarted' | 'isInSequence' | 'edition'>,
+): boolean {
   const { attempts, keepIdMs } = runOptions.initial;
   return (
     options.attempts === attempts &&
@@ -81,6 +91,8 @@ export type JobOptions = FieldValue<typeof jobOptions>;
 /** Why a job cannot have these options; undefined if it can. */
 export function jobOptionsProblem(options: JobOptions): string | undefined {
   if (options.attempts < 1) return `Expected at least 1 attempt, but there are ${options.attempts}`;
+  if (options.edition !== 0 && options.edition !== EDITION)
+    return `Expected the edition ${EDITION}, but it is ${options.edition}: a later one needs a newer broker`;
   const negative = (['delayMs', 'debounceMs', 'keepIdMs'] as const).find((name) => options[name] < 0);
   if (negative !== undefined) return `Expected a ${negative.slice(0, -2)} of 0 ms or more, but it is ${options[negative]} ms`;
   if (Math.min(options.keepCompletedMs, options.keepFailedMs) < -1)

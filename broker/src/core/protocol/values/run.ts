@@ -52,7 +52,7 @@ export const runView: Field<RunView> & ShapeValues<RunView> = view;
  * FAILED precedes the termination of a run that ends as failed. SEND and SENT add a message to its mailbox. GET_JOURNAL is
  * answered like GET. RESTARTED follows the creation of its next job. With INHERITED, it gets the mailbox of `processInstanceKey`.
  * REFER asks for the key to which the enqueue `requestId` is forwarded. A command with a key and an id is for the id's runs at that key.
- * DELETE deletes a run that has ended, and DELETED precedes the deletion of its history.
+ * DELETE deletes a run that has ended, and DELETED precedes the deletion of its history. SEAL begins the retry of a failed run.
  */
 export const run = valueType({
   number: 247,
@@ -74,9 +74,10 @@ export const run = valueType({
     INHERITED: 13,
     DELETE: 14,
     DELETED: 15,
+    SEAL: 16,
     REFER: 30,
   },
-  intentLevels: { DELETE: 5, DELETED: 5, REFER: LINES_LEVEL },
+  intentLevels: { DELETE: 5, DELETED: 5, SEAL: 5, REFER: LINES_LEVEL },
   fields: {
     processInstanceKey: key(),
     tenantId: text('<default>'),
@@ -114,5 +115,7 @@ export const run = valueType({
     newInput: since(5, longText()),
     /** Of RETRY: if there are any, it is refused for a run in another state. */
     ifStates: since(5, list(word(RUN_STATES, 'WAITING'))),
+    /** Of SEND: a run that has ended as failed takes the message, too. */
+    reachesFailed: since(5, flag()),
   },
 });

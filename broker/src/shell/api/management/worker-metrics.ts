@@ -54,6 +54,19 @@ export function addRunMetrics(registry: Registry, view: ManagementView): void {
       for (const [type, count] of view.failedRuns ?? []) this.inc({ type }, count);
     },
   });
+  new Gauge({
+    name: 'millrace_failed_runs_used_ratio',
+    help: 'Share of their limit that the failed runs in the state use; reported by the leader',
+    labelNames: ['partition'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const partition of view.partitions()) {
+        const share = partition.failedRunUse?.();
+        if (share !== undefined) this.set({ partition: String(partition.id) }, share);
+      }
+    },
+  });
 }
 
 const JOB_WAIT = {

@@ -12,6 +12,7 @@ export type StoredRunOptions = readonly [
   keepCompletedMs: number,
   keepFailedMs: number,
   idInSequence?: string,
+  edition?: number,
 ];
 
 export const runs = {

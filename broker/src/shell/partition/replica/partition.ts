@@ -48,6 +48,8 @@ export interface Partition {
   status(): PartitionStatus;
   /** The limits of job types with their use here. Empty unless this broker leads. */
   limitUse?(): readonly LimitUse[];
+  /** The share of their limit that its failed runs use. Undefined unless this broker leads. */
+  failedRunUse?(): number | undefined;
   /** The sums of its schedules, and when the first is due. Undefined unless this broker leads. */
   scheduleUse?(): (ScheduleSums & { readonly dueAtMs: number | undefined }) | undefined;
   /** What is under way, for tests that move the clock. Only of a single broker. */

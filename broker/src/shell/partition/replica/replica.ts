@@ -3,6 +3,7 @@
  * leads, it applies the log. When this broker leads, a {@link PartitionLoop} processes commands on the same state.
  */
 
+import { failedRunBytesMax } from '../../../core/engine/enqueue/failed-runs.ts';
 import { offeredJobs } from '../../../core/engine/limits/job-selection.ts';
 import { limitUse } from '../../../core/engine/limits/limit-use.ts';
 import type { State } from '../../../core/engine/state/state.ts';
@@ -194,6 +195,8 @@ export class Replica implements Partition, CommittedLog {
   }
 
   readonly limitUse: NonNullable<Partition['limitUse']> = () => (this.#loop === undefined ? [] : limitUse(this.state));
+  readonly failedRunUse: NonNullable<Partition['failedRunUse']> = () =>
+    this.#loop && this.state.failedRuns.totals.bytes / failedRunBytesMax(this.#contents.machine.engine.config);
   readonly scheduleUse: NonNullable<Partition['scheduleUse']> = () =>
     this.#loop && { ...this.state.schedules.index.sums, dueAtMs: this.state.schedules.due.next() };
   readonly activity: NonNullable<Partition['activity']> = () => activityOf(this.#contents.machine.engine);

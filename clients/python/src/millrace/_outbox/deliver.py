@@ -141,7 +141,7 @@ async def _command_of(
         tags=jobs.RunTags(values=tags) if tags else None,
         sequence=options.get("sequence"),
         queue=options.get("queue"),
-        debounce_max_ms=0 if options.get("latestWins") else None,
+        debounce_max_ms=0 if "edition" in options and rule == "after" else None,
         delay_ms=max(0, options.get("delayMs", 0) - max(0, round(row.age_ms))),
         options=jobs.JobOptions(
             attempts=options.get("attempts"),
@@ -150,6 +150,7 @@ async def _command_of(
             backoff_to_ms=options.get("backoffToMs"),
             keep_completed_ms=options.get("keepCompletedMs"),
             keep_failed_ms=options.get("keepFailedMs"),
+            edition=options.get("edition"),
         ),
     )
     if options.get("onExhausted") == "fail":

@@ -22,9 +22,8 @@ _KEPT: dict[str, type] = {"tenantId": str, "id": str, "keepMs": int}
 _JOB_NUMBERS = ("attempts", "priority", "backoffFromMs", "backoffToMs", "delayMs")
 _RUN: dict[str, type] = {
     **dict.fromkeys(("onExhausted", "ifExists", "sequence", "queue"), str),
-    **dict.fromkeys(("atMs", "keepCompletedMs", "keepFailedMs"), int),
+    **dict.fromkeys(("atMs", "keepCompletedMs", "keepFailedMs", "edition"), int),
     "tags": list,
-    "latestWins": bool,
 }
 _NAME_LENGTHS_MAX = {"sequence": SEQUENCE_LENGTH_MAX, "queue": QUEUE_LENGTH_MAX}
 _PRINTABLE = re.compile(r"[^\x00-\x1f\x7f-\x9f\ud800-\udfff]+")

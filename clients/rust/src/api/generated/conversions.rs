@@ -2503,6 +2503,7 @@ impl IntoWire<contract::millrace::v1::latest::JobOptions> for JobOptions {
             fail_when_exhausted: self.fail_when_exhausted,
             keep_completed_ms: self.keep_completed.into_wire()?,
             keep_failed_ms: self.keep_failed.into_wire()?,
+            edition: self.edition,
             ..Default::default()
         })
     }
@@ -2518,6 +2519,7 @@ impl FromWire<contract::millrace::v1::latest::JobOptions> for JobOptions {
             fail_when_exhausted: wire.fail_when_exhausted,
             keep_completed: FromWire::from_wire(wire.keep_completed_ms),
             keep_failed: FromWire::from_wire(wire.keep_failed_ms),
+            edition: wire.edition,
         }
     }
 }
@@ -3538,6 +3540,7 @@ impl IntoWire<contract::millrace::v1::latest::SendToRunRequest> for SendToRunReq
             data: self.data.into_wire()?,
             request_id: self.request_id,
             or_enqueue: self.or_enqueue.into_wire()?,
+            name_under_edition: self.name_under_edition,
             ..Default::default()
         })
     }

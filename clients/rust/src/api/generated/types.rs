@@ -3723,6 +3723,11 @@ pub struct JobOptions {
     pub keep_completed: Option<Duration>,
     /// The same after it has ended as failed.
     pub keep_failed: Option<Duration>,
+    /// The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
+    /// runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
+    /// fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
+    /// none.
+    pub edition: Option<i32>,
 }
 
 impl JobOptions {
@@ -3780,6 +3785,16 @@ impl JobOptions {
     #[must_use]
     pub fn keep_failed(mut self, keep_failed: Duration) -> Self {
         self.keep_failed = Some(keep_failed);
+        self
+    }
+
+    /// The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
+    /// runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
+    /// fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
+    /// none.
+    #[must_use]
+    pub fn edition(mut self, edition: i32) -> Self {
+        self.edition = Some(edition);
         self
     }
 }
@@ -5653,7 +5668,7 @@ pub struct DeleteRunsResponse {
 pub struct SendToRunRequest {
     /// Required.
     pub r#ref: RunRef,
-    /// 1 to 100 characters. Required.
+    /// 1 to 100 characters. Required, but empty beside `name_under_edition`.
     pub name: String,
     /// An object. Default (empty): `{}`.
     pub data: Json,
@@ -5662,6 +5677,10 @@ pub struct SendToRunRequest {
     /// Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
     /// are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
     pub or_enqueue: Option<EnqueueJobRequest>,
+    /// The name, from a caller with an edition: a run that has ended as failed then takes the message for
+    /// its retry, and `or_enqueue` starts none. From feature level 5. It replaces `name`, so that an older
+    /// gateway refuses the call.
+    pub name_under_edition: Option<String>,
 }
 
 impl SendToRunRequest {
@@ -5673,6 +5692,7 @@ impl SendToRunRequest {
             data: Default::default(),
             request_id: Default::default(),
             or_enqueue: Default::default(),
+            name_under_edition: Default::default(),
         }
     }
 
@@ -5695,6 +5715,15 @@ impl SendToRunRequest {
     #[must_use]
     pub fn or_enqueue(mut self, or_enqueue: EnqueueJobRequest) -> Self {
         self.or_enqueue = Some(or_enqueue);
+        self
+    }
+
+    /// The name, from a caller with an edition: a run that has ended as failed then takes the message for
+    /// its retry, and `or_enqueue` starts none. From feature level 5. It replaces `name`, so that an older
+    /// gateway refuses the call.
+    #[must_use]
+    pub fn name_under_edition(mut self, name_under_edition: impl Into<String>) -> Self {
+        self.name_under_edition = Some(name_under_edition.into());
         self
     }
 }

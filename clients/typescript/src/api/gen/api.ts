@@ -2516,6 +2516,13 @@ export declare namespace Api {
     readonly keepCompleted?: Duration | undefined;
     /** The same after it has ended as failed. */
     readonly keepFailed?: Duration | undefined;
+    /**
+     * The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
+     * runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
+     * fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
+     * none.
+     */
+    readonly edition?: number | undefined;
   }
 
   /** How a job is tried. */
@@ -2551,6 +2558,13 @@ export declare namespace Api {
      * In milliseconds.
      */
     readonly keepFailed?: number | undefined;
+    /**
+     * The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
+     * runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
+     * fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
+     * none.
+     */
+    readonly edition?: number | undefined;
   }
 
   /** The tags of a run. */
@@ -3387,7 +3401,7 @@ export declare namespace Api {
   export interface SendToRunRequest {
     /** Required. */
     readonly ref: RunRef;
-    /** 1 to 100 characters. Required. */
+    /** 1 to 100 characters. Required, but empty beside `nameUnderEdition`. */
     readonly name: string;
     /** An object. Default (empty): `{}`. */
     readonly data?: object | undefined;
@@ -3398,6 +3412,12 @@ export declare namespace Api {
      * are those of `ref`; its `requestId`, `requestPart`, `ifExists` and debounce are ignored.
      */
     readonly orEnqueue?: EnqueueJobRequest | undefined;
+    /**
+     * The name, from a caller with an edition: a run that has ended as failed then takes the message for
+     * its retry, and `orEnqueue` starts none. From feature level 5. It replaces `name`, so that an older
+     * gateway refuses the call.
+     */
+    readonly nameUnderEdition?: string | undefined;
   }
 
   /** The run that has got the message. */

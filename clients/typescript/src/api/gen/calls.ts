@@ -687,6 +687,7 @@ const JobOptions: MessageShape = {
   failWhenExhausted: { value: VALUES.bool, hasPresence: true },
   keepCompleted: { value: VALUES.duration, wireName: 'keepCompletedMs', hasPresence: true },
   keepFailed: { value: VALUES.duration, wireName: 'keepFailedMs', hasPresence: true },
+  edition: { value: VALUES.int32, hasPresence: true },
 };
 const RunTags: MessageShape = {
   values: { value: VALUES.string, isList: true },
@@ -1063,6 +1064,7 @@ const SendToRunRequest: MessageShape = {
   data: { value: VALUES.variables },
   requestId: { value: VALUES.string },
   orEnqueue: { message: EnqueueJobRequest, hasPresence: true },
+  nameUnderEdition: { value: VALUES.string, hasPresence: true },
 };
 const SendToRunResponse: MessageShape = {
   key: { value: VALUES.key },

@@ -17,7 +17,7 @@ export function endToWire({ onExhausted, keepCompletedMs, keepFailedMs }: EndMem
   return { failWhenExhausted: onExhausted === 'fail', keepCompletedMs: completed, keepFailedMs: failed };
 }
 
-export function jobOptionsToJson({ attempts, priority, failWhenExhausted, ...times }: JobOptions): object {
+export function jobOptionsToJson({ attempts, priority, failWhenExhausted, edition: _edition, ...times }: JobOptions): object {
   const numbers = Object.entries(times).map(([name, ms]) => [name, ms === undefined ? undefined : Number(ms)] as const);
   return { attempts, priority, ...Object.fromEntries(numbers), onExhausted: failWhenExhausted ? 'fail' : undefined };
 }

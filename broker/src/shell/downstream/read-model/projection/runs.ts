@@ -108,11 +108,12 @@ function keepOptions(tables: Tables, { processInstanceKey: key, run, backoffFrom
     run.keepCompletedMs,
     run.keepFailedMs,
   ];
+  const later = run.edition === 0 && !run.isInSequence ? [] : [run.isInSequence ? run.id : '', ...(run.edition === 0 ? [] : [run.edition])];
   tables.runs.create(key, {
     key,
     instance: key,
     expires: null,
-    options: JSON.stringify(run.isInSequence ? [...options, run.id] : options),
+    options: JSON.stringify([...options, ...later]),
     failed: 0,
     queue: run.queue || null,
   });

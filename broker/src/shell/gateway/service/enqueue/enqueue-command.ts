@@ -72,6 +72,7 @@ export function jobOptionsOf(options: WireOptions | undefined, queue = ''): JobO
     failsWhenExhausted: options.failWhenExhausted === true,
     keepCompletedMs: keptMs(options.keepCompletedMs),
     keepFailedMs: keptMs(options.keepFailedMs),
+    edition: options.edition ?? 0,
     queue,
   });
 }
@@ -92,6 +93,7 @@ export function jobOptionsToWire(options: JobOptions): WireOptions {
     failWhenExhausted: options.failsWhenExhausted || undefined,
     keepCompletedMs: keepCompletedMs < 0 ? undefined : BigInt(keepCompletedMs),
     keepFailedMs: keepFailedMs < 0 ? undefined : BigInt(keepFailedMs),
+    edition: options.edition || undefined,
   };
 }
 

@@ -12,7 +12,7 @@ import { hasSubject, idsOf, isAlike, namesOthers } from './subject.ts';
 
 type Verdict = 'erased' | 'shared' | 'mention' | 'sameId';
 
-/** Adds them to the matches of the history, which judges the runs that it has. Throws what a search of the history does. */
+/** Adds them to the matches of the history, which judges the runs that it has whole. Throws what a search of the history does. */
 export async function withFailedRuns(
   matches: Matches,
   { failedRuns, history, near }: { readonly failedRuns: FailedRuns; readonly history: HistorySearch; readonly near: NearMatches },
@@ -21,24 +21,26 @@ export async function withFailedRuns(
   const { subject, tenantId } = wanted;
   const keys = { shared: [...matches.sharedKeys], mention: [...matches.mentionKeys], sameId: [] as string[] };
   const [instances, sealedKeys] = [[...matches.instances], [...matches.sealedKeys]];
+  const judged = new Set([...instances.map(({ processInstanceKey }) => processInstanceKey), ...keys.shared, ...keys.mention]);
   let token = '';
   do {
     const page = await failedRuns.page(token, { withJournal: true });
     if (isProblem<Refusal>(page)) return page;
     const runs = page.runs.filter((run) => run.tenantId === (tenantId ?? run.tenantId));
     const known = new Set(keysOf(await history.all('processInstances', ofInstances(runs.map(keyOf), {}))));
-    for (const run of runs.filter(({ key }) => !known.has(key))) {
+    for (const run of runs.filter(({ key, hasLateMail }) => !known.has(key) || (hasLateMail && !judged.has(key)))) {
       const verdict = judge(run, wanted);
+      const isCounted = known.has(run.key);
       if (verdict === 'erased') instances.push(instanceOf(run));
-      else if (verdict === undefined) near.note(run.view.input);
-      else keys[verdict].push(run.key);
+      else if (verdict === undefined && !isCounted) near.note(run.view.input);
+      else if (verdict !== undefined && !(isCounted && verdict === 'sameId')) keys[verdict].push(run.key);
       if (verdict !== 'erased' && textsOf(run).some((json) => sealedFor(idsOf(json)).includes(subject.text))) sealedKeys.push(run.key);
     }
     if (instances.length > BATCH_ITEMS_MAX) throw tooMany('instances');
     token = page.tokenAt();
   } while (token !== '');
   const sameIdCount = matches.sameIdCount + keys.sameId.length;
-  return { ...matches, instances, sealedKeys, sharedKeys: keys.shared, mentionKeys: keys.mention, sameIdCount };
+  return { ...matches, instances, sealedKeys: [...new Set(sealedKeys)], sharedKeys: keys.shared, mentionKeys: keys.mention, sameIdCount };
 }
 
 function keyOf({ key }: KeptRun): string {

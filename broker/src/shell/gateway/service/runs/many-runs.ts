@@ -18,9 +18,9 @@ import { type Operation, operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import type { Requester } from '../submit.ts';
-import { FailedRuns, type KeptRun, runOfKept } from './failed-runs.ts';
+import { type KeptRun, runOfKept } from './failed-runs.ts';
 import { countWithData, cursorBehindRuns, dataOfPage } from './listed-data.ts';
-import { restart, sourceInHistory, sourceInState } from './restart-run.ts';
+import { keptForRetry, restart, sealedSource, sourceOfEnded } from './restart-run.ts';
 import { askEngine } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { RETRIABLE, runOfItem, stateWords } from './run-messages.ts';
@@ -222,12 +222,12 @@ export async function retryRuns(
 }
 
 async function retryKept(key: string, fromStep: string, context: ServiceContext, requester: Requester): Promise<Outcome> {
-  const kept = await new FailedRuns(context, operations.retryRuns, requester).find({ processInstanceKey: BigInt(key) }, true);
+  const kept = await keptForRetry(key, context, requester);
   if (isProblem<Refusal>(kept)) return kept;
-  if (kept === undefined || kept.nextKey !== undefined) return false;
+  if (kept === undefined) return false;
   const superseded = await isSuperseded(kept, operations.retryRuns, context, requester);
   if (superseded !== false) return isProblem(superseded) && superseded;
-  const source = sourceInState(kept, { fromStep });
+  const source = await sealedSource(kept, { fromStep }, context, requester);
   const nextKey = isProblem(source) ? source : await restart(source, { fromStep }, context, requester);
   return isProblem(nextKey) ? nextKey : true;
 }
@@ -255,7 +255,7 @@ async function retryInHistory(
   const done = await changeEach(linesOf(runs), atOnce, async (run) => {
     if (superseded.has(run)) return false;
     if (run.isOpen) return retriable.length > 0 && (await changeOpen('RETRY', run, retriable, context, requester, fromStep));
-    const source = await sourceInHistory(run, { fromStep }, history);
+    const source = await sourceOfEnded(run, { fromStep }, history, context, requester);
     const key = isProblem(source) ? source : await restart(source, { fromStep }, context, requester);
     return isProblem(key) ? key : true;
   });

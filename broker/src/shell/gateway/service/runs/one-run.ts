@@ -16,7 +16,7 @@ import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant, checkedVariables } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { FailedRuns, type KeptRun, runOfKept } from './failed-runs.ts';
-import { type Change, restart, type Source, sourceInHistory, sourceInState } from './restart-run.ts';
+import { type Change, keptForRetry, restart, type Source, sealedSource, sourceOfEnded } from './restart-run.ts';
 import { askEngine, freeHolder, journalByKey, type Target } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { reportsOf, runOfItem, stateWords } from './run-messages.ts';
@@ -120,23 +120,18 @@ export async function retryRunWith(
   return { run: (isProblem(now) ? undefined : now.run) ?? begun };
 }
 
-/** The state is preferred, because the history changes some texts. */
 async function sourceOf(
-  { key, state }: wire.Run,
+  { key }: wire.Run,
   ended: Item<'runs'> | undefined,
   change: Change,
   context: ServiceContext,
   requester: Requester,
 ): Promise<Source | Refusal> {
-  const failedRuns = new FailedRuns(context, operations.retryRun, requester);
-  const kept = state === wire.RunState.RUN_STATE_FAILED ? await failedRuns.find({ processInstanceKey: key }, true) : undefined;
-  if (kept !== undefined && !isProblem<Refusal>(kept) && kept.nextKey === undefined) return sourceInState(kept, change);
-  if (ended !== undefined) return await sourceInHistory(ended, change, new RunHistory(context, operations.retryRun, requester));
-  if (kept === undefined || isProblem<Refusal>(kept)) return kept ?? NO_RUN_TO_RETRY;
-  return refuse(
-    status.FAILED_PRECONDITION,
-    `Expected to retry run ${key}, but another call has just done so: it goes on as ${kept.nextKey}`,
-  );
+  if (ended !== undefined)
+    return await sourceOfEnded(ended, change, new RunHistory(context, operations.retryRun, requester), context, requester);
+  const kept = await keptForRetry(String(key), context, requester);
+  if (kept !== undefined) return isProblem<Refusal>(kept) ? kept : await sealedSource(kept, change, context, requester);
+  return refuse(status.FAILED_PRECONDITION, `Expected to retry run ${key}, but another call has just retried or deleted it`);
 }
 
 export async function getRunJournal(

@@ -23,7 +23,7 @@ import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
-import type { KeptRun } from './failed-runs.ts';
+import { FailedRuns, type KeptRun } from './failed-runs.ts';
 import { entriesOfKept, journalOf, keptEntryOf, wasUndone } from './kept-journal.ts';
 import { askEngine } from './run-commands.ts';
 import type { RunHistory, RunVariables } from './run-history.ts';
@@ -43,7 +43,12 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
     const entries = journal.map(keptEntryOf);
     const { enqueued: given } = command.value;
     const inSequence = given.inSequence.id === '' ? given.inSequence : ({ ...given.inSequence, ifExists: 'RESTART' } as const);
-    const enqueued = { ...given, inSequence, ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER' } as const;
+    const enqueued = {
+      ...given,
+      inSequence,
+      isRetry: given.edition !== 0,
+      ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER',
+    } as const;
     return { ...command, value: { ...command.value, enqueued, journal: entries, checkpoint, jobId } };
   },
   respond: (record, partition) => responseOf(record, partition, []),
@@ -96,8 +101,42 @@ export async function restart(source: Source, change: Change, context: ServiceCo
   return isProblem(linked) ? linked : started.processInstanceKey;
 }
 
-/** `kept` must have its journal. */
-export function sourceInState(kept: KeptRun, { fromStep }: Change): Source | Refusal {
+/** Resolves with the failed run, as far as a retry needs it. Undefined: the state does not keep it, or it was retried. */
+export async function keptForRetry(key: string, context: ServiceContext, requester: Requester): Promise<KeptRun | Refusal | undefined> {
+  const kept = await new FailedRuns(context, operations.retryRun, requester).find({ processInstanceKey: BigInt(key) }, true);
+  return isProblem<Refusal>(kept) || kept?.nextKey === undefined ? kept : undefined;
+}
+
+/** Seals the mailbox, because a message that came after this read would stay behind. A retry that must be refused seals nothing. */
+export async function sealedSource(
+  kept: KeptRun,
+  change: Change,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Source | Refusal> {
+  const source = sourceInState(kept, change);
+  if (isProblem(source)) return source;
+  const sealed = await askEngine('SEAL', { processInstanceKey: BigInt(kept.key) }, context, requester);
+  if (isProblem(sealed)) return sealed;
+  if (sealed.run === undefined || (sealed.run.unreadMessages ?? 0) === kept.view.unreadMessages) return source;
+  const later = await keptForRetry(kept.key, context, requester);
+  return isProblem<Refusal>(later) ? later : sourceInState(later ?? kept, change);
+}
+
+/** The state is preferred: only that has the later messages, and the history changes some texts. */
+export async function sourceOfEnded(
+  run: Item<'runs'>,
+  change: Change,
+  history: RunHistory,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Source | Refusal> {
+  const kept = run.state === 'FAILED' ? await keptForRetry(run.processInstanceKey, context, requester) : undefined;
+  if (isProblem<Refusal>(kept)) return kept;
+  return await (kept === undefined ? sourceInHistory(run, change, history) : sealedSource(kept, change, context, requester));
+}
+
+function sourceInState(kept: KeptRun, { fromStep }: Change): Source | Refusal {
   const entries = entriesOfKept(kept);
   const journal = journalOf({ jobKey: '' }, entries, fromStep);
   if (isProblem<Refusal>(journal)) return journal;
@@ -113,7 +152,7 @@ export function sourceInState(kept: KeptRun, { fromStep }: Change): Source | Ref
   };
 }
 
-export async function sourceInHistory(run: Item<'runs'>, { fromStep, input }: Change, history: RunHistory): Promise<Source | Refusal> {
+async function sourceInHistory(run: Item<'runs'>, { fromStep, input }: Change, history: RunHistory): Promise<Source | Refusal> {
   const { processInstanceKey: key, parentProcessInstanceKey: caller } = run;
   if (caller !== null)
     return refuse(
@@ -173,7 +212,7 @@ export async function isScheduled(run: Item<'runs'>, history: RunHistory): Promi
 function optionsOf({ options, attempt }: Item<'runs'>, { priority, retries }: Item<'jobs'>): JobOptions {
   // Of a run from before feature level 4, only the count of its attempts tells that it had fewer than the default.
   if (options === null) return jobOptions.complete({ priority, attempts: Math.max(1, Math.min(ATTEMPTS_DEFAULT, retries + attempt - 1)) });
-  const [attempts, backoffFromMs, backoffToMs, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs] = JSON.parse(
+  const [attempts, backoffFromMs, backoffToMs, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, , edition = 0] = JSON.parse(
     options,
   ) as StoredRunOptions;
   return jobOptions.complete({
@@ -185,5 +224,6 @@ function optionsOf({ options, attempt }: Item<'runs'>, { priority, retries }: It
     keepIdMs,
     keepCompletedMs,
     keepFailedMs,
+    edition,
   });
 }

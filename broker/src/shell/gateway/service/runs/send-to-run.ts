@@ -18,9 +18,11 @@ import { NO_HISTORY } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant, checkedVariables } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
+import { FailedRuns } from './failed-runs.ts';
 import { inHistory, KEYS_MAX, targetOf } from './one-run.ts';
 import { askEngine, idAtKey, type Target } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
+import { isSuperseded } from './superseded-runs.ts';
 
 /** A start may need a free id first, and then a definition. */
 const TRIES_MAX = 4;
@@ -45,7 +47,11 @@ const SENDING: Message<Sending> = {
 };
 
 const steps: Omit<CommandSteps<Sending, SendToRunResponse>, 'name'> = {
-  prepare({ ref: { type, id, tenantId: named } = NO_REF, name: messageName, data, requestId, orEnqueue, processInstanceKey }, context) {
+  prepare(request, context) {
+    const { ref: { type, id, tenantId: named } = NO_REF, name, nameUnderEdition, data, requestId, orEnqueue, processInstanceKey } = request;
+    if (name !== '' && nameUnderEdition !== undefined)
+      return refuse(status.INVALID_ARGUMENT, "Expected either 'name' or 'name_under_edition', but there are both");
+    const messageName = nameUnderEdition ?? name;
     const variables = messageNameRefusal(messageName) ?? requestIdRefusal(requestId) ?? checkedVariables(data);
     if (isProblem(variables)) return variables;
     const tenantId = checkedTenant('Runs', named, context);
@@ -59,6 +65,7 @@ const steps: Omit<CommandSteps<Sending, SendToRunResponse>, 'name'> = {
       ...(businessId !== '' && { tenantId, bpmnProcessId: jobProcessId(type), businessId }),
       ...(start && { orEnqueue: { input: start.value.variables, tags: start.value.tags, options: start.value.enqueued } }),
       messageName,
+      reachesFailed: nameUnderEdition !== undefined,
       variables,
       requestId,
     });
@@ -96,10 +103,18 @@ export const sendById: CommandRpc<Sending, SendToRunResponse> = {
 export async function sendToRun(request: SendToRunRequest, context: ServiceContext, requester: Requester): Promise<Result> {
   const target = targetOf(request.ref, context);
   if (isProblem(target)) return target;
-  if (request.orEnqueue === undefined) return await sendToOpen(request, target, context, requester);
+  if (request.orEnqueue === undefined) {
+    const here = await sendToOpen(request, target, context, requester);
+    if (!isMissed(here) || !mayBeAway(request, target, context)) return here;
+    const away = await sendToFailedAway(request, target, context, requester);
+    // It may just have been retried.
+    return isMissed(away) ? await sendToOpen(request, target, context, requester) : away;
+  }
   const { type, tenantId = '' } = target;
   if (type === undefined)
     return refuse(status.INVALID_ARGUMENT, "Expected a job type and an id with 'orEnqueue', but the run is named by its key");
+  const failed = mayBeAway(request, target, context) ? await sendToFailedAway(request, target, context, requester) : NO_RUN;
+  if (!isMissed(failed)) return failed;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const { result, holderKey } = await sendOnce(request, 0n, context, requester);
     if (!isMissed(result)) return result;
@@ -113,10 +128,35 @@ export async function sendToRun(request: SendToRunRequest, context: ServiceConte
   });
 }
 
-/** Only the history knows under which key a run goes on after a retry. */
+/** A failed run stays where it is when its id gets another owner, which does not know of it. */
+function mayBeAway({ nameUnderEdition }: SendToRunRequest, { id }: Target, { repairs }: ServiceContext): boolean {
+  return nameUnderEdition !== undefined && id !== undefined && repairs.partitionNumbers().length > 1;
+}
+
+/** NOT_FOUND: the id names no such run. */
+async function sendToFailedAway(request: SendToRunRequest, target: Target, context: ServiceContext, requester: Requester): Promise<Result> {
+  const held = await askEngine('GET', target, context, requester);
+  if (isProblem(held)) return held;
+  const kept = held.run === undefined ? await new FailedRuns(context, operations.sendToRun, requester).find(target) : undefined;
+  if (isProblem<Refusal>(kept)) return kept;
+  if (kept?.isAway !== true) return NO_RUN;
+  const superseded = await isSuperseded(kept, operations.sendToRun, context, requester);
+  if (superseded !== false) return isProblem(superseded) ? superseded : NO_RUN;
+  return (await sendOnce(request, BigInt(kept.key), context, requester)).result;
+}
+
+/** The key under which a run goes on after a retry or a move, if there is one. */
+async function nextKeyOf(target: Target, context: ServiceContext, requester: Requester): Promise<string | Refusal | undefined> {
+  const item = await inHistory(target, new RunHistory(context, operations.sendToRun, requester));
+  if (!isProblem<Refusal>(item) && item !== undefined)
+    return item.nextKey ?? (item.isOpen && target.id ? item.processInstanceKey : undefined);
+  if (item !== undefined && item !== NO_HISTORY) return item;
+  const kept = target.id ? undefined : await new FailedRuns(context, operations.sendToRun, requester).find(target);
+  return isProblem<Refusal>(kept) ? kept : kept?.nextKey;
+}
+
 async function sendToOpen(request: SendToRunRequest, first: Target, context: ServiceContext, requester: Requester): Promise<Result> {
   if (first.processInstanceKey !== undefined && isBelowAllKeys(first.processInstanceKey)) return NO_RUN;
-  const history = new RunHistory(context, operations.sendToRun, requester);
   let target = first;
   for (let keys = 0; keys < KEYS_MAX; keys++) {
     const { result, holderKey } = await sendOnce(request, target.processInstanceKey ?? 0n, context, requester);
@@ -127,9 +167,8 @@ async function sendToOpen(request: SendToRunRequest, first: Target, context: Ser
       if (isProblem(ended)) return ended;
       continue;
     }
-    const item = await inHistory(target, history);
-    if (isProblem<Refusal>(item)) return item === NO_HISTORY ? NO_RUN : item;
-    const next = item?.nextKey ?? (item?.isOpen && target.id ? item.processInstanceKey : undefined);
+    const next = await nextKeyOf(target, context, requester);
+    if (isProblem<Refusal>(next)) return next;
     if (next === undefined) break;
     target = { processInstanceKey: BigInt(next) };
   }
@@ -148,6 +187,9 @@ async function sendOnce(
     context,
     requester,
   );
+  // The run is being retried.
+  if (isProblem(result) && result.code === status.FAILED_PRECONDITION && result.reason?.name === 'NOT_WRITTEN')
+    return { result: { ...result, code: status.UNAVAILABLE } };
   return isProblem(result) || result.key > 0n
     ? { result }
     : { ...(await sendOnce(request, -result.key, context, requester)), holderKey: -result.key };

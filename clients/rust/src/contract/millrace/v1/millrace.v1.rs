@@ -4757,6 +4757,11 @@ pub struct JobOptions {
     /// The same after it has ended as failed.
     #[prost(int64, optional, tag="7")]
     pub keep_failed_ms: ::core::option::Option<i64>,
+    /// The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
+    /// runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type fills
+    /// it. Below feature level 5 there is no such limit, and it has no effect. Default (absent): none.
+    #[prost(int32, optional, tag="8")]
+    pub edition: ::core::option::Option<i32>,
 }
 /// The tags of a run.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6001,7 +6006,7 @@ pub struct SendToRunRequest {
     /// Required.
     #[prost(message, optional, tag="1")]
     pub r#ref: ::core::option::Option<RunRef>,
-    /// 1 to 100 characters. Required.
+    /// 1 to 100 characters. Required, but empty beside `name_under_edition`.
     #[prost(string, tag="2")]
     pub name: ::prost::alloc::string::String,
     /// JSON text of an object. Default (empty): `{}`.
@@ -6014,6 +6019,11 @@ pub struct SendToRunRequest {
     /// are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
     #[prost(message, optional, tag="5")]
     pub or_enqueue: ::core::option::Option<EnqueueJobRequest>,
+    /// The name, from a caller with an edition: a run that has ended as failed then takes the message for
+    /// its retry, and `or_enqueue` starts none. From feature level 5. It replaces `name`, so that an older
+    /// gateway refuses the call.
+    #[prost(string, optional, tag="6")]
+    pub name_under_edition: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The run that has got the message.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -292,18 +292,20 @@ class DeleteRunsResponse(_message.Message):
     def __init__(self, count: _Optional[int] = ..., skipped: _Optional[int] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class SendToRunRequest(_message.Message):
-    __slots__ = ("ref", "name", "data", "request_id", "or_enqueue")
+    __slots__ = ("ref", "name", "data", "request_id", "or_enqueue", "name_under_edition")
     REF_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     OR_ENQUEUE_FIELD_NUMBER: _ClassVar[int]
+    NAME_UNDER_EDITION_FIELD_NUMBER: _ClassVar[int]
     ref: RunRef
     name: str
     data: str
     request_id: str
     or_enqueue: _jobs_pb2.EnqueueJobRequest
-    def __init__(self, ref: _Optional[_Union[RunRef, _Mapping]] = ..., name: _Optional[str] = ..., data: _Optional[str] = ..., request_id: _Optional[str] = ..., or_enqueue: _Optional[_Union[_jobs_pb2.EnqueueJobRequest, _Mapping]] = ...) -> None: ...
+    name_under_edition: str
+    def __init__(self, ref: _Optional[_Union[RunRef, _Mapping]] = ..., name: _Optional[str] = ..., data: _Optional[str] = ..., request_id: _Optional[str] = ..., or_enqueue: _Optional[_Union[_jobs_pb2.EnqueueJobRequest, _Mapping]] = ..., name_under_edition: _Optional[str] = ...) -> None: ...
 
 class SendToRunResponse(_message.Message):
     __slots__ = ("key", "enqueued")

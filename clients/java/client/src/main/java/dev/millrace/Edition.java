@@ -19,9 +19,11 @@ enum Edition {
   }
 
   JobOptions fill(JobOptions options) {
-    return this == NONE || options.hasFailWhenExhausted()
-        ? options
-        : options.toBuilder().setFailWhenExhausted(true).build();
+    if (this == NONE) {
+      return options;
+    }
+    var fails = !options.hasFailWhenExhausted() || options.getFailWhenExhausted();
+    return options.toBuilder().setFailWhenExhausted(fails).setEdition(2027).build();
   }
 
   /** Leaves the given job as it is, because a program may pass it to several clients. */

@@ -51,7 +51,7 @@ final class OutboxOptions {
             "ifExists",
             wire.hasIfExists(),
             wire.getIfExists().name().replace("IF_EXISTS_", "").toLowerCase(Locale.ROOT))
-        .put("latestWins", isLatestWinning(wire), true)
+        .put("edition", options.hasEdition(), options.getEdition())
         .time("atMs", wire.hasAtMs(), wire.getAtMs())
         .put("tags", wire.hasTags(), wire.getTags().getValuesList())
         .text("sequence", wire.getSequence())

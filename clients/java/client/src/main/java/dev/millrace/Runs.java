@@ -15,7 +15,8 @@ public final class Runs {
 
   /**
    * Adds a message to the mailbox of a run, where it stays until {@link Job#receive} takes it.
-   * Retries of the call add no second one.
+   * Retries of the call add no second one. Under the edition, a run that has ended as failed takes
+   * the message for its retry.
    *
    * @param data what Jackson writes as an object, or null
    * @return the key of the run
@@ -65,10 +66,13 @@ public final class Runs {
   }
 
   private SendToRunRequest.Builder message(RunAddress run, String name, Object data) {
-    return SendToRunRequest.newBuilder()
-        .setRef(refOf(run))
-        .setName(name)
-        .setData(client.write(data, name, run.wire.getId()));
+    var request =
+        SendToRunRequest.newBuilder()
+            .setRef(refOf(run))
+            .setData(client.write(data, name, run.wire.getId()));
+    return client.edition == Edition.NONE
+        ? request.setName(name)
+        : request.setNameUnderEdition(name);
   }
 
   private RunRef refOf(RunAddress run) {

@@ -20,7 +20,8 @@ class EditionTest {
   void marksAfterInACallAndInARow() {
     var job = NewJob.of("poll", null).id("a").ifExists(NewJob.IfExists.AFTER);
     assertTrue(Edition.E2027.fill(job).request.hasDebounceMaxMs());
-    assertTrue(OutboxOptions.of(Edition.E2027.fill(job), "").contains("\"latestWins\":true"));
-    assertFalse(OutboxOptions.of(Edition.NONE.fill(job), "").contains("latestWins"));
+    assertEquals(2027, Edition.E2027.fill(job).request.getOptions().getEdition());
+    assertTrue(OutboxOptions.of(Edition.E2027.fill(job), "").contains("\"edition\":2027"));
+    assertFalse(OutboxOptions.of(Edition.NONE.fill(job), "").contains("edition"));
   }
 }

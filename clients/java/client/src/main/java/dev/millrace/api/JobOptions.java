@@ -15,6 +15,7 @@ public final class JobOptions {
   private Boolean failWhenExhausted;
   private Duration keepCompleted;
   private Duration keepFailed;
+  private Integer edition;
 
   /** Makes one in which nothing is set. */
   public JobOptions() {}
@@ -27,6 +28,7 @@ public final class JobOptions {
     this.failWhenExhausted = wire.hasFailWhenExhausted() ? wire.getFailWhenExhausted() : null;
     this.keepCompleted = wire.hasKeepCompletedMs() ? Duration.ofMillis(wire.getKeepCompletedMs()) : null;
     this.keepFailed = wire.hasKeepFailedMs() ? Duration.ofMillis(wire.getKeepFailedMs()) : null;
+    this.edition = wire.hasEdition() ? wire.getEdition() : null;
   }
 
   /** Attempts before an incident, at least 1. Default (absent): 20. */
@@ -124,6 +126,27 @@ public final class JobOptions {
     return this;
   }
 
+  /**
+   * The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
+   * runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
+   * fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
+   * none.
+   */
+  public Optional<Integer> edition() {
+    return Optional.ofNullable(this.edition);
+  }
+
+  /**
+   * The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
+   * runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
+   * fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
+   * none.
+   */
+  public JobOptions edition(int value) {
+    this.edition = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.JobOptions.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.JobOptions.newBuilder();
     if (this.attempts != null) {
@@ -147,11 +170,14 @@ public final class JobOptions {
     if (this.keepFailed != null) {
       wire.setKeepFailedMs(this.keepFailed.toMillis());
     }
+    if (this.edition != null) {
+      wire.setEdition(this.edition);
+    }
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {attempts, backoffFrom, backoffTo, priority, failWhenExhausted, keepCompleted, keepFailed};
+    return new Object[] {attempts, backoffFrom, backoffTo, priority, failWhenExhausted, keepCompleted, keepFailed, edition};
   }
 
   @Override
@@ -166,6 +192,6 @@ public final class JobOptions {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("JobOptions", "attempts backoffFrom backoffTo priority failWhenExhausted keepCompleted keepFailed", fieldValues());
+    return ApiCalls.describe("JobOptions", "attempts backoffFrom backoffTo priority failWhenExhausted keepCompleted keepFailed edition", fieldValues());
   }
 }

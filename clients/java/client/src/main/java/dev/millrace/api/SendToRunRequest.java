@@ -13,6 +13,7 @@ public final class SendToRunRequest {
   private Payload data;
   private String requestId;
   private EnqueueJobRequest orEnqueue;
+  private String nameUnderEdition;
 
   /** Makes one in which nothing is set. */
   public SendToRunRequest() {}
@@ -30,7 +31,7 @@ public final class SendToRunRequest {
     return this;
   }
 
-  /** 1 to 100 characters. Required. */
+  /** 1 to 100 characters. Required, but empty beside {@code nameUnderEdition}. */
   public SendToRunRequest name(String value) {
     this.name = value;
     return this;
@@ -67,6 +68,16 @@ public final class SendToRunRequest {
     return this;
   }
 
+  /**
+   * The name, from a caller with an edition: a run that has ended as failed then takes the message for
+   * its retry, and {@code orEnqueue} starts none. From feature level 5. It replaces {@code name}, so that an older
+   * gateway refuses the call.
+   */
+  public SendToRunRequest nameUnderEdition(String value) {
+    this.nameUnderEdition = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.SendToRunRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.SendToRunRequest.newBuilder();
     ApiCalls.require(this.ref, "ref of SendToRunRequest");
@@ -75,6 +86,9 @@ public final class SendToRunRequest {
     wire.setName(this.name);
     if (this.requestId != null) {
       wire.setRequestId(this.requestId);
+    }
+    if (this.nameUnderEdition != null) {
+      wire.setNameUnderEdition(this.nameUnderEdition);
     }
     var coded = calls.withKeys(wire.getRef().getId(), wire.getName(), wire.getRequestId());
     if (this.data != null) {
@@ -87,7 +101,7 @@ public final class SendToRunRequest {
   }
 
   private Object[] fieldValues() {
-    return new Object[] {ref, name, data, requestId, orEnqueue};
+    return new Object[] {ref, name, data, requestId, orEnqueue, nameUnderEdition};
   }
 
   @Override
@@ -102,6 +116,6 @@ public final class SendToRunRequest {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("SendToRunRequest", "ref name data requestId orEnqueue", fieldValues());
+    return ApiCalls.describe("SendToRunRequest", "ref name data requestId orEnqueue nameUnderEdition", fieldValues());
   }
 }

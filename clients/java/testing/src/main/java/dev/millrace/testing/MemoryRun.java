@@ -99,6 +99,10 @@ final class MemoryRun {
         : ref.getId().equals(request.getId()) && ref.getType().equals(type());
   }
 
+  boolean hasFailed() {
+    return ending != null && "Failed".equals(ending.getFailure().getType());
+  }
+
   boolean isOpen() {
     return ending == null;
   }

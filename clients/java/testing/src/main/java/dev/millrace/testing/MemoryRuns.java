@@ -163,12 +163,20 @@ final class MemoryRuns {
 
   SendToRunResponse send(SendToRunRequest request) {
     awaitIdle();
+    var newest = all.stream().filter(run -> run.matches(request.getRef())).reduce((a, b) -> b);
+    if (request.hasNameUnderEdition() && newest.filter(MemoryRun::hasFailed).isPresent()) {
+      // No run is retried here, so nobody reads the message.
+      return SendToRunResponse.newBuilder().setKey(newest.get().key).build();
+    }
     var open = find(run -> run.matches(request.getRef()) && run.isOpen());
     if (open.isEmpty() && !request.hasOrEnqueue()) {
       throw notFound("open run");
     }
     var run = open.orElseGet(() -> start(request.getOrEnqueue(), null));
-    run.send(request);
+    run.send(
+        request.hasNameUnderEdition()
+            ? request.toBuilder().setName(request.getNameUnderEdition()).build()
+            : request);
     return SendToRunResponse.newBuilder().setKey(run.key).setEnqueued(open.isEmpty()).build();
   }
 

@@ -15,6 +15,7 @@ import dev.millrace.NoResult;
 import dev.millrace.RunAddress;
 import dev.millrace.StepOptions;
 import dev.millrace.Worker;
+import dev.millrace.api.SendToRunRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -139,6 +140,8 @@ class MemoryBrokerTest {
       var end = assertThrows(NoResult.class, () -> broker.client().result(run, WAIT));
       assertTrue(end.getMessage().endsWith("has failed: attempt 3"), end.getMessage());
       assertEquals(List.of("hold", "release"), seen);
+      var note = new SendToRunRequest().ref(ref -> ref.key(run.key())).name("");
+      assertEquals(run.key(), broker.client().api().sendToRun(note.nameUnderEdition("a")).key());
     }
   }
 }

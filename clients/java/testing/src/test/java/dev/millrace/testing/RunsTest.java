@@ -108,6 +108,8 @@ class RunsTest {
               .map(run -> assertThrows(NoResult.class, () -> client.result(run, OneRun.DAY)))
               .map(end -> end.getIncidentKey() != 0);
       assertEquals(List.of(false, true, true), incidents.toList());
+      var failed = runs.get(0).key();
+      assertEquals(failed, client.runs().send(RunAddress.of(failed), "note", null));
     }
     assertThrows(IllegalArgumentException.class, () -> MillraceClient.builder().edition(2030));
   }
