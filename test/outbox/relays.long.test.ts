@@ -244,6 +244,12 @@ describe.skipIf(postgresPrograms === undefined).each(LANGUAGES)('the relay of $l
     }
   });
 
+  test('an id drops a repeat within its sequence', async () => {
+    for (const [at, id] of ['a', 'a', 'b'].entries()) await box.enqueue('named', { at }, { id, sequence: 'named' });
+    for (const _ of [1, 2, 3]) await relayOnce();
+    expect([await rows(), await inputsOf('named')]).toEqual([[], [0, 2]]);
+  });
+
   test('two relays let none of 150 jobs of a sequence overtake', async () => {
     const all = Array.from({ length: 150 }, (_, at) => at);
     for (const at of all) await box.enqueue('ledger', { at }, { sequence: 'account-1' });

@@ -17,7 +17,7 @@ test.each([{ attempts: 0 }, { priority: 2 ** 31 }, { backoff: { from: 2_000, to:
 test.each([
   [{ onExhausted: 'drop' }, 'one of incident, fail'],
   [{ ifExists: 'replace' }, 'Expected an id'],
-  [{ id: 'a', sequence: 'b' }, 'both'],
+  [{ id: 'a', sequence: 'b', ifExists: 'after' }, "'keep' or 'fail'"],
   [{ keep: '1h' }, 'Expected keep'],
   [{ at: '2030-01-01T00:00' }, "'at'"],
   [{ tags: ['a\nb'] }, 'Expected tags'],

@@ -26,7 +26,7 @@ func TestBadRowsAreRefusedBeforeTheStatement(t *testing.T) {
 	ten := slices.Repeat(millrace.Tags{"7 köln/a@b.org"}, 10)
 	for _, request := range []millrace.EnqueueRequest{
 		{Variables: 1}, {ID: "\xff"}, {ID: "a", Debounce: time.Second}, {KeepID: -1}, {KeepID: time.Minute}, {Delay: -time.Second},
-		{ID: "a", Sequence: "s"}, {IfExists: millrace.IfExistsFail}, {ID: "a", IfExists: "drop"}, {Queue: "a\n"},
+		{ID: "a", Sequence: "s", IfExists: millrace.IfExistsAfter}, {IfExists: millrace.IfExistsFail}, {ID: "a", IfExists: "drop"}, {Queue: "a\n"},
 		{Sequence: strings.Repeat("😀", 101)},
 		{Tags: &millrace.Tags{"\n"}}, {Tags: &millrace.Tags{"\xff"}}, {Tags: &ten, Sequence: "s"}, {At: time.Unix(time.Now().UnixMilli(), 0)},
 		{Options: millrace.JobOptions{Backoff: millrace.Backoff{From: time.Hour, To: time.Second}}},
@@ -54,6 +54,14 @@ type recordingTx struct {
 func (tx *recordingTx) ExecContext(_ context.Context, _ string, values ...any) (sql.Result, error) {
 	tx.options = append(tx.options, values[len(values)-1])
 	return nil, nil
+}
+
+func TestAnIDGoesWithASequence(t *testing.T) {
+	tx := &recordingTx{}
+	_, err := outbox.SQL(tx).Enqueue(t.Context(), millrace.EnqueueRequest{Type: "mail", ID: "a", Sequence: "s"})
+	if err != nil || !slices.Equal(tx.options, []any{`{"id":"a","sequence":"s"}`}) {
+		t.Errorf("expected a row with both, but got %v, %v", tx.options, err)
+	}
 }
 
 func TestTheEditionOfTheWriterDecides(t *testing.T) {

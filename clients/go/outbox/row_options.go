@@ -81,8 +81,8 @@ func checkJob(request *millrace.EnqueueRequest) error {
 		return invalid("expected IfExists to be keep, replace, fail or after, but got %q", request.IfExists)
 	case overridesID && request.ID == "":
 		return invalid("expected an ID to which IfExists applies, but there is none")
-	case request.ID != "" && request.Sequence != "":
-		return invalid("expected an ID or a Sequence, but there are both: use a tag in place of the ID")
+	case request.Sequence != "" && overridesID && request.IfExists != millrace.IfExistsFail:
+		return invalid("expected an ID in a Sequence to have IfExists keep or fail, because the sequence orders its runs")
 	case !fits(request.Sequence, sequenceLengthMax) || !fits(request.Queue, queueLengthMax):
 		return invalid("expected a Sequence of up to %d characters and a Queue of up to %d, without control characters",
 			sequenceLengthMax, queueLengthMax)

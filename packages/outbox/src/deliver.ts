@@ -63,7 +63,10 @@ async function send(client: Commands, row: Row, options: RowOptions, untilMs: nu
   if (!isLasting && unsureMs > keepMs - MARGIN_MS) throw new InDoubt('the broker may have forgotten its id');
   if (row.kind === 'job') {
     const { sequence } = options;
-    const name = sequence === undefined ? { id, keepId: keepMs } : { sequence };
+    const name = {
+      ...(sequence !== undefined && { sequence }),
+      ...((sequence === undefined || 'id' in options) && { id, keepId: keepMs }),
+    };
     await client.enqueue(row.name, variables, {
       // The writer's edition has decided the row's options.
       ...((options.edition ?? client.edition) && { onExhausted: 'incident', [Symbol.for('millrace.editionOfJob')]: options.edition }),

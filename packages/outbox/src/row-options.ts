@@ -84,15 +84,15 @@ export function checkedOptions(kind: string, options: unknown): RowOptions {
   return options;
 }
 
-/** Whether no id tells a repeat of this job: a failure frees the id, `ifExists` overrides it, and a sequence has none. */
+/** Whether no id tells a repeat of this job: a failure frees the id, `ifExists` overrides it, and a sequence need not have one. */
 export function isKnownByTag({ onExhausted, ifExists = 'keep', sequence }: RowOptions): boolean {
   return onExhausted === 'fail' || ifExists !== 'keep' || sequence !== undefined;
 }
 
 function checkRun(options: RowOptions): void {
   const { id, ifExists = 'keep', sequence, tags = [], atMs = 0 } = options;
-  if (id !== undefined && sequence !== undefined)
-    throw invalid('Expected an id or a sequence, but there are both: use a tag in place of the id');
+  if (sequence !== undefined && (ifExists === 'replace' || ifExists === 'after'))
+    throw invalid("Expected an id in a sequence to have ifExists 'keep' or 'fail', because the sequence orders its runs");
   if (id === undefined && ifExists !== 'keep') throw invalid("Expected an id to which 'ifExists' applies, but there is none");
   if (atMs > TIME_MS_MAX) throw invalid(`Expected a time before the year 10000 in ms since the epoch, but it is ${atMs}`);
   const [tagsMax, cause] = isKnownByTag(options) ? [TAGS_MAX - 1, ', because the relay adds one'] : [TAGS_MAX, ''];

@@ -127,7 +127,7 @@ async def _command_of(
             variables=row.variables,
             tenantId=tenant_id,
         )
-    has_id, rule = "sequence" not in options, options.get("ifExists", "keep")
+    has_id, rule = "id" in options or "sequence" not in options, options.get("ifExists", "keep")
     # Also with a lasting request id: a relay of an earlier release may get the row next.
     tags = options.get("tags", []) + ([tag_of(row)] if is_known_by_tag(options) else [])
     job = jobs.EnqueueJobRequest(

@@ -70,7 +70,7 @@ def checked_options(kind: str, options: object) -> dict[str, Any]:
 
 
 def is_known_by_tag(options: dict[str, Any]) -> bool:
-    """Return whether no id tells a repeat: it is freed, overridden, or excluded by a sequence."""
+    """Return whether no id tells a repeat: it is freed, overridden, or optional in a sequence."""
     overrides: bool = options.get("ifExists", "keep") != "keep"
     return overrides or options.get("onExhausted") == "fail" or "sequence" in options
 
@@ -79,8 +79,8 @@ def _check_run(options: dict[str, Any]) -> None:
     """Refuse what the broker would refuse only after the commit."""
     check_word("on_exhausted", OnExhausted, options.get("onExhausted"))
     check_word("if_exists", IfExists, options.get("ifExists"))
-    if "id" in options and "sequence" in options:
-        raise invalid_argument("Expected an id or a sequence, but got both: use a tag for the id")
+    if "sequence" in options and options.get("ifExists") in ("replace", "after"):
+        raise invalid_argument("Expected an id in a sequence to have if_exists 'keep' or 'fail'")
     if "id" not in options and options.get("ifExists", "keep") != "keep":
         raise invalid_argument("Expected an id to which if_exists applies, but there is none")
     for name, most in _NAME_LENGTHS_MAX.items():

@@ -109,8 +109,8 @@ final class OutboxOptions {
 
   private static void checkRun(EnqueueJobRequest.Builder job) {
     expect(
-        !job.hasSequence() || job.getId().isEmpty(),
-        "an id or a sequence, but there are both: use a tag in place of the id");
+        !job.hasSequence() || !job.hasIfExists() || job.getIfExists() == IfExists.IF_EXISTS_FAIL,
+        "an id in a sequence to have ifExists KEEP or FAIL, because the sequence orders its runs");
     expect(
         !job.hasIfExists() || !job.getId().isEmpty(),
         "an id to which ifExists applies, but there is none");
