@@ -271,6 +271,24 @@ test('past the limit of failed runs, each entrance of the edition is refused, an
   await expect(client.enqueue('a')).rejects.toThrow(cure);
 });
 
+test('an input that is too large for its worker ends as the run has asked, and holds up no other', SLOW, async () => {
+  const client = clientAt(await started({ flags: { partitions: '1' } }));
+  const input = { n: 1, text: 'x'.repeat(4_090 * 1024) };
+  const [failing, stopping] = [await client.enqueue('a', input, { ...FAILS, sequence: 's' }), await client.enqueue('a', input)];
+  await client.enqueue('a', { n: 2 }, { sequence: 's' });
+  await expect.poll(async () => (await offered(client, 'a')).map(({ variables }) => variables), PATIENT).toEqual([{ n: 2 }]);
+  expect(await client.runs.get(stopping)).toMatchObject({ state: 'failed', hasIncident: true });
+  expect(await client.runs.get(failing)).toMatchObject({
+    state: 'failed',
+    hasIncident: false,
+    error: expect.stringContaining('retry the run'),
+  });
+  expect(await client.runs.retry(failing, { input: { n: 3 } })).toMatchObject({ input: { n: 3 } });
+  await client.enqueue('b', input, FAILS);
+  const few = client.activateJobs({ type: 'b', lease: '1h', max: 1, requestTimeout: -1, fetchVariables: ['n'] });
+  expect(await all(few)).toMatchObject([{ variables: { n: 1 } }]);
+});
+
 test('a retry takes a new input, and heeds its condition', SLOW, async () => {
   const cluster = await started({});
   const client = clientAt(cluster);

@@ -9,6 +9,7 @@ import { raiseIncident } from '../lifecycle/incident.ts';
 import { fencedHeaders, headersLength, withJournal } from '../lifecycle/job-headers.ts';
 import { leasePrefix } from '../lifecycle/lease-tokens.ts';
 import { Suspects } from '../lifecycle/lost-leases.ts';
+import { exhaustJob } from '../lifecycle/run-end.ts';
 import { visibleVariables } from '../lifecycle/variables.ts';
 import { ask } from '../limits/borrower.ts';
 import { tellLender } from '../limits/exchange.ts';
@@ -132,18 +133,14 @@ function variablesOf(p: Processing, { value: job, input }: JobRow, fetchVariable
 }
 
 /**
- * Creates an incident for a job that fits into no message. This removes it from the queue, so that
- * the jobs behind it are delivered. Its retries stay as they are.
+ * Stops a job that fits into no message, so that the jobs behind it are delivered. Its retries stay as they are. A run that has done
+ * steps gets an incident even if it should end as failed, because no worker could undo them.
  */
 function tooLarge(p: Processing, key: number, job: Job, bytes: number): void {
   const context = contextOf(p, job.elementInstanceKey);
   if (context === undefined) return;
-  raiseIncident(
-    context,
-    failure(
-      'MESSAGE_SIZE_EXCEEDED',
-      `Expected a job of at most ${p.config.messageBytesMax} bytes, but its variables need ${bytes}. Fetch fewer variables or make them smaller, then resolve the incident.`,
-    ),
-    key,
-  );
+  const ends = job.run.failsWhenExhausted && p.state.journals.of(key).keys().length === 0;
+  const cure = ends ? 'retry the run' : 'resolve the incident';
+  const problem = `Expected a job of at most ${p.config.messageBytesMax} bytes, but its variables need ${bytes}. Fetch fewer variables or make them smaller, then ${cure}.`;
+  (ends ? exhaustJob : raiseIncident)(context, failure('MESSAGE_SIZE_EXCEEDED', problem), key);
 }
