@@ -34,7 +34,7 @@ export async function dataOfPage(
 }
 
 /** How many of these runs fit into a page with their data. */
-export function countWithData(runs: readonly KeptRun[]): number {
+export function countFitting(runs: readonly KeptRun[]): number {
   let bytes = 0;
   for (const [index, { view }] of runs.entries()) {
     bytes += Buffer.byteLength(view.input);

@@ -19,7 +19,7 @@ import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import type { Requester } from '../submit.ts';
 import { type KeptRun, runOfKept } from './failed-runs.ts';
-import { countWithData, cursorBehindRuns, dataOfPage } from './listed-data.ts';
+import { countFitting, cursorBehindRuns, dataOfPage } from './listed-data.ts';
 import { keptForRetry, restart, sealedSource, sourceOfEnded } from './restart-run.ts';
 import { askEngine } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
@@ -74,7 +74,7 @@ export async function listRuns(
   const { withData = false } = request;
   // The data of both sources together might not fit into a message.
   const room = withData && listed.runs.length > 0 ? 0 : limit - listed.runs.length;
-  const kept = page.runs.slice(0, withData ? Math.min(room, countWithData(page.runs)) : room);
+  const kept = page.runs.slice(0, withData ? Math.min(room, countFitting(page.runs)) : room);
   return { runs: [...listed.runs, ...kept.map((run) => listedOf(run, withData))], nextPageToken: page.tokenAt(page.runs[kept.length]) };
 }
 
