@@ -1,5 +1,18 @@
 /** The runs of one id or one sequence, and their children, as the table says they must be. It makes no call. */
-import { type BulkCall, type Call, type Cell, type Effect, effectOf, isDebounce, isIdle, isOption, isRetry, type State } from './table.ts';
+import {
+  type BulkCall,
+  type Call,
+  type Cell,
+  type Effect,
+  effectOf,
+  isDebounce,
+  isIdle,
+  isOption,
+  isOrEnqueue,
+  isRetry,
+  isSend,
+  type State,
+} from './table.ts';
 
 export interface ModelRun {
   /** Any key that it has or had. 0 until an answer names it. */
@@ -24,6 +37,8 @@ export interface ModelRun {
   former: ModelRun | undefined;
   /** It had ended when the next run of its id was deleted. So the id no longer names it, and a bulk retry skips it. */
   isOutdated: boolean;
+  /** A retry of it was refused. If it has failed, it takes no message for longer than a seed. */
+  isSealed: boolean;
   /** Only in a sequence can a run have none. */
   hasId: boolean;
 }
@@ -135,7 +150,7 @@ export class IdModel {
   /** The newest open run. A retry and a message go to one whose turn it is. Of all calls, only `enqueue` finds an id in a sequence. */
   subjectOf(call: Call): ModelRun | undefined {
     const [open, last] = [this.open, this.runs.findLast(({ hasId }) => hasId)];
-    if (open.length > 0 && !this.isSequence) return isRetry(call) || call === 'send' ? this.#inTurn : open.at(-1);
+    if (open.length > 0 && !this.isSequence) return isRetry(call) || (isSend(call) && !isOrEnqueue(call)) ? this.#inTurn : open.at(-1);
     if (isOption(call)) return this.#holder ?? (last?.state === 'completed' ? undefined : last);
     return this.isSequence || last?.isOutdated === true ? undefined : last;
   }
@@ -149,6 +164,7 @@ export class IdModel {
     const isInTheWay = (effect: Effect): boolean => (effect === 'resumes' || effect === 'repeats') && isIdTaken;
     const listed = effectOf(cell) === 'reschedules' && subject?.wasTaken === true ? 'follows' : effectOf(cell);
     const effect = isInTheWay(listed) ? 'refuses' : listed;
+    if (subject !== undefined && isInTheWay(listed)) subject.isSealed = true;
     return { cell, effect, run: this.#take(effect, cell.call, draft, subject as ModelRun) };
   }
 
@@ -166,7 +182,7 @@ export class IdModel {
         for (const run of this.open) this.#cancel(run);
         return this.#take('starts', call, draft, subject);
       case 'starts':
-        return this.#start({ ...draft, mail: call === 'orEnqueue' ? [draft.label] : [] }, firstState(draft), call);
+        return this.#start({ ...draft, mail: isOrEnqueue(call) ? [draft.label] : [] }, firstState(draft), call);
       case 'follows':
       case 'joins':
         return this.#start({ ...draft, mail: [] }, 'queued', call);
@@ -193,7 +209,7 @@ export class IdModel {
   }
 
   #start({ label, endsAsFailed, isDelayed, mail }: Draft & Pick<ModelRun, 'mail'>, state: ModelRun['state'], call: Call): ModelRun {
-    const marks = { hasFailedAttempt: false, wasTaken: false, isRetried: false, isOutdated: false };
+    const marks = { hasFailedAttempt: false, wasTaken: false, isRetried: false, isOutdated: false, isSealed: false };
     const kind = { isDebounced: isDebounce(call), hasId: call !== 'sequence' };
     const run = { key: 0n, label, state, endsAsFailed, isDelayed, mail, former: undefined, ...marks, ...kind };
     const takesId = call !== 'debounce' || this.#holder === undefined || (this.#holder === this.open.at(-1) && this.#holder.isDebounced);

@@ -180,6 +180,12 @@ export const plantedBugs: readonly PlantedRunBug[] = [
     member: misreading(() => ({ latestWins: false })),
   },
   {
+    name: 'under the edition, a message starts a run beside a failed one',
+    stage: walksTo({ call: 'orEnqueue + edition', state: 'failed' }),
+    breaks: /^wrong answer: orEnqueue \+ edition on failed/,
+    member: misreadingRun(({ value }) => ({ value: { ...value, reachesFailed: false } })),
+  },
+  {
     name: 'a full disk refuses the steps of accepted work',
     stage: (random) => budgetWalks(random, 'disk', [planOf({ call: 'send', state: 'running' })]),
     breaks: /^work stops/,

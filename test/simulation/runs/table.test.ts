@@ -14,6 +14,7 @@ import {
   nameOf,
   REPAIRS,
   RUN_CALLS,
+  SENDS,
   SEQUENCES,
   STATES,
   type State,
@@ -48,6 +49,16 @@ test('the walks of a fixed seed draw every cell, and each holds', { timeout: 600
   expect(CELLS.map(nameOf).filter((name) => !cells.has(name))).toEqual([]);
 });
 
+test.each(['retry', 'retryAll'] as const)('%s brings the messages that a failed run has taken', { timeout: 600_000 }, async (call) => {
+  const plan: WalkPlan = {
+    before: ['send + edition', 'orEnqueue + edition'],
+    first: { call, state: 'failed' },
+    randomSteps: 0,
+    pauseMsMax: 0,
+  };
+  expect(await calmWalks(createSeededRandom(1), [plan])).toMatchObject({ failure: '', marks: { walks: 1 } });
+});
+
 test.each(['brief', 'default'] as const)('runs that have ended in any way stay for their %s keep', { timeout: 600_000 }, async (keep) => {
   const plans = (['sleeping', 'failed', 'completed'] as const).map((state) => ({
     first: { call: 'replace', state } as const,
@@ -64,6 +75,7 @@ test('the page on jobs shows the table', async () => {
     markdownOf('`enqueue` meets', ENQUEUES),
     markdownOf('`enqueue` meets', SEQUENCES),
     markdownOf('`client.runs` meets', RUN_CALLS),
+    markdownOf('A message meets', SENDS),
     markdownOf('`client.runs` meets', REPAIRS),
     table(['Effect', 'Meaning'], Object.entries(EFFECTS)),
   ];

@@ -79,18 +79,32 @@ export const SEQUENCES = table(['sequence', 'sequence + keep', 'sequence + fail'
   canceled: ['joins', 'joins', 'joins'],
 });
 
-export const RUN_CALLS = table(['get', 'cancel', 'retry', 'send', 'orEnqueue', 'cancelAll', 'retryAll'], {
-  none: ['ignores', 'ignores', 'misses', 'misses', 'starts', 'ignores', 'ignores'],
-  delayed: ['returns', 'cancels', 'offers', 'delivers', 'delivers', 'cancels', 'offers'],
-  waiting: ['returns', 'cancels', 'returns', 'delivers', 'delivers', 'cancels', 'ignores'],
-  queued: ['returns', 'cancels', 'returns', 'delivers', 'forwards', 'cancels', 'ignores'],
-  running: ['returns', 'cancels', 'returns', 'delivers', 'delivers', 'cancels', 'ignores'],
-  sleeping: ['returns', 'cancels', 'returns', 'delivers', 'delivers', 'cancels', 'ignores'],
-  retrying: ['returns', 'cancels', 'offers', 'delivers', 'delivers', 'cancels', 'offers'],
-  incident: ['returns', 'cancels', 'resumes', 'delivers', 'delivers', 'cancels', 'resumes'],
-  failed: ['returns', 'ignores', 'resumes', 'misses', 'starts', 'ignores', 'resumes'],
-  completed: ['returns', 'ignores', 'repeats', 'misses', 'starts', 'ignores', 'repeats'],
-  canceled: ['returns', 'ignores', 'repeats', 'misses', 'starts', 'ignores', 'repeats'],
+export const RUN_CALLS = table(['get', 'cancel', 'retry', 'cancelAll', 'retryAll'], {
+  none: ['ignores', 'ignores', 'misses', 'ignores', 'ignores'],
+  delayed: ['returns', 'cancels', 'offers', 'cancels', 'offers'],
+  waiting: ['returns', 'cancels', 'returns', 'cancels', 'ignores'],
+  queued: ['returns', 'cancels', 'returns', 'cancels', 'ignores'],
+  running: ['returns', 'cancels', 'returns', 'cancels', 'ignores'],
+  sleeping: ['returns', 'cancels', 'returns', 'cancels', 'ignores'],
+  retrying: ['returns', 'cancels', 'offers', 'cancels', 'offers'],
+  incident: ['returns', 'cancels', 'resumes', 'cancels', 'resumes'],
+  failed: ['returns', 'ignores', 'resumes', 'ignores', 'resumes'],
+  completed: ['returns', 'ignores', 'repeats', 'ignores', 'repeats'],
+  canceled: ['returns', 'ignores', 'repeats', 'ignores', 'repeats'],
+});
+
+export const SENDS = table(['send', 'orEnqueue', 'send + edition', 'orEnqueue + edition'], {
+  none: ['misses', 'starts', 'misses', 'starts'],
+  delayed: ['delivers', 'delivers', 'delivers', 'delivers'],
+  waiting: ['delivers', 'delivers', 'delivers', 'delivers'],
+  queued: ['delivers', 'forwards', 'delivers', 'forwards'],
+  running: ['delivers', 'delivers', 'delivers', 'delivers'],
+  sleeping: ['delivers', 'delivers', 'delivers', 'delivers'],
+  retrying: ['delivers', 'delivers', 'delivers', 'delivers'],
+  incident: ['delivers', 'delivers', 'delivers', 'delivers'],
+  failed: ['misses', 'starts', 'delivers', 'delivers'],
+  completed: ['misses', 'starts', 'misses', 'starts'],
+  canceled: ['misses', 'starts', 'misses', 'starts'],
 });
 
 /** `ifState` does not name the state of the run. One that does changes nothing about a retry. */
@@ -108,7 +122,7 @@ export const REPAIRS = table(['retry + input', 'retry + ifState', 'delete', 'del
   canceled: ['repeats', 'declines', 'deletes', 'deletes'],
 });
 
-const TABLES = [ENQUEUES, SEQUENCES, RUN_CALLS, REPAIRS] as const;
+const TABLES = [ENQUEUES, SEQUENCES, RUN_CALLS, SENDS, REPAIRS] as const;
 
 export type Option = (typeof ENQUEUES.calls | typeof SEQUENCES.calls)[number];
 export type Call = (typeof TABLES)[number]['calls'][number];
@@ -130,13 +144,21 @@ export function isBulk(call: Call): call is BulkCall {
   return call === 'cancelAll' || call === 'retryAll' || call === 'deleteAll';
 }
 
+export function isSend(call: Call): call is (typeof SENDS.calls)[number] {
+  return SENDS.calls.some((send) => send === call);
+}
+
+export function isOrEnqueue(call: Call): boolean {
+  return call === 'orEnqueue' || call === 'orEnqueue + edition';
+}
+
 export function isRetry(call: Call): boolean {
   return call === 'retry' || call === 'retry + input' || call === 'retry + ifState';
 }
 
 /** The calls for the runs of a sequence, or for those of an id that is in none. */
 export function callsFor(isSequence: boolean): readonly Call[] {
-  const onlyOthers: readonly Call[] = isSequence ? [...ENQUEUES.calls, 'orEnqueue'] : SEQUENCES.calls;
+  const onlyOthers: readonly Call[] = isSequence ? [...ENQUEUES.calls, ...CALLS.filter(isOrEnqueue)] : SEQUENCES.calls;
   return CALLS.filter((call) => call === 'requestId' || !onlyOthers.includes(call));
 }
 

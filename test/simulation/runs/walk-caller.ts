@@ -14,6 +14,8 @@ import {
   isBulk,
   isDebounce,
   isOption,
+  isOrEnqueue,
+  isSend,
   nameOf,
   type Option,
   STATES,
@@ -47,6 +49,7 @@ const REFUSALS: Partial<Record<Effect, number>> = {
 const STARTING: readonly Effect[] = ['starts', 'replaces', 'follows', 'joins'];
 /** They have no request id, and the answer to a repeat tells of the state that the first try has left. */
 const ANSWERED_ANEW: readonly Call[] = ['cancel', 'delete', 'retry + input'];
+const EDITION_SENDS: readonly Call[] = ['send + edition', 'orEnqueue + edition'];
 const SHOWN_STATES = [...new Set((Object.keys(STATES) as State[]).map(shownState))].filter((state) => state !== 'none');
 /** One in so many calls has a delay, if it can. */
 const DELAY_ODDS = 5;
@@ -77,7 +80,9 @@ export class WalkCaller {
 
   /** The calls that it can make now. */
   get calls(): readonly Call[] {
-    return callsFor(this.#model.isSequence).filter((call) => call !== 'requestId' || this.#remembered.length > 0);
+    const isSealed = this.#model.runs.some((run) => run.isSealed && run.state === 'failed');
+    const impossible = [...(this.#remembered.length === 0 ? ['requestId'] : []), ...(isSealed ? EDITION_SENDS : [])];
+    return callsFor(this.#model.isSequence).filter((call) => !impossible.includes(call));
   }
 
   /** `subject`: the run that the call is about, if its kind can name one. Resolves with the cells that it has met. */
@@ -87,7 +92,7 @@ export class WalkCaller {
     const draft = { label: ++this.#label, endsAsFailed: random.integer(2) === 0, isDelayed, ...given };
     if (isBulk(call)) return await this.#bulk(call, subject, draft);
     if (call === 'requestId') return [await this.#repeat(draft)];
-    return [await this.#single(call, isOption(call) || call === 'orEnqueue' ? undefined : subject, draft)];
+    return [await this.#single(call, isOption(call) || isOrEnqueue(call) ? undefined : subject, draft)];
   }
 
   /** The model hears of a call after its answer, because a full broker may refuse it. */
@@ -135,10 +140,11 @@ export class WalkCaller {
       if (isLasting && !isProblem<CallFailure>(answer)) this.#remembered.push({ call, requestId, answer });
       return answer;
     }
-    if (call === 'send' || call === 'orEnqueue') {
+    if (isSend(call)) {
       const job = this.#jobOf(draft);
-      const request = { ref, name: MESSAGE_NAME, data: job.variables, requestId, orEnqueue: call === 'send' ? undefined : job };
-      const answer = await walk[call === 'send' ? 'change' : 'addWork'](RunsService.sendToRun, SendToRunRequest.fromPartial(request));
+      const name = EDITION_SENDS.includes(call) ? { nameUnderEdition: MESSAGE_NAME } : { name: MESSAGE_NAME };
+      const request = { ref, ...name, data: job.variables, requestId, orEnqueue: isOrEnqueue(call) ? job : undefined };
+      const answer = await walk[isOrEnqueue(call) ? 'addWork' : 'change'](RunsService.sendToRun, SendToRunRequest.fromPartial(request));
       return isProblem<CallFailure>(answer) ? answer : { key: answer.key, hasActed: answer.enqueued };
     }
     if (call === 'get') return { key: (await walk.client.insist(RunsService.getRun, { ref })).run?.key, hasActed: false };

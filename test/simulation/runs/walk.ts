@@ -95,7 +95,7 @@ export class Walk {
   /** `index`: of the run that it is about. */
   async #plannedCall(call: Call, index: number): Promise<void> {
     // Without a run, only the request of a deleted one can be repeated.
-    if (!this.#caller.calls.includes(call)) {
+    if (call === 'requestId' && !this.#caller.calls.includes(call)) {
       await this.#reach('canceled');
       await this.#call('delete', this.#model.runs.at(-1));
     }
