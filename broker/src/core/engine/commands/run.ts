@@ -8,6 +8,7 @@ import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { RunView } from '../../protocol/values/run.ts';
+import { isAllowed } from '../../protocol/values/schedule.ts';
 import { dropFailedRun, linkFailedRun, sealFailedRun } from '../enqueue/failed-runs.ts';
 import { creationWith, freeId, holderOf, isShared } from '../enqueue/held-ids.ts';
 import { entriesBefore, withoutFinalFailures } from '../enqueue/kept-entries.ts';
@@ -28,7 +29,6 @@ import { endRun } from '../lifecycle/run-end.ts';
 import { finishUndo } from '../lifecycle/undo.ts';
 import { replaceLocal, visibleVariables } from '../lifecycle/variables.ts';
 import type { Processing, Processor, Processors } from '../processing.ts';
-import { isAllowed } from '../schedules/views.ts';
 import type { Entry } from '../state/journals.ts';
 
 type Command = RecordOf<'RUN'>;

@@ -7,6 +7,7 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import { redirection } from '../../protocol/redirection.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import {
+  isAllowed,
   type ScheduleAnswer,
   type ScheduleSettings,
   type ScheduleValue,
@@ -21,7 +22,7 @@ import { moveSchedule } from '../schedules/moving.ts';
 import { areSchedulesHeld, clusterOfSchedule } from '../schedules/placement.ts';
 import { QUEUED_MAX, ScheduleDraft, WAITING_MAX } from '../schedules/schedule-draft.ts';
 import { definitionOf, startableOf } from '../schedules/start-run.ts';
-import { isAllowed, viewOf } from '../schedules/views.ts';
+import { viewOf } from '../schedules/views.ts';
 import { nameOfSchedule } from '../state/schedules.ts';
 
 type Answer = Partial<ScheduleAnswer>;

@@ -4,8 +4,8 @@ import { rejection } from '../../protocol/record.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { WATCH_MS } from '../../protocol/values/instance-watch.ts';
+import { isAllowed } from '../../protocol/values/schedule.ts';
 import type { Processing, Processors } from '../processing.ts';
-import { isAllowed } from '../schedules/views.ts';
 
 /** The instances of one partition that are watched. */
 const WATCHED: SharedLimit = { sharedMax: 100_000, tenantShare: 1_000, totalMax: 150_000 };

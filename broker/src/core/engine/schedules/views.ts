@@ -1,6 +1,6 @@
 /** What callers see of schedules, and the processor of SCHEDULE_LIST. */
 import type { Value } from '../../protocol/value-types.ts';
-import { type ScheduleScopes, type ScheduleValue, type ScheduleView, scheduleName } from '../../protocol/values/schedule.ts';
+import { isAllowed, type ScheduleScopes, type ScheduleValue, type ScheduleView, scheduleName } from '../../protocol/values/schedule.ts';
 import { startTimerKeys } from '../fleet/succession.ts';
 import { timerTextOf } from '../lifecycle/start-schedule.ts';
 import type { Processing, Processors } from '../processing.ts';
@@ -11,17 +11,6 @@ import { ERROR_LENGTH_MAX } from './schedule-draft.ts';
 type Asked = Value<'SCHEDULE_LIST'>;
 
 const START_TIMERS_MAX = 1_000;
-
-/** Without a `processId`: whether anything in the tenant is allowed. */
-export function isAllowed(scopes: ScheduleScopes, tenantId: string, processId?: string): boolean {
-  return (
-    scopes.length === 0 ||
-    scopes.some(
-      ({ isAnyTenant, tenantIds, isAnyProcess, processIds }) =>
-        (isAnyTenant || tenantIds.includes(tenantId)) && (isAnyProcess || processId === undefined || processIds.includes(processId)),
-    )
-  );
-}
 
 export function viewOf(state: State, value: ScheduleValue, scopes: ScheduleScopes, withVariables: boolean): ScheduleView {
   const { scheduleId, tenantId, progress } = value;

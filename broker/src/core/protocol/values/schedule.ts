@@ -127,6 +127,17 @@ const scheduleView: Field<ScheduleView> = view;
 export const scopes = list(shape({ isAnyTenant: flag(), tenantIds: list(text()), isAnyProcess: flag(), processIds: list(text()) }));
 export type ScheduleScopes = FieldValue<typeof scopes>;
 
+/** Without a `processId`: whether anything in the tenant is allowed. */
+export function isAllowed(scopes: ScheduleScopes, tenantId: string, processId?: string): boolean {
+  return (
+    scopes.length === 0 ||
+    scopes.some(
+      ({ isAnyTenant, tenantIds, isAnyProcess, processIds }) =>
+        (isAnyTenant || tenantIds.includes(tenantId)) && (isAnyProcess || processId === undefined || processIds.includes(processId)),
+    )
+  );
+}
+
 /** `timeMs` and `instanceKey` answer RUN, `added` and `repeated` answer BACKFILL. */
 const answer = shape({
   view: scheduleView,

@@ -4,12 +4,12 @@
  * change what they can find there.
  */
 
-import { isAllowed } from '../../../../core/engine/schedules/views.ts';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { ScheduleScopes } from '../../../../core/protocol/values/schedule.ts';
+import { isAllowed } from '../../../../core/protocol/values/schedule.ts';
 import type { CollectionName } from '../../../downstream/read-model/collections.ts';
 import type { PositionToken, ReadModel, VisiblePart } from '../../../downstream/read-model/questions.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
