@@ -210,11 +210,14 @@ test('exporters get the records and the snapshot of level 4', () => {
     cluster.pass(2);
     const batch = new BatchWriter();
     for (const [index, { record }] of cluster.records.entries()) batch.add({ ...record, position: index + 1 }, '');
-    const select = recordSelection({ spec: { recordTypes: ['event'], valueTypes: ['MESSAGE', 'RUN_ID'] }, brokerVersion: '' }, {
-      partitionId: 1,
-      number: 1,
-      deploymentPartition: 1,
-    } as Parameters<typeof recordSelection>[1]);
+    const select = recordSelection(
+      { spec: { recordTypes: ['event'], valueTypes: ['MESSAGE', 'RUN_ID'] }, brokerVersion: '' },
+      {
+        partitionId: 1,
+        number: 1,
+        deploymentPartition: 1,
+      },
+    );
     const packed = { bytes: batch.take(), start: 0, firstPosition: 1 } as Parameters<typeof select>[0][number];
     const { state } = cluster.engines[0] as Engine;
     const { table } = level === 4 ? state.messages : state.runIds;

@@ -26,15 +26,7 @@ export type Admission = 'answered' | 'free' | 'blocked' | 'replacing' | Rejectio
 export function admit(p: Processing, value: Creation): Admission {
   const { debounceMs, ifExists, latestWins } = value.enqueued;
   const holder = holderOf(p, value);
-  if (value.requestId !== '' && holder?.requestId === value.requestId) {
-    p.answer(
-      p.compose('PROCESS_INSTANCE_CREATION', 'CREATED', -1, {
-        ...joined(value, holder.runKey),
-        processInstanceKey: counterOfKey(holder.runKey),
-      }),
-    );
-    return 'answered';
-  }
+  if (answerHolder(p, value, holder)) return 'answered';
   if (debounceMs > 0 && !latestWins) return isOutOfReach(p, value, holder) ? heldElsewhere(value) : debounce(p, value);
   const { creations } = p.state;
   const running = isInSequence(value) ? creations.firstOfSequence(value) : lastRunning(p, value);
@@ -56,6 +48,14 @@ function lastRunning(p: Processing, value: Creation): number | undefined {
   const keys = creations.runningWith(value);
   const shares = (key: number): boolean => (creations.get(key)?.value.enqueued.runKey ?? -1n) >= 0n;
   return (keys.length > 1 && isAway(p, value) ? keys.findLast(shares) : undefined) ?? keys.at(-1);
+}
+
+/** Answers a repeat of the request that has taken the id, and returns true, if the command is one. */
+function answerHolder(p: Processing, value: Creation, holder: Hold | undefined): boolean {
+  if (value.requestId === '' || holder?.requestId !== value.requestId) return false;
+  const first = { ...joined(value, holder.runKey), processInstanceKey: counterOfKey(holder.runKey) };
+  p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'CREATED', -1, first));
+  return true;
 }
 
 function keep(p: Processing, value: Creation, runKey: bigint, running: number | undefined): Admission {
