@@ -122,6 +122,8 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   ]);
   const [chain, debounced] = await Promise.all(['chain', 'debounced'].map((job) => client.runs.get({ job, id })));
   await workOff(client, 'ended', 1);
+  const paid = await client.enqueue('paid', {}, { id, keepId: '300d' });
+  await workOff(client, 'paid', 1);
   await change();
 
   // A handler enqueues its own successor, again and again.
@@ -164,6 +166,9 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   const kept = await client.enqueue('kept', {}, { id });
   await client.enqueue('kept', { n: 2 }, { id, debounce: '300d' });
   expect(await client.enqueue('kept', {}, { id })).toMatchObject({ key: kept.key, repeated: true });
+  await client.enqueue('paid', { n: 2 }, { id, debounce: 1 });
+  expect(await workOff(client, 'paid', 1)).toEqual([2]);
+  expect(await client.enqueue('paid', {}, { id })).toMatchObject({ key: paid.key, repeated: true });
 
   await client.enqueue('canceled', { n: 2 }, { id, ifExists: 'after' });
   await client.runs.cancel({ job: 'canceled', id });

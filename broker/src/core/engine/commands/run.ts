@@ -10,7 +10,7 @@ import type { Value } from '../../protocol/value-types.ts';
 import type { RunView } from '../../protocol/values/run.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
 import { dropFailedRun, linkFailedRun, sealFailedRun } from '../enqueue/failed-runs.ts';
-import { creationWith, freeId, holderOf, isShared } from '../enqueue/held-ids.ts';
+import { creationWith, freeId, holderOf, isShared, markOver } from '../enqueue/held-ids.ts';
 import { entriesBefore, withoutFinalFailures } from '../enqueue/kept-entries.ts';
 import { advanceLine, frozenOfLine } from '../enqueue/lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../enqueue/open-run.ts';
@@ -113,7 +113,10 @@ function free(p: Processing, asked: Asked): Rejection | undefined {
   if (!endReferral(p, asked) && refused !== undefined) return refused;
   const line = lineOf(asked, holder?.latestKey === asked.otherKey ? holder.runKey : asked.otherKey);
   // A run may have moved here since the gateway has looked for it.
-  if (refused === undefined && !isShared(p, line)) freeId(p, line);
+  if (refused === undefined && !isShared(p, line)) {
+    if (!asked.keepsId) freeId(p, line);
+    else if (holder !== undefined) markOver(p, holder, asked.otherKey);
+  }
   p.answer(p.compose('RUN', 'ANSWERED', -1, {}));
   return undefined;
 }

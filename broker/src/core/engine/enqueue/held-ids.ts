@@ -102,6 +102,11 @@ export function freeId(p: Processing, creation: Creation): void {
   sendToHold(p, holdOf(creation, 0));
 }
 
+/** Notes that the runs of a hold have ended, unless one later than `latestKey` has joined them. The id stays taken. */
+export function markOver(p: Processing, holder: Hold, latestKey: bigint): void {
+  if (holder.latestKey === latestKey) writeHold(p, 'HELD', p.state.runIds.keyOf(holder), { ...holder, isOver: true });
+}
+
 function keepOwnRequest(p: Processing, creation: Creation): void {
   if (holderOf(p, creation)?.runKey === creation.enqueued.runKey) keepRequest(p, creation);
 }

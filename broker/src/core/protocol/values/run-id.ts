@@ -24,6 +24,8 @@ export const idHold = shape({
   deadline: int(-1),
   /** It is on its way to another cluster, and stays until that has it. */
   isLeaving: flag(),
+  /** A gateway has found that its runs on a former owner have ended, so a debounce need not look there. */
+  isOver: flag(),
 });
 
 export type Hold = FieldValue<typeof idHold>;

@@ -117,5 +117,7 @@ export const run = valueType({
     ifStates: since(5, list(word(RUN_STATES, 'WAITING'))),
     /** Of SEND: a run that has ended as failed takes the message, too. */
     reachesFailed: since(5, flag()),
+    /** Of FREE: the id stays taken, and its hold only notes that its runs have ended. */
+    keepsId: since(5, flag()),
   },
 });

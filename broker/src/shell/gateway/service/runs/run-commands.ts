@@ -27,7 +27,7 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
   // Whoever may replace a run must be able to find it. GetRun itself needs the permission to read, and so does the input.
   permissionOf: ({ intent }) => (intent === 'GET' ? operations.runByKey : operations.cancelRun),
   prepare(request, context) {
-    const { type, id, fromStep, requestId, isSequence } = request;
+    const { type, id, fromStep, requestId, isSequence, keepsId } = request;
     const intent = INTENTS.find((known) => known === request.intent);
     if (intent === undefined) return refuse(status.UNIMPLEMENTED, `this cluster does not know RUN ${request.intent}: upgrade it`);
     const [tenantId, states] = [checkedTenant('Runs', request.tenantId, context), stateWords(request.states)];
@@ -38,7 +38,15 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
     const key = id === '' ? counterOfKey(request.processInstanceKey) : -1;
     const businessId = id || idAtKey(request.heldId, context);
     const named = { processInstanceKey: key, tenantId, bpmnProcessId: type && jobProcessId(type), businessId, requestId, isSequence };
-    const value = run.codec.complete({ ...named, states, fromStep, otherKey: request.otherKey || -1n, newInput: request.input, ifStates });
+    const value = run.codec.complete({
+      ...named,
+      keepsId,
+      states,
+      fromStep,
+      otherKey: request.otherKey || -1n,
+      newInput: request.input,
+      ifStates,
+    });
     return { valueType: 'RUN', intent: intent === 'RETRY_WITH' ? 'RETRY' : intent, key, value };
   },
   authorize(command, caller) {
