@@ -99,8 +99,8 @@ test.each([
 test('the writer tells when a size has deleted a run before its time', async () => {
   const { cluster, enqueue, found, writer } = await begin();
   for (const [id, retention, shortenedToMs] of [
-    ['old', { keepMs: 1_000, keepBytes: -1 }, undefined],
-    ['early', { ...KEEP_DEFAULT, keepBytes: -1 }, 60_000],
+    ['old', { keepMs: 1_000, keepBytes: 0, roomBytes: -1 }, undefined],
+    ['early', { ...KEEP_DEFAULT, roomBytes: -1 }, 60_000],
   ] as const) {
     cluster.pass(1);
     enqueue(id, {});
