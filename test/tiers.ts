@@ -8,17 +8,24 @@ export type Tier = (typeof TIERS)[number];
 /** Whole stories on a real broker that `npm test` runs beside the unit tests. */
 const STORIES = [/^examples\/(first-worker|orders|rx-pipeline)\//, /^test\/conformance\/clients\/zeebe-node\./];
 
+/** The simulators, and other tests that draw many cases from seeds and need no broker process. */
+const SEEDS = [
+  /^test\/simulation\/[^/]+\//,
+  /^test\/builder\/(layout|random-programs)\./,
+  /^broker\/src\/core\/engine\/message-transfer\./,
+  /^broker\/src\/shell\/partition\/log\/log-crash\./,
+];
+
 /** Fault runs, installations, and the suites that repeat all scenarios, try many random cases, start many processes or wait in real time. */
 const LONG = [
   /\.long\.test\./,
   /^test\/(durability|faults|fuzz|history|install|simulation|soak|conformance\/worker-suite)\//,
   /^test\/scenarios\/(cluster|paged-out|restarts)\./,
-  /^test\/(builder\/(layout|random-programs)|cluster\/(enqueued-jobs|schedules)|mcp\/mcp|releases\/fixtures)\./,
+  /^test\/(cluster\/(enqueued-jobs|schedules)|mcp\/mcp|releases\/fixtures)\./,
   /^broker\/src\/main\./,
   /^broker\/src\/app\/(lost-majority|restore\/restore|restore\/warnings)\./,
   /^broker\/src\/cli\/questions\/(questions|retry-cluster)\./,
-  /^broker\/src\/core\/engine\/message-transfer\./,
-  /^broker\/src\/shell\/(downstream\/(read-model\/postgres|exporters\/failing-exporters)|partition\/log\/log-crash)\./,
+  /^broker\/src\/shell\/downstream\/(read-model\/postgres|exporters\/failing-exporters)\./,
   /^packages\/conformance\/src\/conformance\./,
   /^workers\/src\/testing\/fault-gateway\/faults\./,
 ];
@@ -34,7 +41,7 @@ const INTEGRATION = [
 
 /** The first rule that matches a path decides. All other files are unit tests, so a new package needs no entry. */
 const RULES: readonly (readonly [Tier, readonly RegExp[]])[] = [
-  ['seeds', [/^test\/simulation\/[^/]+\//]],
+  ['seeds', SEEDS],
   ['long', LONG],
   ['unit', STORIES],
   ['integration', INTEGRATION],
