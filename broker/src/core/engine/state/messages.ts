@@ -1,5 +1,7 @@
 /** Published messages while they are buffered: by name and correlation key, by id, by deadline. */
+
 import { isHeldId } from '../../protocol/legacy-holds.ts';
+import { TenantUse } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { LEAVING } from '../../protocol/values/message.ts';
 import { GroupIndex, groupName, OrderedGroups } from './group-index.ts';
@@ -37,6 +39,8 @@ const SCANNED_MAX = 16;
  * id.
  */
 export class Messages {
+  /** The number of ids that runs hold, as messages or not. `run-ids.ts` counts them; released programs read it here. */
+  readonly heldIds = new TenantUse();
   readonly table: Table<number, MessageRow>;
   readonly paged: PagedRows<number, MessageRow>;
   readonly deadlines: DueIndex<MessageRow>;

@@ -1,6 +1,6 @@
 /** The ids and sequences that runs hold. Until a hold is migrated, it is a message with the same key, and is found there. */
 import { holdOfMessage, isHold, messageNamed } from '../../protocol/legacy-holds.ts';
-import { TenantUse } from '../../protocol/shared-limit.ts';
+import type { TenantUse } from '../../protocol/shared-limit.ts';
 import { type Hold, type HoldName, RUN_IDS_LEVEL } from '../../protocol/values/run-id.ts';
 import { groupName } from './group-index.ts';
 import { DueIndex } from './heap.ts';
@@ -21,7 +21,7 @@ export class RunIds {
   readonly paged: PagedRows<number, HoldRow>;
   readonly deadlines: DueIndex<HoldRow>;
   /** With the holds that are messages. */
-  readonly use = new TenantUse();
+  readonly use: TenantUse;
   /** Due at once while messages are left to migrate. So the migration keeps no place, and goes on under any leader. */
   readonly migration: { next(): number | undefined };
   readonly #byName: PagedIndex<string, HoldRow>;
@@ -37,6 +37,7 @@ export class RunIds {
     this.migration = { next: () => (this.#legacyKeys.size > 0 && partition.level >= RUN_IDS_LEVEL ? 0 : undefined) };
     this.#byName = new PagedIndex(this.paged, ({ value }) => [nameOf(value)]);
     this.#messages = messages;
+    this.use = messages.heldIds;
     this.table.watch((_key, before, after) => {
       const hold = (after ?? before)?.value;
       if (hold !== undefined && !(before && after) && !this.paged.isMoving) this.use.add(hold.tenantId, after ? 1 : -1);
