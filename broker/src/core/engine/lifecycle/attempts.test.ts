@@ -250,6 +250,28 @@ describe('lost leases', () => {
     expect(stopped).toEqual([poisoned]);
     expect(cluster.elements('ELEMENT_COMPLETED').filter((id) => id === 'work')).toHaveLength(6);
   });
+
+  test('do not keep a job on its last chance waiting for one that is given back again and again', () => {
+    const cluster = new Attempts();
+    const other = cluster.create();
+    const take = (): Job[] => cluster.activate('work', { lostLeasesMax: 2, worker: 'only' });
+    expect(take()).toHaveLength(2);
+    cluster.pass(11);
+    let held = cluster.attempt(2);
+    const seen = new Set([held.processInstanceKey]);
+    cluster.say(held, 'YIELD');
+    // The worker always holds the first job at the moment when the second is due.
+    [held] = take() as [Job];
+    for (let second = 0; second < 60; second++) {
+      if (second < 4) {
+        cluster.say(held, 'YIELD');
+        held = take().find(({ key }) => key === held.key) as Job;
+      } else cluster.say(held, 'UPDATE_TIMEOUT', { timeout: 10_000 });
+      cluster.pass(1);
+      for (const job of take()) seen.add(job.processInstanceKey);
+    }
+    expect(seen).toEqual(new Set([cluster.instanceKey, other]));
+  });
 });
 
 describe('a move to another cluster', () => {

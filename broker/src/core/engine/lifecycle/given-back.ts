@@ -13,6 +13,11 @@ const AT_ONCE_MAX = 7;
 const PAUSE_MS_MIN = 125;
 const PAUSE_MS_MAX = 2_000;
 
+/** Whether workers have given the job back again and again in its present attempt. */
+export function keepsComingBack({ givenBack }: JobRow): boolean {
+  return (givenBack?.count ?? 0) > KEEPS_PLACE_MAX;
+}
+
 /** Must be called while the job is still leased: a queue reads the place when the job enters it. Returns the new count. */
 export function countGiveBack(p: Processing, jobKey: number, { givenBack, value }: JobRow): number {
   if (p.state.partition.level < GIVE_BACK_LEVEL) return 0;

@@ -10,6 +10,7 @@ import { randomNumbersOf } from '../random-numbers.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { nextAttempt } from './attempt-numbers.ts';
 import { contextOf, failure } from './element-context.ts';
+import { keepsComingBack } from './given-back.ts';
 import { announceJob, NO_RETRIES } from './jobs.ts';
 import { tokenAfterAttempt } from './lease-tokens.ts';
 import { exhaustJob } from './run-end.ts';
@@ -94,9 +95,11 @@ export class Suspects {
   }
 
   #findHeld(): 'none' | 'suspects' | 'last chance' {
+    // Suspects that never end would keep the others out for ever.
+    const isHeld = (row: JobRow): boolean =>
+      row.value.lostLeasesMax > 0 && row.value.worker === this.#batch.worker && !keepsComingBack(row);
     const has = (test: (job: Job) => boolean): boolean =>
-      this.#p.state.jobs.leases.find(({ value }) => value.lostLeasesMax > 0 && value.worker === this.#batch.worker && test(value), 1)
-        .length > 0;
+      this.#p.state.jobs.leases.find((row) => isHeld(row) && test(row.value), 1).length > 0;
     if (has((job) => hasLastChance(job, job.lostLeasesMax))) return 'last chance';
     return has((job) => job.lostLeases >= SUSPECT_LOSSES_MIN) ? 'suspects' : 'none';
   }
