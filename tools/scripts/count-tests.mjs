@@ -1,16 +1,36 @@
 /**
  * A vitest reporter that writes the number of passed and failed tests to .cache, where
- * tools/scripts/test.mjs reads it. It also prints the files that took the most CPU time.
+ * tools/scripts/test.mjs reads it. It also prints the files that took the most CPU time, and those that a time limit has cut off.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { inWords } from './run.mjs';
 
 const DEAREST_FILES = 10;
 
-/**
- * Reporter class that vitest creates; the only method it implements is the one called at the very
- * end.
- */
+/** Reporter class that vitest creates. */
 export default class CountTests {
+  /** The files that have begun and not ended, with the times of their starts in milliseconds. */
+  #running = new Map();
+  #filesLeft = 0;
+
+  onTestRunStart(specifications) {
+    this.#filesLeft = specifications.length;
+    // Tells a file that hangs from a tier that is slow, in the form that `.ci/run` repeats at its end.
+    process.once('SIGTERM', () => {
+      console.log(` FAIL  stopped with ${this.#filesLeft} of ${specifications.length} files not done`);
+      for (const [file, sinceMs] of this.#running) console.log(`  ${file} has run for ${inWords(Date.now() - sinceMs)}`);
+    });
+  }
+
+  onTestModuleQueued({ relativeModuleId }) {
+    this.#running.set(relativeModuleId, Date.now());
+  }
+
+  onTestModuleEnd({ relativeModuleId }) {
+    this.#running.delete(relativeModuleId);
+    this.#filesLeft--;
+  }
+
   onTestRunEnd(testModules, unhandledErrors) {
     const counts = { passed: 0, failed: 0, skipped: 0 };
     for (const testModule of testModules) {
