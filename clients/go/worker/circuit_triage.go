@@ -36,6 +36,8 @@ type circuitTriage struct {
 	failedTrials, streak int
 	wasTrialRetry        bool
 	search               *trialSearch
+	// Until restartsUntil, a job that has never failed restarts the search.
+	restartsUntil time.Time
 	// Jobs that a successful trial has overtaken are excused during so many first attempts.
 	excuses      int
 	excusedBelow int64
@@ -61,11 +63,19 @@ func (t *circuitTriage) yieldDelay(key int64, attempt int, now time.Time) time.D
 // searchDelay returns how long a half-open circuit postpones a job, or 0 for the trial.
 func (t *circuitTriage) searchDelay(key int64, attempt int, now time.Time) time.Duration {
 	failures, isDeep := t.failuresOf(key, attempt), (t.failedTrials+1)%deepTrialInterval == 0
+	short := min(t.openFor, max(passMin, t.openFor/10))
 	if failures == 0 && (!isDeep || t.wasTrialRetry) {
+		// This trial may decide nothing, and must not use up the pass that looks for the jobs behind it.
+		if t.restartsUntil.IsZero() {
+			t.restartsUntil = now.Add(stretchMax * short)
+		}
+		if now.Before(t.restartsUntil) {
+			t.search = nil
+		}
 		return 0
 	}
 	if t.search == nil {
-		pass := min(t.openFor, max(passMin, t.openFor/10))
+		pass := short
 		if isDeep {
 			// A slow worker needs more time to get past the jobs that it knows.
 			pass = min(stretchMax*pass, max(pass, reachFactor*t.reach))
@@ -113,6 +123,7 @@ func (t *circuitTriage) record(key int64, attempt int, hasFailed bool) bool {
 func (t *circuitTriage) recordTrial(key int64, attempt int, hasFailed bool) {
 	t.wasTrialRetry = t.remember(key, attempt, hasFailed) > 0
 	t.failedTrials++
+	t.restartsUntil = time.Time{}
 	t.excuses, t.excusedBelow = 0, key&serialMask
 	if !hasFailed {
 		t.failedTrials, t.reach = 0, 0

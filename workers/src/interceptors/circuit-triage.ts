@@ -43,6 +43,8 @@ export class CircuitTriage {
   #failedTrials = 0;
   #wasTrialRetry = false;
   #search: Search | undefined;
+  /** Until then, a job that has never failed restarts the search. */
+  #restartsUntilMs: number | undefined;
   /** The jobs that a successful trial has overtaken may be bad. They are excused during so many first attempts. */
   #excuses = 0;
   #excusedBelow = 0;
@@ -75,9 +77,13 @@ export class CircuitTriage {
   searchMs(job: JobAttempt, nowMs: number): number {
     const failures = this.#failuresOf(job);
     const isDeep = (this.#failedTrials + 1) % DEEP_TRIAL_INTERVAL === 0;
-    if (failures === 0 && (!isDeep || this.#wasTrialRetry)) return 0;
-    // A slow worker needs more time to get past the jobs that it knows.
     const shortMs = Math.min(this.#openMs, Math.max(PASS_MS_MIN, Math.floor(this.#openMs / 10)));
+    if (failures === 0 && (!isDeep || this.#wasTrialRetry)) {
+      // This trial may decide nothing, and must not use up the pass that looks for the jobs behind it.
+      if (nowMs < (this.#restartsUntilMs ??= nowMs + STRETCH_MAX * shortMs)) this.#search = undefined;
+      return 0;
+    }
+    // A slow worker needs more time to get past the jobs that it knows.
     const deepMs = Math.min(STRETCH_MAX * shortMs, Math.max(shortMs, Math.ceil(REACH_FACTOR * this.#reachMs)));
     const search = (this.#search ??= { beganAtMs: nowMs, passMs: isDeep ? deepMs : shortMs, fewest: failures, found: 0, newest: 0 });
     const { passMs } = search;
@@ -113,6 +119,7 @@ export class CircuitTriage {
     this.#excusedBelow = serialOf(job);
     this.#newestKnown = Math.max(this.#newestKnown, this.#search?.newest ?? 0);
     if (!hasFailed) this.#reachMs = 0;
+    this.#restartsUntilMs = undefined;
     this.#search = undefined;
   }
 

@@ -38,6 +38,8 @@ pub(super) struct CircuitTriage {
     streak: u64,
     was_trial_retry: bool,
     search: Option<Search>,
+    /// Until then, a job that has never failed restarts the search.
+    restarts_until: Option<Instant>,
     /// The longest time that a first pass has needed for retries and known jobs.
     reach: Duration,
     newest_known: i64,
@@ -65,10 +67,14 @@ impl CircuitTriage {
     pub(super) fn search_delay(&mut self, open_for: Duration, key: i64, attempt: u32, now: Instant) -> Duration {
         let (failures, serial) = (self.failures_of(key, attempt), key & SERIAL_MASK);
         let is_deep = self.failed_trials % DEEP_TRIAL_INTERVAL == DEEP_TRIAL_INTERVAL - 1;
+        let short = open_for.min(PASS_MIN.max(open_for / 10));
         if failures == 0 && (!is_deep || self.was_trial_retry) {
+            // This trial may decide nothing, and must not use up the pass that looks for the jobs behind it.
+            if now < *self.restarts_until.get_or_insert(now + STRETCH_MAX * short) {
+                self.search = None;
+            }
             return Duration::ZERO;
         }
-        let short = open_for.min(PASS_MIN.max(open_for / 10));
         // A slow worker needs more time to get past the jobs that it knows.
         let pass = if is_deep { (REACH_FACTOR * self.reach).clamp(short, STRETCH_MAX * short) } else { short };
         let search = self.search.get_or_insert(Search { began_at: now, pass, fewest: failures, found: 0, newest: 0 });
@@ -114,6 +120,7 @@ impl CircuitTriage {
         let has_overtaken = self.search.take().is_some_and(|search| search.fewest == 0);
         self.excuses = if has_overtaken && !has_failed { SKIPPED_JOBS_MAX } else { 0 };
         self.excused_below = key & SERIAL_MASK;
+        self.restarts_until = None;
     }
 
     fn failures_of(&self, key: i64, attempt: u32) -> u32 {

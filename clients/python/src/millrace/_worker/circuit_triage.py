@@ -40,6 +40,8 @@ class CircuitTriage:
         self._failed_trials = self._streak = 0
         self._was_trial_retry = False
         self._search: _Search | None = None
+        # Until then, a job that has never failed restarts the search.
+        self._restarts_until_ms: int | None = None
         # Jobs that a successful trial has overtaken are excused during so many first attempts.
         self._excuses = self._excused_below = 0
         # The longest time that a first pass has needed for retries and known jobs.
@@ -59,10 +61,15 @@ class CircuitTriage:
         """Return how long a half-open circuit postpones a job. 0: it is the trial."""
         failures, serial = self._failures_of(key, attempt), key & _SERIAL_MASK
         is_deep = (self._failed_trials + 1) % _DEEP_TRIAL_INTERVAL == 0
+        short_ms = min(self._open_ms, max(_PASS_MS_MIN, self._open_ms // 10))
         if failures == 0 and (not is_deep or self._was_trial_retry):
+            # This trial may decide nothing, and must not use up the pass for the jobs behind it.
+            if self._restarts_until_ms is None:
+                self._restarts_until_ms = now_ms + _STRETCH_MAX * short_ms
+            if now_ms < self._restarts_until_ms:
+                self._search = None
             return 0
         # A slow worker needs more time to get past the jobs that it knows.
-        short_ms = min(self._open_ms, max(_PASS_MS_MIN, self._open_ms // 10))
         deep_ms = min(_STRETCH_MAX * short_ms, max(short_ms, _REACH_FACTOR * self._reach_ms))
         self._search = self._search or _Search(now_ms, deep_ms if is_deep else short_ms, failures)
         search = self._search
@@ -101,6 +108,7 @@ class CircuitTriage:
         self._newest_known = max(self._newest_known, self._search.newest if self._search else 0)
         self._reach_ms = self._reach_ms if has_failed else 0
         self._excused_below, self._search = key & _SERIAL_MASK, None
+        self._restarts_until_ms = None
 
     def _failures_of(self, key: int, attempt: int) -> int:
         return max(attempt - 1, self._failures.get(key, 0))

@@ -63,6 +63,9 @@ final class CircuitTriage {
   private Search search = Search.NONE;
   private long passMs;
 
+  /** Until then, a job that has never failed restarts the search. */
+  private long restartsUntilMs = Long.MAX_VALUE;
+
   /** The longest time that a first pass has needed for retries and known jobs. */
   private long reachMs;
 
@@ -99,6 +102,7 @@ final class CircuitTriage {
     var failures = failuresOf(key, attempt);
     var isDeep = (failedTrials + 1) % DEEP_TRIAL_INTERVAL == 0;
     if (failures == 0 && (!isDeep || wasTrialRetry)) {
+      restartSearch(nowMs);
       return 0;
     }
     if (search.found() == 0) {
@@ -111,6 +115,14 @@ final class CircuitTriage {
     }
     // After the second pass, another worker must have taken the best.
     return passesDone > 1 || search.isBest(failures, key & SERIAL_MASK, isDeep) ? 0 : passMs;
+  }
+
+  /** A trial may decide nothing, and must not use up the pass that looks for the jobs behind it. */
+  private void restartSearch(long nowMs) {
+    restartsUntilMs = Math.min(restartsUntilMs, nowMs + STRETCH_MAX * nextPassMs(false));
+    if (nowMs < restartsUntilMs) {
+      search = Search.NONE;
+    }
   }
 
   private long nextPassMs(boolean isDeep) {
@@ -147,6 +159,7 @@ final class CircuitTriage {
     failedTrials = hasFailed ? failedTrials + 1 : 0;
     excuses = !hasFailed && search.fewest() == 0 ? SKIPPED_JOBS_MAX : 0;
     excusedBelow = key & SERIAL_MASK;
+    restartsUntilMs = Long.MAX_VALUE;
     newestKnown = Math.max(newestKnown, search.newest());
     reachMs = hasFailed ? reachMs : 0;
     search = Search.NONE;
