@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-export const TIERS = ['unit', 'integration', 'long', 'seeds'] as const;
+export const TIERS = ['unit', 'house', 'integration', 'long', 'seeds'] as const;
 export type Tier = (typeof TIERS)[number];
 
 /** Whole stories on a real broker that `npm test` runs beside the unit tests. */
@@ -30,6 +30,9 @@ const LONG = [
   /^workers\/src\/testing\/fault-gateway\/faults\./,
 ];
 
+/** Tests of the repository itself: its rules, its manual, its scripts and the generator. */
+const HOUSE = [/^test\/(house|changes|languages)\//];
+
 /** Tests that start brokers or other processes, or use the disk. */
 const INTEGRATION = [
   /\.integration\.test\./,
@@ -44,6 +47,7 @@ const RULES: readonly (readonly [Tier, readonly RegExp[]])[] = [
   ['seeds', SEEDS],
   ['long', LONG],
   ['unit', STORIES],
+  ['house', HOUSE],
   ['integration', INTEGRATION],
 ];
 

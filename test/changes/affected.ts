@@ -39,6 +39,7 @@ const UNUSED: Readonly<Record<string, readonly RegExp[]>> = {
 
 const TIER_GATES: Readonly<Record<Tier, string>> = {
   unit: 'npm test',
+  house: 'test:house',
   integration: 'test:integration',
   seeds: 'test:seeds',
   long: 'test:long',

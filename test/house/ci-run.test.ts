@@ -42,6 +42,7 @@ test
     'try-init',
     'test:recipes',
     'test:clients',
+    'test:house',
     'test:integration',
     'test:releases',
     'test:page',

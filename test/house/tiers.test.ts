@@ -20,6 +20,7 @@ test.each([
   ['webhook/src/a.integration.test.ts', 'integration'],
   ['broker/src/app/a.test.ts', 'integration'],
   ['broker/src/app/a.long.test.ts', 'long'],
+  ['test/house/a.test.ts', 'house'],
   ['test/simulation/new/a.test.ts', 'seeds'],
 ])('%s is in the tier %s', (path, tier) => {
   expect(found(path)).toMatchObject([{ path, tier }]);
