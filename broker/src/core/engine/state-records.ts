@@ -203,7 +203,7 @@ function runningRecords({ elements, variables, jobs, entries, userTasks }: Runni
       allJobs.filter(([, { input }]) => input === undefined),
       'JOB',
       jobIntent,
-      jobValue,
+      (row) => jobValue(row, moment),
     ),
     tell(entries, 'JOURNAL_ENTRY', ({ value }) => (value.order === 0 ? 'OPENED' : 'SETTLED'), valueOfRow),
     tell(userTasks, 'USER_TASK', 'CREATED', valueOfRow),
@@ -219,9 +219,9 @@ function jobIntent(row: JobRow): 'CREATED' | 'DELAYED' | 'FAILED' | 'ERROR_THROW
   return row.state === 'FAILED' || row.state === 'ERROR_THROWN' || row.state === 'PARKED' ? row.state : 'CREATED';
 }
 
-/** A job whose outcome is held has no lease. */
-function jobValue({ state, value }: JobRow): Value<'JOB'> {
-  return state === 'REPORTED' ? { ...value, deadline: -1 } : value;
+/** Readers take a deadline that has not passed for a lease. A job keeps it if its outcome is held, or its worker has vanished. */
+function jobValue({ state, value }: JobRow, { timestampMs }: Moment): Value<'JOB'> {
+  return state === 'REPORTED' || (state !== 'ACTIVATED' && value.deadline >= timestampMs) ? { ...value, deadline: -1 } : value;
 }
 
 function valueOfRow<V>({ value }: { readonly value: V }): V {

@@ -1,4 +1,4 @@
-/** Reads a run that has not ended from the state. `read-model/questions/run-sql.ts` tells the same states from the history. */
+/** Reads a run that has not ended from the state. */
 import { documentOfVariables } from '../../protocol/document.ts';
 import { elementsOfRun } from '../../protocol/expand-record.ts';
 import { isJobDefinition, JOB_TASK_ID, RESULT_VARIABLE } from '../../protocol/job-definition.ts';
@@ -6,7 +6,8 @@ import { type RunState, type RunView, runView } from '../../protocol/values/run.
 import type { Processing } from '../processing.ts';
 import type { BusinessId } from '../state/creations.ts';
 import { type ElementInstanceRow, newElementRow } from '../state/element-instances.ts';
-import { isBlocked, isDelayed, type JobRow } from '../state/jobs.ts';
+import { isBlocked, type JobRow } from '../state/jobs.ts';
+import { runStateOf, runStateWithoutJob, taskOfRun } from '../state/run-state.ts';
 
 export interface OpenRun {
   readonly instance: ElementInstanceRow;
@@ -23,8 +24,7 @@ export function openRun({ state: { elements, jobs, plainRuns }, models }: Proces
   const instance = elements.get(key);
   if (instance?.elementType !== 'PROCESS' || instance.state === 'TERMINATING') return undefined;
   if (!isJobDefinition(models.process(instance.processDefinitionKey))) return undefined;
-  const [taskKey = -1] = elements.children(key);
-  const jobKey = elements.get(taskKey)?.jobKey ?? -1;
+  const jobKey = elements.get(taskOfRun(elements, key))?.jobKey ?? -1;
   return { instance, jobKey, job: jobs.get(jobKey) };
 }
 
@@ -41,12 +41,8 @@ export function isUndoing(p: Processing, run: OpenRun | undefined): boolean {
   return run !== undefined && p.state.journals.of(run.jobKey).undoing !== undefined;
 }
 
-export function stateOfRun(p: Processing, { job, jobKey }: OpenRun): RunState {
-  if (job === undefined || job.state === 'ACTIVATED' || job.state === 'REPORTED') return 'RUNNING';
-  if (job.state === 'ACTIVATABLE' || job.state === 'SUSPENDED' || isBlocked(job)) return 'WAITING';
-  if (job.state === 'PARKED') return 'SLEEPING';
-  if (p.state.incidents.ofJob(jobKey) !== undefined) return 'FAILED';
-  return isDelayed(job) ? 'DELAYED' : 'RETRYING';
+export function stateOfRun(p: Processing, { instance, job }: OpenRun): RunState {
+  return job === undefined ? runStateWithoutJob(p.state.incidents.isAnyIn(instance.key)) : runStateOf(job);
 }
 
 export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunView {

@@ -4,6 +4,7 @@ import { failedRun } from '../../protocol/values/failed-run.ts';
 import { EDITION } from '../../protocol/values/job-options.ts';
 import { packOutcomes } from '../state/fan-out-outcomes.ts';
 import type { Entry } from '../state/journals.ts';
+import { taskOfRun } from '../state/run-state.ts';
 import type { State } from '../state/state.ts';
 import { type Appliers, noStateChange } from './applier.ts';
 
@@ -11,7 +12,7 @@ export const failedRunEvents: Appliers<'FAILED_RUN'> = {
   KEPT(state, { key, value }) {
     const { elements, variables, journals } = state;
     elements.require(key);
-    const [taskKey = -1] = elements.children(key);
+    const taskKey = taskOfRun(elements, key);
     const jobKey = elements.get(taskKey)?.jobKey ?? -1;
     const messageKeys = journals
       .mailboxOf(key)

@@ -4,6 +4,7 @@ import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { leasedJob, leaseTokenOf } from '../../protocol/values/job.ts';
 import type { JobState, UserTaskState } from '../state/jobs.ts';
+import { JOB_STATE_AFTER } from '../state/run-state.ts';
 import type { State } from '../state/state.ts';
 import { type Appliers, noStateChange } from './applier.ts';
 
@@ -18,27 +19,24 @@ export const NO_CATCH_EVENT_FOUND = 'NO_CATCH_EVENT_FOUND';
 /** Appliers of JOB. */
 export const jobEvents: Appliers<'JOB'> = {
   CREATED(state, record) {
-    state.jobs.put(record.key, 'ACTIVATABLE', record.value);
+    state.jobs.put(record.key, JOB_STATE_AFTER.CREATED(), record.value);
     const element = state.elements.get(record.value.elementInstanceKey);
     if (element !== undefined) state.elements.setJob(element, record.key);
   },
   COMPLETED: removeJob,
-  TIMED_OUT: (state, record) => updateJob(state, record, 'ACTIVATABLE'),
-  FAILED(state, record) {
-    const waits = record.value.retries <= 0 || record.value.recurringTime >= 0;
-    updateJob(state, { ...record, value: { ...record.value, stackTrace: '' } }, waits ? 'FAILED' : 'ACTIVATABLE');
-  },
+  TIMED_OUT: changeState,
+  FAILED: (state, record) => changeState(state, { ...record, value: { ...record.value, stackTrace: '' } }),
   RETRIES_UPDATED: updateValue,
   CANCELED: removeJob,
   ERROR_THROWN(state, record) {
     // Caught: the job has done its part. Uncaught: it stays, for the incident to bring it back.
     if (record.value.elementId === NO_CATCH_EVENT_FOUND)
-      updateJob(state, { ...record, value: { ...record.value, elementId: elementIdOf(state, record) } }, 'ERROR_THROWN');
+      changeState(state, { ...record, value: { ...record.value, elementId: elementIdOf(state, record) } });
     else removeJob(state, record);
   },
-  RECURRED_AFTER_BACKOFF: (state, record) => updateJob(state, record, 'ACTIVATABLE'),
+  RECURRED_AFTER_BACKOFF: changeState,
   YIELDED(state, record) {
-    updateJob(state, record, 'ACTIVATABLE');
+    changeState(state, record);
     state.jobs.lanes.refund(state.jobs.get(record.key), record.timestampMs);
   },
   TIMEOUT_UPDATED: updateValue,
@@ -52,10 +50,10 @@ export const jobEvents: Appliers<'JOB'> = {
   },
   CHECKPOINT_SAVED: noStateChange,
   HANDED_OVER: updateValue,
-  DELAYED: (state, record) => updateJob(state, record, 'FAILED'),
-  POSTPONED: (state, record) => updateJob(state, record, 'FAILED'),
-  PARKED: (state, record) => updateJob(state, record, 'PARKED'),
-  UNPARKED: (state, record) => updateJob(state, record, 'ACTIVATABLE'),
+  DELAYED: changeState,
+  POSTPONED: changeState,
+  PARKED: changeState,
+  UNPARKED: changeState,
 };
 
 /** Appliers of JOB_BATCH. */
@@ -74,6 +72,10 @@ export const jobBatchEvents: Appliers<'JOB_BATCH'> = {
 
 function elementIdOf(state: State, record: Record): string {
   return state.elements.get(record.value.elementInstanceKey)?.elementId ?? record.value.elementId;
+}
+
+function changeState(state: State, record: Record): void {
+  updateJob(state, record, JOB_STATE_AFTER[record.intent as keyof typeof JOB_STATE_AFTER](record.value));
 }
 
 function updateJob(state: State, record: Record, next: JobState): void {

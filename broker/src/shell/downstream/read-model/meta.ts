@@ -35,6 +35,8 @@ export const HAS_REFERENCES = 'has-references';
 export const HAS_RUNS = 'has-runs';
 /** There from the upgrade that adds the table of `run-documents.ts`. */
 export const HAS_RUN_DOCUMENTS = 'has-run-documents';
+/** There from the upgrade that adds the column of `projection/run-states.ts`. */
+export const HAS_RUN_STATES = 'has-run-states';
 /** There from an erasure until the history is in new files. */
 export const NEEDS_REWRITE = 'needs-rewrite';
 

@@ -1,6 +1,9 @@
 /** The collection of runs: the instances of generated processes. `collections.ts` explains how a collection is declared. */
-import { RUN_STATES } from '../../../core/protocol/values/run.ts';
+import { RUN_STATES, type RunState } from '../../../core/protocol/values/run.ts';
 import { date, flag, integer, key, nullable, text, textList, word } from './field.ts';
+
+/** How a state is stored and selected. */
+export const runStateNumber = (state: RunState): number => RUN_STATES.indexOf(state);
 
 /** The JSON of the field `options`. It has no names, because each run of a definition with options stores it. */
 export type StoredRunOptions = readonly [

@@ -17,6 +17,7 @@ import {
   HAS_LONG_VALUES,
   HAS_REFERENCES,
   HAS_RUN_DOCUMENTS,
+  HAS_RUN_STATES,
   HAS_RUNS,
   HAS_TIME_SUMS,
   HAS_VARIABLE_PACKS,
@@ -284,6 +285,12 @@ CREATE INDEX run_document_of_instance ON run_document (instance);
 INSERT INTO meta VALUES ('${HAS_RUN_DOCUMENTS}', '1');
 `;
 
+/** The value says nothing once the job is completed or canceled. */
+const RUN_STATES_SCRIPT = `
+ALTER TABLE job ADD COLUMN run_state INTEGER;
+INSERT INTO meta VALUES ('${HAS_RUN_STATES}', '1');
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -315,6 +322,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 4, script: RUNS_SCRIPT, fill: indexRunTags },
   { level: 4, script: FAILED_RUNS_SCRIPT },
   { level: 4, script: RUN_DOCUMENTS_SCRIPT },
+  { level: 5, script: RUN_STATES_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */

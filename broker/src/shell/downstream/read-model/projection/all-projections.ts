@@ -22,6 +22,7 @@ import { instanceMoves } from './moves.ts';
 import { beginReleases, objectReferences, partitionRemovals, timelines } from './object-references.ts';
 import { plainRuns } from './plain-runs.ts';
 import type { Project, Projection } from './projection.ts';
+import { foundRunStates, runStates } from './run-states.ts';
 import { runBegan, runBlocked, runCanceled, runCompleted, runDelayed, runs } from './runs.ts';
 import { heldCommands, suspensions } from './suspensions.ts';
 import type { Tables } from './tables.ts';
@@ -72,7 +73,7 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   PARTITION_REMOVAL: partitionRemovals,
   PARTITION: {
     CONFIGURED(tables, { value, timestampMs }) {
-      tables.level = value.level;
+      tables.level = Math.max(tables.level ?? 0, value.level);
       if (value.level >= JOB_PHASES_LEVEL) tables.marks.add(HAS_JOB_PHASES);
       if (value.level >= RUNS_LEVEL) tables.marks.add(HAS_RUNS);
       if (value.level >= OBJECT_REFERENCE_LEVEL) beginReleases(tables, timestampMs);
@@ -114,16 +115,18 @@ function byNumber(all: { readonly [T in ValueTypeName]?: Projection<T> }): ByNum
   return new Map(found as [number, Project<ValueTypeName>][]);
 }
 
+/** Of an event that both have, `first` comes first. */
+function combined(first: ByNumber, second: ByNumber): ByNumber {
+  return new Map([...first, ...Array.from(second, ([event, project]) => [event, both(first.get(event), project)] as const)]);
+}
+
 const ofRows = byNumber(projections);
-const ofOrdinary: ByNumber = new Map([
-  ...ofRows,
-  ...Array.from(byNumber(timeEvents), ([event, count]) => [event, both(ofRows.get(event), count)] as const),
-]);
+const ofOrdinary = combined(combined(ofRows, byNumber(runStates)), byNumber(timeEvents));
 const ofLog: ByNumber = new Map([
   ...ofOrdinary,
   ...byNumber({ PLAIN_RUN: plainRuns((valueType, intent) => ofOrdinary.get(eventNumber(valueType, intent)) as never) }),
 ]);
-const ofSnapshot: ByNumber = new Map([...ofRows, ...byNumber(snapshotProjections)]);
+const ofSnapshot = combined(new Map([...ofRows, ...byNumber(snapshotProjections)]), byNumber(foundRunStates));
 
 /** Projects packed records. Those that the read model does not use are skipped without decoding them. */
 export function project(tables: Tables, { bytes, start }: PackedRecords, isSnapshot: boolean): void {

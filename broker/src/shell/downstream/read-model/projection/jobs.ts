@@ -65,6 +65,7 @@ export const jobs: Projection<'JOB'> = {
       ended: null,
       priority: value.priority,
       tags: jsonOrNull(value.tags),
+      run_state: null,
     });
   },
   COMPLETED(tables, record) {

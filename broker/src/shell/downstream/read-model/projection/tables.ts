@@ -1,6 +1,6 @@
 /** The changes of one transaction, in all tables that belong to instances, and what they need to look up. */
 import type { Dialect } from '../dialect.ts';
-import { HAS_TIME_SUMS } from '../meta.ts';
+import { HAS_RUN_STATES, HAS_TIME_SUMS } from '../meta.ts';
 import { indexRunTags } from '../run-tags.ts';
 import { change, type SqlValue, type Statement, type Statements } from '../statements.ts';
 import { checksumColumn, textChecksum } from '../text-checksums.ts';
@@ -208,6 +208,7 @@ export class Tables {
 
   /** Writes all changes into the current transaction of the database. */
   *write(dialect: Dialect, isSnapshot = false): Statements<void> {
+    this.jobs.useLaterColumn('run_state', this.marks.has(HAS_RUN_STATES));
     yield* this.#lookups.resolve(this, dialect);
     // A row that was there before a snapshot keeps its own start.
     if (!isSnapshot) this.#keepStarts();
@@ -233,7 +234,9 @@ export class Tables {
   *writeEnded(dialect: Dialect): Statements<void> {
     yield* this.variables.documents.writeMany(dialect);
     const ended = this.#ended;
-    if (ended.size < ENDED_INSTANCES_MAX) return;
+    // While a level is named, the marks may be ahead of the tables.
+    if (ended.size < ENDED_INSTANCES_MAX || (this.level !== undefined && this.marks.has(HAS_RUN_STATES))) return;
+    this.jobs.useLaterColumn('run_state', this.marks.has(HAS_RUN_STATES));
     this.#ended = new Set();
     yield* this.#lookups.inherit(this, dialect);
     yield* this.instances.writeFinal(dialect, (row) => row.ended !== null);

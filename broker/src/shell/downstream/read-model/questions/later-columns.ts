@@ -1,4 +1,5 @@
 /** Columns that a database below their feature level lacks. Questions name placeholders for them. */
+import { LEGACY_STATE_OF_JOB, LEGACY_STATE_OF_RUN } from '../legacy-run-state.ts';
 import { wholeValueSql } from '../long-values.ts';
 import {
   HAS_CAUSES,
@@ -9,6 +10,7 @@ import {
   HAS_LONG_VALUES,
   HAS_MOVES,
   HAS_REFERENCES,
+  HAS_RUN_STATES,
   HAS_RUNS,
 } from '../meta.ts';
 import type { Statements } from '../statements.ts';
@@ -23,6 +25,9 @@ function noRows(numbers: string, texts: string): string {
 
 /** Each placeholder with its mark in the table `meta`, and its SQL before and after that. */
 const PLACEHOLDERS = [
+  // These come first, because they name other placeholders.
+  [':runState', HAS_RUN_STATES, LEGACY_STATE_OF_RUN, 'o.run_state'],
+  [':parkedRunState', HAS_RUN_STATES, LEGACY_STATE_OF_JOB, 'o.run_state'],
   [':stackTrace', HAS_CAUSES, NO_TEXT, 'x.stack_trace'],
   [':hasStackTrace', HAS_CAUSES, 'FALSE', 'traced_failure = failures'],
   [':conditions', HAS_CAUSES, NO_TEXT, 'x.conditions'],

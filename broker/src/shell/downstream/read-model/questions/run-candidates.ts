@@ -1,5 +1,5 @@
 /**
- * The state of a run is computed from several tables, which is too slow for each of a million. These conditions follow from a filter,
+ * The state of a run is in the row of its job, and to read that is too slow for each of a million. These conditions follow from a filter,
  * so they change no answer, and let indexes rule out most runs first.
  */
 import type { RunState } from '../../../../core/protocol/values/run.ts';

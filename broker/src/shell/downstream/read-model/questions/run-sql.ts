@@ -1,10 +1,10 @@
 /** Where runs are. `later-columns.ts` fills in the placeholders. */
+import { runStateWithoutJob } from '../../../../core/engine/state/run-state.ts';
 import { JOB_VERSION_TAG } from '../../../../core/protocol/job-definition.ts';
-import { RUN_STATES, type RunState } from '../../../../core/protocol/values/run.ts';
-import { BACKING_OFF, PARKED_JOB } from '../collections.ts';
+import { JOB_STATES } from '../collections.ts';
 import { JOB_PHASES } from '../job-phase-collection.ts';
+import { runStateNumber as numberOf } from '../run-collection.ts';
 
-const numberOf = (state: RunState): number => RUN_STATES.indexOf(state);
 const ofRun = (column: string): string => `(SELECT r.${column} FROM :runRows r WHERE r.key = x.key)`;
 const ofReport = (column: string): string => `(SELECT p.${column} FROM :reportedJobs p WHERE p.key = j.key)`;
 
@@ -16,12 +16,13 @@ const INCIDENT = ofIncident('message');
 /** Of the row `r` of a run. It has an index. */
 export const IS_UNRETRIED_FAILURE = 'r.failed = 1 AND r.retried_as IS NULL';
 
-/** A parked job is delayed if it has a timer of its own, and waits for its turn if its journal has no open entry. */
-const STATE_OF_JOB = `SELECT CASE WHEN o.state = ${PARKED_JOB} THEN
-    CASE WHEN (SELECT 1 FROM timer t WHERE t.key = o.key) = 1 THEN ${numberOf('DELAYED')}
-      WHEN (SELECT min(e.state) FROM :journalEntries e WHERE e.instance = x.key AND e.job = o.key) = 0 THEN ${numberOf('SLEEPING')} ELSE ${numberOf('WAITING')} END
-  WHEN o.deadline IS NOT NULL THEN ${numberOf('RUNNING')} WHEN o.state >= ${BACKING_OFF} THEN ${numberOf('RETRYING')} ELSE ${numberOf('WAITING')} END
-  FROM job o WHERE o.instance = x.key ORDER BY o.key DESC LIMIT 1`;
+/** Unlike its end time, this counts a job whose error nobody has caught. */
+const IS_OPEN_JOB = `o.state NOT IN (${JOB_STATES.indexOf('COMPLETED')}, ${JOB_STATES.indexOf('CANCELED')})`;
+
+/** A modification can give a run several jobs. As in the engine, the latest open one counts. */
+const JOB = `(SELECT coalesce(max(CASE WHEN ${IS_OPEN_JOB} THEN o.key END), max(o.key)) FROM job o WHERE o.instance = x.key)`;
+const STATE_OF_OPEN_RUN = `coalesce((SELECT :runState FROM job o WHERE o.instance = x.key AND ${IS_OPEN_JOB} ORDER BY o.key DESC LIMIT 1),
+  CASE WHEN ${INCIDENT} IS NULL THEN ${numberOf(runStateWithoutJob(false))} ELSE ${numberOf(runStateWithoutJob(true))} END)`;
 
 /** The row of a job has only its last phase. A run that restarts has several jobs. */
 const FIRST_LEASE = `(SELECT min(coalesce(
@@ -32,7 +33,7 @@ const FIRST_LEASE = `(SELECT min(coalesce(
 export const RUN_TABLES = `(SELECT * FROM instance WHERE +definition IN (SELECT key FROM definition WHERE version_tag = '${JOB_VERSION_TAG}')) x LEFT JOIN definition d ON d.key = x.definition`;
 
 export const runSource = {
-  from: `${RUN_TABLES} LEFT JOIN job j ON j.key = (SELECT max(o.key) FROM job o WHERE o.instance = x.key)`,
+  from: `${RUN_TABLES} LEFT JOIN job j ON j.key = ${JOB}`,
   key: 'x.key',
   time: 'x.started',
   tenant: 'd.tenant',
@@ -43,7 +44,7 @@ export const runSource = {
     businessId: 'x.business',
     state: `CASE WHEN x.state = 1 THEN ${numberOf('COMPLETED')}
       WHEN x.state = 2 THEN CASE WHEN ${ofRun('failed')} = 1 THEN ${numberOf('FAILED')} ELSE ${numberOf('CANCELED')} END
-      WHEN ${INCIDENT} IS NOT NULL THEN ${numberOf('FAILED')} ELSE coalesce((${STATE_OF_JOB}), ${numberOf('WAITING')}) END`,
+      ELSE ${STATE_OF_OPEN_RUN} END`,
     isOpen: 'x.state = 0',
     isEndUnknown: 'x.end_unknown = 1',
     isSuperseded: `coalesce(${ofRun('superseded')}, 0) = 1`,

@@ -2,8 +2,10 @@
 import { commonMessage, errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { JOB_TASK_ID, JOB_VERSION_TAG } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { RunState } from '../../../../core/protocol/values/run.ts';
 import { PARKED_JOB } from '../collections.ts';
 import type { QuestionProblem, Statistics } from '../questions.ts';
+import { runStateNumber } from '../run-collection.ts';
 import { query, type SqlRow, type SqlValue, type Statements } from '../statements.ts';
 import type { Condition, Items } from './grouped-counts.ts';
 import { IS_UNRETRIED_FAILURE } from './run-sql.ts';
@@ -19,9 +21,9 @@ const SAMPLES = 10;
 const MESSAGE_LENGTH_MAX = 1_000;
 
 const WITH_TASK = `LEFT JOIN element_count c ON c.definition = x.key AND c.element = '${JOB_TASK_ID}'`;
-const PARKED = `(SELECT o.key, o.instance FROM job o
+const PARKED = `(SELECT o.key, :parkedRunState AS run_state FROM job o
   WHERE o.ended IS NULL AND o.type = x.name AND o.definition = x.key AND o.state = ${PARKED_JOB} LIMIT ${COUNTED_MAX}) p`;
-const HAS_TIMER = 'EXISTS (SELECT 1 FROM timer t WHERE t.key = p.key)';
+const parkedIn = (state: RunState): string => `(SELECT count(*) FROM ${PARKED} WHERE p.run_state = ${runStateNumber(state)})`;
 const TERMINATED = `SELECT x.definition, count(*) AS seen,
   count(CASE WHEN coalesce(r.failed, 0) = 0 AND coalesce(x.moved, r.retried_as) IS NULL AND x.end_unknown = 0 THEN 1 END) AS canceled
   FROM (SELECT x.key, x.definition, x.end_unknown, :movedTo AS moved FROM instance x WHERE x.state = 2 ORDER BY x.started DESC LIMIT ${COUNTED_MAX}) x
@@ -33,8 +35,7 @@ export function* runTypes(_numbers: PartitionNumbers, _about: Statistics['runTyp
   const terminated = new Map((yield query(TERMINATED)).map((row) => [row['definition'], row]));
   const isCut = [...terminated.values()].reduce((sum, { seen }) => sum + Number(seen), 0) >= COUNTED_MAX;
   const sql = `SELECT x.key, x.name, x.tenant, c.completed, c.canceled, (SELECT count(*) FROM ${PARKED}) AS parked,
-    (SELECT count(*) FROM ${PARKED} WHERE ${HAS_TIMER}) AS delayed,
-    (SELECT count(*) FROM ${PARKED} WHERE NOT ${HAS_TIMER} AND (SELECT min(e.state) FROM :journalEntries e WHERE e.instance = p.instance) = 0) AS sleeping,
+    ${parkedIn('DELAYED')} AS delayed, ${parkedIn('SLEEPING')} AS sleeping,
     (SELECT count(*) FROM :runRows r WHERE ${IS_UNRETRIED_FAILURE} AND r.definition = x.key) AS failed
     FROM definition x ${WITH_TASK} WHERE ${found.text}`;
   return (yield query(sql, found.parameters)).map((row) => ({

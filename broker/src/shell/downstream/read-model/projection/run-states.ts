@@ -1,0 +1,61 @@
+/** Copies into the row of a job the state that the engine gives its run. The column is there from feature level 5. */
+import type { JobState } from '../../../../core/engine/state/jobs.ts';
+import { JOB_STATE_AFTER, runStateOf } from '../../../../core/engine/state/run-state.ts';
+import type { Value, ValueTypeName } from '../../../../core/protocol/value-types.ts';
+import { job } from '../../../../core/protocol/values/job.ts';
+import { FILL_RUN_STATES } from '../legacy-run-state.ts';
+import { HAS_RUN_STATES } from '../meta.ts';
+import { runStateNumber } from '../run-collection.ts';
+import { change } from '../statements.ts';
+import type { Project, Projection } from './projection.ts';
+import type { Tables } from './tables.ts';
+
+type Projections = { readonly [T in ValueTypeName]?: Projection<T> };
+
+const RUN_STATES_LEVEL = 5;
+
+/** Events of other value types do not have the job. They end its delay, if it had one. */
+function note(tables: Tables, jobKey: number, state: JobState, value: Value<'JOB'> = job.codec.initial): void {
+  if (jobKey < 0 || !tables.marks.has(HAS_RUN_STATES)) return;
+  const run_state = runStateNumber(runStateOf({ state, value }));
+  const created = tables.jobs.created(jobKey);
+  if (created === undefined) tables.jobs.change(jobKey, { run_state });
+  else created['run_state'] = run_state;
+}
+
+const ofJobs = Object.entries(JOB_STATE_AFTER).map(([intent, after]): [string, Project<'JOB'>] => [
+  intent,
+  (tables, { key, value }) => note(tables, key, after(value), value),
+]);
+
+/** They must follow the projection that creates the row. */
+export const runStates: Projections = {
+  JOB: Object.fromEntries(ofJobs),
+  JOB_BATCH: {
+    ACTIVATED(tables, { value }) {
+      for (const key of value.jobKeys) note(tables, key, 'ACTIVATED');
+    },
+  },
+  INCIDENT: {
+    CREATED: (tables, { value }) => note(tables, value.jobKey, 'FAILED'),
+    RESOLVED: (tables, { value }) => note(tables, value.jobKey, 'ACTIVATABLE'),
+  },
+  HELD_COMMAND: { HELD: (tables, { value }) => note(tables, value.kind === 'OUTCOME' ? value.targetKey : -1, 'REPORTED') },
+  PARTITION: {
+    CONFIGURED(tables, { value }) {
+      if (value.level < RUN_STATES_LEVEL || tables.marks.has(HAS_RUN_STATES)) return;
+      tables.marks.add(HAS_RUN_STATES);
+      // Not with the upgrade, which comes before the earlier changes of this transaction.
+      tables.add(change(FILL_RUN_STATES));
+    },
+  },
+};
+
+/** A snapshot tells a leased job as created, with its deadline. */
+export const foundRunStates: Projections = {
+  ...runStates,
+  JOB: {
+    ...runStates.JOB,
+    CREATED: (tables, { key, value, timestampMs }) => note(tables, key, value.deadline < timestampMs ? 'ACTIVATABLE' : 'ACTIVATED'),
+  },
+};
