@@ -84,9 +84,7 @@ export class WalkClient {
       // A former key must do as well as the present one.
       if (found !== undefined && this.client.world.random.integer(2) === 0) run.key = found.key;
     }
-    const listed = (await this.#settledList(model.runs.length + model.children.length)).map(
-      (run) => `${run.callerKey === undefined ? '' : 'child '}${stateOf(run)}`,
-    );
+    const listed = (await this.#list()).map((run) => `${run.callerKey === undefined ? '' : 'child '}${stateOf(run)}`);
     const expected = [...model.runs.map(({ state }) => shownState(state)), ...model.children.map(({ state }) => `child ${state}`)];
     this.expect('wrong list', step, listed.sort().join(', '), expected.sort().join(', '));
   }
@@ -101,17 +99,6 @@ export class WalkClient {
     if (!this.isBrief) return await this.check(model, 'a long wait');
     for (const { key, state } of model.runs) this.expect('kept too long', `a ${state} run`, (await this.get(key))?.key, undefined);
     this.expect('kept too long', 'the list', (await this.#list()).length, 0);
-  }
-
-  /** A run that is just moving is listed with both of its keys. */
-  async #settledList(count: number): Promise<readonly Run[]> {
-    for (; ; await this.client.pause(REPEAT_MS)) {
-      const runs = await this.#list();
-      if (runs.length <= count) return runs;
-      const keys = await Promise.all(runs.map(async ({ key }) => (await this.get(key))?.key));
-      if (!runs.some(({ key, endedAtMs }, index) => endedAtMs === undefined && key !== keys[index])) return runs;
-      this.client.world.mark('listedWhileMoving');
-    }
   }
 
   async #list(): Promise<readonly Run[]> {

@@ -13,7 +13,7 @@ import { type Cluster, crashAndGrow, createCluster, createFleet, runCluster } fr
 import type { WalkPlan } from './walk.ts';
 import { drawPlan, Walks } from './walks.ts';
 
-const ONE_CALM_BROKER = { ...CALM, brokers: 1, gateways: 0, losesDisk: false, breakShare: 0, syncMsMax: 1, delayMsMax: 1 };
+export const ONE_CALM_BROKER = { ...CALM, brokers: 1, gateways: 0, losesDisk: false, breakShare: 0, syncMsMax: 1, delayMsMax: 1 };
 /** Virtual milliseconds. */
 const BEFORE_GROWTH_MS = 1_000;
 const BEFORE_BALLAST_MS = 2_000;
@@ -52,13 +52,13 @@ export function growth(random: Random): Promise<Outcome> {
   });
 }
 
-function withHistory({ world }: Cluster): { readonly client: Client; readonly history: SimHistory } {
+export function withHistory({ world }: Cluster): { readonly client: Client; readonly history: SimHistory } {
   const history = world.add(new SimHistory(world, () => world.cluster.exporting));
   world.cluster.readModel = () => history.readModel;
   return { client: new Client(world, clusterChannels(world)), history };
 }
 
-async function closing(histories: readonly SimHistory[], run: Promise<Outcome>): Promise<Outcome> {
+export async function closing(histories: readonly SimHistory[], run: Promise<Outcome>): Promise<Outcome> {
   try {
     return await run;
   } finally {

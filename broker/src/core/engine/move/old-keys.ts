@@ -3,17 +3,28 @@ import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { withMoveRemark } from '../../protocol/legacy-texts.ts';
 import { type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { isAllowed } from '../../protocol/values/schedule.ts';
 import type { Processing, Processors } from '../processing.ts';
 import type { State } from '../state/state.ts';
+
+/** Most instances in the answer to LIST. */
+const LISTED_MAX = 1_000;
 
 export const keyLookupCommands: Processors<'KEY_LOOKUP'> = {
   LOCATE(p, { value }) {
     p.answer(p.compose('KEY_LOOKUP', 'LOCATED', -1, locate(p, value.keys)));
     return undefined;
   },
+  LIST(p, { value: { withinMs, scopes } }) {
+    // A caller may see a called run without its root, so only the tenant counts.
+    const moves = p.state.moves.leavingSince(p.nowMs - withinMs, LISTED_MAX).filter(({ tenantId }) => isAllowed(scopes, tenantId));
+    const keys = moves.flatMap(({ instanceKeys }) => instanceKeys).slice(0, LISTED_MAX);
+    p.answer(p.compose('KEY_LOOKUP', 'LOCATED', -1, { keys: keys.map((key) => wireKey(p.config.partition, key)) }));
+    return undefined;
+  },
 };
 
-function locate({ state, config: { partition } }: Processing, asked: readonly bigint[]): Value<'KEY_LOOKUP'> {
+function locate({ state, config: { partition } }: Processing, asked: readonly bigint[]): Pick<Value<'KEY_LOOKUP'>, 'keys' | 'place'> {
   const { moves } = state;
   // A request may mix keys from before and after a move.
   const roots = new Set(asked.map((key) => moves.rootOfFormer(key) ?? -1));

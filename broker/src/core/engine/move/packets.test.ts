@@ -84,8 +84,21 @@ test('a frozen instance takes no command, and keeps both clusters in the fleet',
   expect(fleet.to(key, 'PROCESS_INSTANCE', 'CANCEL')?.rejectionReason).toMatch(
     /no such process.* \(its process instance may have moved\)$/,
   );
-  expect(fleet.to(key, 'KEY_LOOKUP', 'LOCATE', { keys: [key] })?.value).toEqual({ keys: [key], place: 'FROZEN' });
+  expect(fleet.to(key, 'KEY_LOOKUP', 'LOCATE', { keys: [key] })?.value).toMatchObject({ keys: [key], place: 'FROZEN' });
   expect(new MessagesLeft(fleet.engine(0)).report(fleet.nowMs)).toMatchObject({ deliveries: 1, owed: [1] });
+});
+
+test('a partition lists an instance while it is frozen and for the asked time after it has left, to callers of its tenant', () => {
+  const { fleet, key } = frozen('CONCLUDE');
+  const listed = (asked: object) => fleet.to(key, 'KEY_LOOKUP', 'LIST', asked)?.value;
+  fleet.pass(30);
+  expect(listed({})).toMatchObject({ keys: [key] });
+  expect(listed({ scopes: [{ isAnyTenant: false, tenantIds: ['other'], isAnyProcess: true, processIds: [] }] })).toMatchObject({
+    keys: [],
+  });
+  fleet.lose();
+  fleet.pass(30);
+  expect([listed({ withinMs: 30_000 }), listed({ withinMs: 1_000 })]).toMatchObject([{ keys: [key] }, { keys: [] }]);
 });
 
 test('a move that the target has taken cannot be called off', () => {
@@ -163,7 +176,7 @@ test('the first keys find an instance after several moves, when no source rememb
   fleet.pass(FORWARDING_MS / 1000);
   expect(fleet.submit(0, 'KEY_LOOKUP', 'LOCATE', { keys })?.value).toMatchObject({ place: 'UNKNOWN' });
   const present = [...fleet.roots(), ...fleet.keysIn('jobs')];
-  expect(fleet.submit(1, 'KEY_LOOKUP', 'LOCATE', { keys })?.value).toEqual({ place: 'HERE', keys: present });
+  expect(fleet.submit(1, 'KEY_LOOKUP', 'LOCATE', { keys })?.value).toMatchObject({ place: 'HERE', keys: present });
 });
 
 test.each(['is frozen', 'is thawed', 'has moved twice'])('a job that has reached no worker is given back when its instance %s', (when) => {

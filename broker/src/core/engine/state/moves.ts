@@ -106,6 +106,14 @@ export class Moves {
     return this.#byPhase.keys('SEALED').flatMap((key) => this.departures.get(key)?.value ?? []);
   }
 
+  /** The moves whose instances are frozen, and then those that may have left since `fromMs`. It looks at the last `max` of each phase. */
+  leavingSince(fromMs: number, max: number): readonly Move[] {
+    const rows = (['SEALED', 'MOVED', 'SETTLED'] as const)
+      .flatMap((phase) => this.#byPhase.keys(phase).slice(-max))
+      .flatMap((key) => this.departures.get(key) ?? []);
+    return rows.filter(({ phase, sinceMs }) => phase === 'SEALED' || sinceMs >= fromMs).map(({ value }) => value);
+  }
+
   /** The size of all frozen instances. */
   get frozenBytes(): number {
     return this.#frozenBytes;

@@ -2,6 +2,7 @@
 import { definitionKey, type Field, flag, int, key, list, remoteKey, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { instanceRows, keyPair, type NewerRows } from './instance-rows.ts';
+import { scopes } from './schedule.ts';
 
 const newerRows: Field<NewerRows> = instanceRows;
 
@@ -124,10 +125,17 @@ export const instanceMove = valueType({
 /**
  * KEY_LOOKUP: asks a partition what has become of the first of `keys`. LOCATED is only an answer, in which the keys of that
  * instance are replaced. It runs HERE, is FROZEN here, or has LEFT for the partition of the new keys.
+ * LIST asks for the instances that are frozen, or have left in the last `withinMs`. Its LOCATED has their former keys.
  */
 export const keyLookup = valueType({
   number: 246,
   level: 2,
-  intents: { LOCATE: 0, LOCATED: 1 },
-  fields: { keys: list(remoteKey()), place: word(['UNKNOWN', 'HERE', 'FROZEN', 'LEFT'], 'UNKNOWN') },
+  intents: { LOCATE: 0, LOCATED: 1, LIST: 2 },
+  intentLevels: { LIST: 5 },
+  fields: {
+    keys: list(remoteKey()),
+    place: word(['UNKNOWN', 'HERE', 'FROZEN', 'LEFT'], 'UNKNOWN'),
+    withinMs: since(5, int()),
+    scopes: since(5, scopes),
+  },
 });

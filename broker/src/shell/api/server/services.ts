@@ -32,6 +32,7 @@ import { deleteRun, deleteRuns } from '../../gateway/service/runs/delete-runs.ts
 import { failedRunsAt } from '../../gateway/service/runs/failed-runs.ts';
 import { cancelRuns, countRuns, listRuns, retryRuns } from '../../gateway/service/runs/many-runs.ts';
 import { cancelRun, getRun, getRunJournal, retryRun, retryRunWith } from '../../gateway/service/runs/one-run.ts';
+import { leavingAt } from '../../gateway/service/runs/moving-runs.ts';
 import { restartByKey, restartRun } from '../../gateway/service/runs/restart-run.ts';
 import { journalByKey, runById, runByKey } from '../../gateway/service/runs/run-commands.ts';
 import { sendById, sendByKey, sendToRun } from '../../gateway/service/runs/send-to-run.ts';
@@ -133,6 +134,7 @@ const outcomes: WithoutMethod = {
   sendById,
   journalByKey,
   failedRunsAt,
+  leavingAt,
 };
 /** The forms that only REST has of operations with a method. */
 const restForms: readonly AnyCommandRpc[] = [resolveIncident, createDeployment];

@@ -50,6 +50,7 @@ const PART_OF: Readonly<Record<string, string>> = {
   restartByKey: 'retryRun',
   enqueueByKey: 'enqueueJob',
   failedRunsAt: 'getRun',
+  leavingAt: 'listRuns',
   moveReplicas: 'balanceReplicas',
   processMetrics: 'metrics',
   updateJobPriority: 'updateJob',

@@ -35,7 +35,7 @@ const INSTANCE_KEYS: ReadonlySet<string> = new Set([
   'userTaskKey',
 ]);
 
-export type Located = Value<'KEY_LOOKUP'>;
+export type Located = Pick<Value<'KEY_LOOKUP'>, 'keys' | 'place'>;
 export type Locate = (keys: readonly bigint[]) => Promise<Located | Refusal>;
 
 /** A history stays where it was written, and a repeated move must not move its instance a second time. */

@@ -140,6 +140,7 @@ const rows = {
   runById: { permission: ['read', 'operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
   restartByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   failedRunsAt: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
+  leavingAt: { permission: ['read'], routing: 'key', fleet: 'key', askedBy: 'client' },
   restartRun: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
 
   // Schedules. Only a new one needs a definition, for which `anywhere` waits; its id binds it to the owner all the same.

@@ -34,7 +34,7 @@ const NAMES_TENANT: ReadonlySet<string> = new Set([
   'CONDITIONAL_EVALUATION',
 ]);
 
-const HAS_SCOPES: ReadonlySet<string> = new Set(['SCHEDULE', 'SCHEDULE_LIST', 'RUN', 'FAILED_RUN', 'INSTANCE_WATCH']);
+const HAS_SCOPES: ReadonlySet<string> = new Set(['SCHEDULE', 'SCHEDULE_LIST', 'RUN', 'FAILED_RUN', 'INSTANCE_WATCH', 'KEY_LOOKUP']);
 
 /** Returns the command in such a form that it changes only what belongs to some tenants, or a refusal. */
 export function limitedToTenants(command: AnyCommand, tenantIds: readonly string[], method: string): AnyCommand | Refusal {

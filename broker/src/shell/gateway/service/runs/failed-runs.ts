@@ -19,7 +19,7 @@ import { runOfView } from './run-messages.ts';
 import { BAD_TOKEN } from './run-pages.ts';
 
 /** The answers of a partition that keeps none: it is gone, below the feature level, or of an earlier release. */
-const KEEPS_NONE: ReadonlySet<number> = new Set([status.NOT_FOUND, status.FAILED_PRECONDITION, status.UNIMPLEMENTED]);
+export const KEEPS_NONE: ReadonlySet<number> = new Set([status.NOT_FOUND, status.FAILED_PRECONDITION, status.UNIMPLEMENTED]);
 /** A part of a page token: a key whose counter is the cursor in its partition, and the last cursor that the first page has seen there. */
 const PLACE = /^(\d{1,19})-(\d{1,16})$/;
 
@@ -162,7 +162,7 @@ function merged(parts: readonly (Found & { readonly partition: number })[], sign
   };
 }
 
-function firstKeyOf(partition: number): bigint {
+export function firstKeyOf(partition: number): bigint {
   return wireKey(partition, 1);
 }
 

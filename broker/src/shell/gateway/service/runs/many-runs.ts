@@ -20,6 +20,7 @@ import { checkedTenant } from '../request-fields.ts';
 import type { Requester } from '../submit.ts';
 import { type KeptRun, runOfKept } from './failed-runs.ts';
 import { countFitting, cursorBehindRuns, dataOfPage } from './listed-data.ts';
+import { readEachOnce } from './moving-runs.ts';
 import { keptForRetry, restart, sealedSource, sourceOfEnded } from './restart-run.ts';
 import { askEngine } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
@@ -63,9 +64,10 @@ export async function listRuns(
   if (isProblem<Refusal>(matching)) return matching;
   const given = { ...(request.filter ?? NO_FILTER), tenantId: matching.tenantId };
   const limit = pageSize || LISTED_DEFAULT;
+  const history = new RunHistory(context, operations.listRuns, requester);
   const listed =
     hasHistory(context) && !pageToken.startsWith(OF_STATE)
-      ? await listInHistory(request, matching, limit, new RunHistory(context, operations.listRuns, requester))
+      ? await readEachOnce(matching, history, (filter) => listInHistory(request, filter, limit, history), context, requester)
       : (refuseWithoutHistory(given, context) ?? { runs: [], nextPageToken: '' });
   if (isProblem(listed) || listed.nextPageToken !== '') return listed;
   const wanted = { filter: given, endedSinceMs: changedSinceMs, isBackward: true };
@@ -119,7 +121,9 @@ export async function countRuns(
   if (isProblem<Refusal>(filter)) return filter;
   const given = { ...(request.filter ?? NO_FILTER), tenantId: filter.tenantId };
   const history = new RunHistory(context, operations.countRuns, requester);
-  const groups = hasHistory(context) ? await history.count(filter) : (refuseWithoutHistory(given, context) ?? []);
+  const groups = hasHistory(context)
+    ? await readEachOnce(filter, history, (once) => history.count(once), context, requester)
+    : (refuseWithoutHistory(given, context) ?? []);
   if (isProblem<Refusal>(groups)) return groups;
   const counts = wire.CountRunsResponse.create();
   for (const { state, count } of groups) counts[state.toLowerCase() as Lowercase<typeof state>] += BigInt(count);

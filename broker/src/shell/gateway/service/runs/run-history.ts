@@ -84,6 +84,18 @@ export class RunHistory {
     return this.#ask({}, (model, options) => allItems(model, 'runs', { filter }, max, options));
   }
 
+  /** Those of `keys` whose runs have arrived on another partition, and may match `filter` there. */
+  async arrivedAmong(
+    keys: readonly string[],
+    { tenantId, processDefinitionId, tags }: Filter<'runs'>,
+  ): Promise<readonly string[] | Refusal> {
+    const after = await allPositions(this.#context);
+    if (isProblem<Refusal>(after)) return after;
+    const filter = { tenantId, processDefinitionId, tags, movedFromKey: { $in: keys } };
+    const found = await this.#ask({ after }, (model, options) => allItems(model, 'processInstances', { filter }, keys.length, options));
+    return isProblem<Refusal>(found) ? found : found.flatMap(({ movedFromKey }) => movedFromKey ?? []);
+  }
+
   /** The key of the newest run of each partition. */
   async lastKeys(): Promise<readonly string[] | Refusal> {
     const positions = await allPositions(this.#context);

@@ -1,0 +1,76 @@
+/**
+ * Reads the history so that a run which moves counts once. Each partition answers for itself, so both may have the run as an open one,
+ * or the source has given it up and the history of the target lacks it yet.
+ */
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { keyLookup } from '../../../../core/protocol/values/instance-move.ts';
+import { LeavingAnswer, LeavingQuery } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
+import type { Filter } from '../../../downstream/read-model/questions.ts';
+import { commandCodec } from '../command-codec.ts';
+import { type CommandRpc, expectRecord } from '../command-rpc.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import type { Refusal } from '../refusal.ts';
+import { type Requester, submitCommand } from '../submit.ts';
+import { firstKeyOf, KEEPS_NONE } from './failed-runs.ts';
+import type { RunHistory } from './run-history.ts';
+
+/** Each read but the last has met further runs that move. In a drain there may be no end of those. */
+const READS_MAX = 5;
+/** With more instances under way, no read would be free of them. */
+const LEAVING_MAX = 1_000;
+/** Time for the way of a question to its partition, ms. A slower question may have missed a move. */
+const WAY_MS = 1_000;
+
+export const leavingAt: CommandRpc<LeavingQuery, LeavingAnswer> = {
+  name: 'LeavingAt',
+  operation: operations.leavingAt,
+  codec: commandCodec(LeavingQuery, LeavingAnswer),
+  keyOf: ({ key }) => key,
+  prepare: ({ withinMs }) => ({
+    valueType: 'KEY_LOOKUP',
+    intent: 'LIST',
+    key: -1,
+    value: keyLookup.codec.complete({ withinMs: Number(withinMs) }),
+  }),
+  respond(record) {
+    const answer = expectRecord(record, 'KEY_LOOKUP');
+    return isProblem(answer) ? answer : { keys: [...answer.value.keys] };
+  },
+};
+
+/** Repeats `read` without the former keys of the runs that have moved, until no other matching run has moved meanwhile. */
+export async function readEachOnce<Result extends object>(
+  filter: Filter<'runs'>,
+  history: RunHistory,
+  read: (filter: Filter<'runs'>) => Promise<Result | Refusal>,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Result | Refusal> {
+  const { clock, repairs } = context;
+  const formerKeys = new Set<string>();
+  for (let reads = 1; ; reads++) {
+    const startMs = clock.monotonicMs();
+    const result = await read(formerKeys.size === 0 ? filter : { ...filter, processInstanceKey: { $notIn: [...formerKeys] } });
+    if (isProblem<Refusal>(result) || reads === READS_MAX || repairs.partitionNumbers().length === 1) return result;
+    const askedMs = clock.monotonicMs();
+    const leaving = await leavingWithin(askedMs - startMs + WAY_MS, context, requester);
+    if (isProblem<Refusal>(leaving)) return leaving;
+    if (leaving.length > LEAVING_MAX) return result;
+    const isComplete = clock.monotonicMs() - askedMs <= WAY_MS;
+    const unknown = leaving.filter((key) => !formerKeys.has(key));
+    const arrived = unknown.length === 0 ? [] : await history.arrivedAmong(unknown, filter);
+    if (isProblem<Refusal>(arrived)) return arrived;
+    if (isComplete && arrived.length === 0) return result;
+    for (const key of arrived) formerKeys.add(key);
+  }
+}
+
+async function leavingWithin(ms: number, context: ServiceContext, requester: Requester): Promise<readonly string[] | Refusal> {
+  const withinMs = BigInt(Math.ceil(ms));
+  const answers = await Promise.all(
+    context.repairs.partitionNumbers().map((number) => submitCommand(leavingAt, { key: firstKeyOf(number), withinMs }, context, requester)),
+  );
+  const refused = answers.find((answer): answer is Refusal => isProblem<Refusal>(answer) && !KEEPS_NONE.has(answer.code));
+  return refused ?? answers.flatMap((answer) => (isProblem<Refusal>(answer) ? [] : answer.keys.map(String)));
+}
