@@ -140,7 +140,8 @@ async function sendToFailedAway(request: SendToRunRequest, target: Target, conte
   const kept = held.run === undefined ? await new FailedRuns(context, operations.sendToRun, requester).find(target) : undefined;
   if (isProblem<Refusal>(kept)) return kept;
   if (kept?.isAway !== true) return NO_RUN;
-  const superseded = await isSuperseded(kept, operations.sendToRun, context, requester);
+  // Any later run takes the id, also one that was canceled.
+  const superseded = await isSuperseded(kept, operations.sendToRun, context, requester, { nextKey: { $exists: false } });
   if (superseded !== false) return isProblem(superseded) ? superseded : NO_RUN;
   return (await sendOnce(request, BigInt(kept.key), context, requester)).result;
 }

@@ -69,12 +69,16 @@ export async function supersededAmong(
   return superseded;
 }
 
-/** The same for a failed run of the state. Its partition knows of the later runs, unless one has moved or the id has a new owner. */
+/**
+ * The same for a failed run of the state. Its partition knows of the later runs, unless one has moved or the id has a new owner.
+ * `successors`: which of the later runs in the history count.
+ */
 export async function isSuperseded(
   kept: KeptRun,
   operation: Operation,
   context: ServiceContext,
   requester: Requester,
+  successors: Filter<'runs'> = NOT_CANCELED,
 ): Promise<boolean | Refusal> {
   const { type, tenantId, businessId, input, enqueuedAt } = kept.view;
   const { id } = namesOfRetry(businessId, input);
@@ -87,7 +91,9 @@ export async function isSuperseded(
   if (isProblem<Refusal>(failed)) return failed;
   if (failed !== undefined && failed.view.enqueuedAt > enqueuedAt) return true;
   if (!hasHistory(context)) return false;
-  const filter = { type, tenantId, businessId, ...ROOTS, ...NOT_CANCELED, startDate: { $gt: new Date(enqueuedAt).toISOString() } };
+  // After a move, the history has the run itself with a later start.
+  const isLater = { startDate: { $gt: new Date(enqueuedAt).toISOString() }, processInstanceKey: { $neq: kept.key } };
+  const filter = { type, tenantId, businessId, ...ROOTS, ...successors, ...isLater };
   const later = await new RunHistory(context, operation, requester).search({ filter, page: { limit: 1 } });
   return isProblem<Refusal>(later) ? later : later.items.length > 0;
 }
