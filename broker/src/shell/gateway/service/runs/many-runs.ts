@@ -21,7 +21,7 @@ import type { Requester } from '../submit.ts';
 import { type KeptRun, runOfKept } from './failed-runs.ts';
 import { countFitting, cursorBehindRuns, dataOfPage } from './listed-data.ts';
 import { readEachOnce } from './moving-runs.ts';
-import { keptForRetry, restart, sealedSource, sourceOfEnded } from './restart-run.ts';
+import { keptForRetry, restartEnded, restartKept } from './restart-run.ts';
 import { askEngine } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { RETRIABLE, runOfItem, stateWords } from './run-messages.ts';
@@ -231,8 +231,7 @@ async function retryKept(key: string, fromStep: string, context: ServiceContext,
   if (kept === undefined) return false;
   const superseded = await isSuperseded(kept, operations.retryRuns, context, requester);
   if (superseded !== false) return isProblem(superseded) && superseded;
-  const source = await sealedSource(kept, { fromStep }, context, requester);
-  const nextKey = isProblem(source) ? source : await restart(source, { fromStep }, context, requester);
+  const nextKey = await restartKept(kept, { fromStep }, context, requester);
   return isProblem(nextKey) ? nextKey : true;
 }
 
@@ -259,8 +258,7 @@ async function retryInHistory(
   const done = await changeEach(linesOf(runs), atOnce, async (run) => {
     if (superseded.has(run)) return false;
     if (run.isOpen) return retriable.length > 0 && (await changeOpen('RETRY', run, retriable, context, requester, fromStep));
-    const source = await sourceOfEnded(run, { fromStep }, history, context, requester);
-    const key = isProblem(source) ? source : await restart(source, { fromStep }, context, requester);
+    const key = await restartEnded(run, { fromStep }, history, context, requester);
     return isProblem(key) ? key : true;
   });
   return isProblem(done) ? done : { ...done, nextPageToken };

@@ -16,7 +16,7 @@ import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant, checkedVariables } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { FailedRuns, type KeptRun, runOfKept } from './failed-runs.ts';
-import { type Change, keptForRetry, restart, type Source, sealedSource, sourceOfEnded } from './restart-run.ts';
+import { type Change, keptForRetry, restartEnded, restartKept } from './restart-run.ts';
 import { askEngine, freeHolder, journalByKey, type Target } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { reportsOf, runOfItem, stateWords } from './run-messages.ts';
@@ -109,9 +109,7 @@ export async function retryRunWith(
   if (old === undefined) return NO_RUN_TO_RETRY;
   const unfit = refuseRetry(ended?.state ?? 'FAILED', words);
   if (unfit !== undefined) return refuse(status.FAILED_PRECONDITION, unfit.problem);
-  const change = { fromStep, input };
-  const source = await sourceOf(old, ended, change, context, requester);
-  const key = isProblem(source) ? source : await restart(source, change, context, requester);
+  const key = await restart(old, ended, { fromStep, input }, context, requester);
   if (isProblem(key)) return key;
   // It has started, so this look must not fail the call.
   const now = await askEngine('GET', { processInstanceKey: key }, context, requester);
@@ -120,17 +118,17 @@ export async function retryRunWith(
   return { run: (isProblem(now) ? undefined : now.run) ?? begun };
 }
 
-async function sourceOf(
+async function restart(
   { key }: wire.Run,
   ended: Item<'runs'> | undefined,
   change: Change,
   context: ServiceContext,
   requester: Requester,
-): Promise<Source | Refusal> {
+): Promise<bigint | Refusal> {
   if (ended !== undefined)
-    return await sourceOfEnded(ended, change, new RunHistory(context, operations.retryRun, requester), context, requester);
+    return await restartEnded(ended, change, new RunHistory(context, operations.retryRun, requester), context, requester);
   const kept = await keptForRetry(String(key), context, requester);
-  if (kept !== undefined) return isProblem<Refusal>(kept) ? kept : await sealedSource(kept, change, context, requester);
+  if (kept !== undefined) return isProblem<Refusal>(kept) ? kept : await restartKept(kept, change, context, requester);
   return refuse(status.FAILED_PRECONDITION, `Expected to retry run ${key}, but another call has just retried or deleted it`);
 }
 

@@ -63,14 +63,14 @@ export interface Change {
 }
 
 /** What the state or the history has of a run that has ended. */
-export interface Source extends Pick<RunToRestart, 'journal' | 'checkpoint' | 'jobId'> {
+interface Source extends Pick<RunToRestart, 'journal' | 'checkpoint' | 'jobId'> {
   readonly key: string;
   readonly run: Pick<RunView, 'type' | 'tenantId' | 'businessId' | 'queue' | 'tags' | 'input' | 'idInSequence'>;
   readonly options: JobOptions;
 }
 
 /** Resolves with the new key. Calls for one run share a request id, so they start one run even if they overlap or are cut short. */
-export async function restart(source: Source, change: Change, context: ServiceContext, requester: Requester): Promise<bigint | Refusal> {
+async function start(source: Source, change: Change, context: ServiceContext, requester: Requester): Promise<bigint | Refusal> {
   const { key, run, options, journal, checkpoint, jobId } = source;
   const { type, tenantId } = run;
   const { id, sequence } = namesOfRetry(run.businessId, run.input);
@@ -91,14 +91,13 @@ export async function restart(source: Source, change: Change, context: ServiceCo
     submitJob([restartRun, restartByKey], { job, journal, checkpoint, jobId }, job, context, requester);
   let started = await send();
   if (lacksJobDefinition(started)) started = (await ensureJobDefinition(context, type, tenantId)) ?? (await send());
-  if (isProblem(started)) return started;
-  const linked = await askEngine(
-    'LINK',
-    { processInstanceKey: BigInt(key), type, tenantId, otherKey: started.processInstanceKey },
-    context,
-    requester,
-  );
-  return isProblem(linked) ? linked : started.processInstanceKey;
+  return isProblem(started) ? started : started.processInstanceKey;
+}
+
+async function link({ key, run }: Source, otherKey: bigint, context: ServiceContext, requester: Requester): Promise<bigint | Refusal> {
+  const { type, tenantId } = run;
+  const linked = await askEngine('LINK', { processInstanceKey: BigInt(key), type, tenantId, otherKey }, context, requester);
+  return isProblem(linked) ? linked : otherKey;
 }
 
 /** Resolves with the failed run, as far as a retry needs it. Undefined: the state does not keep it, or it was retried. */
@@ -107,33 +106,34 @@ export async function keptForRetry(key: string, context: ServiceContext, request
   return isProblem<Refusal>(kept) || kept?.nextKey === undefined ? kept : undefined;
 }
 
-/** Seals the mailbox, because a message that came after this read would stay behind. A retry that must be refused seals nothing. */
-export async function sealedSource(
-  kept: KeptRun,
-  change: Change,
-  context: ServiceContext,
-  requester: Requester,
-): Promise<Source | Refusal> {
-  const source = sourceInState(kept, change);
-  if (isProblem(source)) return source;
+/** Resolves with the new key. It seals the mailbox, because a message that came after its read would stay behind. */
+export async function restartKept(kept: KeptRun, change: Change, context: ServiceContext, requester: Requester): Promise<bigint | Refusal> {
+  const first = sourceInState(kept, change);
+  if (isProblem(first)) return first;
   const sealed = await askEngine('SEAL', { processInstanceKey: BigInt(kept.key) }, context, requester);
   if (isProblem(sealed)) return sealed;
-  if (sealed.run === undefined || (sealed.run.unreadMessages ?? 0) === kept.view.unreadMessages) return source;
-  const later = await keptForRetry(kept.key, context, requester);
-  return isProblem<Refusal>(later) ? later : sourceInState(later ?? kept, change);
+  const hasNewMail = sealed.run !== undefined && (sealed.run.unreadMessages ?? 0) !== kept.view.unreadMessages;
+  const later = hasNewMail ? await keptForRetry(kept.key, context, requester) : undefined;
+  const source = isProblem<Refusal>(later) ? later : later === undefined ? first : sourceInState(later, change);
+  if (isProblem(source)) return source;
+  const key = await start(source, change, context, requester);
+  return isProblem(key) ? key : await link(source, key, context, requester);
 }
 
-/** The state is preferred: only that has the later messages, and the history changes some texts. */
-export async function sourceOfEnded(
+/** Resolves with the new key. The state is preferred: only that has the later messages, and the history changes some texts. */
+export async function restartEnded(
   run: Item<'runs'>,
   change: Change,
   history: RunHistory,
   context: ServiceContext,
   requester: Requester,
-): Promise<Source | Refusal> {
+): Promise<bigint | Refusal> {
   const kept = run.state === 'FAILED' ? await keptForRetry(run.processInstanceKey, context, requester) : undefined;
-  if (isProblem<Refusal>(kept)) return kept;
-  return await (kept === undefined ? sourceInHistory(run, change, history) : sealedSource(kept, change, context, requester));
+  if (kept !== undefined) return isProblem<Refusal>(kept) ? kept : await restartKept(kept, change, context, requester);
+  const source = await sourceInHistory(run, change, history);
+  if (isProblem(source)) return source;
+  const key = await start(source, change, context, requester);
+  return isProblem(key) ? key : await link(source, key, context, requester);
 }
 
 function sourceInState(kept: KeptRun, { fromStep }: Change): Source | Refusal {
