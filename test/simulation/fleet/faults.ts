@@ -1,11 +1,13 @@
 /** What goes wrong in a simulated fleet. Each fault ends by itself, or when all are ended. */
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
-import type { Part } from '../world/world.ts';
+import { instant, type Part, type Span } from '../world/world.ts';
 import type { Knobs } from './knobs.ts';
 import { CLIENT_HOST, SITES, type SimCluster, type SimFleet } from './sim-fleet.ts';
 import type { SimProcess } from './sim-process.ts';
 
 export class Faults implements Part {
+  /** Each fault, with the processes that it has stopped, or between which it has broken a line or a connection. */
+  readonly outages: (Span & { readonly hosts: readonly string[] })[] = [];
   readonly #fleet: SimFleet;
   readonly #random: Random;
   readonly #knobs: Knobs;
@@ -68,9 +70,14 @@ export class Faults implements Part {
     const { lines } = this.#fleet.grpc;
     const pairs = senders.flatMap((from) => receivers.map((to) => [from.host, to.host] as const));
     const repairs = pairs.flatMap(([from, to]) => [lines.cut(from, to), ...(isBothWays ? [lines.cut(to, from)] : [])]);
-    return this.#last(`CUT ${namesOf(senders)} ${isBothWays ? '<>' : '>'} ${namesOf(receivers)}`, isHeld, () => {
-      for (const repair of repairs) repair();
-    });
+    return this.#last(
+      `CUT ${namesOf(senders)} ${isBothWays ? '<>' : '>'} ${namesOf(receivers)}`,
+      [...senders, ...receivers],
+      isHeld,
+      () => {
+        for (const repair of repairs) repair();
+      },
+    );
   }
 
   /** Clients keep their connections: a job that is lost on its way to a worker waits for its lease, as without a proxy. */
@@ -80,6 +87,7 @@ export class Faults implements Part {
     const session = this.#fleet.anyOf(sessions);
     this.#fleet.world.mark('faults');
     this.#fleet.tell('fault', `RESET ${session.client.host} > ${session.server.endpoint.host}`);
+    this.outages.push({ ...instant(this.#fleet.world.nowMs), hosts: [session.client.host, session.server.endpoint.host] });
     session.close(true);
   }
 
@@ -88,19 +96,23 @@ export class Faults implements Part {
     if (running.length === 0) return undefined;
     const [stop, restart] = kills ? (['kill', 'start'] as const) : (['freeze', 'thaw'] as const);
     for (const process of running) process[stop]();
-    return this.#last(`${stop.toUpperCase()} ${namesOf(running)}`, isHeld, () => {
+    return this.#last(`${stop.toUpperCase()} ${namesOf(running)}`, running, isHeld, () => {
       for (const process of running) process[restart]();
     });
   }
 
   /** Returns a function that ends the fault. `isHeld`: nothing else ends it. */
-  #last(name: string, isHeld: boolean, end: () => void): () => void {
+  #last(name: string, processes: readonly SimProcess[], isHeld: boolean, end: () => void): () => void {
+    const { world } = this.#fleet;
+    const outage = { fromMs: world.nowMs, untilMs: Infinity, hosts: processes.map(({ host }) => host) };
+    this.outages.push(outage);
     const repair = (): void => {
       if (!this.#repairs.delete(repair) && !isHeld) return;
       this.#fleet.tell('fault', `end of ${name}`);
+      outage.untilMs = world.nowMs;
       end();
     };
-    this.#fleet.world.mark('faults');
+    world.mark('faults');
     this.#fleet.tell('fault', name);
     if (isHeld) return repair;
     this.#repairs.add(repair);

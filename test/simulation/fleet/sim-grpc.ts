@@ -72,6 +72,11 @@ export class SimGrpc {
   }
 }
 
+/** The host that a simulated channel calls first. */
+export function hostOfChannel(channel: Channel): string {
+  return (channel as SimChannel).host;
+}
+
 /** A connection. */
 class Session {
   readonly client: Endpoint;
@@ -137,6 +142,10 @@ class SimChannel implements Channel {
     this.#from = from;
     this.#addresses = [...addresses];
     this.#isPatient = isPatient;
+  }
+
+  get host(): string {
+    return this.#addresses[0]?.split(':')[0] ?? '';
   }
 
   readonly call: Channel['call'] = (method, request, options) => unaryCall(this, method, request, options);

@@ -51,10 +51,11 @@ export class Client {
   }
 
   /** Resolves at the end of the poll. */
-  poll(request: Partial<ActivateJobsRequest>, received: (jobs: readonly ActivatedJob[]) => void): Promise<unknown> {
+  poll(request: Partial<ActivateJobsRequest>, received: (jobs: readonly ActivatedJob[], channel: Channel) => void): Promise<unknown> {
     return new Promise((ended) => {
-      const stream = this.#anyChannel()?.stream(GatewayService.activateJobs, { message: ({ jobs }) => received(jobs), ended });
-      if (stream === undefined) return ended(undefined);
+      const channel = this.#anyChannel();
+      if (channel === undefined) return ended(undefined);
+      const stream = channel.stream(GatewayService.activateJobs, { message: ({ jobs }) => received(jobs, channel), ended });
       stream.write(ActivateJobsRequest.fromPartial(request));
       stream.end();
     });

@@ -9,6 +9,7 @@ import { Ballast } from './ballast.ts';
 import { Chains } from './chains.ts';
 import { Client } from './client.ts';
 import { clusterChannels } from './cluster-channels.ts';
+import { clusterExemptions, fleetExemptions, type LeaseExemptions } from './lease-exemptions.ts';
 import { type Cluster, crashAndGrow, createCluster, createFleet, runCluster } from './stages.ts';
 import type { WalkPlan } from './walk.ts';
 import { drawPlan, Walks } from './walks.ts';
@@ -67,8 +68,8 @@ export async function closing(histories: readonly SimHistory[], run: Promise<Out
 }
 
 /** Returns the function that lets them begin. */
-function addLoads(client: Client): () => void {
-  const loads = [new Walks(client), new Chains(client)].map((load) => client.world.add(load));
+function addLoads(client: Client, exemptions: LeaseExemptions): () => void {
+  const loads = [new Walks(client, undefined, exemptions), new Chains(client)].map((load) => client.world.add(load));
   return () => {
     for (const load of loads) load.begin();
   };
@@ -77,7 +78,7 @@ function addLoads(client: Client): () => void {
 function crashWalks(random: Random): Promise<Outcome> {
   const cluster = createCluster(random);
   const { client, history } = withHistory(cluster);
-  const begin = addLoads(client);
+  const begin = addLoads(client, clusterExemptions(cluster));
   const script = (): Promise<void> => {
     begin();
     return crashAndGrow(cluster);
@@ -93,7 +94,7 @@ function fleetWalks(random: Random): Promise<Outcome> {
     for (const broker of brokers) broker.readModel = () => history.readModel;
     return history;
   });
-  const begin = addLoads(new Client(world, () => fleet.anyProxy()));
+  const begin = addLoads(new Client(world, () => fleet.anyProxy()), fleetExemptions(actors));
   const script = async (): Promise<void> => {
     await startProcesses(actors);
     begin();

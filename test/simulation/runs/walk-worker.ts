@@ -6,54 +6,63 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { CallFailure } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import { REPEAT_MS } from './client.ts';
 import type { IdModel, ModelRun, Outcome } from './id-model.ts';
+import type { Delivery, LeaseExemptions } from './lease-exemptions.ts';
 import { MESSAGE_NAME } from './walk-caller.ts';
 import { FOREVER_MS, labelOf, stateOf, type WalkClient } from './walk-client.ts';
 
-/** A lease was granted, and its job has not arrived. It outlasts the seed, so the walk cannot go on. */
+/** An exemption has taken a job from the worker. Leases outlast the seed, so the walk cannot go on. */
 export class LostLease extends Error {}
 
 export class WalkWorker {
   readonly #walk: WalkClient;
   readonly #model: IdModel;
-  readonly #jobs = new Map<ModelRun, ActivatedJob>();
+  readonly #exemptions: LeaseExemptions | undefined;
+  readonly #deliveries = new Map<ModelRun, Delivery>();
   #entries = 0;
-  #hasGotTwice = false;
 
-  constructor(walk: WalkClient, model: IdModel) {
+  constructor(walk: WalkClient, model: IdModel, exemptions: LeaseExemptions | undefined) {
+    this.#exemptions = exemptions;
     this.#walk = walk;
     this.#model = model;
   }
 
   /** Takes any of the runs that wait for a worker. */
   async take(): Promise<void> {
-    const job = await this.#activate(this.#walk.type, this.#model.runs.filter(({ state }) => state === 'running').length);
-    this.#hasGotTwice ||= [...this.#jobs].some(([{ state }, { variables }]) => state === 'running' && variables === job.variables);
-    const run = this.#runOf(job, 'waiting');
+    const running = this.#model.runs.filter(({ state }) => state === 'running');
+    const delivery = await this.#activate(this.#walk.type, running.length);
+    for (const run of running) if (run.label === labelOf(delivery.job.variables)) this.#endIfExempt(run);
+    const run = this.#runOf(delivery.job, 'waiting');
     run.state = 'running';
     run.wasTaken = true;
-    this.#jobs.set(run, job);
+    this.#deliveries.set(run, delivery);
   }
 
   /** Completes any of the children. */
   async completeChild(): Promise<void> {
-    const job = await this.#activate(this.#walk.childType, 0);
+    const { job } = await this.#activate(this.#walk.childType, 0);
     this.#model.endChild(this.#runOf(job, 'sleeping'), 'completed');
     await this.#report(job, 'complete');
   }
 
   async end(run: ModelRun, outcome: Outcome): Promise<void> {
-    const job = this.#jobs.get(run) as ActivatedJob;
+    const { job } = this.#deliveries.get(run) as Delivery;
     if (outcome === 'complete') for (const label of run.mail) await this.#receive(job, label);
     if (outcome === 'call') await this.#callChild(job, run);
     else await this.#report(job, outcome);
     this.#model.handled(run, outcome);
   }
 
-  /** Whether the broker has offered a run again that this worker has. `earlier`: those that it had before the last step. */
-  async hasLost(earlier: readonly ModelRun[]): Promise<boolean> {
+  /** Throws {@link LostLease} if the broker rightly offers a run again that this worker has. `earlier`: those before the last step. */
+  async endIfTakenBack(earlier: readonly ModelRun[]): Promise<void> {
     const leased = [...earlier.filter(({ state }) => state === 'canceled'), ...this.#model.runs.filter(({ state }) => state === 'running')];
-    const found = await Promise.all(leased.map(({ key }) => this.#walk.get(key)));
-    return this.#hasGotTwice || found.some((run) => run !== undefined && stateOf(run) === 'waiting');
+    for (const run of leased) {
+      const found = await this.#walk.get(run.key);
+      if (found !== undefined && stateOf(found) === 'waiting') this.#endIfExempt(run);
+    }
+  }
+
+  #endIfExempt(run: ModelRun): void {
+    if (this.#exemptions?.coversSecondOffer(this.#deliveries.get(run) as Delivery) === true) throw new LostLease();
   }
 
   #runOf({ variables, type }: ActivatedJob, state: ModelRun['state']): ModelRun {
@@ -63,18 +72,19 @@ export class WalkWorker {
   }
 
   /** `leased`: the jobs of the type that this worker has. */
-  async #activate(type: string, leased: number): Promise<ActivatedJob> {
+  async #activate(type: string, leased: number): Promise<Delivery> {
     const { client, id } = this.#walk;
     const request = { type, timeout: FOREVER_MS, maxJobsToActivate: 1, requestTimeout: -1n, withLease: true };
-    for (; ; await client.pause(REPEAT_MS)) {
-      const jobs: ActivatedJob[] = [];
-      await client.poll(request, (got) => jobs.push(...got));
-      if (jobs[0] !== undefined) return jobs[0];
+    for (const fromMs = client.world.nowMs; ; await client.pause(REPEAT_MS)) {
+      const got: Delivery[] = [];
+      await client.poll(request, (jobs, channel) => got.push(...jobs.map((job) => ({ job, channel, atMs: client.world.nowMs }))));
+      if (got[0] !== undefined) return got[0];
       client.tell(`${id}: gets no job`);
       // The gateway may have given a partition up, which leases a job later.
       this.#walk.isInDoubt = true;
       const { running } = await client.insist(RunsService.countRuns, CountRunsRequest.fromPartial({ filter: { types: [type] } }));
-      if (running > leased) throw new LostLease();
+      // Otherwise the job must come back, or the walk does not end.
+      if (running > leased && this.#exemptions?.coversMissingJob(type, fromMs) === true) throw new LostLease();
     }
   }
 

@@ -3,6 +3,7 @@
  * steps, and then works all runs off. Each step is awaited and checked, so the model knows every state exactly.
  */
 import { IdModel, type ModelRun, type Outcome } from './id-model.ts';
+import type { LeaseExemptions } from './lease-exemptions.ts';
 import { type Call, type Cell, nameOf, type State } from './table.ts';
 import { WalkCaller } from './walk-caller.ts';
 import { NoRoom, type WalkClient } from './walk-client.ts';
@@ -27,8 +28,8 @@ export interface WalkPlan {
   readonly before?: readonly Call[];
   /** It waits for this in the state of `first`. */
   readonly gate?: Promise<void>;
-  /** A broker may die, and the jobs that went through its gateway are offered again. That ends the walk. */
-  readonly losesLeases?: boolean;
+  /** Of a stage with faults. A case that they cover ends the walk. */
+  readonly exemptions?: LeaseExemptions | undefined;
   readonly randomSteps: number;
   /** The `keep` of its runs, which it waits for at its end. Only without faults, because the walk must take less than 10 s. */
   readonly keep?: 'brief' | 'default';
@@ -55,7 +56,7 @@ export class Walk {
     this.#model = new IdModel(plan.isSequence === true);
     walk.isBrief = plan.keep === 'brief';
     this.#caller = new WalkCaller(walk, this.#model);
-    this.#worker = new WalkWorker(walk, this.#model);
+    this.#worker = new WalkWorker(walk, this.#model, plan.exemptions);
   }
 
   /** Resolves with false if a lost answer has ended it early, and runs may be left. */
@@ -139,9 +140,8 @@ export class Walk {
       });
       await walk.check(this.#model, this.step);
     } catch (error) {
-      if (this.#plan.losesLeases !== true || !(await this.#worker.hasLost(leased))) throw error;
-      walk.client.world.mark('leasesTakenBack');
-      throw new InDoubt();
+      if (!(error instanceof LostLease)) await this.#worker.endIfTakenBack(leased);
+      throw error;
     }
     if (walk.isInDoubt) throw new InDoubt();
   }

@@ -1,6 +1,7 @@
 /** Clients that each take one walk after another, while the stage has its faults. Every walk must come to its end. */
 import type { Part, World } from '../world/world.ts';
 import type { Client } from './client.ts';
+import type { LeaseExemptions } from './lease-exemptions.ts';
 import { CELLS, type Cell, callsFor, nameOf } from './table.ts';
 import { Walk, type WalkPlan } from './walk.ts';
 import { WalkClient } from './walk-client.ts';
@@ -24,14 +25,16 @@ export class Walks implements Part {
   readonly cells = new Set<string>();
   readonly #client: Client;
   readonly #plans: WalkPlan[] | undefined;
+  readonly #exemptions: LeaseExemptions | undefined;
   readonly #underWay = new Map<string, Walk>();
   #count = 0;
   #isHealed = false;
 
   /** Without `plans`, walks are drawn until the faults end. */
-  constructor(client: Client, plans?: readonly WalkPlan[]) {
+  constructor(client: Client, plans: readonly WalkPlan[] | undefined, exemptions?: LeaseExemptions) {
     this.#client = client;
     this.#plans = plans && [...plans];
+    this.#exemptions = exemptions;
   }
 
   begin(walkers = WALKERS): void {
@@ -57,7 +60,7 @@ export class Walks implements Part {
     for (let plan = this.#next(); plan !== undefined; plan = this.#next()) {
       const id = `walk-${++this.#count}`;
       type ??= id;
-      const walk = new Walk(new WalkClient(this.#client, type, id), plan);
+      const walk = new Walk(new WalkClient(this.#client, type, id), { ...plan, exemptions: this.#exemptions });
       this.#underWay.set(id, walk);
       const isWhole = await walk.go();
       this.#underWay.delete(id);
@@ -70,6 +73,6 @@ export class Walks implements Part {
   }
 
   #next(): WalkPlan | undefined {
-    return this.#plans !== undefined || this.#isHealed ? this.#plans?.shift() : { ...drawPlan(this.#client.world), losesLeases: true };
+    return this.#plans !== undefined || this.#isHealed ? this.#plans?.shift() : drawPlan(this.#client.world);
   }
 }

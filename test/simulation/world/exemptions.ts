@@ -6,6 +6,21 @@ export const LEASE_LOST: Exemption = {
   sentence: 'Another worker gets its jobs when their lease ends',
 };
 
+export const JOB_OF_GATEWAY: Exemption = {
+  name: 'jobOfGateway',
+  sentence: 'Jobs that went through its gateway. The first outcome counts',
+};
+
+export const JOB_OF_PROXY: Exemption = {
+  name: 'jobOfProxy',
+  sentence: 'A job that it delivered in its last milliseconds',
+};
+
+export const JOB_NOT_PASSED_ON: Exemption = {
+  name: 'jobNotPassedOn',
+  sentence: 'A job that it was passing on can wait for its lease',
+};
+
 export const ARCHIVE_BEHIND: Exemption = {
   name: 'archiveBehind',
   sentence: 'All that is not archived yet, if the disks are lost, too',

@@ -1,7 +1,7 @@
 /** What goes wrong in a simulated cluster. A seed draws a few strong kinds of faults, and how often they happen. */
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { hostOf, type SimBrokers } from './sim-brokers.ts';
-import type { Part, Span, World } from './world.ts';
+import { instant, type Part, type Span, type World } from './world.ts';
 
 /** Shares of {@link Knobs} are for this virtual time, in milliseconds. */
 export const SHARE_MS = 40;
@@ -76,6 +76,7 @@ type OpenSpan = { -readonly [End in keyof Span]: number };
 export class Faults implements Part {
   /** Faults come so many times more often than their shares say. */
   haste = 1;
+  readonly deaths: (Span & { readonly member: number })[] = [];
   readonly #world: World<SimBrokers>;
   readonly #cluster: SimBrokers;
   readonly #random: Random;
@@ -163,6 +164,7 @@ export class Faults implements Part {
   kill(member: number): void {
     if (this.#down.has(member)) return;
     this.#world.mark('crashes');
+    this.deaths.push({ ...instant(this.#world.nowMs), member });
     this.#down.add(member);
     this.#paused.delete(member);
     this.#broken.delete(member);

@@ -1,0 +1,60 @@
+/** When a walk may lose a job. The leases of its worker outlast the seed, so only a failure on the job's way can take one. */
+import type { ActivatedJob } from '@millrace/proto/gateway';
+import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
+import type { Channel } from '../../../broker/src/shell/gateway/fleet/channel.ts';
+import type { Actors } from '../fleet/actors.ts';
+import { hostOfChannel } from '../fleet/sim-grpc.ts';
+import { JOB_NOT_PASSED_ON, JOB_OF_GATEWAY, JOB_OF_PROXY } from '../world/exemptions.ts';
+import { hostOf } from '../world/sim-brokers.ts';
+import type { Span } from '../world/world.ts';
+import type { Cluster } from './stages.ts';
+
+/** After a failure, members may take each other for dead for so long. Virtual milliseconds. */
+const RECONNECT_MS_MAX = 5_000;
+/** The way of a job from a proxy to its worker, or of its confirmation to the cluster. Virtual milliseconds. */
+const PASSING_MS_MAX = 200;
+
+export interface Delivery {
+  readonly job: ActivatedJob;
+  readonly channel: Channel;
+  readonly atMs: number;
+}
+
+/** Each counts the case that it covers. */
+export interface LeaseExemptions {
+  /** A job is offered again that the worker has. */
+  coversSecondOffer(delivery: Delivery): boolean;
+  /** A job of this type is leased, and none of the polls since `fromMs` has got it. */
+  coversMissingJob(type: string, fromMs: number): boolean;
+}
+
+const lasting = ({ fromMs, untilMs }: Span): Span => ({ fromMs, untilMs: untilMs + RECONNECT_MS_MAX });
+
+/** The leader offers the jobs of a gateway again that has died, or that it takes for dead. */
+export function clusterExemptions({ world, faults }: Cluster): LeaseExemptions {
+  return {
+    coversSecondOffer({ job, channel, atMs }) {
+      const deaths = faults.deaths.filter(({ member }) => hostOf(member) === hostOfChannel(channel));
+      const held = { fromMs: atMs - PASSING_MS_MAX, untilMs: world.nowMs };
+      return world.exempts(JOB_OF_GATEWAY, `job ${job.key}`, [held], [...deaths, ...faults.disconnections.map(lasting)]);
+    },
+    coversMissingJob(type, fromMs) {
+      const failures = [...faults.deaths, ...faults.disconnections].map(lasting);
+      return world.exempts(JOB_NOT_PASSED_ON, `a job of ${type}`, [{ fromMs, untilMs: world.nowMs }], failures);
+    },
+  };
+}
+
+/** A cluster offers a job again if the proxy's confirmation of its delivery does not arrive. */
+export function fleetExemptions({ world, fleet, faults }: Actors): LeaseExemptions {
+  return {
+    coversSecondOffer({ job, channel, atMs }) {
+      const way = [hostOfChannel(channel), ...fleet.cluster(clusterOfKey(job.key)).brokers.map(({ host }) => host)];
+      const failures = faults.outages.filter(({ hosts }) => hosts.some((host) => way.includes(host)));
+      const passing = { fromMs: atMs - PASSING_MS_MAX, untilMs: atMs + PASSING_MS_MAX };
+      return world.exempts(JOB_OF_PROXY, `job ${job.key}`, [passing], failures);
+    },
+    coversMissingJob: (type, fromMs) =>
+      world.exempts(JOB_NOT_PASSED_ON, `a job of ${type}`, [{ fromMs, untilMs: world.nowMs }], faults.outages),
+  };
+}
