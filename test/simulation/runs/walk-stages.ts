@@ -18,10 +18,12 @@ export const ONE_CALM_BROKER = { ...CALM, brokers: 1, gateways: 0, losesDisk: fa
 /** Virtual milliseconds. */
 const BEFORE_GROWTH_MS = 1_000;
 const BEFORE_BALLAST_MS = 2_000;
+const BEFORE_CRASH_MS_MAX = 200;
 const WHILE_FULL_MS = 15_000;
 const MIB = 1024 * 1024;
-/** The heap leaves the smallest memory budget. The ballast fits the larger disk, and is paged out. */
-const SMALL = { disk: { heapBytes: 80 * MIB, diskBytes: 32 * MIB }, memory: { heapBytes: 80 * MIB, diskBytes: 512 * MIB } };
+/** The heap leaves the smallest memory budget. The ballast fits the larger disk, and is paged out unless a worker has `leases` on it. */
+const SMALL_HEAP = { heapBytes: 80 * MIB, diskBytes: 512 * MIB };
+const SMALL = { disk: { ...SMALL_HEAP, diskBytes: 32 * MIB }, memory: SMALL_HEAP, leases: SMALL_HEAP };
 const CROWDED_WALKS = 20;
 
 /** With the names of the cells that have held. */
@@ -103,10 +105,13 @@ function fleetWalks(random: Random): Promise<Outcome> {
   return closing(histories, world.run(knobs, script));
 }
 
-/** Walks wait in their first state while a broker is filled. They must end while it is full, or after their rows were paged out. */
+/**
+ * Walks wait in their first state while a broker is filled. They must end while it is full, or after their rows were paged out.
+ * Without `plans`, it may be killed before they go on, and among their next steps.
+ */
 export function budgetWalks(
   random: Random,
-  short: keyof typeof SMALL = random.integer(2) === 0 ? 'disk' : 'memory',
+  short: keyof typeof SMALL = (['disk', 'memory', 'leases'] as const)[random.integer(3)] ?? 'disk',
   plans?: readonly WalkPlan[],
 ): Promise<Outcome> {
   const cluster = createCluster(random, { ...ONE_CALM_BROKER, partitions: 1, limits: SMALL[short] });
@@ -122,14 +127,24 @@ export function budgetWalks(
     new Walks(
       client,
       drawn.map((plan) => ({ ...plan, gate, pauseMsMax: 0 })),
+      clusterExemptions(cluster),
     ),
   );
   const ballast = world.add(new Ballast(client));
+  const mayCrash = async (): Promise<void> => {
+    if (plans !== undefined || random.integer(2) === 0) return;
+    await world.pass(random.integer(BEFORE_CRASH_MS_MAX));
+    cluster.faults.kill(0);
+    cluster.faults.heal();
+    await world.until(() => world.cluster.ready.length > 0, 'a full broker starts: this one does not');
+  };
   const script = async (): Promise<void> => {
     walks.begin(drawn.length);
     await world.work(BEFORE_BALLAST_MS);
-    await world.settled(ballast.fill(), 'work is accepted or refused: the broker does neither');
+    await world.settled(ballast.fill(short === 'leases'), 'work is accepted or refused: the broker does neither');
+    await mayCrash();
     open();
+    await mayCrash();
     // A disk counts as full for 20 s after space has come back.
     await world.work(WHILE_FULL_MS);
     if (walks.stopped !== undefined) throw new Error(walks.stopped);

@@ -315,7 +315,8 @@ export class SimBrokers implements Machines {
 
   /** Opens the data folder of a broker. Planted bugs replace it. */
   async openFolder(platform: SimPlatform, config: Config): Promise<DataFolder> {
-    const folder = await openDataFolder(platform, config, 'simulated');
+    // Unlike in the product, a single broker is a member of a cluster here, and its folder says so.
+    const folder = await openDataFolder(platform, { ...config, clusterSize: Math.max(2, config.clusterSize) }, 'simulated');
     if (isProblem(folder)) throw new StartError(folder.problem);
     return folder;
   }
