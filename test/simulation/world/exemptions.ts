@@ -8,7 +8,7 @@ export const LEASE_LOST: Exemption = {
 
 export const JOB_OF_GATEWAY: Exemption = {
   name: 'jobOfGateway',
-  sentence: 'Jobs that went through its gateway. The first outcome counts',
+  sentence: 'Jobs delivered through its gateway. The first reported outcome wins',
 };
 
 export const JOB_OF_PROXY: Exemption = {
