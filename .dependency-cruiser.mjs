@@ -1,5 +1,5 @@
 /**
- * Says which folder may import which, as docs/architecture.md shows it. Tests may import anything.
+ * Says which folder may import which, as docs/internals/architecture.md shows it. Tests may import anything.
  * tools/scripts/check-borders.mjs runs these rules.
  */
 

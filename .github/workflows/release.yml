@@ -1,5 +1,5 @@
 # Each registry has its own job, which skips what is already published, so that a failed release can run again.
-# The other registries wait for npm, because no SDK is of use without the broker. docs/publishing.md lists the accounts.
+# The other registries wait for npm, because no SDK is of use without the broker. docs/internals/publishing.md lists the accounts.
 name: Release
 
 on:

@@ -1,7 +1,7 @@
 /**
  * Compares the contract with the accepted one in proto/accepted.binpb, so that no change breaks
  * existing clients. `npm run contract:accept` writes that file again. Use it only for additions, or
- * for a break that docs/decisions.md explains.
+ * for a break that docs/internals/decisions.md explains.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

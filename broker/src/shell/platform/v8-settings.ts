@@ -1,4 +1,4 @@
-/** Settings of V8's garbage collector and optimizing compiler for a server. docs/decisions.md has their measured effects. */
+/** Settings of V8's garbage collector and optimizing compiler for a server. docs/internals/decisions.md has their measured effects. */
 
 import { availableParallelism } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
