@@ -20,7 +20,7 @@ import type { Lease } from './lease.ts';
 import { ProgressWriter } from './progress-writer.ts';
 
 /** The client sends what options have under this key, so that a full broker knows the job as a part of accepted work. */
-const CALLER = Symbol.for('millrace.caller');
+const CALLER = Symbol.for('millrace.callerOfJob');
 
 /** How long a waiting handler stays in the worker at most, in milliseconds. */
 const STAY_MS_MAX = 2_000;

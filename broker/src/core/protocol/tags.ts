@@ -3,7 +3,7 @@ import { TAG_LENGTH_MAX, TAGS_MAX } from './gen/text-bounds.ts';
 import { levelProblem } from './levels.ts';
 
 /** As in Zeebe from 8.8 on. */
-const ZEEBE_TAG = new RegExp(`^[A-Za-z][\\w\\-:.]{0,${TAG_LENGTH_MAX - 1}}$`);
+const STRICT_TAG = new RegExp(`^[A-Za-z][\\w\\-:.]{0,${TAG_LENGTH_MAX - 1}}$`);
 const RUN_TAG = new RegExp(`^[^\\p{Cc}\\p{Surrogate}]{1,${TAG_LENGTH_MAX}}$`, 'u');
 /** An older build would refuse to retry a run with other tags than Zeebe's, or to let it call a job with tags. */
 const FREE_TAGS_LEVEL = 5;
@@ -14,7 +14,7 @@ function countProblem({ length }: readonly string[]): string | undefined {
 
 /** Why Zeebe's calls cannot give an instance these tags; undefined if they can. */
 export function tagProblem(tags: readonly string[]): string | undefined {
-  const odd = tags.find((tag) => !ZEEBE_TAG.test(tag));
+  const odd = tags.find((tag) => !STRICT_TAG.test(tag));
   if (odd === undefined || tags.length > TAGS_MAX) return countProblem(tags);
   return `Expected a tag of 1 to ${TAG_LENGTH_MAX} letters, digits, '_', '-', ':' and '.' that begins with a letter, but there is '${odd.slice(0, 200)}'`;
 }
@@ -28,6 +28,6 @@ export function runTagProblem(tags: readonly string[]): string | undefined {
 
 /** Why a run cannot have these valid tags yet; undefined if it can. */
 export function tagLevelProblem(tags: readonly string[], level: number): string | undefined {
-  const free = level < FREE_TAGS_LEVEL ? tags.find((tag) => !ZEEBE_TAG.test(tag)) : undefined;
+  const free = level < FREE_TAGS_LEVEL ? tags.find((tag) => !STRICT_TAG.test(tag)) : undefined;
   return free === undefined ? undefined : levelProblem({ name: `a tag such as ${JSON.stringify(free)}`, level: FREE_TAGS_LEVEL }, level);
 }

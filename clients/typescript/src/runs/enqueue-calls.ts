@@ -64,7 +64,7 @@ const NO_OPTIONS: EnqueueOptions = {};
 /** An option by which a worker or a relay sets the edition of a job, or none, whatever its client has. */
 const EDITION = Symbol.for('millrace.editionOfJob');
 /** Under this key, the options of `ctx.enqueue` name the job of its handler. */
-const CALLER: unique symbol = Symbol.for('millrace.caller');
+const CALLER: unique symbol = Symbol.for('millrace.callerOfJob');
 type OfHandler = { readonly [CALLER]?: Pick<EnqueueJobRequest, 'callerJobKey' | 'callerLeaseToken'> };
 
 type Job = EnqueueItem['job'];
