@@ -37,14 +37,16 @@ export function messageNamed({ tenantId, idScope, businessId }: HoldName): Messa
 
 /** No process gets it, so its list of takers has the request. */
 export function messageOfHold(hold: Hold): Message {
-  const { runKey, requestId, timeToLive, deadline, isLeaving } = hold;
+  const { runKey, requestId, timeToLive, deadline, isLeaving, hasArrived } = hold;
   const [variables, processIds] = [`{"key":"${runKey}"}`, requestId === '' ? [] : [requestId]];
-  return { ...messageNamed(hold), variables, processIds, timeToLive, deadline, onlyProcessId: isLeaving ? LEAVING : '' };
+  const way = { onlyProcessId: isLeaving ? LEAVING : '', claim: hasArrived ? 'THROWN' : 'NONE' } as const;
+  return { ...messageNamed(hold), variables, processIds, timeToLive, deadline, ...way };
 }
 
 /** Undefined for any other message. */
 export function holdOfMessage(value: Message): Hold | undefined {
-  return isHold(value) ? { ...holdOf(value), deadline: value.deadline, isLeaving: value.onlyProcessId === LEAVING } : undefined;
+  if (!isHold(value)) return undefined;
+  return { ...holdOf(value), deadline: value.deadline, isLeaving: value.onlyProcessId === LEAVING, hasArrived: value.claim === 'THROWN' };
 }
 
 /** `isMoved`: the hold itself travels, and not a change of it. */

@@ -127,7 +127,7 @@ function arrive(p: Processing, delivery: Delivery): void {
   const asked = { ...delivery, era, asked: [...(era === delivery.era ? delivery.asked : []), ownId] };
   if (!p.state.messageStarts.isLocked(tenantId, onlyProcessId, correlationKey) && nextClusterOf(p, asked) !== ownId)
     dispatchMessage(p, asked);
-  else if (hold !== undefined) receiveHold(p, hold, isMoved);
+  else if (hold !== undefined) receiveHold(p, { ...hold, hasArrived: true }, isMoved);
   else if (isMoved) bufferMoved(p, message);
   else bufferMessage(p, message);
 }

@@ -26,6 +26,8 @@ export const idHold = shape({
   isLeaving: flag(),
   /** A gateway has found that its runs on a former owner have ended, so a debounce need not look there. */
   isOver: flag(),
+  /** It has come from another cluster, which its exported records tell. */
+  hasArrived: flag(),
 });
 
 export type Hold = FieldValue<typeof idHold>;
