@@ -124,6 +124,9 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   await workOff(client, 'ended', 1);
   const paid = await client.enqueue('paid', {}, { id, keepId: '300d' });
   await workOff(client, 'paid', 1);
+  await client.enqueue('failed', {}, { id, onExhausted: 'fail' });
+  const failed = await next(client, 'failed');
+  await client.failJob({ jobKey: failed.key, leaseToken: failed.leaseToken, retries: 0 });
   await change();
 
   // A handler enqueues its own successor, again and again.
@@ -185,6 +188,14 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   await client.runs.cancel(ref);
   expect(await send()).toEqual({ key: first?.key, enqueued: false });
   expect(await client.runs.send(ref, 'add', {}, { orEnqueue: {} })).toMatchObject({ enqueued: true });
+
+  // A failed run takes messages until a later run has its id, also one that is canceled.
+  const mail = (): Promise<unknown> => connect({ edition: 2027 }).runs.send({ job: 'failed', id }, 'add', {});
+  expect(await mail()).toMatchObject({ key: failed.processInstanceKey });
+  const later = await client.enqueue('failed', {}, { id });
+  expect(await mail()).toMatchObject({ key: later.key });
+  await client.runs.cancel(later);
+  await expect(mail()).rejects.toMatchObject({ code: 'NOT_FOUND' });
 });
 
 test('a forwarded job that is repeated after the end of its sequence starts no second run', { timeout: 120_000 }, async () => {

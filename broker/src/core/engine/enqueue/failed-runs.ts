@@ -2,11 +2,13 @@
 import { jobTypeOfProcess } from '../../protocol/job-definition.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
+import { sharesTexts } from '../../protocol/text-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { FAILED_RUNS_LEVEL, type FailedRun } from '../../protocol/values/failed-run.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
 import { jobOptions, RUN_KEEP_MS_MIN } from '../../protocol/values/job-options.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
+import { sharedList } from '../lifecycle/claims.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { EngineConfig, Processing, Processors } from '../processing.ts';
 import type { BusinessId } from '../state/creations.ts';
@@ -138,12 +140,17 @@ export function namedFailedRun({ state: { failedRuns } }: Processing, key: numbe
   return run?.isSuperseded ? undefined : run;
 }
 
+/** Whether later runs of an id may have begun without this partition's knowledge. A change of a fleet gives ids away, and back again. */
+export function mayHaveRunsElsewhere(p: Processing, businessId: string): boolean {
+  return !decides(p, businessId) || (sharedList(p)?.clusters.filter(sharesTexts).length ?? 0) > 1;
+}
+
 function oneRun(p: Processing, asked: Asked): readonly FailedRun[] {
   const run = namedFailedRun(p, asked.processInstanceKey, { ...asked, businessId: asked.view.businessId });
   if (run === undefined) return [];
   const { businessId } = run.view;
   const isOutdated = run.isOutdated || hasOpenSuccessor(p, { ...run, businessId }, run.processInstanceKey);
-  return [{ ...run, isOutdated, isAway: businessId !== '' && !decides(p, businessId) }];
+  return [{ ...run, isOutdated, isAway: businessId !== '' && mayHaveRunsElsewhere(p, businessId) }];
 }
 
 function pageOf(

@@ -14,7 +14,7 @@ import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { start, startHere } from './enqueue.ts';
-import { namedFailedRun, refuseWhileFull, stayWithinLimit } from './failed-runs.ts';
+import { mayHaveRunsElsewhere, namedFailedRun, refuseWhileFull, stayWithinLimit } from './failed-runs.ts';
 import { creationWith, holderOf } from './held-ids.ts';
 import { frozenOfLine, isAway, joinsAway, lineOfId } from './lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
@@ -84,8 +84,9 @@ export function failedRecipient(p: Processing, asked: Asked, key: number): Faile
   if (run === undefined || run.nextKey >= 0n || !isAllowed(asked.scopes, run.tenantId, run.bpmnProcessId)) return undefined;
   if (asked.businessId === '') return run;
   // A later run of the id may be on another partition, unless the gateway has looked there and names this one.
-  const isLatest =
-    key < 0 ? decides(p, asked.businessId) && holderOf(p, creationWith(asked)) === undefined : key === run.processInstanceKey;
+  // Without a proxy, which makes a claim, nobody looks into other clusters.
+  const knowsAll = asked.claim === 'NONE' ? decides(p, asked.businessId) : !mayHaveRunsElsewhere(p, asked.businessId);
+  const isLatest = key < 0 ? knowsAll && holderOf(p, creationWith(asked)) === undefined : key === run.processInstanceKey;
   return isLatest && recipientAmong(p, openRunsWith(p, asked)) === undefined ? run : undefined;
 }
 
