@@ -142,6 +142,23 @@ describe.each(['plain', 'restarted'] as const)('%s', (mode) => {
     expect([6, 7, 8, 9].map((n) => send(n, large))).toEqual(['', '', '', expect.stringContaining('it is full: retry or delete it')]);
   });
 
+  test('a retry takes back only its own seal', () => {
+    const engines = new RunEngines(mode, FAILS, 'a');
+    const isSealedAfter = (intent: 'SEAL' | 'UNSEAL', requestId: string): boolean => {
+      engines.give('RUN', intent, engines.key, { requestId });
+      return engines.send(1, { reachesFailed: true })?.rejectionReason !== '';
+    };
+    failAll(engines);
+    expect(['a', 'b'].map((retry) => isSealedAfter('SEAL', retry))).toEqual([true, true]);
+    expect(['b', 'b', 'c', 'a'].map((retry) => isSealedAfter('UNSEAL', retry))).toEqual([true, true, true, false]);
+    isSealedAfter('SEAL', 'cut short');
+    engines.pass(661);
+    expect([isSealedAfter('SEAL', 'd'), isSealedAfter('UNSEAL', 'd')]).toEqual([true, false]);
+    const many = Array.from({ length: 33 }, (_, index) => String(index));
+    for (const retry of many) isSealedAfter('SEAL', retry);
+    expect([...many, ''].every((retry) => isSealedAfter('UNSEAL', retry))).toBe(true);
+  });
+
   test('a message that comes during the undo of a failure is kept for the retry', () => {
     const engines = new RunEngines(mode, FAILS, 'a');
     const job = engines.attempt();

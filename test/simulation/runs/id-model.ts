@@ -37,8 +37,6 @@ export interface ModelRun {
   former: ModelRun | undefined;
   /** It had ended when the next run of its id was deleted. So the id no longer names it, and a bulk retry skips it. */
   isOutdated: boolean;
-  /** A retry of it was refused. If it has failed, it takes no message for longer than a seed. */
-  isSealed: boolean;
   /** Only in a sequence can a run have none. */
   hasId: boolean;
 }
@@ -164,7 +162,6 @@ export class IdModel {
     const isInTheWay = (effect: Effect): boolean => (effect === 'resumes' || effect === 'repeats') && isIdTaken;
     const listed = effectOf(cell) === 'reschedules' && subject?.wasTaken === true ? 'follows' : effectOf(cell);
     const effect = isInTheWay(listed) ? 'refuses' : listed;
-    if (subject !== undefined && isInTheWay(listed)) subject.isSealed = true;
     return { cell, effect, run: this.#take(effect, cell.call, draft, subject as ModelRun) };
   }
 
@@ -209,7 +206,7 @@ export class IdModel {
   }
 
   #start({ label, endsAsFailed, isDelayed, mail }: Draft & Pick<ModelRun, 'mail'>, state: ModelRun['state'], call: Call): ModelRun {
-    const marks = { hasFailedAttempt: false, wasTaken: false, isRetried: false, isOutdated: false, isSealed: false };
+    const marks = { hasFailedAttempt: false, wasTaken: false, isRetried: false, isOutdated: false };
     const kind = { isDebounced: isDebounce(call), hasId: call !== 'sequence' };
     const run = { key: 0n, label, state, endsAsFailed, isDelayed, mail, former: undefined, ...marks, ...kind };
     const takesId = call !== 'debounce' || this.#holder === undefined || (this.#holder === this.open.at(-1) && this.#holder.isDebounced);

@@ -186,6 +186,12 @@ export const plantedBugs: readonly PlantedRunBug[] = [
     member: misreadingRun(({ value }) => ({ value: { ...value, reachesFailed: false } })),
   },
   {
+    name: 'a refused retry leaves the mailbox of a failed run sealed',
+    stage: (random) => calmWalks(random, [planOf({ call: 'retry', state: 'waiting' }, { earlier: 'failed', after: ['send + edition'] })]),
+    breaks: /^work stops: send \+ edition/,
+    member: misreadingRun(({ intent }) => (intent === 'UNSEAL' ? { intent: 'GET' } : {})),
+  },
+  {
     name: 'a full disk refuses the steps of accepted work',
     stage: (random) => budgetWalks(random, 'disk', [planOf({ call: 'send', state: 'running' })]),
     breaks: /^work stops/,

@@ -59,6 +59,12 @@ test.each(['retry', 'retryAll'] as const)('%s brings the messages that a failed 
   expect(await calmWalks(createSeededRandom(1), [plan])).toMatchObject({ failure: '', marks: { walks: 1 } });
 });
 
+test('a failed run takes messages after a retry that was refused', { timeout: 600_000 }, async () => {
+  const first = { call: 'retry', state: 'waiting' } as const;
+  const plan: WalkPlan = { earlier: 'failed', first, after: ['send + edition'], randomSteps: 0, pauseMsMax: 0 };
+  expect(await calmWalks(createSeededRandom(1), [plan])).toMatchObject({ failure: '', marks: { walks: 1 } });
+});
+
 test.each(['brief', 'default'] as const)('runs that have ended in any way stay for their %s keep', { timeout: 600_000 }, async (keep) => {
   const plans = (['sleeping', 'failed', 'completed'] as const).map((state) => ({
     first: { call: 'replace', state } as const,

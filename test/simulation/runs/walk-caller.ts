@@ -80,9 +80,7 @@ export class WalkCaller {
 
   /** The calls that it can make now. */
   get calls(): readonly Call[] {
-    const isSealed = this.#model.runs.some((run) => run.isSealed && run.state === 'failed');
-    const impossible = [...(this.#remembered.length === 0 ? ['requestId'] : []), ...(isSealed ? EDITION_SENDS : [])];
-    return callsFor(this.#model.isSequence).filter((call) => !impossible.includes(call));
+    return callsFor(this.#model.isSequence).filter((call) => call !== 'requestId' || this.#remembered.length > 0);
   }
 
   /** `subject`: the run that the call is about, if its kind can name one. Resolves with the cells that it has met. */

@@ -26,6 +26,8 @@ export interface WalkPlan {
   readonly first: Cell;
   /** Calls about the same run, before that of `first`. */
   readonly before?: readonly Call[];
+  /** Calls about the run of `first`, after that. */
+  readonly after?: readonly Call[];
   /** It waits for this in the state of `first`. */
   readonly gate?: Promise<void>;
   /** Of a stage with faults. A case that they cover ends the walk. */
@@ -61,13 +63,13 @@ export class Walk {
 
   /** Resolves with false if a lost answer has ended it early, and runs may be left. */
   async go(): Promise<boolean> {
-    const { earlier, first, before = [], gate, randomSteps } = this.#plan;
+    const { earlier, first, before = [], after = [], gate, randomSteps } = this.#plan;
     try {
       if (earlier !== undefined) await this.#reach(earlier);
       await this.#reach(first.state);
       await gate;
       for (const call of before) await this.#plannedCall(call, -1);
-      await this.#plannedCall(first.call, earlier === undefined ? -1 : 0);
+      for (const call of [first.call, ...after]) await this.#plannedCall(call, earlier === undefined ? -1 : 0);
       for (let left = randomSteps; left > 0; left--) await this.#anyStep();
       for (let run = this.#model.open[0]; run !== undefined; run = this.#model.open[0]) await this.#advance(run, 'complete');
       if (this.#plan.keep !== undefined) await this.#walk.checkRetention(this.#model);

@@ -9,7 +9,7 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import type { Value } from '../../protocol/value-types.ts';
 import type { RunView } from '../../protocol/values/run.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
-import { dropFailedRun, linkFailedRun, sealFailedRun } from '../enqueue/failed-runs.ts';
+import { dropFailedRun, linkFailedRun, sealFailedRun, unsealFailedRun } from '../enqueue/failed-runs.ts';
 import { creationWith, freeId, holderOf, isShared, markOver } from '../enqueue/held-ids.ts';
 import { entriesBefore, withoutFinalFailures } from '../enqueue/kept-entries.ts';
 import { advanceLine, frozenOfLine } from '../enqueue/lines.ts';
@@ -53,12 +53,8 @@ export const runCommands: Processors<'RUN'> = {
     p.answer(p.emit('RUN', 'LINKED', key, { processInstanceKey: key, tenantId, bpmnProcessId, otherKey }));
     return undefined;
   },
-  SEAL(p, { key, value }) {
-    const kept = sealFailedRun(p, key);
-    if (kept === undefined || !isAllowed(value.scopes, kept.tenantId, kept.bpmnProcessId)) return NO_RUN;
-    p.answer(p.compose('RUN', 'ANSWERED', key, { view: { ...kept.view, input: '' } }));
-    return undefined;
-  },
+  SEAL: (p, { key, value }) => answerFailed(p, value, sealFailedRun(p, key, value.requestId)),
+  UNSEAL: (p, { key, value }) => answerFailed(p, value, unsealFailedRun(p, key, value.requestId)),
   DELETE(p, { key, value }) {
     const { tenantId, bpmnProcessId } = value;
     const refused = refuseCaller(value);
@@ -95,6 +91,12 @@ function withRuns(
     if (run === undefined || !isAllowed(asked.scopes, run.instance.tenantId, run.instance.bpmnProcessId)) return NO_RUN;
     return asked.states.length === 0 || asked.states.includes(stateOfRun(p, run)) ? act(p, asked, run, [run]) : NO_RUN;
   };
+}
+
+function answerFailed(p: Processing, { scopes }: Asked, kept: Value<'FAILED_RUN'> | undefined): Rejection | undefined {
+  if (kept === undefined || !isAllowed(scopes, kept.tenantId, kept.bpmnProcessId)) return NO_RUN;
+  p.answer(p.compose('RUN', 'ANSWERED', kept.processInstanceKey, { view: { ...kept.view, input: '' } }));
+  return undefined;
 }
 
 function lineOf(asked: Asked, runKey = -1n): Value<'PROCESS_INSTANCE_CREATION'> {

@@ -24,6 +24,8 @@ const WARNING_SHARE = 0.8;
 const FILLING_SHARE = 0.1;
 /** A repeated retry gets the run of the first one for as long as its request id is known, so it must have the same mail. */
 const SEALED_MS = REQUEST_KEPT_MS + 60_000;
+/** Retries of one run that are told apart. With more at once, the seal lasts for all of its time. */
+const SEALS_MAX = 32;
 /** The longest time for which a run is kept, unless the broker's `--keep` has an age. Milliseconds. */
 const KEEP_MS_DEFAULT = 30 * 24 * 3_600_000;
 /** What one command lists, and what it lets expire. It ends with the run that exceeds the bytes. */
@@ -106,11 +108,24 @@ export function linkFailedRun(p: Processing, key: number, nextKey: bigint): void
 }
 
 /** A retry takes the mailbox along, so that must not change until the run is linked. Returns the run, unless it is gone or retried. */
-export function sealFailedRun(p: Processing, key: number): Asked | undefined {
+export function sealFailedRun(p: Processing, key: number, retry: string): Asked | undefined {
   const kept = p.state.failedRuns.ofRun(key)?.value;
   if (kept === undefined || kept.nextKey >= 0n) return undefined;
   const { tenantId, bpmnProcessId } = kept;
-  p.emit('FAILED_RUN', 'SEALED', key, { processInstanceKey: key, tenantId, bpmnProcessId, sealedUntil: p.nowMs + SEALED_MS });
+  const earlier = p.nowMs < kept.sealedUntil ? kept.sealedBy : [];
+  const sealedBy = earlier.length < SEALS_MAX ? [...earlier, retry] : [''];
+  p.emit('FAILED_RUN', 'SEALED', key, { processInstanceKey: key, tenantId, bpmnProcessId, sealedUntil: p.nowMs + SEALED_MS, sealedBy });
+  return kept;
+}
+
+/** Takes back the seal of a retry that has started no run. Those of other retries stay. Returns the run if it has that seal. */
+export function unsealFailedRun(p: Processing, key: number, retry: string): Asked | undefined {
+  const kept = p.state.failedRuns.ofRun(key)?.value;
+  if (retry === '' || kept?.sealedBy.includes(retry) !== true) return undefined;
+  const { tenantId, bpmnProcessId } = kept;
+  const sealedBy = kept.sealedBy.filter((other) => other !== retry);
+  const sealedUntil = sealedBy.length === 0 ? -1 : kept.sealedUntil;
+  p.emit('FAILED_RUN', 'SEALED', key, { processInstanceKey: key, tenantId, bpmnProcessId, sealedUntil, sealedBy });
   return kept;
 }
 

@@ -42,9 +42,9 @@ export const failedRunEvents: Appliers<'FAILED_RUN'> = {
       hasLateMail: true,
     });
   },
-  SEALED({ failedRuns }, { key, value: { sealedUntil } }) {
+  SEALED({ failedRuns }, { key, value: { sealedUntil, sealedBy } }) {
     const run = failedRuns.ofRun(key)?.value;
-    if (run !== undefined) failedRuns.replace(key, { ...run, sealedUntil });
+    if (run !== undefined) failedRuns.replace(key, { ...run, sealedUntil, sealedBy });
   },
   DROPPED: ({ failedRuns }, { key }) => failedRuns.replace(key),
   ANSWERED: noStateChange,

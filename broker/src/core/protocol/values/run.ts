@@ -52,7 +52,8 @@ export const runView: Field<RunView> & ShapeValues<RunView> = view;
  * FAILED precedes the termination of a run that ends as failed. SEND and SENT add a message to its mailbox. GET_JOURNAL is
  * answered like GET. RESTARTED follows the creation of its next job. With INHERITED, it gets the mailbox of `processInstanceKey`.
  * REFER asks for the key to which the enqueue `requestId` is forwarded. A command with a key and an id is for the id's runs at that key.
- * DELETE deletes a run that has ended, and DELETED precedes the deletion of its history. SEAL begins the retry of a failed run.
+ * DELETE deletes a run that has ended, and DELETED precedes the deletion of its history. SEAL begins the retry `requestId` of a failed
+ * run, and UNSEAL ends one that has started no run.
  */
 export const run = valueType({
   number: 247,
@@ -76,8 +77,9 @@ export const run = valueType({
     DELETED: 15,
     SEAL: 16,
     REFER: 30,
+    UNSEAL: 31,
   },
-  intentLevels: { DELETE: 5, DELETED: 5, SEAL: 5, REFER: LINES_LEVEL },
+  intentLevels: { DELETE: 5, DELETED: 5, SEAL: 5, UNSEAL: 5, REFER: LINES_LEVEL },
   fields: {
     processInstanceKey: key(),
     tenantId: text('<default>'),

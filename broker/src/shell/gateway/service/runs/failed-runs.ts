@@ -24,7 +24,7 @@ export const KEEPS_NONE: ReadonlySet<number> = new Set([status.NOT_FOUND, status
 const PLACE = /^(\d{1,19})-(\d{1,16})$/;
 
 /** A failed run with the keys that clients know. `nextKey`: it was retried, and nothing else is left of it. */
-export interface KeptRun extends Omit<FailedRun, 'processInstanceKey' | 'nextKey' | 'options'> {
+export interface KeptRun extends Omit<FailedRun, 'processInstanceKey' | 'nextKey' | 'options' | 'sealedUntil' | 'sealedBy'> {
   readonly key: string;
   readonly nextKey: string | undefined;
   readonly options: Omit<FailedRun['options'], 'runKey' | 'inSequence'>;
@@ -76,10 +76,10 @@ export const failedRunsAt: CommandRpc<FailedRunsQuery, FailedRunsAnswer> = {
 
 function keptRunOf(partition: number, run: FailedRun): KeptRun {
   const { processInstanceKey, nextKey, tenantId, bpmnProcessId, view, endedAt, expiresAt, jobId, checkpoint, entries } = run;
-  const { isSuperseded, isOutdated, isAway, place, sealedUntil, hasLateMail } = run;
+  const { isSuperseded, isOutdated, isAway, place, hasLateMail } = run;
   const { runKey: _runKey, inSequence: _inSequence, ...options } = run.options;
   const keys = { key: String(wireKey(partition, processInstanceKey)), nextKey: nextKey < 0n ? undefined : String(nextKey) };
-  const standing = { isSuperseded, isOutdated, isAway, place, sealedUntil, hasLateMail };
+  const standing = { isSuperseded, isOutdated, isAway, place, hasLateMail };
   return { ...keys, ...standing, tenantId, bpmnProcessId, view, endedAt, expiresAt, options, jobId, checkpoint, entries };
 }
 

@@ -30,6 +30,15 @@ import type { RunHistory, RunVariables } from './run-history.ts';
 import { idInSequenceOf } from './run-messages.ts';
 
 const NO_JOB = EnqueueJobRequest.create();
+const SEAL_NAME_BYTES = 8;
+/** After these, a command may still take effect. */
+const IN_DOUBT: ReadonlySet<number> = new Set([
+  status.UNAVAILABLE,
+  status.DEADLINE_EXCEEDED,
+  status.CANCELLED,
+  status.INTERNAL,
+  status.UNKNOWN,
+]);
 
 export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
   name: 'RestartRun',
@@ -110,14 +119,21 @@ export async function keptForRetry(key: string, context: ServiceContext, request
 export async function restartKept(kept: KeptRun, change: Change, context: ServiceContext, requester: Requester): Promise<bigint | Refusal> {
   const first = sourceInState(kept, change);
   if (isProblem(first)) return first;
-  const sealed = await askEngine('SEAL', { processInstanceKey: BigInt(kept.key) }, context, requester);
+  const seal = { processInstanceKey: BigInt(kept.key), requestId: Buffer.from(context.random.bytes(SEAL_NAME_BYTES)).toString('hex') };
+  const unsealed = async (refusal: Refusal): Promise<Refusal> => {
+    const answer = await askEngine('UNSEAL', seal, context, requester);
+    if (!isProblem(answer)) return refusal;
+    return refuse(status.UNAVAILABLE, `the retry was cut short, so repeat it: ${answer.problem}; before that: ${refusal.problem}`);
+  };
+  const sealed = await askEngine('SEAL', seal, context, requester);
   if (isProblem(sealed)) return sealed;
   const hasNewMail = sealed.run !== undefined && (sealed.run.unreadMessages ?? 0) !== kept.view.unreadMessages;
   const later = hasNewMail ? await keptForRetry(kept.key, context, requester) : undefined;
   const source = isProblem<Refusal>(later) ? later : later === undefined ? first : sourceInState(later, change);
-  if (isProblem(source)) return source;
+  if (isProblem(source)) return await unsealed(source);
   const key = await start(source, change, context, requester);
-  return isProblem(key) ? key : await link(source, key, context, requester);
+  if (!isProblem(key)) return await link(source, key, context, requester);
+  return key.isUnwritten === true || !IN_DOUBT.has(key.code) ? await unsealed(key) : key;
 }
 
 /** Resolves with the new key. The state is preferred: only that has the later messages, and the history changes some texts. */
