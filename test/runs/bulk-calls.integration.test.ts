@@ -111,6 +111,8 @@ describe('a bulk cancellation', () => {
 });
 
 describe('a bulk retry', () => {
+  const IN_SEQUENCE = { id: 'a "*\\[?' };
+
   /** Enqueues a run for each word, and brings it into that state. The input `n` is its place. */
   async function play(job: string, story: string, options: EnqueueOptions = { id: 'x', ifExists: 'after' }): Promise<void> {
     for (const [n, end] of story.split(' ').entries()) {
@@ -137,13 +139,37 @@ describe('a bulk retry', () => {
     ['incident waiting', 'failed', 1, [0, 1]],
     ['incident completed', 'failed', 0, [], { id: 'x', debounce: 1 }],
     ['failed failed completed', 'failed', 2, [0, 1], { sequence: 's' }],
+    ['failed failed completed', 'failed', 0, [], IN_SEQUENCE],
+    ['failed failed canceled', 'failed', 1, [1], IN_SEQUENCE],
+    ['canceled completed', 'canceled', 0, [], IN_SEQUENCE],
     ['canceled canceled', 'canceled', 1, [1]],
     ['completed completed failed', 'completed', 1, [1]],
   ])('after "%s" takes of the %s runs %i', async (story, state, count, inputs, options) => {
-    const job = story.replaceAll(' ', '-');
-    await play(job, story, options);
+    const job = `${story.replaceAll(' ', '-')}${options === IN_SEQUENCE ? '-in-sequence' : ''}`;
+    await play(job, story, options === IN_SEQUENCE ? { ...options, sequence: job } : options);
     expect(await oneByOne('retryRuns', { types: [job], states: [state] })).toBe(count);
     expect(await waiting(job)).toEqual(inputs.map((n) => ({ n })));
+  });
+
+  test.each<[string, 'canceled' | 'completed', number]>([
+    ['failed canceled canceled', 'canceled', 1],
+    ['failed canceled completed', 'completed', 0],
+  ])('after "%s" and the deletion of the %s runs takes %i', async (story, state, count) => {
+    const job = `deleted-${state}`;
+    await play(job, story);
+    await client.runs.deleteAll({ job, state });
+    expect(await client.runs.get({ job, id: 'x' })).toBeUndefined();
+    expect(await client.runs.retryAll({ job })).toEqual({ count, skipped: 1 - count });
+  });
+
+  test('keeps the ids within a sequence apart, and knows of a deleted successor', async () => {
+    await play('book', 'failed completed', { id: 'paid', sequence: 'account' });
+    await play('book', 'failed', { id: 'due', sequence: 'account' });
+    await play('book', 'completed', { id: 'DUE', sequence: 'account' });
+    await play('book', 'completed', { id: 'due-2', sequence: 'account' });
+    await client.runs.delete((await client.enqueue('book', {}, { id: 'paid', sequence: 'account' })).key);
+    expect(await client.runs.retryAll({ job: 'book' })).toEqual({ count: 1, skipped: 1 });
+    expect(await all(client.runs.list({ job: 'book', state: 'waiting' }))).toMatchObject([{ id: 'due' }]);
   });
 
   test('keeps the ids of job types apart, and counts what it skips', async () => {

@@ -102,6 +102,7 @@ type LaterField =
   | 'holds'
   | 'edition'
   | 'isRetry'
+  | 'keptUntilMs'
   | 'inSequence';
 
 /** Other values had these names before jobs, their options and the entries of journals got them. */

@@ -29,13 +29,17 @@ export interface ModelRun {
   wasTaken: boolean;
   /** Its time has not come, which shows when it gets its turn. */
   isDelayed: boolean;
-  /** It frees its id when it completes. */
+  /** It frees its id when it completes, unless it `hasKeptId`. */
   isDebounced: boolean;
+  /** A debounce has taken its id from a completed run. */
+  hasKeptId: boolean;
+  /** It had ended when the next run of its id was deleted, so the id no longer names it. */
+  hasLostId: boolean;
   /** It has ended, and a later run goes on in its place. */
   isRetried: boolean;
   /** The run in whose place it goes on. */
   former: ModelRun | undefined;
-  /** It had ended when the next run of its id was deleted. So the id no longer names it, and a bulk retry skips it. */
+  /** A later run of its id that had completed or failed was deleted, so a bulk retry skips it. */
   isOutdated: boolean;
   /** Only in a sequence can a run have none. */
   hasId: boolean;
@@ -136,7 +140,7 @@ export class IdModel {
       call: 'sleeping',
     } as const;
     run.state = states[outcome];
-    if (run.state === 'failed' || (run.state === 'completed' && run.isDebounced)) this.#free(run);
+    if (run.state === 'failed' || (run.state === 'completed' && run.isDebounced && !run.hasKeptId)) this.#free(run);
     this.#passTurn();
   }
 
@@ -150,7 +154,7 @@ export class IdModel {
     const [open, last] = [this.open, this.runs.findLast(({ hasId }) => hasId)];
     if (open.length > 0 && !this.isSequence) return isRetry(call) || (isSend(call) && !isOrEnqueue(call)) ? this.#inTurn : open.at(-1);
     if (isOption(call)) return this.#holder ?? (last?.state === 'completed' ? undefined : last);
-    return this.isSequence || last?.isOutdated === true ? undefined : last;
+    return this.isSequence || last?.hasLostId === true ? undefined : last;
   }
 
   get #inTurn(): ModelRun | undefined {
@@ -208,8 +212,9 @@ export class IdModel {
   #start({ label, endsAsFailed, isDelayed, mail }: Draft & Pick<ModelRun, 'mail'>, state: ModelRun['state'], call: Call): ModelRun {
     const marks = { hasFailedAttempt: false, wasTaken: false, isRetried: false, isOutdated: false };
     const kind = { isDebounced: isDebounce(call), hasId: call !== 'sequence' };
-    const run = { key: 0n, label, state, endsAsFailed, isDelayed, mail, former: undefined, ...marks, ...kind };
+    const run = { key: 0n, label, state, endsAsFailed, isDelayed, mail, former: undefined, ...marks, ...kind, hasKeptId: false, hasLostId: false };
     const takesId = call !== 'debounce' || this.#holder === undefined || (this.#holder === this.open.at(-1) && this.#holder.isDebounced);
+    if (takesId && run.isDebounced && this.#holder !== undefined) run.hasKeptId = !isOpen(this.#holder) || this.#holder.hasKeptId;
     this.#all.push(run);
     if (takesId && run.hasId) this.#holder = run;
     return run;
@@ -225,8 +230,10 @@ export class IdModel {
   #delete(run: ModelRun): void {
     if (run.former !== undefined) this.#delete(run.former);
     const index = this.#all.indexOf(run);
-    const before = this.#all.slice(0, index).findLast((other) => !isOpen(other));
-    if (before !== undefined) before.isOutdated = true;
+    const ended = this.#all.slice(0, index).filter((other) => !isOpen(other) && other.hasId);
+    const [before, worked] = [ended.at(-1), ended.findLast(({ state }) => state !== 'canceled')];
+    if (before !== undefined) before.hasLostId = true;
+    if (worked !== undefined && run.hasId && run.state !== 'canceled') worked.isOutdated = true;
     this.#all.splice(index, 1);
     this.children = this.children.filter(({ caller }) => caller !== run);
   }
@@ -251,10 +258,12 @@ export class IdModel {
   #isSuperseded(run: ModelRun): boolean {
     const hasBegun = ({ state, hasFailedAttempt }: ModelRun): boolean =>
       hasFailedAttempt || !['waiting', 'queued', 'delayed'].includes(state);
-    if (this.isSequence) return false;
-    if (run.isOutdated) return true;
+    if (!run.hasId) return false;
+    // In a sequence, only the state knows of a deleted run, and that has only failed ones.
+    if (this.isSequence ? run.isOutdated && run.state === 'failed' : run.isOutdated || (run.hasLostId && run.state === 'canceled')) return true;
     return this.#all.slice(this.#all.indexOf(run) + 1).some((later) => {
-      const counts = later.state !== 'canceled' || later.isOutdated;
+      if (!later.hasId) return false;
+      const counts = later.state !== 'canceled';
       if (run.state === 'failed') return counts;
       if (run.state === 'incident') return counts && hasBegun(later);
       return run.state === 'canceled' || (run.state === 'completed' && later.state === 'completed' && !later.isRetried);

@@ -146,7 +146,7 @@ export const plantedBugs: readonly PlantedRunBug[] = [
     breaks: /^wrong count: retryAll .* expected 0, but found 1/,
     member: method(RunHistory.prototype, 'search', async (sound, ...rest) => {
       const page = await sound(...rest);
-      return 'items' in page ? { ...page, items: page.items.map((run) => ({ ...run, isSuperseded: false })) } : page;
+      return 'items' in page ? { ...page, items: page.items.map((run) => ({ ...run, isSuperseded: false, hasLostId: false })) } : page;
     }),
   },
   {

@@ -86,7 +86,20 @@ export function start(p: Processing, value: Creation, isBlocked: boolean): Comma
       'INVALID_STATE',
       `Expected at most ${HELD_IDS.sharedMax} ids of jobs in partition ${p.config.partitionId}, but there would be more: use a shorter keepId, or add partitions`,
     );
-  return writeRun(p, value, row.value, { sharedKey, holdsId, isBlocked });
+  const keptUntilMs = options.debounceMs > 0 && (holdsId || sharedKey !== undefined) ? keptUntil(p, value, sharedKey) : -1;
+  const kept = keptUntilMs < 0 ? value : { ...value, enqueued: { ...options, keptUntilMs } };
+  return writeRun(p, kept, row.value, { sharedKey, holdsId, isBlocked });
+}
+
+/** When the `keepId` of the completed run ends from which a debounced run takes the id, also through other debounced ones. -1: of none. */
+function keptUntil(p: Processing, value: Creation, sharedKey: bigint | undefined): number {
+  const { creations } = p.state;
+  const holder = holderOf(p, value);
+  const line = creations.runningWith(value).flatMap((key) => creations.get(key)?.value.enqueued ?? []);
+  const open = line.findLast(({ runKey }) => runKey === (sharedKey ?? holder?.runKey));
+  if (open !== undefined || holder === undefined) return open?.keptUntilMs ?? -1;
+  // The news of an end on another partition may be on its way, and the deadline still that of a running job.
+  return holder.isOver ? Math.min(holder.deadline, p.nowMs + value.enqueued.keepIdMs) : holder.deadline;
 }
 
 /** A debounced run holds its id only so that later calls find it. It does not cut short the `keepId` of another run. */

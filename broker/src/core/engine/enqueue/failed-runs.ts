@@ -42,7 +42,7 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
   const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, edition } = own;
   const keeps = { keepIdMs, keepCompletedMs, keepFailedMs, edition };
   const view = { ...viewOfRun(p, run, false), state: 'FAILED', error, isUndoing: false } as const;
-  const id = { tenantId, bpmnProcessId, businessId: view.businessId };
+  const id = { tenantId, bpmnProcessId, businessId: view.businessId, idInSequence: view.idInSequence };
   // Runs with one id can overlap, and then the later one may have failed first.
   const isOutdated = (p.state.failedRuns.withId(id)?.value.processInstanceKey ?? -1) > key;
   p.emit('FAILED_RUN', 'KEPT', key, {
@@ -54,14 +54,15 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
     expiresAt: p.nowMs + Math.max(RUN_KEEP_MS_MIN, keepFailedMs < 0 ? failedRunKeepMs : Math.min(keepFailedMs, failedRunKeepMs)),
     options: jobOptions.complete({ attempts, priority, backoffFromMs, backoffToMs, failsWhenExhausted, ...keeps }),
     jobId: customHeaders[JOB_ID_HEADER] ?? String(wireKey(partition, run.jobKey)),
-    isSuperseded: isOutdated || hasOpenSuccessor(p, id, key),
+    isSuperseded: isOutdated || hasOpenSuccessor(p, id, view, key),
     isOutdated,
   });
   stayWithinLimit(p);
 }
 
-function hasOpenSuccessor(p: Processing, id: BusinessId, key: number): boolean {
-  return (p.state.creations.runningWith(id).at(-1) ?? -1) > key;
+/** In a sequence, such a run holds the id, and so refuses the retry itself. */
+function hasOpenSuccessor(p: Processing, id: BusinessId, { idInSequence }: Asked['view'], key: number): boolean {
+  return idInSequence === '' && (p.state.creations.runningWith(id).at(-1) ?? -1) > key;
 }
 
 export function failedRunBytesMax(config: EngineConfig): number {
@@ -164,7 +165,7 @@ function oneRun(p: Processing, asked: Asked): readonly FailedRun[] {
   const run = namedFailedRun(p, asked.processInstanceKey, { ...asked, businessId: asked.view.businessId });
   if (run === undefined) return [];
   const { businessId } = run.view;
-  const isOutdated = run.isOutdated || hasOpenSuccessor(p, { ...run, businessId }, run.processInstanceKey);
+  const isOutdated = run.isOutdated || hasOpenSuccessor(p, { ...run, businessId }, run.view, run.processInstanceKey);
   return [{ ...run, isOutdated, isAway: businessId !== '' && mayHaveRunsElsewhere(p, businessId) }];
 }
 

@@ -78,11 +78,12 @@ export function keepId(p: Processing, processInstanceKey: number, isFreed = fals
   if (row.value.enqueued.inSequence.id !== '') keepIdInSequence(p, row.value, isFreed);
   if (row.value.enqueued.runKey < 0n || isInSequence(row.value)) return;
   if (isShared(p, row.value, processInstanceKey)) return;
-  const { debounceMs, keepIdMs, latestWins } = row.value.enqueued;
-  if (isFreed || debounceMs > 0) return freeId(p, row.value);
+  const { debounceMs, keepIdMs, latestWins, keptUntilMs } = row.value.enqueued;
+  if (isFreed || (debounceMs > 0 && keptUntilMs <= p.nowMs)) return freeId(p, row.value);
+  const timeToLive = debounceMs > 0 ? keptUntilMs - p.nowMs : keepIdMs;
   // A later call may have shortened the time for which the id was to note the request of the first.
-  if (latestWins && keepIdMs < REQUEST_KEPT_MS) keepOwnRequest(p, row.value);
-  sendToHold(p, holdOf(row.value, keepIdMs));
+  if ((latestWins || debounceMs > 0) && timeToLive < REQUEST_KEPT_MS) keepOwnRequest(p, row.value);
+  sendToHold(p, holdOf(row.value, timeToLive));
 }
 
 /** Whether a run of this partition, other than `exceptKey`, still needs the hold in `runKey`. */

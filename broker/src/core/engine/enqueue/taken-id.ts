@@ -37,7 +37,8 @@ export function admit(p: Processing, value: Creation): Admission {
   if (ifExists === 'KEEP') return keep(p, value, runKey, running);
   if (ifExists === 'FAIL' || (ifExists === 'RESTART' && running !== undefined))
     return rejection('ALREADY_EXISTS', `Expected the id '${value.businessId}' to be free, but run ${runKey} has it`);
-  const isKnown = running !== undefined || (!isInSequence(value) && hasStayed(p, runKey));
+  const isOver = hasStayed(p, runKey) || (debounceMs > 0 && holder?.isOver === true);
+  const isKnown = running !== undefined || (!isInSequence(value) && isOver);
   if (!isKnown || (isAway(p, value) && !joinsAway(p, value))) return heldElsewhere(value);
   return isInSequence(value) ? 'blocked' : succeed(p, value);
 }

@@ -7,6 +7,7 @@ import { counterOfKey } from '../../protocol/key.ts';
 import type { RecordOf } from '../../protocol/record.ts';
 import { JOINING_GATEWAYS } from '../../protocol/values/process-instance.ts';
 import { type ElementInstanceRow, type ElementState, newElementRow } from '../state/element-instances.ts';
+import { idOfCreation } from '../state/failed-runs.ts';
 import { notesRequest, type RequestEvent } from '../state/requests.ts';
 import type { State } from '../state/state.ts';
 import { variableRowOf } from '../state/variables.ts';
@@ -82,7 +83,7 @@ function newRow(state: State, record: Record): ElementInstanceRow {
 /** Applies PROCESS_INSTANCE_CREATION CREATED. */
 export function instanceCreated(state: State, record: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {
   const { value } = record;
-  if (!value.isCalled) state.failedRuns.supersede(value);
+  if (!value.isCalled) state.failedRuns.supersede(idOfCreation(value));
   if (notesRequest(value, state.partition.level)) return state.creations.add(value.processInstanceKey, { ...value, requestId: '' });
   state.creations.add(value.processInstanceKey, value);
   (value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);
@@ -119,7 +120,7 @@ function ended(state: State, record: Record): void {
 /** Removes what other tables keep about a process instance. */
 export function instanceEnded(state: State, key: number, isTerminated = false): void {
   const creation = isTerminated || state.failedRuns.table.size === 0 ? undefined : state.creations.get(key);
-  if (creation !== undefined && creation.isCalled !== true) state.failedRuns.outdate(creation.value, key);
+  if (creation !== undefined && creation.isCalled !== true) state.failedRuns.outdate(idOfCreation(creation.value), key);
   state.creations.table.delete(key);
   state.sizes.ended(key);
   if (state.moves.formerKeys.size > 0) state.moves.formerKeys.delete(key);

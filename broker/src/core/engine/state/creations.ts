@@ -140,7 +140,8 @@ export class Creations {
   setOptions(processInstanceKey: number, options: CreationRow['value']['enqueued']): void {
     const row = this.table.get(processInstanceKey);
     if (row === undefined) return;
-    const enqueued = { ...options, runKey: row.value.enqueued.runKey };
+    const { runKey, keptUntilMs } = row.value.enqueued;
+    const enqueued = { ...options, runKey, keptUntilMs };
     this.table.put(processInstanceKey, { ...row, value: { ...row.value, enqueued } });
   }
 

@@ -11,6 +11,9 @@ import type { UndoLog } from './undo-log.ts';
 type Kept = Value<'FAILED_RUN'>;
 export type JobType = Pick<Kept, 'tenantId' | 'bpmnProcessId'>;
 
+/** The id of a run. In a sequence, the business id names that, and each id within it counts for itself. */
+type RunId = BusinessId & { readonly idInSequence?: string };
+
 export interface FailedRunRow {
   readonly value: Kept;
   /** What it counts towards the limit. */
@@ -53,7 +56,7 @@ export class FailedRuns {
     this.expiries = new DueIndex(this.table, dateOf, this.paged.dates);
     this.#byRun = new PagedIndex(this.paged, ({ value }) => [value.processInstanceKey]);
     this.#byId = new PagedIndex(this.paged, ({ value }) =>
-      value.isOutdated || value.view.businessId === '' ? [] : [nameOf({ ...value, businessId: value.view.businessId })],
+      value.isOutdated || value.view.businessId === '' ? [] : [nameOf(idOf(value))],
     );
     this.#inOrder = new PagedIndex(this.paged, ({ value }) => [
       ...(value.options.edition === 0 ? [WITHOUT_EDITION] : []),
@@ -75,7 +78,7 @@ export class FailedRuns {
   }
 
   /** The run with the id that is not outdated. There is at most one. */
-  withId(id: BusinessId): FailedRunRow | undefined {
+  withId(id: RunId): FailedRunRow | undefined {
     return this.table.size === 0 || id.businessId === '' ? undefined : this.#rowOf(this.#byId.first(nameOf(id)));
   }
 
@@ -115,7 +118,7 @@ export class FailedRuns {
   }
 
   add(value: Kept): void {
-    this.outdate({ ...value, businessId: value.view.businessId }, value.processInstanceKey);
+    this.outdate(idOf(value), value.processInstanceKey);
     const lastKey = this.totals.lastKey + 1;
     this.#totals.put(TOTALS, { ...this.totals, lastKey });
     this.#set(lastKey, value);
@@ -128,13 +131,13 @@ export class FailedRuns {
   }
 
   /** A new run has this id. */
-  supersede(id: BusinessId): void {
+  supersede(id: RunId): void {
     const value = this.withId(id)?.value;
     if (value?.isSuperseded === false) this.replace(value.processInstanceKey, { ...value, isSuperseded: true });
   }
 
   /** A run with this id has completed or failed. */
-  outdate(id: BusinessId, processInstanceKey: number): void {
+  outdate(id: RunId, processInstanceKey: number): void {
     const value = this.withId(id)?.value;
     if (value !== undefined && value.processInstanceKey < processInstanceKey)
       this.replace(value.processInstanceKey, { ...value, isSuperseded: true, isOutdated: true });
@@ -169,7 +172,16 @@ export class FailedRuns {
   }
 }
 
-function nameOf({ tenantId, bpmnProcessId, businessId }: BusinessId): string {
+function idOf({ tenantId, bpmnProcessId, view: { businessId, idInSequence } }: Kept): RunId {
+  return { tenantId, bpmnProcessId, businessId, idInSequence };
+}
+
+export function idOfCreation({ tenantId, bpmnProcessId, businessId, enqueued }: Value<'PROCESS_INSTANCE_CREATION'>): RunId {
+  return { tenantId, bpmnProcessId, businessId, idInSequence: enqueued.inSequence.id };
+}
+
+function nameOf({ tenantId, bpmnProcessId, businessId, idInSequence = '' }: RunId): string {
+  if (idInSequence !== '') return JSON.stringify([tenantId, bpmnProcessId, businessId, idInSequence]);
   return `${tenantId}\n${bpmnProcessId}\n${businessId}`;
 }
 

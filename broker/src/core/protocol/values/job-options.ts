@@ -44,6 +44,8 @@ export const jobOptions = shape({
   edition: since(5, int()),
   /** With an edition: it is the retry of a run that has ended, which that limit does not refuse. */
   isRetry: since(5, flag()),
+  /** Of a debounced run that has taken its id from a completed one: the id stays taken until this time. */
+  keptUntilMs: since(5, int(-1)),
   /** Of a run with an id in a sequence. The members above with these names are then those of the sequence. */
   inSequence: since(5, shape({ id: text(), idScope: text(), ifExists: word(IF_EXISTS, 'KEEP'), runKey: remoteKey() })),
 });

@@ -129,21 +129,32 @@ function* deleteExpiredRuns(dialect: Dialect, nowMs: number): Statements<boolean
     [nowMs, INSTANCES_PER_SLICE],
   );
   if (roots.length === 0) return false;
-  yield supersedeEarlierRuns(dialect, keysOf(roots));
+  for (const statement of supersedeEarlierRuns(dialect, keysOf(roots))) yield statement;
   yield* deleteTrees(dialect, roots);
   return true;
 }
 
-/** Marks the run that would otherwise become the newest with the id of one of these. A called run has only its caller's id. */
-export function supersedeEarlierRuns(dialect: Dialect, keys: readonly number[]): Statement {
-  return change(
-    `INSERT INTO run (key, instance, superseded) SELECT key, key, 1 FROM instance WHERE key IN (
-      SELECT (SELECT o.key FROM instance o WHERE o.business = i.business AND o.key < i.key
-        AND +o.definition = i.definition AND +o.root IS NULL AND +o.ended IS NOT NULL ORDER BY o.key DESC LIMIT 1)
-      FROM instance i WHERE ${isAmong(dialect, 'i.key')} AND +i.root IS NULL)
-    ON CONFLICT (key) DO UPDATE SET superseded = 1`,
-    [JSON.stringify(keys)],
-  );
+/** In the column `superseded` of a run: a later run with its id was deleted. For `work`, that one had completed or failed. */
+const SUPERSEDED_IN = { work: 1, id: 2 } as const;
+
+/**
+ * Marks the run that would otherwise become the newest with the id of one of these, and the same among those that were not canceled.
+ * A called run has only its caller's id.
+ */
+export function supersedeEarlierRuns(dialect: Dialect, keys: readonly number[]): Statement[] {
+  const { work, id } = SUPERSEDED_IN;
+  const standsForWork = (run: string): string =>
+    `(+${run}.state = 1 OR EXISTS (SELECT 1 FROM run r WHERE r.key = ${run}.key AND (r.failed = 1 OR r.superseded = ${work})))`;
+  const mark = (value: number, counts: (run: string) => string): Statement =>
+    change(
+      `INSERT INTO run (key, instance, superseded) SELECT key, key, ${value} FROM instance WHERE key IN (
+        SELECT (SELECT o.key FROM instance o WHERE o.business = i.business AND o.key < i.key
+          AND +o.definition = i.definition AND +o.root IS NULL AND +o.ended IS NOT NULL AND ${counts('o')} ORDER BY o.key DESC LIMIT 1)
+        FROM instance i WHERE ${isAmong(dialect, 'i.key')} AND +i.root IS NULL AND ${counts('i')})
+      ON CONFLICT (key) DO UPDATE SET superseded = CASE WHEN run.superseded = ${work} THEN ${work} ELSE ${value} END`,
+      [JSON.stringify(keys)],
+    );
+  return [mark(id, () => '1 = 1'), mark(work, standsForWork)];
 }
 
 /** Deletes one slice of instances with what they have called. Returns when the last root that is gone had ended; 0 if none is. */

@@ -30,6 +30,8 @@ export const runs = {
   /** It ended while the history was off. */
   isEndUnknown: flag,
   /** A later run with its id was deleted before it, so the id no longer names it. */
+  hasLostId: flag,
+  /** That run had completed or failed. An older broker says so of any, and does not answer with `hasLostId`. */
   isSuperseded: flag,
   attempt: integer,
   tags: textList,

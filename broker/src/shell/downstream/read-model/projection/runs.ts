@@ -57,7 +57,7 @@ export const runs: Projection<'RUN'> = {
   DELETED(tables, { key }) {
     // Otherwise its id would name an earlier run, which a bulk retry would repeat, and a repeated deletion would delete.
     needTable(tables);
-    tables.addFor((dialect) => [supersedeEarlierRuns(dialect, [key])]);
+    tables.addFor((dialect) => supersedeEarlierRuns(dialect, [key]));
   },
   LINKED(tables, { key, value }) {
     needTable(tables);

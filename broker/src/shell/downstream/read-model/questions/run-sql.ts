@@ -47,6 +47,7 @@ export const runSource = {
       ELSE ${STATE_OF_OPEN_RUN} END`,
     isOpen: 'x.state = 0',
     isEndUnknown: 'x.end_unknown = 1',
+    hasLostId: `coalesce(${ofRun('superseded')}, 0) > 0`,
     isSuperseded: `coalesce(${ofRun('superseded')}, 0) = 1`,
     attempt: 'coalesce(j.:runAttempt, 1)',
     tags: 'x.tags',

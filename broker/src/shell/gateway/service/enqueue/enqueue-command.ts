@@ -153,7 +153,7 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
 }
 
 /** AFTER with a debounce. A longest wait of 0 stands for one that takes no time, which is how the edition sends a plain `after`. */
-export function isLatestWinning({ ifExists, debounceMs, debounceMaxMs }: EnqueueJobRequest): boolean {
+function isLatestWinning({ ifExists, debounceMs, debounceMaxMs }: EnqueueJobRequest): boolean {
   return ifExists === IfExists.IF_EXISTS_AFTER && (debounceMs > 0n || debounceMaxMs === 0n);
 }
 

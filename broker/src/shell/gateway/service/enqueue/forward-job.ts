@@ -11,7 +11,7 @@ import type { Operation } from '../operations.ts';
 import type { Refusal } from '../refusal.ts';
 import { askEngine, freeHolder, runById } from '../runs/run-commands.ts';
 import { type Requester, submitCommand } from '../submit.ts';
-import { businessIdOf, commandIdOf, isLatestWinning } from './enqueue-command.ts';
+import { businessIdOf, commandIdOf } from './enqueue-command.ts';
 import { lacksJobDefinition } from './job-definitions.ts';
 
 /** Each round but the last has met runs that had just ended. */
@@ -75,8 +75,8 @@ export async function submitJob<Request>(
     const isTooOld = there.code === status.UNIMPLEMENTED || (there === referred && there.code === status.FAILED_PRECONDITION);
     const isOver = there.code === status.NOT_FOUND && !lacksJobDefinition(there);
     if (!isOver && !isTooOld && !isHeldElsewhere(there)) return there;
-    // A debounce starts its run beside a kept id. The other rules take the id over.
-    const keepsId = job.debounceMs > 0n && !isLatestWinning(job);
+    // A debounce does not cut short the time for which an id is kept. The other rules take the id over.
+    const keepsId = job.debounceMs > 0n;
     const cleared = isOver
       ? await askEngine('FREE', { ...line, otherKey, keepsId }, context, requester)
       : await clearHolder(result, job, context, requester);

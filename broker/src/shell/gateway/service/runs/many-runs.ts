@@ -18,7 +18,7 @@ import { type Operation, operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import type { Requester } from '../submit.ts';
-import { type KeptRun, runOfKept } from './failed-runs.ts';
+import { FailedRuns, type KeptRun, runOfKept } from './failed-runs.ts';
 import { countFitting, cursorBehindRuns, dataOfPage } from './listed-data.ts';
 import { readEachOnce } from './moving-runs.ts';
 import { keptForRetry, restartEnded, restartKept } from './restart-run.ts';
@@ -252,7 +252,7 @@ async function retryInHistory(
   if (refused !== undefined) return refused;
   // This is how the web page retries a single open run.
   const isSingle = only?.processInstanceKey?.$in.length === 1 && runs[0]?.isOpen === true;
-  const superseded = await supersededAmong(history, isSingle ? [] : runs, filter);
+  const superseded = await supersededAmong(history, new FailedRuns(context, operations.retryRuns, requester), isSingle ? [] : runs, filter);
   if (isProblem<Refusal>(superseded)) return superseded;
   const retriable = states.filter((state) => RETRIABLE.includes(state));
   const done = await changeEach(linesOf(runs), atOnce, async (run) => {

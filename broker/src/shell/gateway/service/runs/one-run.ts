@@ -209,5 +209,5 @@ export async function inHistory(
   // With the process in place of the type, SQLite would choose its index and not that of the ids.
   const filter = { type, businessId: id, tenantId, parentProcessInstanceKey: { $exists: false } };
   const page = await history.search({ filter, sort: [{ field: 'startDate', order: 'DESC' }], page: { limit: 1 } });
-  return isProblem<Refusal>(page) ? page : page.items.find(({ isSuperseded }) => !isSuperseded);
+  return isProblem<Refusal>(page) ? page : page.items.find(({ hasLostId, isSuperseded }) => !hasLostId && !isSuperseded);
 }

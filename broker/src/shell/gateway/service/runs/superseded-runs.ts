@@ -11,6 +11,7 @@ import { FailedRuns, type KeptRun } from './failed-runs.ts';
 import { isScheduled, namesOfRetry } from './restart-run.ts';
 import { askEngine } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
+import { idInSequenceOf } from './run-messages.ts';
 import { ROOTS } from './run-pages.ts';
 import { hasHistory } from './state-only-runs.ts';
 
@@ -40,6 +41,7 @@ function successorsOf({ state, isOpen }: Run, retried: Filter<'runs'>): readonly
 /** `runs` are of one tenant, and match the filter `retried`. */
 export async function supersededAmong(
   history: RunHistory,
+  failedRuns: FailedRuns,
   runs: readonly Run[],
   retried: Filter<'runs'>,
 ): Promise<ReadonlySet<Run> | Refusal> {
@@ -57,16 +59,45 @@ export async function supersededAmong(
     group.members.push(run);
     groups.set(name, group);
   }
-  const superseded = new Set<Run>();
+  const superseded = await supersededInSequences(history, failedRuns, runs, retried);
+  if (isProblem<Refusal>(superseded)) return superseded;
   for (const [index, { filter, members }] of [...groups.values()].entries()) {
     const latest = await latestOfIds(history, filter, members, index === 0);
     if (isProblem<Refusal>(latest)) return latest;
     for (const run of members) {
-      const { processInstanceKey, isSuperseded } = latest.get(run.businessId) ?? run;
-      if (processInstanceKey !== run.processInstanceKey || isSuperseded) superseded.add(run);
+      const { processInstanceKey, isSuperseded, hasLostId } = latest.get(run.businessId) ?? run;
+      if (processInstanceKey !== run.processInstanceKey || isSuperseded || (hasLostId && run.state === 'CANCELED')) superseded.add(run);
     }
   }
   return superseded;
+}
+
+/** An id within a sequence stays taken while its run is open, so only an ended run can have a successor. */
+async function supersededInSequences(
+  history: RunHistory,
+  failedRuns: FailedRuns,
+  runs: readonly Run[],
+  retried: Filter<'runs'>,
+): Promise<Set<Run> | Refusal> {
+  const superseded = new Set<Run>();
+  for (const run of runs.filter((one) => !one.isOpen && idInSequenceOf(one) !== '')) {
+    const { processInstanceKey: key, type, tenantId, businessId, startDate } = run;
+    // The state also knows of a successor that the history has deleted.
+    const kept = run.state === 'FAILED' ? await failedRuns.find({ processInstanceKey: BigInt(key) }) : undefined;
+    if (isProblem<Refusal>(kept)) return kept;
+    const filter = { type, tenantId, businessId: businessId ?? '', startDate: { $gte: startDate }, $and: successorsOf(run, retried) };
+    const hasLater = kept?.isOutdated === true || (await hasLaterInSequence(history, filter, idInSequenceOf(run), key));
+    if (isProblem<Refusal>(hasLater)) return hasLater;
+    if (hasLater) superseded.add(run);
+  }
+  return superseded;
+}
+
+/** Whether the newest run of `filter` with an id within its sequence is another than `key`. No other option is stored as a text. */
+async function hasLaterInSequence(history: RunHistory, filter: Filter<'runs'>, id: string, key: string): Promise<boolean | Refusal> {
+  const options = { $like: `*,${JSON.stringify(id).replace(/[*?\\]/g, '\\$&')}*` };
+  const page = await history.search({ filter: { ...filter, ...ROOTS, options }, sort: LATEST_FIRST, page: { limit: 1 } });
+  return isProblem<Refusal>(page) ? page : page.items.some(({ processInstanceKey }) => processInstanceKey !== key);
 }
 
 /**
@@ -80,7 +111,12 @@ export async function isSuperseded(
   requester: Requester,
   successors: Filter<'runs'> = NOT_CANCELED,
 ): Promise<boolean | Refusal> {
-  const { type, tenantId, businessId, input, enqueuedAt } = kept.view;
+  const { type, tenantId, businessId, input, enqueuedAt, idInSequence } = kept.view;
+  if (idInSequence !== '') {
+    if (kept.isOutdated || !hasHistory(context)) return kept.isOutdated;
+    const filter = { type, tenantId, businessId, startDate: { $gte: new Date(enqueuedAt).toISOString() }, ...successors };
+    return await hasLaterInSequence(new RunHistory(context, operation, requester), filter, idInSequence, kept.key);
+  }
   const { id } = namesOfRetry(businessId, input);
   if (id === '') return false;
   if (kept.isOutdated || !(kept.isAway || kept.isSuperseded)) return kept.isOutdated;
