@@ -129,6 +129,27 @@ test('an input of 4,000 KiB reaches a worker with the longest names', async () =
   expect((await offered(client, type)).map(({ variables }) => JSON.stringify(variables).length)).toEqual([LONG_INPUT]);
 });
 
+test('a larger input is refused under the edition and by a retry', async () => {
+  const [client, ofEdition] = [open(), connect(cluster.broker(0), { deadline: '1m', edition: 2027 })];
+  const inputOf = (more: number) => ({ text: 'x'.repeat(LONG_INPUT + more - '{"text":""}'.length) });
+  const later = { delay: '1h' } as const;
+  const { key } = await client.enqueue('large', inputOf(1), later);
+  const codes = [await codeOf(ofEdition.enqueue('large', inputOf(0), later)), await codeOf(ofEdition.enqueue('large', inputOf(1), later))];
+  expect([...codes, await codeOf(client.runs.retry(key, { input: inputOf(1) }))]).toEqual(['OK', 'INVALID_ARGUMENT', 'INVALID_ARGUMENT']);
+});
+
+test.each([{}, { id: 'a', keepId: 0, ifExists: 'fail' } as const])(
+  'a lasting request id is the same over REST, with %j',
+  async (options) => {
+    const [client, type] = [open(), `once-${options.id}`];
+    await client.enqueue(type, {}, { ...options, requestId: 'r' });
+    const body = { type, id: options.id, ifExists: options.ifExists, requestId: 'r', lastingRequest: true };
+    await rest('/enqueued-jobs', body);
+    await rest('/enqueued-jobs/batch', { items: [{ type: 'any' }, body] });
+    expect(await client.runs.count({ job: type })).toMatchObject({ waiting: 1 });
+  },
+);
+
 test('a delay that may be a time is accepted with a warning', async () => {
   const [client, warn] = [open(), vi.spyOn(process, 'emitWarning').mockReturnValue()];
   onTestFinished(() => warn.mockRestore());

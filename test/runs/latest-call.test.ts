@@ -74,22 +74,25 @@ test('a cancellation by id also frees the id of a completed run beside a debounc
   expect(await client.enqueue('index', {}, { id: 'a' })).toMatchObject({ repeated: false });
 });
 
-test.each([2027, undefined] as const)('with the edition %s, debounced runs leave the keepId of a completed run as it is', async (edition) => {
-  const broker = await start(edition);
-  const { client } = broker;
-  const run = async (options: EnqueueOptions, calls = 1): Promise<void> => {
-    for (let call = 0; call < calls; call++) await client.enqueue('index', {}, { id: 'a', ...options });
-    await broker.advance('1m');
-    const [job] = await offered(client, 'index');
-    await client.completeJob({ jobKey: job!.key, leaseToken: job!.leaseToken });
-  };
-  await run({ keepId: '1h' });
-  await run({ debounce: '30s' }, 2);
-  await run({ debounce: '30s' });
-  expect(await client.enqueue('index', {}, { id: 'a' })).toMatchObject({ repeated: true });
-  await broker.advance('1h');
-  expect(await client.enqueue('index', {}, { id: 'a' })).toMatchObject({ repeated: false });
-});
+test.each([2027, undefined] as const)(
+  'with the edition %s, debounced runs leave the keepId of a completed run as it is',
+  async (edition) => {
+    const broker = await start(edition);
+    const { client } = broker;
+    const run = async (options: EnqueueOptions, calls = 1): Promise<void> => {
+      for (let call = 0; call < calls; call++) await client.enqueue('index', {}, { id: 'a', ...options });
+      await broker.advance('1m');
+      const [job] = await offered(client, 'index');
+      await client.completeJob({ jobKey: job!.key, leaseToken: job!.leaseToken });
+    };
+    await run({ keepId: '1h' });
+    await run({ debounce: '30s' }, 2);
+    await run({ debounce: '30s' });
+    expect(await client.enqueue('index', {}, { id: 'a' })).toMatchObject({ repeated: true });
+    await broker.advance('1h');
+    expect(await client.enqueue('index', {}, { id: 'a' })).toMatchObject({ repeated: false });
+  },
+);
 
 test("a worker's edition decides for ctx.enqueue", async () => {
   const broker = await start();

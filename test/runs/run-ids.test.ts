@@ -12,7 +12,7 @@ import { BatchWriter } from '../../broker/src/core/protocol/batch-codec.ts';
 import { expandRecord } from '../../broker/src/core/protocol/expand-record.ts';
 import { jobResource, SEQUENCE_PREFIX } from '../../broker/src/core/protocol/job-definition.ts';
 import { counterOfKey, partitionOfKey } from '../../broker/src/core/protocol/key.ts';
-import { withoutSharedHold } from '../../broker/src/core/protocol/legacy-holds.ts';
+import { messageOfHold, withoutSharedHold } from '../../broker/src/core/protocol/legacy-holds.ts';
 import { partitionOfMessage } from '../../broker/src/core/protocol/partition-of-message.ts';
 import type { AnyCommand, AnyRecord } from '../../broker/src/core/protocol/record.ts';
 import { hashOf, ownerOf, type TextHolders } from '../../broker/src/core/protocol/text-owner.ts';
@@ -280,6 +280,9 @@ describe('a drain', () => {
     for (const key of fleet.keysIn('jobs')) fleet.to(key, 'JOB', 'COMPLETE');
     fleet.pass(23 * HOUR_SECONDS);
     expect(ids.map((id) => fleet.enqueue(1, creation(id)))).toEqual(repeatsOf(first));
+    const { runIds } = fleet.engine(1).state;
+    const hold = runIds.get(runIds.keyOf({ tenantId: '<default>', idScope: 'job.mail', businessId: ids[0] ?? '' }));
+    expect(hold && messageOfHold(hold).claim).toBe('THROWN');
     fleet.pass(2 * HOUR_SECONDS);
     expect(fleet.used).toEqual([0, 0]);
     fleet.checkReplay();

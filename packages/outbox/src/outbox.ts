@@ -203,7 +203,8 @@ function timeOf(at: Date | number | string): number {
     typeof at !== 'string' ||
     (/^\d{4}-\d\d-\d\d(?:T.+(?:Z|[+-]\d\d:\d\d))?$/.test(at) && new Date(at.slice(0, 10)).getUTCDate() === Number(at.slice(8, 10)));
   const ms = isClear && at !== null ? new Date(at).getTime() : Number.NaN;
-  if (Number.isNaN(ms)) throw invalid(`Expected 'at' to be a time such as '2026-03-01T00:00:00Z', but got '${String(at)}'`);
+  if (Number.isNaN(ms))
+    throw invalid(`Expected 'at' to be a time such as '2026-03-01T00:00:00Z', with Z or an offset, but got '${String(at)}'`);
   return ms;
 }
 

@@ -24,7 +24,8 @@ export interface WebhookMessage {
   readonly tenantId?: string | undefined;
 }
 
-export interface WebhookJob extends Omit<EnqueueItem, 'id' | 'requestId' | 'keepId' | 'debounce' | 'maxDebounce' | 'ifExists' | 'sequence'> {
+export interface WebhookJob
+  extends Omit<EnqueueItem, 'id' | 'requestId' | 'keepId' | 'debounce' | 'maxDebounce' | 'ifExists' | 'sequence'> {
   /** The same in each repeat of the event. */
   readonly id: string | number | bigint;
 }

@@ -212,7 +212,19 @@ export class IdModel {
   #start({ label, endsAsFailed, isDelayed, mail }: Draft & Pick<ModelRun, 'mail'>, state: ModelRun['state'], call: Call): ModelRun {
     const marks = { hasFailedAttempt: false, wasTaken: false, isRetried: false, isOutdated: false };
     const kind = { isDebounced: isDebounce(call), hasId: call !== 'sequence' };
-    const run = { key: 0n, label, state, endsAsFailed, isDelayed, mail, former: undefined, ...marks, ...kind, hasKeptId: false, hasLostId: false };
+    const run = {
+      key: 0n,
+      label,
+      state,
+      endsAsFailed,
+      isDelayed,
+      mail,
+      former: undefined,
+      ...marks,
+      ...kind,
+      hasKeptId: false,
+      hasLostId: false,
+    };
     const takesId = call !== 'debounce' || this.#holder === undefined || (this.#holder === this.open.at(-1) && this.#holder.isDebounced);
     if (takesId && run.isDebounced && this.#holder !== undefined) run.hasKeptId = !isOpen(this.#holder) || this.#holder.hasKeptId;
     this.#all.push(run);
@@ -260,7 +272,8 @@ export class IdModel {
       hasFailedAttempt || !['waiting', 'queued', 'delayed'].includes(state);
     if (!run.hasId) return false;
     // In a sequence, only the state knows of a deleted run, and that has only failed ones.
-    if (this.isSequence ? run.isOutdated && run.state === 'failed' : run.isOutdated || (run.hasLostId && run.state === 'canceled')) return true;
+    if (this.isSequence ? run.isOutdated && run.state === 'failed' : run.isOutdated || (run.hasLostId && run.state === 'canceled'))
+      return true;
     return this.#all.slice(this.#all.indexOf(run) + 1).some((later) => {
       if (!later.hasId) return false;
       const counts = later.state !== 'canceled';

@@ -7,5 +7,6 @@ export const QUEUE_PREFIX = 'millrace:queue:';
 /** Why a run cannot be in this queue; undefined if it can, or names none. */
 export function queueProblem(queue: string | undefined): string | undefined {
   if (queue === undefined || (queue !== '' && queue.length <= QUEUE_LENGTH_MAX && !/[\p{Cc}\p{Surrogate}]/u.test(queue))) return undefined;
-  return `Expected a queue of 1 to ${QUEUE_LENGTH_MAX} characters without control characters, but it is ${JSON.stringify(queue.slice(0, QUEUE_LENGTH_MAX + 1))}`;
+  const found = queue.length > QUEUE_LENGTH_MAX ? `has ${queue.length}` : `is ${JSON.stringify(queue)}`;
+  return `Expected a queue of 1 to ${QUEUE_LENGTH_MAX} characters without control characters, but it ${found}`;
 }

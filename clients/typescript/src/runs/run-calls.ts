@@ -42,7 +42,9 @@ export function runCalls(transport: Transport, api: Api): Runs {
     api.listRunsAll({ pageSize: PAGE_SIZE, ...request }, options);
   const changeAll =
     (change: Api['cancelRuns']) =>
-    async (given: RunFilter, { rate, onProgress, ...options }: ChangeRunsOptions = {}): Promise<ChangedRuns> => {
+    async (given: RunFilter, all: ChangeRunsOptions = {}): Promise<ChangedRuns> => {
+      checkNames('options of a bulk call', all, { rate: true, onProgress: true, ...CALL_OPTION_NAMES });
+      const { rate, onProgress, ...options } = all;
       if (rate !== undefined && !(Number.isInteger(rate) && rate >= 1))
         throw invalidArgument(`Expected a whole number of runs per second from 1 in 'rate', but got ${rate}`);
       const pageSize = Math.min(rate ?? 0, PAGE_SIZE);
@@ -61,7 +63,9 @@ export function runCalls(transport: Transport, api: Api): Runs {
   return {
     get: async (ref, options) => runOf(await api.getRun({ ref: refToWire(ref, transport) }, options)) as never,
     cancel: async (ref, options) => runOf(await api.cancelRun({ ref: refToWire(ref, transport) }, options)) as never,
-    async retry(ref, { fromStep, input, ifState, ...options } = {}) {
+    async retry(ref, given = {}) {
+      checkNames('options of retry', given, { fromStep: true, input: true, ifState: true, ...CALL_OPTION_NAMES });
+      const { fromStep, input, ifState, ...options } = given;
       if (fromStep !== undefined && (typeof fromStep !== 'string' || fromStep === ''))
         throw invalidArgument("Expected the name of a step in 'fromStep'");
       const request = { ref: refToWire(ref, transport), fromStep };
@@ -101,6 +105,7 @@ async function* list(
   filter: RunFilter,
   given: NonNullable<Parameters<Runs['list']>[1]>,
 ): ReturnType<Runs['list']> {
+  checkNames('options of list', given, { limit: true, withData: true, ...CALL_OPTION_NAMES });
   const { limit = Number.MAX_SAFE_INTEGER, withData, ...options } = given;
   if (!Number.isSafeInteger(limit) || limit < 1) throw invalidArgument(`Expected a whole number from 1 in 'limit', but got ${limit}`);
   if (withData !== undefined && typeof withData !== 'boolean')

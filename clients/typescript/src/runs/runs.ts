@@ -10,7 +10,10 @@ import type { JobDefinition, RunKey } from './job-definition.ts';
 /** `waiting` is for a worker, a limit, or the run before it; `sleeping` is in `ctx.sleep`, `ctx.waitFor`, `ctx.receive` or `ctx.call`. */
 export type RunState = 'delayed' | 'waiting' | 'running' | 'sleeping' | 'retrying' | 'completed' | 'failed' | 'canceled';
 
-/** A key that a run has or had, an object with that key, or its job and id. Of several runs with one id, the newest is meant. */
+/**
+ * A key that a run has or had, an object with that key, or its job and id. Of several runs with one id, the newest is meant. A run in a
+ * sequence is found only by its key.
+ */
 export type RunRef<Out = Variables, Given = Variables> =
   | RunKey<Out>
   | bigint

@@ -17,7 +17,8 @@ export function timeToWire(time: Date | number | string, name: string): bigint {
     typeof time !== 'string' ||
     (/^\d{4}-\d\d-\d\d(?:T.+(?:Z|[+-]\d\d:\d\d))?$/.test(time) && new Date(time.slice(0, 10)).getUTCDate() === Number(time.slice(8, 10)));
   const ms = isClear && time !== null ? new Date(time).getTime() : Number.NaN;
-  if (Number.isNaN(ms)) throw invalidArgument(`Expected '${name}' to be a time such as '2026-03-01T00:00:00Z', but got '${String(time)}'`);
+  if (Number.isNaN(ms))
+    throw invalidArgument(`Expected '${name}' to be a time such as '2026-03-01T00:00:00Z', with Z or an offset, but got '${String(time)}'`);
   return BigInt(ms);
 }
 

@@ -55,9 +55,7 @@ export class FailedRuns {
     this.paged = new PagedRows(this.table, residency, { dateOf });
     this.expiries = new DueIndex(this.table, dateOf, this.paged.dates);
     this.#byRun = new PagedIndex(this.paged, ({ value }) => [value.processInstanceKey]);
-    this.#byId = new PagedIndex(this.paged, ({ value }) =>
-      value.isOutdated || value.view.businessId === '' ? [] : [nameOf(idOf(value))],
-    );
+    this.#byId = new PagedIndex(this.paged, ({ value }) => (value.isOutdated || value.view.businessId === '' ? [] : [nameOf(idOf(value))]));
     this.#inOrder = new PagedIndex(this.paged, ({ value }) => [
       ...(value.options.edition === 0 ? [WITHOUT_EDITION] : []),
       ...(value.nextKey < 0n ? [NOT_RETRIED] : []),

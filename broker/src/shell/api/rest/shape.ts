@@ -74,7 +74,11 @@ function isDate(value: unknown): boolean {
   return !Number.isNaN(Date.parse(whole)) && new Date(day).getUTCDate() === Number(dayOfMonth);
 }
 /** A date and time in ISO 8601 with an offset, or a date alone, which begins at 00:00 UTC. */
-export const date: Shape<string> = scalar({ type: 'string', format: 'date-time' }, 'a date such as 2026-01-31T12:00:00Z', isDate);
+export const date: Shape<string> = scalar(
+  { type: 'string', format: 'date-time' },
+  'a date such as 2026-01-31T12:00:00Z, with Z or an offset after the time',
+  isDate,
+);
 
 const KEY = /^-?\d{1,19}$/;
 /** A key: decimal digits as text, because JavaScript cannot hold all of them as numbers. */

@@ -2,7 +2,7 @@
 import { type EnqueueJobRequest, type IfExists, ResultState } from '@millrace/proto/v1/jobs';
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { status } from '../../../../core/protocol/status.ts';
-import { NEWER_PARTS } from '../../../gateway/service/enqueue/enqueue-command.ts';
+import { LEVEL_5_PARTS, NEWER_PARTS } from '../../../gateway/service/enqueue/enqueue-command.ts';
 import { enqueueJob, enqueueJobs } from '../../../gateway/service/enqueue/enqueue-jobs.ts';
 import { getResult } from '../../../gateway/service/enqueue/get-result.ts';
 import { receivedRefusal } from '../../../gateway/service/status-details.ts';
@@ -41,6 +41,7 @@ const job = object({
   id: optional(text),
   ...startMembers,
   requestId: optional(text),
+  lastingRequest: optional(flag),
   ifExists: optional(word(IF_EXISTS)),
   debounceMs: number,
   debounceMaxMs: number,
@@ -142,7 +143,7 @@ export function requestOf(body: Partial<Job> & Pick<Job, 'type' | keyof typeof s
     tenantId: body.tenantId ?? '',
     id,
     requestId,
-    requestPart,
+    ...(body.lastingRequest === true ? { lastingRequest: true, requestPart: LEVEL_5_PARTS } : { requestPart }),
     options: { ...options, ...end },
     ...times,
     ...ofRun,

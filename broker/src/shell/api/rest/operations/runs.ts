@@ -114,7 +114,11 @@ function pageOf({ filter: given, keys, errorHashCode, pageToken = '' }: ReturnTy
 
 function runToJson(found: Run | undefined): object {
   if (found === undefined)
-    throw new RequestError(404, 'NOT_FOUND', 'there is no such run: there never was one, or it has ended and was deleted');
+    throw new RequestError(
+      404,
+      'NOT_FOUND',
+      'there is no such run: there never was one, or it has ended and was deleted. A run in a sequence is found only by its key',
+    );
   const { input, result, progress, enqueuedAtMs, startedAtMs, dueAtMs, endedAtMs, changedAtMs, ...others } = found;
   return {
     ...others,

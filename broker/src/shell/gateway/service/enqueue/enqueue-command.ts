@@ -28,8 +28,10 @@ const PARTS_MAX = 100;
 /** Is added to the request part of a job with options of feature level 4, so that an older gateway refuses it. */
 export const NEWER_PARTS = 1_000;
 /** Is added in its place for options of level 5. */
-const LEVEL_5_PARTS = 2_000;
+export const LEVEL_5_PARTS = 2_000;
 const DIGEST_BYTES = 18;
+/** A job reaches its worker in a message of 4 MiB, of which the engine keeps 2% and 8.5 KiB free, besides the headers. */
+const INPUT_BYTES_MAX = 4_000 * 1024;
 /** The end of the year 9999. */
 export const TIME_MS_MAX = 253_402_300_799_999n;
 /** The year 1971 begins here. An earlier time to start or end is a duration, or a time in seconds. */
@@ -107,7 +109,7 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   const enqueued = optionsOf(request, bpmnProcessId);
   const problem = jobOptionsProblem(enqueued) ?? idProblem(request) ?? runProblem(request, context) ?? queueProblem(request.queue);
   if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
-  const variables = requestIdRefusal(request.requestId) ?? checkedVariables(request.variables);
+  const variables = requestIdRefusal(request.requestId) ?? (enqueued.edition === 0 ? checkedVariables : checkedInput)(request.variables);
   if (isProblem(variables)) return variables;
   const tooEarly = request.tags && tagLevelRefusal(request.tags.values, context);
   if (tooEarly !== undefined) return tooEarly;
@@ -117,6 +119,17 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   const value = processInstanceCreation.codec.complete({ bpmnProcessId, variables, tenantId, businessId: id, requestId, enqueued, tags });
   const lasting = request.lastingRequest === true && { ...value, lastingDigest: digestOf(request) };
   return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value: lasting || value };
+}
+
+/** Also refuses an input that no worker could get. Releases accept one, since a worker may fetch only some of its variables. */
+export function checkedInput(text: string): string | Refusal {
+  const input = checkedVariables(text);
+  const bytes = isProblem(input) ? 0 : Buffer.byteLength(input);
+  if (bytes <= INPUT_BYTES_MAX) return input;
+  return refuse(
+    status.INVALID_ARGUMENT,
+    `Expected an input of at most ${INPUT_BYTES_MAX} bytes, so that it can reach a worker, but it has ${bytes}: keep large data outside of it, as a codec does`,
+  );
 }
 
 /** The id and the sequence choose the partition. They count, so that no answer depends on the number of partitions. */
@@ -172,8 +185,10 @@ function runProblem(request: EnqueueJobRequest, { clock }: GatewayContext): stri
   // Zero is a common way to say "now", and the clock of a test may start there.
   if (atMs > 0n && atMs < BOUND_MS_MIN && clock.nowMs() >= BOUND_MS_MIN)
     return `Expected a time in ms since the epoch, but ${atMs} is in 1970: multiply seconds by 1000, and pass a duration as the delay`;
-  if (debounceMaxMs !== undefined && ((debounceMs <= 0n && !isLatestWinning(request)) || debounceMaxMs < debounceMs))
-    return `Expected a debounce of at most its longest wait of ${debounceMaxMs} ms, but it is ${debounceMs > 0n ? `${debounceMs} ms` : 'missing'}`;
+  if (debounceMaxMs !== undefined && debounceMs <= 0n && !isLatestWinning(request))
+    return "Expected a 'debounce' that 'maxDebounce' limits, but there is none: set both, or neither";
+  if (debounceMaxMs !== undefined && debounceMaxMs < debounceMs)
+    return `Expected a 'debounce' of at most its 'maxDebounce' of ${debounceMaxMs} ms, but it is ${debounceMs} ms`;
   if (sequence !== undefined && (sequence === '' || sequence.length > SEQUENCE_LENGTH_MAX))
     return `Expected a sequence of 1 to ${SEQUENCE_LENGTH_MAX} characters, but it has ${sequence.length}`;
   return ifExistsProblem(request) ?? (tags && runTagProblem(tags.values));

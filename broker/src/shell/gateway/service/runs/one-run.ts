@@ -9,11 +9,12 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
+import { checkedInput } from '../enqueue/enqueue-command.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { type Operation, operations } from '../operations.ts';
 import { NO_HISTORY } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
-import { checkedTenant, checkedVariables } from '../request-fields.ts';
+import { checkedTenant } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { FailedRuns, type KeptRun, runOfKept } from './failed-runs.ts';
 import { type Change, keptForRetry, restartEnded, restartKept } from './restart-run.ts';
@@ -28,7 +29,10 @@ const PROGRESS_WAIT_MS = 1_000;
 
 const NOT_OPEN = refuse(status.NOT_FOUND, 'Expected a run that has not ended, but there is none');
 
-const NO_RUN_TO_RETRY = refuse(status.NOT_FOUND, 'Expected a run to retry, but there never was one, or it has ended and was deleted');
+const NO_RUN_TO_RETRY = refuse(
+  status.NOT_FOUND,
+  'Expected a run to retry, but there never was one, or it has ended and was deleted. A run in a sequence is found only by its key',
+);
 
 const OPERATIONS = {
   GET: operations.getRun,
@@ -96,7 +100,7 @@ export async function retryRunWith(
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.RetryRunWithResponse | Refusal> {
-  const [target, input, words] = [targetOf(ref, context), given === undefined ? given : checkedVariables(given), stateWords(ifStates)];
+  const [target, input, words] = [targetOf(ref, context), given === undefined ? given : checkedInput(given), stateWords(ifStates)];
   if (isProblem(target)) return target;
   if (isProblem<Refusal>(input)) return input;
   if (isProblem(words)) return words;

@@ -29,7 +29,7 @@ const TRIES_MAX = 4;
 const NO_REF = RunRef.create();
 const NO_RUN = refuse(
   status.NOT_FOUND,
-  "Expected a run to send the message to, but there is none, or it has ended or is ending: 'orEnqueue' starts one",
+  "Expected a run to send the message to, but there is none, or it has ended or is ending. If it has failed, retry it first, which keeps its unread messages. Otherwise 'orEnqueue' starts one. A run in a sequence is found only by its key",
 );
 const IGNORED = { requestId: '', requestPart: 0, lastingRequest: undefined, ifExists: undefined, debounceMs: 0n, debounceMaxMs: undefined };
 
