@@ -172,6 +172,19 @@ describe('a bulk retry', () => {
     expect(await all(client.runs.list({ job: 'book', state: 'waiting' }))).toMatchObject([{ id: 'due' }]);
   });
 
+  test.each<[string, EnqueueOptions]>([
+    ['failed', {}],
+    ['failed', { id: 'x' }],
+    ['completed', { id: 'x', sequence: 'overlap' }],
+  ])('of a %s run with %j drops no input when calls overlap', async (story, options) => {
+    const job = `overlap-${Object.keys(options).length}`;
+    await play(job, story, options);
+    const [run] = await all(client.runs.list({ job }));
+    const codes = await Promise.all([1, 2].map((n) => codeOf(client.runs.retry(run?.key ?? 0n, { input: { n } }))));
+    expect(codes.toSorted()).toEqual(['FAILED_PRECONDITION', 'OK']);
+    expect(await waiting(job)).toEqual([{ n: codes.indexOf('OK') + 1 }]);
+  });
+
   test('keeps the ids of job types apart, and counts what it skips', async () => {
     await play('one', 'failed failed');
     await play('other', 'failed completed');

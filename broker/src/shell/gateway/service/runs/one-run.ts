@@ -115,8 +115,11 @@ export async function retryRunWith(
   if (unfit !== undefined) return refuse(status.FAILED_PRECONDITION, unfit.problem);
   const key = await restart(old, ended, { fromStep, input }, context, requester);
   if (isProblem(key)) return key;
-  // It has started, so this look must not fail the call.
-  const now = await askEngine('GET', { processInstanceKey: key }, context, requester);
+  // It has started, so these looks must not fail the call. A quick run has ended by now, and only the history has it.
+  const held = await askEngine('GET', { processInstanceKey: key }, context, requester);
+  const mayRead = requester.caller?.grant(operations.getRun).refusal === undefined;
+  const now =
+    mayRead && !isProblem(held) && held.run === undefined ? await getRun({ ref: wire.RunRef.create({ key }) }, context, requester) : held;
   const { type, id, tenantId, tags, sequence, queue } = old;
   const begun = { key, type, id, tenantId, tags, sequence, queue, state: wire.RunState.RUN_STATE_WAITING, attempt: 1, hasIncident: false };
   return { run: (isProblem(now) ? undefined : now.run) ?? begun };

@@ -1,5 +1,6 @@
 /** Starts a run again that has ended. It is enqueued anew, and its old key then leads to the new one. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { EnqueueJobRequest, EnqueueJobResponse } from '@millrace/proto/v1/jobs';
 import { documentEntries } from '../../../../core/protocol/document.ts';
 import { SEQUENCE_LENGTH_MAX } from '../../../../core/protocol/gen/text-bounds.ts';
@@ -16,6 +17,7 @@ import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
 import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
+import { isRepeat } from '../commands/request-id.ts';
 import { enqueueCommand, jobOptionsToWire, responseOf, textOf } from '../enqueue/enqueue-command.ts';
 import { byKey, submitJob } from '../enqueue/forward-job.ts';
 import { ensureJobDefinition, lacksJobDefinition } from '../enqueue/job-definitions.ts';
@@ -60,7 +62,11 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
     } as const;
     return { ...command, value: { ...command.value, enqueued, journal: entries, checkpoint, jobId } };
   },
-  respond: (record, partition) => responseOf(record, partition, []),
+  respond(record, partition) {
+    const response = responseOf(record, partition, []);
+    // `repeated`: an earlier call has started the run.
+    return isProblem(response) ? response : { ...response, repeated: record.key < 0 || isRepeat(record) };
+  },
 };
 
 export const restartByKey = byKey(restartRun, operations.restartByKey);
@@ -78,8 +84,8 @@ interface Source extends Pick<RunToRestart, 'journal' | 'checkpoint' | 'jobId'> 
   readonly options: JobOptions;
 }
 
-/** Resolves with the new key. Calls for one run share a request id, so they start one run even if they overlap or are cut short. */
-async function start(source: Source, change: Change, context: ServiceContext, requester: Requester): Promise<bigint | Refusal> {
+/** Calls for one run share a request id, so they start one run even if they overlap or are cut short. */
+async function start(source: Source, change: Change, context: ServiceContext, requester: Requester): Promise<EnqueueJobResponse | Refusal> {
   const { key, run, options, journal, checkpoint, jobId } = source;
   const { type, tenantId } = run;
   const { id, sequence } = namesOfRetry(run.businessId, run.input);
@@ -98,15 +104,38 @@ async function start(source: Source, change: Change, context: ServiceContext, re
   };
   const send = (): Promise<EnqueueJobResponse | Refusal> =>
     submitJob([restartRun, restartByKey], { job, journal, checkpoint, jobId }, job, context, requester);
-  let started = await send();
-  if (lacksJobDefinition(started)) started = (await ensureJobDefinition(context, type, tenantId)) ?? (await send());
-  return isProblem(started) ? started : started.processInstanceKey;
+  const started = await send();
+  return lacksJobDefinition(started) ? ((await ensureJobDefinition(context, type, tenantId)) ?? (await send())) : started;
 }
 
-async function link({ key, run }: Source, otherKey: bigint, context: ServiceContext, requester: Requester): Promise<bigint | Refusal> {
-  const { type, tenantId } = run;
-  const linked = await askEngine('LINK', { processInstanceKey: BigInt(key), type, tenantId, otherKey }, context, requester);
-  return isProblem(linked) ? linked : otherKey;
+/** Leads the old key to the run that was started, and resolves with the new key. */
+async function link(
+  { key, run: { type, tenantId } }: Source,
+  started: EnqueueJobResponse,
+  change: Change,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<bigint | Refusal> {
+  const keys = { processInstanceKey: BigInt(key), otherKey: started.processInstanceKey };
+  const linked = await askEngine('LINK', { ...keys, type, tenantId }, context, requester);
+  return isProblem(linked) ? linked : await unlessOvertaken(started, change, context, requester);
+}
+
+/** Resolves with the new key, unless an earlier call has started the run and it cannot be seen to have the input of this one. */
+async function unlessOvertaken(
+  { processInstanceKey, repeated }: EnqueueJobResponse,
+  { input }: Change,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<bigint | Refusal> {
+  if (!repeated || input === undefined) return processInstanceKey;
+  const now = await askEngine('GET', { processInstanceKey }, context, requester);
+  const found = isProblem(now) ? undefined : now.run?.input;
+  if (found !== undefined && isDeepStrictEqual(documentEntries(found), documentEntries(input))) return processInstanceKey;
+  return refuse(
+    status.FAILED_PRECONDITION,
+    `Expected to retry a run with a new input, but another call has just retried it, and the input of that one counts: see run ${processInstanceKey}`,
+  );
 }
 
 /** Resolves with the failed run, as far as a retry needs it. Undefined: the state does not keep it, or it was retried. */
@@ -131,9 +160,9 @@ export async function restartKept(kept: KeptRun, change: Change, context: Servic
   const later = hasNewMail ? await keptForRetry(kept.key, context, requester) : undefined;
   const source = isProblem<Refusal>(later) ? later : later === undefined ? first : sourceInState(later, change);
   if (isProblem(source)) return await unsealed(source);
-  const key = await start(source, change, context, requester);
-  if (!isProblem(key)) return await link(source, key, context, requester);
-  return key.isUnwritten === true || !IN_DOUBT.has(key.code) ? await unsealed(key) : key;
+  const started = await start(source, change, context, requester);
+  if (!isProblem(started)) return await link(source, started, change, context, requester);
+  return started.isUnwritten === true || !IN_DOUBT.has(started.code) ? await unsealed(started) : started;
 }
 
 /** Resolves with the new key. The state is preferred: only that has the later messages, and the history changes some texts. */
@@ -148,8 +177,8 @@ export async function restartEnded(
   if (kept !== undefined) return isProblem<Refusal>(kept) ? kept : await restartKept(kept, change, context, requester);
   const source = await sourceInHistory(run, change, history);
   if (isProblem(source)) return source;
-  const key = await start(source, change, context, requester);
-  return isProblem(key) ? key : await link(source, key, context, requester);
+  const started = await start(source, change, context, requester);
+  return isProblem(started) ? started : await link(source, started, change, context, requester);
 }
 
 function sourceInState(kept: KeptRun, { fromStep }: Change): Source | Refusal {
