@@ -163,13 +163,13 @@ describe('a bulk retry', () => {
   });
 
   test('keeps the ids within a sequence apart, and knows of a deleted successor', async () => {
-    await play('book', 'failed completed', { id: 'paid', sequence: 'account' });
-    await play('book', 'failed', { id: 'due', sequence: 'account' });
-    await play('book', 'completed', { id: 'DUE', sequence: 'account' });
-    await play('book', 'completed', { id: 'due-2', sequence: 'account' });
-    await client.runs.delete((await client.enqueue('book', {}, { id: 'paid', sequence: 'account' })).key);
-    expect(await client.runs.retryAll({ job: 'book' })).toEqual({ count: 1, skipped: 1 });
-    expect(await all(client.runs.list({ job: 'book', state: 'waiting' }))).toMatchObject([{ id: 'due' }]);
+    await play('ledger', 'failed completed', { id: 'paid', sequence: 'account' });
+    await play('ledger', 'failed', { id: 'due', sequence: 'account' });
+    await play('ledger', 'completed', { id: 'DUE', sequence: 'account' });
+    await play('ledger', 'completed', { id: 'due-2', sequence: 'account' });
+    await client.runs.delete((await client.enqueue('ledger', {}, { id: 'paid', sequence: 'account' })).key);
+    expect(await client.runs.retryAll({ job: 'ledger' })).toEqual({ count: 1, skipped: 1 });
+    expect(await all(client.runs.list({ job: 'ledger', state: 'waiting' }))).toMatchObject([{ id: 'due' }]);
   });
 
   test.each<[string, EnqueueOptions]>([
