@@ -254,7 +254,7 @@ describe('lost leases', () => {
   test('do not keep a job on its last chance waiting for one that is given back again and again', () => {
     const cluster = new Attempts();
     const other = cluster.create();
-    const take = (): Job[] => cluster.activate('work', { lostLeasesMax: 2, worker: 'only' });
+    const take = (): readonly Job[] => cluster.activate('work', { lostLeasesMax: 2, worker: 'only' });
     expect(take()).toHaveLength(2);
     cluster.pass(11);
     let held = cluster.attempt(2);
