@@ -37,10 +37,14 @@ export function admit(p: Processing, value: Creation): Admission {
   if (ifExists === 'KEEP') return keep(p, value, runKey, running);
   if (ifExists === 'FAIL' || (ifExists === 'RESTART' && running !== undefined))
     return rejection('ALREADY_EXISTS', `Expected the id '${value.businessId}' to be free, but run ${runKey} has it`);
-  const isOver = hasStayed(p, runKey) || (debounceMs > 0 && holder?.isOver === true);
-  const isKnown = running !== undefined || (!isInSequence(value) && isOver);
+  const isKnown = running !== undefined || hasEnded(p, value, holder, runKey);
   if (!isKnown || (isAway(p, value) && !joinsAway(p, value))) return heldElsewhere(value);
   return isInSequence(value) ? 'blocked' : succeed(p, value);
+}
+
+/** Whether the run that holds an id has certainly ended, given that this partition has no open one. */
+function hasEnded(p: Processing, value: Creation, holder: Hold | undefined, runKey: bigint): boolean {
+  return !isInSequence(value) && (hasStayed(p, runKey) || (value.enqueued.debounceMs > 0 && holder?.isOver === true));
 }
 
 /** Where the hold has left, a run that shares it counts before a debounced one that does not. */

@@ -31,8 +31,8 @@ import type { CarriedRouting, NameWith } from '../../gateway/service/operations.
 import { deleteRun, deleteRuns } from '../../gateway/service/runs/delete-runs.ts';
 import { failedRunsAt } from '../../gateway/service/runs/failed-runs.ts';
 import { cancelRuns, countRuns, listRuns, retryRuns } from '../../gateway/service/runs/many-runs.ts';
-import { cancelRun, getRun, getRunJournal, retryRun, retryRunWith } from '../../gateway/service/runs/one-run.ts';
 import { leavingAt } from '../../gateway/service/runs/moving-runs.ts';
+import { cancelRun, getRun, getRunJournal, retryRun, retryRunWith } from '../../gateway/service/runs/one-run.ts';
 import { restartByKey, restartRun } from '../../gateway/service/runs/restart-run.ts';
 import { journalByKey, runById, runByKey } from '../../gateway/service/runs/run-commands.ts';
 import { sendById, sendByKey, sendToRun } from '../../gateway/service/runs/send-to-run.ts';
