@@ -263,6 +263,19 @@ test('a cluster below feature level 4 refuses the commands and options of runs, 
   expect(fleet.keysIn('jobs')).toEqual([]);
 });
 
+test('runs that a debounce lets overlap stay on their partition, so that a call by id reaches all', () => {
+  const fleet = new UpgradingFleet([1], []);
+  fleet.submit(0, 'PARTITION', 'RAISE_LEVEL', { ...fleet.engine(0).state.partition.configuration, level: 5 });
+  for (const debounceMs of [0, HOUR_MS])
+    fleet.submit(0, 'PROCESS_INSTANCE_CREATION', 'ENQUEUE', creation({ debounceMs, delayMs: debounceMs }, { businessId: 'a' }));
+  fleet.submit(0, 'PARTITION_ADDITION', 'ADD', { partitionCount: 3 });
+  fleet.pass(30);
+  const obstacles = () => fleet.keysIn('creations').map((key) => fleet.move(key, { clusterId: 0 })?.obstacle);
+  expect(obstacles()).toEqual(['BUSY', 'BUSY']);
+  fleet.to(fleet.keysIn('jobs')[0] ?? -1n, 'JOB', 'COMPLETE');
+  expect(obstacles()).toEqual(['NONE']);
+});
+
 test('runs that wait for each other stay on their partition, and the last one moves', () => {
   const fleet = new UpgradingFleet([1], []);
   const members = { businessId: 'millrace:sequence:a' };

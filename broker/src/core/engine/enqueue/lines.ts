@@ -84,3 +84,9 @@ export function isInLine(p: Processing, key: number): boolean {
   if (waitsForTurn(run)) return true;
   return isInSequence(creation) ? p.state.creations.hasSeveralInSequence(creation) : openRunsWith(p, creation).some(waitsForTurn);
 }
+
+/** Whether another run with the same id is open, as after a debounce. A call by id reaches only those of one partition. */
+export function overlaps(p: Processing, key: number): boolean {
+  const creation = p.state.partition.level < LINES_LEVEL ? undefined : ownCreation(p, key);
+  return creation !== undefined && creation.businessId !== '' && !isInSequence(creation) && lineOfId(p, creation).length > 1;
+}

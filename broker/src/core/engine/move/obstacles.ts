@@ -5,7 +5,7 @@ import { clusterOfKey, wireKey } from '../../protocol/key.ts';
 import { QUEUE_PREFIX } from '../../protocol/run-queue.ts';
 import type { InstanceRows } from '../../protocol/values/instance-rows.ts';
 import { scheduleText } from '../../protocol/values/schedule.ts';
-import { isInLine } from '../enqueue/lines.ts';
+import { isInLine, overlaps } from '../enqueue/lines.ts';
 import { clusterIdOf, refuseCreate } from '../fleet/membership.ts';
 import { hasEndedPairing } from '../lifecycle/pairing.ts';
 import { decides } from '../lifecycle/routing.ts';
@@ -54,6 +54,7 @@ export function sourceObstacle(p: Processing, move: Move): Obstacle | undefined 
   if (banned !== undefined)
     return obstacle('BANNED', `instance ${wireKey(p.config.partition, banned)} is banned after an error of the engine: cancel it`);
   if (move.instanceKeys.some((key) => isInLine(p, key))) return busy('it waits for another run of its sequence or id, or one waits for it');
+  if (move.instanceKeys.some((key) => overlaps(p, key))) return busy('another run with its id is open');
   const signal = move.allowsSignals ? undefined : move.rows.signals[0]?.value.signalName;
   if (signal === undefined) return undefined;
   return obstacle(
