@@ -54,7 +54,9 @@ export class WalkWorker {
 
   /** Throws {@link LostLease} if the broker rightly offers a run again that this worker has. `earlier`: those before the last step. */
   async endIfTakenBack(earlier: readonly ModelRun[]): Promise<void> {
-    const leased = [...earlier.filter(({ state }) => state === 'canceled'), ...this.#model.runs.filter(({ state }) => state === 'running')];
+    // A job that is offered again does not park: its next worker does that.
+    const ended = earlier.filter(({ state }) => state === 'canceled' || state === 'sleeping');
+    const leased = [...ended, ...this.#model.runs.filter(({ state }) => state === 'running')];
     for (const run of leased) {
       const found = await this.#walk.get(run.key);
       if (found !== undefined && stateOf(found) === 'waiting') this.#endIfExempt(run);
