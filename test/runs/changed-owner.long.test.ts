@@ -124,6 +124,10 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   await workOff(client, 'ended', 1);
   const paid = await client.enqueue('paid', {}, { id, keepId: '300d' });
   await workOff(client, 'paid', 1);
+  for (const job of ['indexed', 'reminded']) {
+    await client.enqueue(job, {}, { id, keepId: '300d' });
+    await workOff(client, job, 1);
+  }
   await client.enqueue('failed', {}, { id, onExhausted: 'fail' });
   const failed = await next(client, 'failed');
   await client.failJob({ jobKey: failed.key, leaseToken: failed.leaseToken, retries: 0 });
@@ -172,6 +176,15 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   await client.enqueue('paid', { n: 2 }, { id, debounce: 1 });
   expect(await workOff(client, 'paid', 1)).toEqual([2]);
   expect(await client.enqueue('paid', {}, { id })).toMatchObject({ key: paid.key, repeated: true });
+  const indexed = await client.enqueue('indexed', { n: 2 }, { id, debounce: 1, ifExists: 'after' });
+  expect(await workOff(client, 'indexed', 1)).toEqual([2]);
+  expect(await client.enqueue('indexed', {}, { id })).toMatchObject({ key: indexed.key, repeated: true });
+
+  // The earlier run that keeps the id does not hide a debounced one that has failed.
+  const reminded = await client.enqueue('reminded', {}, { id, debounce: 1, onExhausted: 'fail' });
+  const reminder = await next(client, 'reminded');
+  await client.failJob({ jobKey: reminder.key, leaseToken: reminder.leaseToken, retries: 0 });
+  expect(await connect({ edition: 2027 }).runs.send({ job: 'reminded', id }, 'add', {})).toMatchObject({ key: reminded.key });
 
   await client.enqueue('canceled', { n: 2 }, { id, ifExists: 'after' });
   await client.runs.cancel({ job: 'canceled', id });

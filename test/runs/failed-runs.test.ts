@@ -142,6 +142,16 @@ describe.each(['plain', 'restarted'] as const)('%s', (mode) => {
     expect([6, 7, 8, 9].map((n) => send(n, large))).toEqual(['', '', '', expect.stringContaining('it is full: retry or delete it')]);
   });
 
+  test('a debounced run that has failed takes messages while an earlier run keeps its id', () => {
+    const engines = new RunEngines(mode, { keepIdMs: 3_600_000 }, 'a');
+    engines.end(engines.attempt(), 'COMPLETE');
+    const key = engines.enqueue({ ...FAILS, debounceMs: 1, delayMs: 1 }, 'a');
+    engines.pass(1);
+    failAll(engines);
+    const sent = engines.give('RUN', 'SEND', -1, { ...WORK, businessId: 'a', messageName: 'a', variables: '{}', reachesFailed: true });
+    expect(sent).toMatchObject({ intent: 'SENT', key });
+  });
+
   test('a retry takes back only its own seal', () => {
     const engines = new RunEngines(mode, FAILS, 'a');
     const isSealedAfter = (intent: 'SEAL' | 'UNSEAL', requestId: string): boolean => {

@@ -117,7 +117,7 @@ function free(p: Processing, asked: Asked): Rejection | undefined {
   // A run may have moved here since the gateway has looked for it.
   if (refused === undefined && !isShared(p, line)) {
     if (!asked.keepsId) freeId(p, line);
-    else if (holder !== undefined) markOver(p, holder, asked.otherKey);
+    else if (holder !== undefined) markOver(p, holder, asked.otherKey, asked.claim === 'IF_HELD');
   }
   p.answer(p.compose('RUN', 'ANSWERED', -1, {}));
   return undefined;

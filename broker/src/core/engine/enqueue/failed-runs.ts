@@ -1,6 +1,6 @@
 /** Keeps a run that ends as failed in the state, and processes the commands of FAILED_RUN. See the README. */
 import { jobTypeOfProcess } from '../../protocol/job-definition.ts';
-import { wireKey } from '../../protocol/key.ts';
+import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import { sharesTexts } from '../../protocol/text-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -14,7 +14,9 @@ import type { EngineConfig, Processing, Processors } from '../processing.ts';
 import type { BusinessId } from '../state/creations.ts';
 import type { FailedRunRow, JobType } from '../state/failed-runs.ts';
 import { REQUEST_KEPT_MS } from '../state/requests.ts';
+import { creationWith, holderOf } from './held-ids.ts';
 import { openRun, viewOfRun } from './open-run.ts';
+import { hasStayed } from './referrals.ts';
 
 /** What the failed runs of one partition may weigh. Past it, the oldest without an edition are left to the history. */
 const FAILED_RUNS_BYTES_MAX = 256 * 1024 * 1024;
@@ -161,12 +163,18 @@ export function mayHaveRunsElsewhere(p: Processing, businessId: string): boolean
   return !decides(p, businessId) || (sharedList(p)?.clusters.filter(sharesTexts).length ?? 0) > 1;
 }
 
+/** Whether the holder of a failed run's id may be a later run, or an open one elsewhere. A debounce leaves the id with an earlier run. */
+export function mayBeHeldByAnother(p: Processing, run: FailedRun): boolean {
+  const holder = holderOf(p, creationWith({ ...run, businessId: run.view.businessId }));
+  return holder !== undefined && !(hasStayed(p, holder.latestKey) && counterOfKey(holder.latestKey) < run.processInstanceKey);
+}
+
 function oneRun(p: Processing, asked: Asked): readonly FailedRun[] {
   const run = namedFailedRun(p, asked.processInstanceKey, { ...asked, businessId: asked.view.businessId });
   if (run === undefined) return [];
   const { businessId } = run.view;
   const isOutdated = run.isOutdated || hasOpenSuccessor(p, { ...run, businessId }, run.view, run.processInstanceKey);
-  return [{ ...run, isOutdated, isAway: businessId !== '' && mayHaveRunsElsewhere(p, businessId) }];
+  return [{ ...run, isOutdated, isAway: businessId !== '' && (mayHaveRunsElsewhere(p, businessId) || mayBeHeldByAnother(p, run)) }];
 }
 
 function pageOf(

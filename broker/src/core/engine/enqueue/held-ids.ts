@@ -12,7 +12,7 @@ import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import { type BusinessId, isInSequence } from '../state/creations.ts';
 import { notesRequest, REQUEST_KEPT_MS } from '../state/requests.ts';
-import { changeHold, sendToHold, sendToOwner, writeHold } from './holds.ts';
+import { changeHold, moveHold, sendToHold, sendToOwner, writeHold } from './holds.ts';
 import { isUndoing, openRun } from './open-run.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
@@ -103,9 +103,15 @@ export function freeId(p: Processing, creation: Creation): void {
   sendToHold(p, holdOf(creation, 0));
 }
 
-/** Notes that the runs of a hold have ended, unless one later than `latestKey` has joined them. The id stays taken. */
-export function markOver(p: Processing, holder: Hold, latestKey: bigint): void {
-  if (holder.latestKey === latestKey) writeHold(p, 'HELD', p.state.runIds.keyOf(holder), { ...holder, isOver: true });
+/**
+ * Notes that the runs of a hold have ended, unless one later than `latestKey` has joined them. The id stays taken.
+ * A former owner begins no runs, so it hands the hold to the present one.
+ */
+export function markOver(p: Processing, holder: Hold, latestKey: bigint, isFormerOwner: boolean): void {
+  if (holder.latestKey !== latestKey) return;
+  const key = p.state.runIds.keyOf(holder);
+  if (isFormerOwner) moveHold(p, key, holder);
+  else writeHold(p, 'HELD', key, { ...holder, isOver: true });
 }
 
 function keepOwnRequest(p: Processing, creation: Creation): void {

@@ -67,7 +67,7 @@ function isHeldAlready(p: Processing, sent: Hold): boolean {
   return isHeldAlready(p, sent);
 }
 
-/** Sends a hold away from a draining cluster. */
+/** Sends a hold away from a cluster that drains, or no longer owns its text. */
 export function moveHold(p: Processing, key: number, hold: Hold): void {
   // One that is leaving without a delivery has come from another partition, which gets the acknowledgement.
   if (hold.isLeaving ? p.state.fleetDeliveries.pending.total === 0 : hold.deadline <= p.nowMs) writeHold(p, 'RELEASED', key, hold);

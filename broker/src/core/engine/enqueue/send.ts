@@ -14,7 +14,7 @@ import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { start, startHere } from './enqueue.ts';
-import { mayHaveRunsElsewhere, namedFailedRun, refuseWhileFull, stayWithinLimit } from './failed-runs.ts';
+import { mayBeHeldByAnother, mayHaveRunsElsewhere, namedFailedRun, refuseWhileFull, stayWithinLimit } from './failed-runs.ts';
 import { creationWith, holderOf } from './held-ids.ts';
 import { frozenOfLine, isAway, joinsAway, lineOfId } from './lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
@@ -86,7 +86,7 @@ export function failedRecipient(p: Processing, asked: Asked, key: number): Faile
   // A later run of the id may be on another partition, unless the gateway has looked there and names this one.
   // Without a proxy, which makes a claim, nobody looks into other clusters.
   const knowsAll = asked.claim === 'NONE' ? decides(p, asked.businessId) : !mayHaveRunsElsewhere(p, asked.businessId);
-  const isLatest = key < 0 ? knowsAll && holderOf(p, creationWith(asked)) === undefined : key === run.processInstanceKey;
+  const isLatest = key < 0 ? knowsAll && !mayBeHeldByAnother(p, run) : key === run.processInstanceKey;
   return isLatest && recipientAmong(p, openRunsWith(p, asked)) === undefined ? run : undefined;
 }
 

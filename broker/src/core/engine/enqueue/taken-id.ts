@@ -73,7 +73,8 @@ function keep(p: Processing, value: Creation, runKey: bigint, running: number | 
 function isOutOfReach(p: Processing, value: Creation, holder: Hold | undefined): boolean {
   if (p.state.partition.level < LINES_LEVEL) return false;
   if (p.state.creations.runningWith(value).length > 0) return isAway(p, value) && frozenOfLine(p, value) !== undefined;
-  return holder !== undefined && !holder.isOver && !hasStayed(p, holder.latestKey);
+  // A former owner first hands a kept id over, so that the new run finds it.
+  return holder !== undefined && (value.claim === 'IF_HELD' || !(holder.isOver || hasStayed(p, holder.latestKey)));
 }
 
 export function heldElsewhere({ businessId }: Creation): Rejection {

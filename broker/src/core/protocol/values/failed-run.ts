@@ -27,7 +27,7 @@ const runFields = {
   isSuperseded: flag(),
   /** Such a run has completed or failed; in an answer about one run, it may also be open. A canceled one does not count. */
   isOutdated: flag(),
-  /** Only in an answer about one run: its id may have had another owner, so the two flags above do not know of all later runs. */
+  /** Only in an answer about one run: its id may have had another owner, or is held, so the two flags above do not know of all later runs. */
   isAway: flag(),
   /** Only in a page: the cursor that begins with it. */
   place: int(),

@@ -4,6 +4,7 @@ import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { ForwardedJob, RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
+import { sleep } from '../../../platform/timers.ts';
 import type { CommandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import type { ServiceContext } from '../gateway-context.ts';
@@ -16,6 +17,8 @@ import { lacksJobDefinition } from './job-definitions.ts';
 
 /** Each round but the last has met runs that had just ended. */
 const ROUNDS_MAX = 4;
+/** For each round so far, a kept id gets so long to reach its new owner. Milliseconds. */
+const HANDOVER_PAUSE_MS = 200;
 
 type Result = EnqueueJobResponse | Refusal;
 type Start<Request> = CommandRpc<Request, EnqueueJobResponse>;
@@ -81,6 +84,7 @@ export async function submitJob<Request>(
       ? await askEngine('FREE', { ...line, otherKey, keepsId }, context, requester)
       : await clearHolder(result, job, context, requester);
     if (isProblem<Refusal>(cleared)) return cleared;
+    if (keepsId && round > 0) await sleep(context.timers, round * HANDOVER_PAUSE_MS);
   }
 }
 

@@ -1,5 +1,6 @@
 /** Finds the runs that a bulk retry must skip, because it would repeat finished work or bring back an old input. */
 import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
+import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter } from '../../../downstream/read-model/questions.ts';
@@ -122,16 +123,27 @@ export async function isSuperseded(
   if (kept.isOutdated || !(kept.isAway || kept.isSuperseded)) return kept.isOutdated;
   const held = await askEngine('GET', { type, id, tenantId }, context, requester);
   if (isProblem(held)) return held;
-  if ((held.run ?? held.holderKey) !== undefined) return true;
+  if (held.run !== undefined) return true;
+  const history = hasHistory(context) ? new RunHistory(context, operation, requester) : undefined;
+  const isFree = held.holderKey === undefined || (await beganBefore(held.holderKey, kept, history));
+  if (isFree !== true) return isProblem(isFree) ? isFree : true;
   const failed = await new FailedRuns(context, operation, requester).find({ type, id, tenantId });
   if (isProblem<Refusal>(failed)) return failed;
   if (failed !== undefined && failed.view.enqueuedAt > enqueuedAt) return true;
-  if (!hasHistory(context)) return false;
+  if (history === undefined) return false;
   // After a move, the history has the run itself with a later start.
   const isLater = { startDate: { $gt: new Date(enqueuedAt).toISOString() }, processInstanceKey: { $neq: kept.key } };
   const filter = { type, tenantId, businessId, ...ROOTS, ...successors, ...isLater };
-  const later = await new RunHistory(context, operation, requester).search({ filter, page: { limit: 1 } });
+  const later = await history.search({ filter, page: { limit: 1 } });
   return isProblem<Refusal>(later) ? later : later.items.length > 0;
+}
+
+/** Whether the run `key` is known to be older than a failed one. It can keep their id, because a debounce does not take that. */
+async function beganBefore(key: bigint, kept: KeptRun, history: RunHistory | undefined): Promise<boolean | Refusal> {
+  if (partitionOfKey(key) === partitionOfKey(BigInt(kept.key))) return key < BigInt(kept.key);
+  const filter = { processInstanceKey: String(key), startDate: { $lt: new Date(kept.view.enqueuedAt).toISOString() } };
+  const earlier = await history?.search({ filter, page: { limit: 1 } });
+  return isProblem<Refusal>(earlier) ? earlier : earlier?.items.length === 1;
 }
 
 /** Each question leaves out the ids that are answered, so an id with very many runs fills only one page. */
