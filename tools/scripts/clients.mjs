@@ -35,14 +35,16 @@ if (unknown.length > 0) {
   process.exit(2);
 }
 const languages = wanted.length > 0 ? wanted : all;
-const tasks = { test, lint, api: values.accept ? acceptApi : compareApi, generate: values.check ? findOutdated : generate };
+const tasks = { test, lint, servers, api: values.accept ? acceptApi : compareApi, generate: values.check ? findOutdated : generate };
 const minutesMax = values['minutes-max'] === undefined ? undefined : Number(values['minutes-max']);
 const parallel = Number(values.parallel);
 if (!Object.hasOwn(tasks, task) || !(minutesMax === undefined || minutesMax > 0) || !(parallel >= 1)) {
-  console.error('Expected the task test, lint, api or generate, a number above 0 for --minutes-max, and one from 1 for --parallel');
+  console.error(
+    'Expected the task test, lint, servers, api or generate, a number above 0 for --minutes-max, and one from 1 for --parallel',
+  );
   process.exit(2);
 }
-await setUp({ compile: task === 'test' });
+await setUp({ compile: task === 'test' || task === 'servers' });
 const isStrict = values.strict === true || process.env.CI === 'true';
 const checks = new ClientChecks({ isStrict, isFull: values.full, limitMs: minutesMax === undefined ? undefined : minutesMax * 60_000 });
 const acceptedFile = join(root, 'clients', 'accepted-api.txt');
@@ -113,6 +115,11 @@ async function test() {
   ]);
   console.log(`${(code === 0 ? 'ok' : 'FAILED').padEnd(9)} codec    pairs        ${inWords(durationMs)}: ${output.trimEnd()}`);
   return code === 0 ? faults : [...faults, 'codec'];
+}
+
+/** Tries the Python clients under real web servers. */
+async function servers() {
+  return (await checks.run('python', ['servers.sh'])) === 'FAILED' ? ['python'] : [];
 }
 
 /** Compares the public API of each language with that of the accepted commit. */

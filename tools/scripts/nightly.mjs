@@ -25,6 +25,7 @@ const parts = {
   steps: ['test:steps', '--', '--seeds', '200', '--from', 'new'],
   'step-bugs': ['test:steps', '--', '--planted'],
   outbox: ['try-outbox'],
+  'python-servers': ['try-python-servers', '--', '--strict'],
   ruby: ['try-ruby'],
   releases: ['test:releases'],
   packages: ['try-release'],

@@ -1,6 +1,7 @@
 /** Writes `millrace.api`: a method with keyword arguments for each call, frozen dataclasses, and enums as literal strings. */
 import type { Call, Doc, Emitter, Enum, Field, Message, Model } from '../model.ts';
 import { GENERATED, snake } from '../text.ts';
+import { blockingFiles } from './python/blocking.ts';
 import { attribute, docstring, identifier, indented, itemType, parameter } from './python/fields.ts';
 import { callConstantOf, callTable, enumTable, messageTable, resultOf, wireImports } from './python/tables.ts';
 
@@ -41,7 +42,8 @@ export const emitter: Emitter = {
       [API_HEAD, ...indented(model.calls.flatMap((call) => [...method(call), ...iterator(call)]))],
       [...model.enums.flatMap(enumTable), ...classes.flatMap(messageTable), ...model.calls.flatMap(callTable)],
     ];
-    return [{ path: 'src/millrace/api.py', content: `${blocks.map((lines) => lines.join('\n')).join('\n\n\n')}\n` }];
+    const content = `${blocks.map((lines) => lines.join('\n')).join('\n\n\n')}\n`;
+    return [{ path: 'src/millrace/api.py', content }, ...blockingFiles(content)];
   },
 };
 

@@ -29,6 +29,7 @@ from millrace.runs import RunId, Runs, SentMessage
 from millrace.schedules import Backfill, Schedule, ScheduleList, ScheduleRun, Schedules, StartTimer
 from millrace.settings import TLS, basic
 from millrace.steps import CallOptions, Message, RunningStep, SyncSteps
+from millrace.sync_client import SyncClient
 from millrace.worker import CallNext, Interceptor, LeftJob, Result, Worker
 
 __all__ = [
@@ -76,6 +77,7 @@ __all__ = [
     "SentMessage",
     "StartTimer",
     "StepFailedError",
+    "SyncClient",
     "SyncSteps",
     "Topology",
     "TypeMetrics",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import random
 import sys
 import time
@@ -18,7 +19,7 @@ from millrace.errors import MillraceError, from_rpc, invalid_argument
 from millrace.settings import TLS
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Awaitable, Callable, Sequence
     from types import ModuleType
 
     from google.protobuf.message import Message
@@ -27,8 +28,10 @@ if TYPE_CHECKING:
 
 Q = TypeVar("Q", bound="Message")
 A = TypeVar("A", bound="Message")
+Metadata = tuple[tuple[str, str], ...]
 
-_CONNECT_TIMEOUT = 3.0
+USER_AGENT = f"millrace-python/{VERSION}"
+CONNECT_TIMEOUT = 3.0
 """How long a connection may take, in seconds. Then the next gateway is tried."""
 _RECONNECT_TIMEOUT = 1.0
 """The same for a gateway that could not be reached a moment ago."""
@@ -44,7 +47,7 @@ _LONG_CALLS_MAX = 100
 """Calls that stay open on one connection. Proxies allow 100 or 128."""
 _CLOSE_MAX = 1.0
 """Longest wait for another event loop to close its channels, beyond the grace, in seconds."""
-_MESSAGE_BYTES_MAX = 16 * 1024 * 1024
+MESSAGE_BYTES_MAX = 16 * 1024 * 1024
 
 
 class Method(Generic[Q, A]):
@@ -99,8 +102,7 @@ class _Channels:
         except grpc.aio.AioRpcError as error:
             if error.code() is grpc.StatusCode.UNAVAILABLE:
                 cause = error.details() or cause
-        reason = f"Expected to reach a gateway at {', '.join(self._targets)}, but {cause}"
-        return MillraceError("UNAVAILABLE", reason, retryable=True, not_written=True)
+        return unreachable(self._targets, cause)
 
 
 class PinnedGateway:
@@ -150,7 +152,15 @@ class Connection:
         """Whether a call is under way."""
         return any(own.calls > 0 for own in list(self._by_loop.values()))
 
-    async def call(
+    async def call(self, method: Method[Q, A], request: Q, **options: Any) -> A:
+        """Send a command from any event loop, with the options of `_repeat`."""
+        process.check_usable()
+        is_foreign = self._by_loop and asyncio.get_running_loop() not in self._by_loop
+        if is_foreign and not process.is_in_shared_loop():
+            return await in_loop(process.shared_loop(), self.call(method, request, **options))
+        return await self._repeat(method, request, **options)
+
+    async def _repeat(
         self,
         method: Method[Q, A],
         request: Q,
@@ -167,14 +177,6 @@ class Connection:
         answers; both in seconds. `failed` gets the error of each attempt, and may change the
         request. Raise MillraceError only.
         """
-        process.check_usable()
-        is_foreign = self._by_loop and asyncio.get_running_loop() not in self._by_loop
-        if is_foreign and not process.is_in_shared_loop():
-            options: dict[str, Any] = {"deadline": deadline, "wait": wait, "failed": failed}
-            call = self.call(
-                method, request, is_idempotent=is_idempotent, is_repeated=is_repeated, **options
-            )
-            return await in_loop(process.shared_loop(), call)
         limit = (self.settings.deadline if deadline is None else deadline) + wait
         started_at = time.monotonic()
         attempts = sent = 0
@@ -203,7 +205,10 @@ class Connection:
                 maybe_written |= error.code != "RESOURCE_EXHAUSTED" and not error.not_written
                 longest = _UNSENT_BACKOFF_MAX if error.not_written else _BACKOFF_MAX
             bound = min(longest, _BACKOFF_MIN * 2 ** min(attempts - 1, 10))
-            await asyncio.sleep(min(left, pause + random.random() * bound))
+            await self._pause(min(left, pause + random.random() * bound))
+
+    async def _pause(self, duration: float) -> None:
+        await asyncio.sleep(duration)
 
     async def open(
         self,
@@ -211,7 +216,7 @@ class Connection:
         request: Q | None = None,
         *,
         deadline: float | None = None,
-        headers: tuple[tuple[str, str], ...] = (),
+        headers: Metadata = (),
         pinned: PinnedGateway | None = None,
     ) -> Any:
         """Open a stream; without a request, one in both directions. Raise MillraceError."""
@@ -252,6 +257,10 @@ class Connection:
         authorization = self.settings.authorization
         if error.code == "UNAUTHENTICATED" and isinstance(authorization, OAuth):
             authorization.invalidate()
+
+    def reopen(self) -> None:
+        """Take calls again after `close`."""
+        self._is_closed = False
 
     async def close(self, grace: float) -> None:
         """Close all channels. Commands have `grace` seconds to end."""
@@ -313,33 +322,33 @@ class Connection:
         try:
             metadata = await self._metadata(limit)
             channel = await channels.ready(until - time.monotonic())
-            try:
-                return await _send(channel, method, request, metadata, until)
-            except MillraceError as error:
-                authorization = self.settings.authorization
-                if error.code != "UNAUTHENTICATED" or not isinstance(authorization, OAuth):
-                    raise
-                # The gateway did not look at the command, so one more attempt is safe.
-                if not authorization.invalidate(metadata[0][1]):
-                    raise
-                renewed = await self._metadata(until - time.monotonic())
-                return await _send(channel, method, request, renewed, until)
+            send = functools.partial(_send, channel, method, request, until)
+            return await self._authorized(send, metadata, until)
         finally:
             channels.long_calls -= is_long
 
-    async def _metadata(self, limit: float) -> tuple[tuple[str, str], ...]:
+    async def _authorized(
+        self, send: Callable[[Metadata], Awaitable[A]], metadata: Metadata, until: float
+    ) -> A:
+        try:
+            return await send(metadata)
+        except MillraceError as error:
+            authorization = self.settings.authorization
+            if error.code != "UNAUTHENTICATED" or not isinstance(authorization, OAuth):
+                raise
+            # The gateway did not look at the command, so one more attempt is safe.
+            if not authorization.invalidate(metadata[0][1]):
+                raise
+            return await send(await self._metadata(until - time.monotonic()))
+
+    async def _metadata(self, limit: float) -> Metadata:
         authorization = self.settings.authorization
         if authorization is None:
             return ()
         try:
             return (("authorization", await asyncio.wait_for(authorization(), limit)),)
         except asyncio.TimeoutError as error:
-            raise MillraceError(
-                "DEADLINE_EXCEEDED",
-                f"Expected an authorization within {limit} s, but there was none",
-                retryable=True,
-                not_written=True,
-            ) from error
+            raise no_authorization(limit) from error
 
     def _with_room(self, own: _LoopChannels) -> _Channels:
         """Find a connection for a call that stays open: commands never wait behind it."""
@@ -355,6 +364,18 @@ class Connection:
     def _check_open(self) -> None:
         if self._is_closed:
             raise _closed()
+
+
+def unreachable(targets: Sequence[str], cause: str) -> MillraceError:
+    """Make the error of an attempt that found no gateway."""
+    reason = f"Expected to reach a gateway at {', '.join(targets)}, but {cause}"
+    return MillraceError("UNAVAILABLE", reason, retryable=True, not_written=True)
+
+
+def no_authorization(limit: float) -> MillraceError:
+    """Make the error of an attempt that got no token within `limit` seconds."""
+    reason = f"Expected an authorization within {limit} s, but there was none"
+    return MillraceError("DEADLINE_EXCEEDED", reason, retryable=True, not_written=True)
 
 
 def _closed() -> MillraceError:
@@ -374,8 +395,8 @@ async def _send(
     channel: grpc.aio.Channel,
     method: Method[Q, A],
     request: Q,
-    metadata: tuple[tuple[str, str], ...],
     until: float,
+    metadata: Metadata,
 ) -> A:
     call = channel.unary_unary(
         method.path,
@@ -401,7 +422,7 @@ async def _is_connected(channel: grpc.aio.Channel, until: float) -> bool:
     """Connect. Return False when that fails or takes too long."""
     state = channel.get_state(try_to_connect=True)
     has_failed = state is grpc.ChannelConnectivity.TRANSIENT_FAILURE
-    until = min(until, time.monotonic() + (_RECONNECT_TIMEOUT if has_failed else _CONNECT_TIMEOUT))
+    until = min(until, time.monotonic() + (_RECONNECT_TIMEOUT if has_failed else CONNECT_TIMEOUT))
     while state is not grpc.ChannelConnectivity.READY:
         if state is grpc.ChannelConnectivity.SHUTDOWN:
             return False
@@ -430,11 +451,11 @@ def _open(
         # Pings go on while a stream is idle.
         ("grpc.http2.max_pings_without_data", 0),
         ("grpc.initial_reconnect_backoff_ms", 100),
-        ("grpc.min_reconnect_backoff_ms", round(_CONNECT_TIMEOUT * 1_000)),
+        ("grpc.min_reconnect_backoff_ms", round(CONNECT_TIMEOUT * 1_000)),
         ("grpc.max_reconnect_backoff_ms", 1_000),
         ("grpc.dns_min_time_between_resolutions_ms", 1_000),
-        ("grpc.max_receive_message_length", _MESSAGE_BYTES_MAX),
-        ("grpc.primary_user_agent", f"millrace-python/{VERSION}"),
+        ("grpc.max_receive_message_length", MESSAGE_BYTES_MAX),
+        ("grpc.primary_user_agent", USER_AGENT),
         ("grpc.use_local_subchannel_pool", int(own)),
     ]
     if isinstance(gateway.tls, TLS) and gateway.tls.server_name is not None:

@@ -18,13 +18,13 @@ def open_url(request: urllib.request.Request, tls: bool | TLS, timeout: float) -
     if not isinstance(tls, TLS):
         return _open(request, None, timeout)
     try:
-        return _open(request, _context_of(tls, tls.server_name), timeout)
+        return _open(request, context_of(tls, tls.server_name), timeout)
     except urllib.error.URLError as error:
         if tls.server_name is None or not isinstance(error.reason, ssl.SSLError):
             raise
         # The REST API may be behind an ingress with a certificate of its own.
         try:
-            return _open(request, _context_of(tls, None), timeout)
+            return _open(request, context_of(tls, None), timeout)
         except urllib.error.URLError as second:
             if isinstance(second.reason, ssl.SSLError):
                 raise error from None
@@ -38,7 +38,8 @@ def _open(
     return response
 
 
-def _context_of(tls: TLS, server_name: str | None) -> ssl.SSLContext:
+def context_of(tls: TLS, server_name: str | None) -> ssl.SSLContext:
+    """Return a context that expects a certificate for `server_name`, or else for the host."""
     context = ssl.create_default_context(cafile=tls.ca)
     if tls.cert is not None:
         context.load_cert_chain(tls.cert, tls.key)

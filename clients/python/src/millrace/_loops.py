@@ -6,6 +6,7 @@ import asyncio
 import concurrent.futures
 import gc
 import os
+import sys
 import threading
 import weakref
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
@@ -39,9 +40,14 @@ class _Process:
         self.lock = threading.RLock()
         self.owners: weakref.WeakSet[ChannelOwner] = weakref.WeakSet()
         self.shared: tuple[asyncio.AbstractEventLoop, threading.Thread] | None = None
-        self.has_connected = False
-        self.was_in_use_at_fork = False
-        self.is_unusable = False
+        self.grpc_pid: int | None = None
+        """The process that has started gRPC. A fork tells nobody if it bypasses Python's hooks."""
+        self._is_released = False
+
+    @property
+    def is_unusable(self) -> bool:
+        """Whether this is a child that has inherited gRPC without its threads."""
+        return self.grpc_pid is not None and self.grpc_pid != os.getpid()
 
     def shared_loop(self) -> asyncio.AbstractEventLoop:
         """Return the event loop for calls from loops that have no channels of their own."""
@@ -60,36 +66,48 @@ class _Process:
 
     def add(self, owner: ChannelOwner) -> None:
         """Note that channels will be opened."""
-        self.has_connected = True
+        self.grpc_pid = os.getpid()
         self.owners.add(owner)
 
     def check_usable(self) -> None:
         """Raise where gRPC would hang, or end the process with a segmentation fault."""
         if self.is_unusable:
-            raise MillraceError(
-                "FAILED_PRECONDITION",
-                "Expected a process that can use gRPC, but it was forked while a worker ran or a "
-                "call was under way. Start workers after the fork, or start this process with "
-                "multiprocessing.get_context('spawn')",
-                not_written=True,
+            problem = (
+                "it was forked while a worker ran or a call was under way, or by a server such as "
+                "uWSGI after a call. Use SyncClient, start workers after the fork, or start this "
+                "process with multiprocessing.get_context('spawn')"
             )
+        elif (monkey := sys.modules.get("gevent.monkey")) and monkey.is_module_patched("threading"):
+            problem = (
+                "gevent has patched its threads, so a call would block it for ever. Use "
+                "SyncClient, and run workers in a process without gevent"
+            )
+        else:
+            return
+        reason = f"Expected a process that can use gRPC, but {problem}"
+        raise MillraceError("FAILED_PRECONDITION", reason, not_written=True)
 
     def before_fork(self) -> None:
         """Close idle channels: gRPC ends its threads with the last one, and a child starts anew."""
-        if self.is_unusable:
+        if self.grpc_pid is None or self.is_unusable:
             return
-        if self.has_connected and _is_grpc_running() and not self.is_in_shared_loop():
+        if _is_grpc_running() and not self.is_in_shared_loop():
             with self.lock:
                 owners = list(self.owners)
             if not any(owner.is_busy for owner in owners):
                 self._release(owners)
-        self.was_in_use_at_fork = self.has_connected and _is_grpc_running()
+        self._is_released = not _is_grpc_running()
+
+    def after_fork_in_parent(self) -> None:
+        """Expect new channels before the next fork."""
+        self._is_released = False
 
     def after_fork_in_child(self) -> None:
         """Forget the threads of the parent."""
         self.lock = threading.RLock()
         self.shared = None
-        self.is_unusable |= self.was_in_use_at_fork
+        if self._is_released:
+            self.grpc_pid, self._is_released = None, False
 
     def _release(self, owners: list[ChannelOwner]) -> None:
         loop = self.shared_loop()
@@ -120,4 +138,8 @@ async def in_loop(loop: asyncio.AbstractEventLoop, work: Coroutine[Any, Any, T])
 process = _Process()
 
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(before=process.before_fork, after_in_child=process.after_fork_in_child)
+    os.register_at_fork(
+        before=process.before_fork,
+        after_in_parent=process.after_fork_in_parent,
+        after_in_child=process.after_fork_in_child,
+    )

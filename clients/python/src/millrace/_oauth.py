@@ -102,6 +102,11 @@ class OAuth:
 
     async def __call__(self) -> str:
         """Return the value of the `authorization` header."""
+        header = self._header()
+        return header if isinstance(header, str) else (await asyncio.wrap_future(header)).header
+
+    def _header(self) -> str | concurrent.futures.Future[_Token]:
+        """Return that value, or the fetch that the caller must wait for."""
         now = time.monotonic()
         token = self._token
         if token is not None and now < token.refresh_at:
@@ -118,7 +123,7 @@ class OAuth:
         if fetching is None:
             assert self._failure is not None
             raise self._failure
-        return (await asyncio.wrap_future(fetching)).header
+        return fetching
 
     def invalidate(self, header: str | None = None) -> bool:
         """Forget a token that a gateway refused (default: the present one).

@@ -22,7 +22,7 @@ from millrace.jobs import JobCommands
 from millrace.limits import LimitCommands
 from millrace.runs import Runs
 from millrace.schedules import Schedules
-from millrace.settings import TLS, Authorization, read_settings
+from millrace.settings import TLS, Authorization, Settings, read_settings
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -113,7 +113,8 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
     It connects with the first call, and every failed call raises `MillraceError`. Commands are
     repeated only when that can do no harm. Times are seconds, or a `timedelta`.
 
-    One client serves any number of event loops and threads, also after a fork.
+    One client serves any number of event loops and threads, also after a fork. Code that is not
+    `async`, and any under gevent or uWSGI, uses `SyncClient`.
     """
 
     def __init__(
@@ -158,12 +159,17 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
             deadline=None if deadline is None else seconds(deadline),
             edition=edition,
         )
-        self._connection = Connection(settings, interceptors)
+        self._connection = self._connect(settings, interceptors)
         self._codec = codec
         self._edition = settings.edition
         self._exact_numbers = exact_numbers
         self._read_number = reader_for(exact_numbers)
         self._caller = Caller(self._connection, self._read_number, codec)
+
+    def _connect(
+        self, settings: Settings, interceptors: Sequence[grpc.aio.ClientInterceptor]
+    ) -> Connection:
+        return Connection(settings, interceptors)
 
     @functools.cached_property
     def api(self) -> Api:
@@ -181,13 +187,17 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         return Runs(self)
 
     async def __aenter__(self) -> Client:
+        self._connection.reopen()
         return self
 
     async def __aexit__(self, *_: object) -> None:
         await self.close()
 
     async def close(self, grace: Duration = 1.0) -> None:
-        """Close the connections. Calls that are under way have `grace` to end."""
+        """Close the connections. Calls that are under way have `grace` to end.
+
+        Later calls raise CLOSED, until `async with` opens the client again.
+        """
         await self._connection.close(seconds(grace))
 
     async def topology(self) -> Topology:

@@ -45,13 +45,19 @@ class Gateway:
     target: str
     tls: bool | TLS
 
-    def credentials(self) -> grpc.ChannelCredentials | None:
-        """Return the credentials of a channel; None: without TLS."""
+    def certificates(self) -> TLS | None:
+        """Return the certificates; None: without TLS."""
         if self.tls is False:
             return None
         tls = TLS() if self.tls is True else self.tls
         if (tls.cert is None) != (tls.key is None):
             raise invalid_argument("Expected cert and key together, but got only one of them")
+        return tls
+
+    def credentials(self) -> grpc.ChannelCredentials | None:
+        """Return the credentials of a channel; None: without TLS."""
+        if (tls := self.certificates()) is None:
+            return None
         try:
             ca, key, cert = (
                 None if path is None else Path(path).read_bytes()

@@ -13,6 +13,7 @@ from weakref import WeakKeyDictionary
 
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import admin_pb2 as pb
+from millrace._sync.driver import is_blocking, run
 from millrace.codec._warning import warn_once
 
 if TYPE_CHECKING:
@@ -32,7 +33,8 @@ class _Cluster:
     asked_at: float = -math.inf
     marked: list[object] = field(default_factory=list)
     """The stores that have got the mark since then."""
-    lock: threading.Lock = field(default_factory=threading.Lock)
+    # gevent may replace the class after this import.
+    lock: threading.Lock = field(default_factory=lambda: threading.Lock())  # noqa: PLW0108
 
 
 _clusters: WeakKeyDictionary[Connection, _Cluster] = WeakKeyDictionary()
@@ -44,7 +46,8 @@ class Owner:
     def __init__(self, connection: Connection, tenant_id: str | None) -> None:
         self.tenant_id = connection.settings.tenant_id if tenant_id is None else tenant_id
         self._cluster = _clusters.setdefault(connection, _Cluster())
-        self._connection, self._loop = connection, asyncio.get_running_loop()
+        self._connection = connection
+        self._loop = None if is_blocking.get() else asyncio.get_running_loop()
 
     def identity(self) -> str:
         """Return an empty text with Zeebe, with an earlier release, and without an answer."""
@@ -66,6 +69,8 @@ class Owner:
         call = self._connection.call(
             _IDENTITY, pb.GetClusterIdentityRequest(), deadline=_WAIT_SECONDS_MAX, is_repeated=False
         )
+        if self._loop is None:
+            return run(call).identity
         return asyncio.run_coroutine_threadsafe(call, self._loop).result(_WAIT_SECONDS_MAX).identity
 
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._json import dump_variables, load_variables
 from millrace._steps.entries import value_of, value_text
+from millrace._sync.driver import off_loop
 from millrace.codec._contents import Contents
 from millrace.codec._encoded_input import is_encoded, with_given_names
 from millrace.codec._entry_names import EntryNames
@@ -67,7 +68,7 @@ class Session:
 
     async def encode_packed(self, packed: object, *keys: object) -> dict[str, Any]:
         """Seal and store packed variables."""
-        return await asyncio.to_thread(self.write, packed, *keys)
+        return await off_loop(self.write, packed, *keys)
 
     def write(self, packed: object, *keys: object) -> dict[str, Any]:
         """Do the same, and block."""
@@ -105,7 +106,7 @@ class Session:
     async def decode(self, variables: dict[str, Any], *, is_lazy: bool = False) -> dict[str, Any]:
         """Open variables. `is_lazy`: stored ones are not loaded."""
         read = Reader(self).variables
-        return await asyncio.to_thread(read, variables, "stand-in" if is_lazy else "load")
+        return await off_loop(read, variables, "stand-in" if is_lazy else "load")
 
     async def decode_job(self, variables: dict[str, Any], *, is_lazy: bool) -> dict[str, Any]:
         """Open the variables of the job, and note its subject."""

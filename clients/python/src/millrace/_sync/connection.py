@@ -1,0 +1,234 @@
+"""Sends unary gRPC calls over blocking sockets. `Connection` decides when they are repeated."""
+
+from __future__ import annotations
+
+import base64
+import concurrent.futures
+import contextlib
+import functools
+import math
+import os
+import random
+import time
+import urllib.parse
+from collections import deque
+from typing import TYPE_CHECKING, Any
+
+from google.protobuf.message import DecodeError
+
+from millrace._connection import (
+    CONNECT_TIMEOUT,
+    MESSAGE_BYTES_MAX,
+    USER_AGENT,
+    A,
+    Connection,
+    Metadata,
+    Method,
+    Q,
+    no_authorization,
+    unreachable,
+)
+from millrace._https import context_of
+from millrace._oauth import OAuth
+from millrace._refusal import STATUS_DETAILS
+from millrace._sync.http2 import Link, RefusedError, Response, TooLargeError
+from millrace.errors import MillraceError, code_name, from_status, invalid_argument
+
+if TYPE_CHECKING:
+    import ssl
+
+    from millrace.settings import Gateway, Settings
+
+_IDLE_LINKS_MAX = 32
+"""Connections that are kept between calls. Each call that is under way has one of its own."""
+_PREFIX_BYTES = 5
+"""Before a message: whether it is compressed, and its length."""
+_TIMEOUT_MAX = 99_999_999
+"""`grpc-timeout` has at most eight digits."""
+_CODES_OF_HTTP = {
+    "400": "INTERNAL",
+    "401": "UNAUTHENTICATED",
+    "403": "PERMISSION_DENIED",
+    "404": "UNIMPLEMENTED",
+    **dict.fromkeys(("429", "502", "503", "504"), "UNAVAILABLE"),
+}
+"""For the answer of a proxy, as in gRPC's "HTTP to gRPC Status Code Mapping"."""
+
+
+class _Pool:
+    """The idle connections of one process. It has no lock, which a fork could leave taken."""
+
+    def __init__(self, settings: Settings) -> None:
+        self.pid = os.getpid()
+        self._settings = settings
+        self._idle: deque[tuple[Gateway, Link]] = deque()
+        self._contexts: dict[Gateway, ssl.SSLContext | None] = {}
+        # Clients spread over the gateways.
+        self._next = random.randrange(len(settings.gateways))
+
+    def __del__(self) -> None:
+        self.close()
+
+    def take(self, until: float) -> tuple[Gateway, Link]:
+        """Return a connection for one call. Raise UNAVAILABLE when no gateway is reached."""
+        with contextlib.suppress(IndexError):
+            while True:
+                gateway, link = self._idle.pop()
+                # No ping keeps it alive, so a router may have forgotten it.
+                is_fresh = time.monotonic() < link.used_at + self._settings.keepalive
+                if is_fresh and link.is_usable(until):
+                    return gateway, link
+                link.close()
+        gateways, cause = self._settings.gateways, ""
+        first = self._next = (self._next + 1) % len(gateways)
+        for gateway in gateways[first:] + gateways[:first]:
+            if gateway not in self._contexts:
+                self._contexts[gateway] = _context_for(gateway)
+            try:
+                limit = min(until, time.monotonic() + CONNECT_TIMEOUT)
+                return gateway, Link(gateway.target, self._contexts[gateway], limit)
+            except (OSError, ValueError, OverflowError) as error:
+                cause = f"the connection failed: {error}"
+        raise unreachable([gateway.target for gateway in gateways], cause)
+
+    def give_back(self, gateway: Gateway, link: Link) -> None:
+        if len(self._idle) < _IDLE_LINKS_MAX:
+            self._idle.append((gateway, link))
+        else:
+            link.close()
+
+    def close(self) -> None:
+        with contextlib.suppress(IndexError):
+            while True:
+                self._idle.pop()[1].close()
+
+
+class BlockingConnection(Connection):
+    """A connection whose coroutines block, and so never suspend. It opens no streams."""
+
+    def __init__(self, settings: Settings) -> None:
+        super().__init__(settings)
+        self._pool = _Pool(settings)
+
+    async def call(self, method: Method[Q, A], request: Q, **options: Any) -> A:
+        """Send a command as `Connection.call` does, in any process."""
+        return await self._repeat(method, request, **options)
+
+    async def close(self, grace: float) -> None:
+        """Close the idle connections. A call that is under way closes its own at its end."""
+        self._is_closed = True
+        self._pool.close()
+
+    async def _pause(self, duration: float) -> None:
+        time.sleep(duration)  # noqa: ASYNC251
+
+    async def _metadata(self, limit: float) -> Metadata:
+        authorization = self.settings.authorization
+        if authorization is None:
+            return ()
+        header = (
+            authorization._header() if isinstance(authorization, OAuth) else await authorization()
+        )
+        try:
+            text = header if isinstance(header, str) else header.result(limit).header
+        except concurrent.futures.TimeoutError as error:
+            raise no_authorization(limit) from error
+        if not (text.isascii() and text.isprintable()):  # The error must not show the secret.
+            raise invalid_argument("Expected an authorization of printable ASCII, on one line")
+        return (("authorization", text),)
+
+    async def _attempt(self, method: Method[Q, A], request: Q, limit: float, *, is_long: bool) -> A:
+        self._check_open()
+        until = time.monotonic() + limit
+        send = functools.partial(self._send, method, request, until)
+        return await self._authorized(send, await self._metadata(limit), until)
+
+    async def _send(self, method: Method[Q, A], request: Q, until: float, metadata: Metadata) -> A:
+        # uWSGI forks without Python's hooks, so only the process id tells.
+        if (pool := self._pool).pid != os.getpid():
+            pool = self._pool = _Pool(self.settings)
+        message = request.SerializeToString()
+        body = len(message).to_bytes(_PREFIX_BYTES, "big") + message
+        gateway, link = pool.take(until)
+        is_kept = False
+        try:
+            fields = (*_head(gateway, method.path, until), *metadata)
+            response = _exchange(link, fields, body, until)
+            error = _error_of(response)
+            # After UNAVAILABLE, the next attempt may find a better gateway.
+            is_kept = error is None or error.code != "UNAVAILABLE"
+        finally:
+            if is_kept and not self._is_closed:
+                pool.give_back(gateway, link)
+            else:
+                link.close()
+        if error is not None:
+            raise error
+        return _message_of(method, response)
+
+
+def _context_for(gateway: Gateway) -> ssl.SSLContext | None:
+    if (tls := gateway.certificates()) is None:
+        return None
+    try:
+        context = context_of(tls, tls.server_name)
+    except OSError as error:
+        raise invalid_argument(f"Expected readable certificates, but {error}") from error
+    context.set_alpn_protocols(["h2"])
+    return context
+
+
+def _head(gateway: Gateway, path: str, until: float) -> Metadata:
+    tls = gateway.certificates()
+    left_ms = math.ceil(max(0.001, until - time.monotonic()) * 1_000)
+    timeout = f"{left_ms}m" if left_ms <= _TIMEOUT_MAX else f"{min(_TIMEOUT_MAX, left_ms // 1000)}S"
+    return (
+        (":method", "POST"),
+        (":scheme", "http" if tls is None else "https"),
+        (":path", path),
+        (":authority", (tls and tls.server_name) or gateway.target),
+        ("content-type", "application/grpc"),
+        ("te", "trailers"),
+        ("grpc-timeout", timeout),
+        ("user-agent", USER_AGENT),
+    )
+
+
+def _exchange(link: Link, fields: Metadata, body: bytes, until: float) -> Response:
+    try:
+        return link.request(fields, body, _PREFIX_BYTES + MESSAGE_BYTES_MAX, until)
+    except TimeoutError as error:
+        raise from_status(
+            "DEADLINE_EXCEEDED", "Expected an answer in time, but none came"
+        ) from error
+    except TooLargeError as error:
+        reason = f"Received message larger than max ({MESSAGE_BYTES_MAX})"  # As gRPC says it.
+        raise from_status("RESOURCE_EXHAUSTED", reason) from error
+    except OSError as error:
+        failure = from_status("UNAVAILABLE", f"Expected an answer of the gateway, but {error}")
+        failure.not_written = isinstance(error, RefusedError)
+        raise failure from error
+
+
+def _error_of(response: Response) -> MillraceError | None:
+    fields = response.fields
+    if (status := fields.get("grpc-status", "")) == "0":
+        return None
+    if not status.isdecimal():
+        http = fields.get(":status", "none")
+        reason = f"Expected an answer of a gateway, but got the HTTP status {http}"
+        return from_status(_CODES_OF_HTTP.get(http, "UNKNOWN"), reason)
+    details = b""
+    with contextlib.suppress(ValueError):
+        details = base64.b64decode(fields.get(STATUS_DETAILS, "") + "==")
+    reason = urllib.parse.unquote(fields.get("grpc-message", "")) or "no reason was given"
+    return from_status(code_name(int(status)), reason, details)
+
+
+def _message_of(method: Method[Q, A], response: Response) -> A:
+    prefix, message = response.body[:_PREFIX_BYTES], bytes(response.body[_PREFIX_BYTES:])
+    if prefix == len(message).to_bytes(_PREFIX_BYTES, "big"):
+        with contextlib.suppress(DecodeError):
+            return method.answer.FromString(message)
+    reason = f"Expected one uncompressed message in the answer to {method.path}"
+    raise MillraceError("MALFORMED_ANSWER", reason)
