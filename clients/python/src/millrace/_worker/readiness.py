@@ -31,6 +31,14 @@ class WorkerHealth:
     """Why it is not ready."""
 
 
+def host_and_port(address: str) -> tuple[str, int]:
+    """Split the address of the health check. Raise ValueError."""
+    host, _, port = str(address).rpartition(":")
+    if not host or not port.isdecimal() or int(port) > _PORT_MAX:
+        raise ValueError(f"Expected a health_address such as '0.0.0.0:8001', but got {address!r}")
+    return host, int(port)
+
+
 @contextlib.asynccontextmanager
 async def serve_health(
     address: str | None, check: Callable[[], WorkerHealth]
@@ -39,9 +47,7 @@ async def serve_health(
     if address is None:
         yield
         return
-    host, _, port = str(address).rpartition(":")
-    if not host or not port.isdecimal() or int(port) > _PORT_MAX:
-        raise ValueError(f"Expected a health_address such as '0.0.0.0:8001', but got {address!r}")
+    host, port = host_and_port(address)
     writers: set[asyncio.StreamWriter] = set()
 
     async def answer(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -56,9 +62,7 @@ async def serve_health(
             writers.discard(writer)
             writer.close()
 
-    server = await asyncio.start_server(
-        answer, host.strip("[]"), int(port), limit=_REQUEST_BYTES_MAX
-    )
+    server = await asyncio.start_server(answer, host.strip("[]"), port, limit=_REQUEST_BYTES_MAX)
     url = f"http://{host}:{server.sockets[0].getsockname()[1]}"
     event(logging.INFO, "worker-health-listening", "health check listening", url=url)
     try:
