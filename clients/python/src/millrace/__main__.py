@@ -53,6 +53,10 @@ def _worker_of(target: str, command: argparse.ArgumentParser) -> Worker:
         found = [f"{path}:{key}" for key, one in vars(module).items() if isinstance(one, Worker)]
         cure = f"Name one of {', '.join(found)}" if found else f"Add `{name} = Worker()` to it"
         command.error(f"Expected a Worker named {name} in {path}, but there is none. {cure}")
+    if not worker.job_types:
+        command.error(
+            f"Expected {path}:{name} to have a task, but it has none. Import its handlers"
+        )
     return worker
 
 

@@ -52,8 +52,6 @@ def run_worker(load: Callable[[], Worker], options: Mapping[str, Any]) -> None:
             sys.exit(_reload.supervise())
         _reload.end_with_supervisor()
     worker = load()
-    if not worker.job_types:
-        sys.exit("Expected a worker with at least one task, but it has none. Import its handlers")
     if options["max_jobs"] is not None:
         worker._max_jobs = options["max_jobs"]
     if options["drain_timeout"] is not None:

@@ -29,6 +29,7 @@ from millrace._testing.instant import InstantDriver
 from millrace._testing.memory_run import MemoryRun
 from millrace._testing.replay_check import open_runs, problem_of
 from millrace._time import Duration, seconds
+from millrace._worker.django_connections import sharing_with_test
 from millrace.client import Client
 from millrace.errors import from_rpc
 from millrace.job import Job
@@ -123,9 +124,13 @@ async def run_handler(
 
     The job has one attempt. If that fails, the undos run, and this raises the `BpmnError`, or
     `NonRetryableError` with the message of the failure.
+
+    In Django's `TestCase`, the handler works in the transaction of the test.
     """
     answers = Answers(on_wait, on_call, on_enqueue, list(messages))
-    return await MemoryRun(dump_variables(variables), answers).result_of(handler, is_strict=strict)
+    run = MemoryRun(dump_variables(variables), answers)
+    async with sharing_with_test():
+        return await run.result_of(handler, is_strict=strict)
 
 
 @dataclass(frozen=True)

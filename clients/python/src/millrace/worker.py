@@ -28,6 +28,7 @@ from millrace._worker.cancel_watch import CancelWatch
 from millrace._worker.circuit import Circuit, CircuitBreaker
 from millrace._worker.context import SourceContext
 from millrace._worker.credit import CreditPool, JobTypeCredits
+from millrace._worker.django_connections import as_request, close_idle
 from millrace._worker.gate import Gate
 from millrace._worker.health import Health
 from millrace._worker.held import JobType
@@ -555,6 +556,8 @@ class _RunningWorker:
         if self._own_client is not None:
             with contextlib.suppress(asyncio.TimeoutError):
                 await asyncio.wait_for(self._own_client.close(0), self._time_to_close(until))
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(close_idle(), self._time_to_close(until))
         return tuple(LeftJob(held.job_type.name, held.wire.key) for held in left)
 
     def _time_to_close(self, until: float) -> float:
@@ -590,7 +593,7 @@ def _job_type(
     edition = worker._edition or settings.edition
     return JobType(
         name=name,
-        handler=handler,
+        handler=functools.partial(as_request, handler),
         has_codec=worker._codec is not None,
         credits=JobTypeCredits(pool, min(task.max_jobs or pool.max, pool.max)),
         metrics=TypeMetrics(),

@@ -18,9 +18,9 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._job_log import job_logger
 from millrace._processes.messages import LENGTH, frame, parse, parts_of
+from millrace._worker.django_connections import async_job, end_job
 from millrace._worker.handlers import resolved
 from millrace._worker.parameters import parameters_of
-from millrace._worker.threads import close_django_connections
 from millrace.errors import NonRetryableError
 from millrace.job import Job
 
@@ -109,11 +109,12 @@ def serve(channel: socket.socket, pickled_handler: bytes, uses_django: bool) -> 
         try:
             result = handler(*parameters.arguments(job))
             if inspect.isawaitable(result) or hasattr(result, "add_done_callback"):
-                result = loop.run_until_complete(resolved(lambda promise: promise, result))
+                with async_job():
+                    result = loop.run_until_complete(resolved(lambda promise: promise, result))
             outcome = frame("returned", result)
         except BaseException as error:
             outcome = frame("raised", *parts_of(error))
-        close_django_connections()
+        end_job(may_keep=False)
         with contextlib.suppress(Exception):  # The process ends by a kill, which flushes nothing.
             sys.stdout.flush()
         lease.end(outcome)

@@ -12,6 +12,7 @@ import sys
 from typing import TYPE_CHECKING, Any, Protocol
 
 from millrace._loops import in_loop
+from millrace._worker.django_connections import is_in_transaction
 from millrace._worker.handlers import is_async, resolved
 from millrace._worker.threads import in_thread
 
@@ -75,7 +76,7 @@ class ThreadCaller:
         self.identity = thread
         self._calls: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
         self._is_handling_error = sys.exc_info()[1] is not None
-        self.is_in_transaction = _is_in_django_transaction()
+        self.is_in_transaction = is_in_transaction()
 
     def was_busy_at(self, parked_at: float) -> bool:
         """Return whether it comes late, and from no clean-up."""
@@ -106,15 +107,6 @@ class ThreadCaller:
         self._calls.put(call)
         value, error = await asyncio.wrap_future(result)
         return (None, error) if error is not None else await _ended(lambda: value, step)
-
-
-def _is_in_django_transaction() -> bool:
-    if (database := sys.modules.get("django.db")) is None:
-        return False
-    try:
-        return any(one.in_atomic_block for one in database.connections.all(initialized_only=True))
-    except Exception:  # Django has no settings.
-        return False
 
 
 async def _ended(call: Callable[[], object], step: RunningStep) -> Ended:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._json import load_headers, load_variables
 from millrace._unopened import without_envelopes
+from millrace._worker.django_connections import async_job
 from millrace._worker.handlers import is_async, resolved
 from millrace._worker.log import event
 from millrace._worker.threads import in_thread
@@ -30,7 +31,8 @@ async def call_on_failure(hook: OnFailure, held: HeldJob, failure: Failed) -> No
     try:
         arguments = (await _as_delivered(held), error, failure.retries <= 0)
         if is_async(hook):
-            await resolved(hook, *arguments)
+            with async_job():
+                await resolved(hook, *arguments)
         else:
             await resolved(asyncio.shield, in_thread(hook, *arguments))
     except Exception as fault:

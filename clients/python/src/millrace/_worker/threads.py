@@ -5,9 +5,10 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import contextvars
-import sys
 import threading
 from typing import TYPE_CHECKING, Any
+
+from millrace._worker.django_connections import begin_job, end_job
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -27,6 +28,7 @@ def in_thread(function: Callable[..., Any], *arguments: object) -> asyncio.Futur
         value: Any = None
         error: BaseException | None = None
         try:
+            begin_job()
             value = function(*arguments)
         except (StopIteration, KeyboardInterrupt, GeneratorExit) as stop:
             # No future can hold the first. The others would end the event loop or the job's task.
@@ -35,7 +37,7 @@ def in_thread(function: Callable[..., Any], *arguments: object) -> asyncio.Futur
             error = RuntimeError(f"The handler called sys.exit({stop.code!r})")
         except BaseException as raised:
             error = raised
-        close_django_connections()
+        end_job()
         with contextlib.suppress(RuntimeError):  # The event loop is closed.
             if error is None:
                 loop.call_soon_threadsafe(result.set_result, value)
@@ -45,12 +47,3 @@ def in_thread(function: Callable[..., Any], *arguments: object) -> asyncio.Futur
     context = contextvars.copy_context()
     threading.Thread(target=context.run, args=(run,), name=THREAD_NAME, daemon=True).start()
     return result
-
-
-def close_django_connections() -> None:
-    """Django opens connections for each thread, and closes them only after a web request."""
-    database = sys.modules.get("django.db")
-    if database is not None:
-        # Without settings there is nothing to close, and a broken connection fails no finished job.
-        with contextlib.suppress(Exception):
-            database.connections.close_all()

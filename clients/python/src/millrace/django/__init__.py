@@ -1,0 +1,92 @@
+"""Millrace for Django. Add `"millrace.django"` to `INSTALLED_APPS`.
+
+The setting `MILLRACE` may have these keys:
+
+- `CLIENT`: the arguments of `SyncClient`.
+- `WORKER`: the keyword arguments of `Worker`.
+- `OUTBOX`: the alias of a PostgreSQL database, whose transactions then hold the enqueued jobs.
+"""
+
+from __future__ import annotations
+
+import inspect
+from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
+
+from django.core.signals import setting_changed
+from django.db import connections
+from django.utils.functional import SimpleLazyObject, empty
+
+from millrace._sync.driver import run
+from millrace.django._settings import at_commit, new_client, new_worker, outbox_alias
+from millrace.errors import invalid_argument
+from millrace.jobs import NewJob
+from millrace.outbox import Outbox, outbox
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from millrace._values import Record
+    from millrace.jobs import EnqueueOptions, JobDefinition
+    from millrace.sync_client import SyncClient
+    from millrace.worker import Worker
+
+__all__ = ["client", "enqueue_on_commit", "worker"]
+
+_In = TypeVar("_In")
+_OUTBOX_OPTIONS = frozenset(inspect.signature(Outbox.enqueue).parameters)
+
+client = cast("SyncClient", SimpleLazyObject(new_client))
+"""The client of the project, for all threads and processes."""
+worker = cast("Worker", SimpleLazyObject(new_worker))
+"""What `manage.py millrace_worker` runs. Register handlers in the module `tasks` of an app."""
+
+
+@overload
+def enqueue_on_commit(
+    job: JobDefinition[_In, Any],
+    variables: _In,
+    *,
+    using: str | None = None,
+    **options: Unpack[EnqueueOptions],
+) -> None: ...
+
+
+@overload
+def enqueue_on_commit(
+    job: str,
+    variables: Record | None = None,
+    *,
+    using: str | None = None,
+    **options: Unpack[EnqueueOptions],
+) -> None: ...
+
+
+def enqueue_on_commit(
+    job: Any, variables: Any = None, *, using: str | None = None, **options: Any
+) -> None:
+    """Enqueue a job if the open transaction commits, or at once if none is open.
+
+    The options are those of `Client.enqueue`. `using` is the alias of the database, by default
+    that of the outbox, else `default`. Wrong arguments raise INVALID_ARGUMENT before the commit.
+    Without the outbox, the job is sent after the commit, and a failure raises `MillraceError` then.
+    """
+    inner = client._inner
+    if (alias := outbox_alias()) is None:
+        # The message is made now: the variables may change, and a refusal can still roll back.
+        request = run(inner._message_of(NewJob(job, variables, **options)))
+        at_commit(using, lambda: run(inner._enqueue_one(request)))
+        return
+    if using not in {None, alias}:
+        raise invalid_argument(f"Expected the database of the outbox, {alias!r}, but got {using!r}")
+    if lacking := sorted(options.keys() - _OUTBOX_OPTIONS):
+        raise invalid_argument(f"Expected options of the outbox, but got {', '.join(lacking)}")
+    rows = outbox(connections[alias], require_transaction=False, edition=inner._edition)
+    rows.enqueue(job, variables, **options)
+
+
+def _follow_settings(*, setting: str, **_: object) -> None:
+    if setting == "MILLRACE":
+        vars(client)["_wrapped"] = empty
+
+
+setting_changed.connect(_follow_settings)

@@ -1,0 +1,259 @@
+"""A backend of Django's Tasks API, and of its backport `django-tasks`.
+
+Each queue is the job type `django.<alias>.<queue>`, and a job names its task. So a worker runs
+tasks of any module, and need not know them at its start.
+"""
+
+from __future__ import annotations
+
+import functools
+import json
+import re
+import secrets
+import traceback
+from datetime import datetime
+from typing import TYPE_CHECKING, Any
+
+from django.conf import settings
+from django.db import connections
+from django.utils import timezone
+from django.utils.module_loading import import_string
+
+from millrace._outbox.drivers import run
+from millrace._outbox.table import TABLE, quoted
+from millrace.django import _tasks_api as tasks
+from millrace.django import client, enqueue_on_commit
+from millrace.django._settings import at_commit, made, outbox_alias
+from millrace.errors import MillraceError, NonRetryableError, RetryableError
+from millrace.jobs import JobDefinition, options_of
+from millrace.runs import RunId
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from millrace.job import Job
+    from millrace.worker import Worker
+
+__all__ = ["MillraceBackend"]
+
+_OPTIONS = ("attempts", "backoff", "keep_completed", "keep_failed")
+_RANDOM_BYTES = 12
+_QUEUE_LENGTH_MAX = 38
+"""The id of a result names its queue, and Django wants fewer than 64 characters."""
+_RESULT_ID = re.compile(rf"(.{{1,{_QUEUE_LENGTH_MAX}}})-[0-9a-f]{{{2 * _RANDOM_BYTES}}}")
+_SUMMARY_LENGTH_MAX = 500
+_TRACEBACK_LENGTH_MAX = 9_000
+"""With the summary, it stays below what the broker keeps of a failure."""
+_FAILURE = re.compile(r"(\w+\.[\w.<>]+): [^\n]*\n(.*)", re.DOTALL)
+"""What `_failure_of` writes."""
+_STATUSES = {
+    "running": tasks.Status.RUNNING,
+    "completed": tasks.Status.SUCCESSFUL,
+    "failed": tasks.Status.FAILED,
+    "canceled": tasks.Status.FAILED,
+}
+
+
+class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The project chooses it.
+    """Runs tasks as jobs of `manage.py millrace_worker`.
+
+        TASKS = {"default": {"BACKEND": "millrace.django.backend.MillraceBackend"}}
+
+    A task that is enqueued in a transaction is sent when that commits. `OPTIONS` may have
+    `attempts` (default: 1), `backoff`, `keep_completed` and `keep_failed` of `JobOptions`.
+    """
+
+    supports_defer = True
+    supports_async_task = True
+    supports_get_result = True
+    supports_priority = True
+
+    def __init__(self, alias: str, params: dict[str, Any]) -> None:
+        """Raise ImproperlyConfigured for wrong `OPTIONS`."""
+        super().__init__(alias, params)
+        made(f"TASKS[{alias!r}]['OPTIONS']", self._check_options)
+
+    def validate_task(self, task: Any) -> None:
+        """Also refuse a queue whose name has more than 38 characters."""
+        super().validate_task(task)
+        if len(task.queue_name) > _QUEUE_LENGTH_MAX:
+            expected = f"Expected a queue name of at most {_QUEUE_LENGTH_MAX} characters"
+            raise tasks.InvalidTask(f"{expected}, but got {task.queue_name!r}")
+
+    def enqueue(self, task: Any, args: Any, kwargs: Any) -> Any:
+        """Enqueue a task as `enqueue_on_commit` does, and return its `TaskResult`.
+
+        Raises `MillraceError` as that function does.
+        """
+        self.validate_task(task)
+        id = f"{task.queue_name}-{secrets.token_hex(_RANDOM_BYTES)}"
+        result, at = self._new_result(task, id, args, kwargs), task.run_after
+        variables = {
+            "task": task.module_path,
+            "args": result.args,
+            "kwargs": result.kwargs,
+            "priority": task.priority,
+            "run_after": at and at.isoformat(),
+        }
+        at = at if at is None or timezone.is_aware(at) else timezone.make_aware(at)
+        job = self._job(task.queue_name)
+        enqueue_on_commit(job, variables, id=id, priority=int(task.priority), at=at)
+
+        def announce() -> None:
+            _update(result, enqueued_at=timezone.now())
+            tasks.signals.task_enqueued.send(type(self), task_result=result)
+
+        at_commit(outbox_alias(), announce)
+        return result
+
+    def get_result(self, result_id: str) -> Any:
+        """Return the state of a task. Raises `TaskResultDoesNotExist` or `MillraceError`."""
+        if (parts := _RESULT_ID.fullmatch(str(result_id))) is None:
+            raise tasks.exceptions.TaskResultDoesNotExist(result_id)
+        queue = parts[1]
+        # The relay deletes a row only when the broker has its job.
+        if (waiting := self._in_outbox(queue, result_id)) is not None:
+            return waiting
+        found = client.runs.get(RunId(self._job(queue), result_id))
+        if found is None or not found.input:
+            raise tasks.exceptions.TaskResultDoesNotExist(result_id)
+        result = self._stored_result(queue, result_id, found.input)
+        status = _STATUSES.get(found.state, tasks.Status.READY)
+        has_begun = found.state in {"running", "completed", "failed"}
+        failure = found.error or ("The run was cancelled" if found.state == "canceled" else None)
+        _update(
+            result,
+            status=status,
+            enqueued_at=_local(found.enqueued_at),
+            started_at=_local(found.started_at),
+            last_attempted_at=_local(found.started_at),
+            finished_at=_local(found.ended_at),
+            errors=[] if failure is None else [_error_of(failure)],
+            # The broker counts attempts, but does not keep who has made them.
+            worker_ids=[""] * (found.attempt - (not has_begun)),
+            _return_value=(found.result or {}).get("value"),
+        )
+        return result
+
+    def _serve(self, worker: Worker, queues: Iterable[str]) -> None:
+        for queue in queues:
+            worker.task(self._job(queue).type)(functools.partial(self._run, queue=queue))
+
+    def _run(self, job: Job[Any], *, queue: str) -> dict[str, Any]:
+        now, own = timezone.now(), job.run
+        try:
+            result = self._stored_result(queue, (own and own.id) or job.id, job.variables)
+        except Exception as error:
+            raise _failure_of(error) from error
+        _update(
+            result,
+            status=tasks.Status.RUNNING,
+            enqueued_at=_local(own.enqueued_at if own else None),
+            started_at=now,
+            last_attempted_at=now,
+            worker_ids=[""] * (job.attempt - 1) + [job._wire.worker],
+        )
+        task, finished = result.task, tasks.signals.task_finished
+        context = [tasks.base.TaskContext(task_result=result)] if task.takes_context else []
+        try:
+            tasks.signals.task_started.send(type(self), task_result=result)
+            value = tasks.normalize_json(task.call(*context, *result.args, **result.kwargs))
+        except BaseException as error:
+            failure = _failure_of(error)
+            if (job.retries - 1 if failure.retries is None else failure.retries) <= 0:
+                result.errors.append(_error_of(str(failure)))
+                _update(result, status=tasks.Status.FAILED, finished_at=timezone.now())
+                finished.send_robust(type(self), task_result=result)
+            raise failure from error
+        done = tasks.Status.SUCCESSFUL
+        _update(result, status=done, finished_at=timezone.now(), _return_value=value)
+        # A receiver that fails must not repeat a task that has succeeded.
+        finished.send_robust(type(self), task_result=result)
+        return {"value": value}
+
+    def _check_options(self) -> None:
+        if unknown := self.options.keys() - _OPTIONS:
+            raise ValueError(f"{', '.join(sorted(unknown))} is none of {', '.join(_OPTIONS)}")
+        options_of(self._job(""))
+
+    def _job(self, queue: str) -> JobDefinition[Any, Any]:
+        options = {"attempts": 1, **self.options}
+        return JobDefinition(f"django.{self.alias}.{queue}", on_exhausted="fail", **options)
+
+    def _in_outbox(self, queue: str, id: str) -> Any:
+        if (alias := outbox_alias()) is None:
+            return None
+        sql = (
+            "SELECT variables::text, created_at, failed_at, error "
+            f"FROM {quoted(TABLE)} WHERE name = $1 AND strpos(options::text, $2) > 0"
+        )
+        rows = run(connections[alias], sql, [self._job(queue).type, json.dumps(id)])
+        if not rows:
+            return None
+        variables, created_at, failed_at, error = rows[0]
+        result = self._stored_result(queue, id, json.loads(variables))
+        _update(result, enqueued_at=created_at)
+        if failed_at is not None:
+            errors = [_error_of(error)]
+            _update(result, status=tasks.Status.FAILED, finished_at=failed_at, errors=errors)
+        return result
+
+    def _stored_result(self, queue: str, id: str, variables: dict[str, Any]) -> Any:
+        task, at = import_string(variables["task"]), variables.get("run_after")
+        # Whoever can enqueue must not be able to call any function.
+        if not isinstance(task, tasks.base.Task):
+            raise NonRetryableError(f"Expected {variables['task']} to have the decorator @task")
+        task = task.using(
+            priority=variables.get("priority"),
+            queue_name=queue,
+            run_after=at and datetime.fromisoformat(at),
+            backend=self.alias,
+        )
+        return self._new_result(task, id, variables.get("args", []), variables.get("kwargs", {}))
+
+    def _new_result(self, task: Any, id: str, args: Any, kwargs: Any) -> Any:
+        return tasks.base.TaskResult(
+            task=task,
+            id=id,
+            status=tasks.Status.READY,
+            enqueued_at=None,
+            started_at=None,
+            finished_at=None,
+            last_attempted_at=None,
+            args=args,
+            kwargs=kwargs,
+            backend=self.alias,
+            errors=[],
+            worker_ids=[],
+        )
+
+
+def _update(result: object, **values: object) -> None:
+    """Change a frozen `TaskResult`, as Django's own backends do."""
+    for name, value in values.items():
+        object.__setattr__(result, name, value)
+
+
+def _local(time: datetime | None) -> Any:
+    return time if time is None or settings.USE_TZ else timezone.make_naive(time)
+
+
+def _path_of(kind: type) -> str:
+    return f"{kind.__module__}.{kind.__qualname__}"
+
+
+def _failure_of(error: BaseException) -> RetryableError:
+    """Put what a `TaskError` needs into the message, which is all that a run keeps."""
+    summary = str(error).partition("\n")[0][:_SUMMARY_LENGTH_MAX]
+    trace = "".join(traceback.format_exception(error))[-_TRACEBACK_LENGTH_MAX:]
+    failure = RetryableError(f"{_path_of(type(error))}: {summary}\n{trace}")
+    if isinstance(error, RetryableError):
+        failure.retries, failure.backoff = error.retries, error.backoff
+    return failure
+
+
+def _error_of(message: str) -> Any:
+    """Read such a message. Any other is the broker's, as after too many lost leases."""
+    found = _FAILURE.fullmatch(message)
+    path, trace = found.groups() if found else (_path_of(MillraceError), message)
+    return tasks.base.TaskError(exception_class_path=path, traceback=trace)

@@ -1,0 +1,61 @@
+"""Tasks and handlers. Content types stand for the rows of an application."""
+
+# mypy: allow-untyped-decorators
+# The installed version of Django decides where `task` comes from.
+from importlib import import_module
+from importlib.util import find_spec
+from typing import Any
+
+from asgiref.sync import sync_to_async
+from django.contrib.contenttypes.models import ContentType
+from django.db import connection
+
+from millrace import Job
+from millrace.django import worker
+
+PACKAGES = [name for name in ("django.tasks", "django_tasks") if find_spec(name)]
+task = import_module(PACKAGES[0]).task
+
+
+@task
+def echo(*args: Any, **kwargs: Any) -> Any:
+    return [args, kwargs] if kwargs else args[0]
+
+
+@import_module(PACKAGES[-1]).task
+def of_library() -> int:
+    """On Django 6, it has the decorator of the backport, as Wagtail's tasks have."""
+    return 7
+
+
+@task(queue_name="mail", priority=5)
+async def count() -> int:
+    return await ContentType.objects.acount()
+
+
+@task(takes_context=True)
+def fail_until(context: Any, attempt: int) -> Any:
+    if context.attempt < attempt:
+        raise KeyError("too early")
+    return context.task_result.id
+
+
+@worker.task("plain")
+def session(job: Job[Any]) -> Any:
+    with connection.cursor() as cursor:
+        cursor.execute("SELECT pg_backend_pid()")
+        return cursor.fetchone()[0]
+
+
+@worker.task("async")
+async def async_session(job: Job[Any]) -> Any:
+    return await sync_to_async(session)(job)
+
+
+def add_row(job: Job[Any]) -> Any:
+    job.sync.step("add", lambda: ContentType.objects.create(app_label="test", model="job").pk)
+    return ContentType.objects.filter(app_label="test").count()
+
+
+async def count_rows(job: Job[Any]) -> Any:
+    return await ContentType.objects.filter(app_label="test").acount()

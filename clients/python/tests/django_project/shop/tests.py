@@ -1,0 +1,137 @@
+"""Runs beside `millrace_worker`, with the same broker and database."""
+
+# ruff: noqa: D101, D102 - the names of tests say what they check.
+import asyncio
+import contextlib
+import time
+from datetime import timedelta
+from typing import Any
+
+from asgiref.sync import async_to_sync
+from django.contrib.contenttypes.models import ContentType
+from django.core import checks
+from django.core.exceptions import ImproperlyConfigured
+from django.core.management import CommandError, call_command
+from django.db import connection, transaction
+from django.test import SimpleTestCase, TestCase, override_settings
+from django.utils import timezone
+
+from millrace import MillraceError, RunId
+from millrace.django import _tasks_api, client, enqueue_on_commit
+from millrace.django.backend import MillraceBackend
+from millrace.testing import run_handler
+from shop import tasks
+
+
+def finished(result: Any) -> Any:
+    for _ in range(3_000):
+        result.refresh()
+        if result.is_finished:
+            return result
+        time.sleep(0.02)
+    raise AssertionError(f"Expected an end, but got {result}")
+
+
+@override_settings(MILLRACE={})
+class Direct(SimpleTestCase):
+    databases = "__all__"
+
+    def test_results_keep_their_values(self) -> None:
+        values = [None, False, 0, {"value": 1}, {}, [2**60, 0.1]]
+        for value, result in [(value, tasks.echo.enqueue(value)) for value in values]:
+            assert repr(finished(result).return_value) == repr(value)
+        result = finished(tasks.echo.get_result(tasks.echo.enqueue(1, task="a").id))
+        assert (result.return_value, result.attempts) == ([[1], {"task": "a"}], 1)
+        assert result.enqueued_at <= result.finished_at
+
+    def test_an_async_task_in_another_queue(self) -> None:
+        result = finished(async_to_sync(tasks.count.aenqueue)())
+        assert result.return_value == ContentType.objects.count()
+        assert (result.task.queue_name, result.task.priority) == ("mail", 5)
+
+    def test_a_failure_is_final_unless_the_backend_has_attempts(self) -> None:
+        failed = finished(tasks.fail_until.enqueue(2))
+        assert (failed.status, failed.errors[0].exception_class) == ("FAILED", KeyError)
+        assert "in fail_until" in failed.errors[0].traceback
+        retried = finished(tasks.fail_until.using(backend="patient").enqueue(3))
+        assert (retried.return_value, retried.attempts) == (retried.id, 3)
+
+    def test_a_task_of_a_library_runs(self) -> None:
+        assert finished(tasks.of_library.enqueue()).return_value == 7
+
+    def test_a_deferred_task_waits(self) -> None:
+        later = timezone.now() + timedelta(days=1)
+        result = tasks.echo.using(run_after=later).enqueue(1)
+        finished(tasks.echo.enqueue(2))
+        found = tasks.echo.get_result(result.id)
+        assert (found.status, found.attempts, found.task.run_after) == ("READY", 0, later)
+
+    def test_only_a_commit_enqueues(self) -> None:
+        with contextlib.suppress(KeyError), transaction.atomic():
+            lost = tasks.echo.enqueue(1)
+            raise KeyError
+        with transaction.atomic():
+            variables, id = {"n": 1}, type(self).__name__
+            enqueue_on_commit("unserved", variables, id=id)
+            variables["n"] = 2
+            kept = tasks.echo.enqueue(2)
+            assert kept.enqueued_at is None
+            with self.assertRaisesMessage(MillraceError, "INVALID_ARGUMENT"):
+                enqueue_on_commit("unserved", {"n": {1}})
+        assert finished(kept).return_value == 2
+        assert getattr(client.runs.get(RunId("unserved", id)), "input", None) == {"n": 1}
+        for unknown in (lost.id, "", "a-b"):
+            with self.assertRaisesMessage(_tasks_api.exceptions.TaskResultDoesNotExist, unknown):
+                tasks.echo.get_result(unknown)
+
+
+@override_settings(MILLRACE={"OUTBOX": "default"})
+class ThroughOutbox(Direct):
+    def test_a_result_is_ready_while_it_is_a_row(self) -> None:
+        with transaction.atomic():
+            result = tasks.echo.enqueue(1)
+            assert tasks.echo.get_result(result.id).status == "READY"
+
+
+class Jobs(SimpleTestCase):
+    databases = "__all__"
+
+    def test_connections_are_kept_and_replaced_when_they_break(self) -> None:
+        def session(kind: str) -> Any:
+            return client.result(client.enqueue(kind, attempts=1))["value"]
+
+        for kind in ("plain", "async"):
+            before = {session(kind) for _ in range(10)}
+            assert len(before) <= 4
+            with connection.cursor() as cursor:
+                for pid in before:
+                    cursor.execute("SELECT pg_terminate_backend(%s, 10000)", [pid])
+            assert session(kind) not in before
+
+    def test_a_function_that_is_no_task_is_not_called(self) -> None:
+        run = client.enqueue("django.default.default", {"task": "os.getpid"})
+        with self.assertRaisesMessage(MillraceError, "@task"):
+            client.result(run)
+
+    def test_wrong_settings_are_refused(self) -> None:
+        for wrong in ({"ADDRESS": ""}, {"CLIENT": {"port": 1}}, {"OUTBOX": "other"}):
+            with override_settings(MILLRACE=wrong):
+                assert "millrace.E001" in [one.id for one in checks.run_checks()]
+        with self.assertRaisesMessage(ImproperlyConfigured, "retries is none of attempts"):
+            MillraceBackend("other", {"OPTIONS": {"retries": 3}})
+        with self.assertRaisesMessage(CommandError, "queues that TASKS lists"):
+            call_command("millrace_worker", "--queue", "typo")
+
+
+class Handlers(TestCase):
+    @classmethod
+    def setUpTestData(cls) -> None:
+        ContentType.objects.create(app_label="test", model="fixture")
+
+    def test_in_a_loop_of_the_test(self) -> None:
+        assert asyncio.run(run_handler(tasks.add_row)) == {"value": 2}
+        assert asyncio.run(run_handler(tasks.count_rows)) == {"value": 2}
+
+    async def test_in_an_async_test(self) -> None:
+        assert await run_handler(tasks.add_row) == {"value": 2}
+        assert await run_handler(tasks.count_rows) == {"value": 2}
