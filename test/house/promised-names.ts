@@ -2,12 +2,15 @@
  * Checks that scripts, commands, flags, environment variables and HTTP endpoints on our pages
  * exist.
  */
-import type { Finding, SourceFile } from './source-file.ts';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Finding, type SourceFile, top } from './source-file.ts';
 
 const programs = 'broker/src/cli/';
 const managementServer = 'broker/src/shell/api/management/management.ts';
 const standbyPages = 'broker/src/shell/api/management/standby-pages.ts';
 const managementPage = 'docs/reference/management.md';
+const pythonCommand = 'clients/python/src/millrace/_command.py';
 
 /** Flags of other people's commands that our pages show. */
 const foreignFlags: ReadonlySet<string> = new Set(
@@ -92,7 +95,9 @@ function flags(files: readonly SourceFile[]): ReadonlySet<string> {
     // As `parseArgs` takes them.
     ...firstGroups(text, /'?([a-z][a-z-]*)'?: \{ type: '(?:string|boolean)'/g),
   ]);
-  return found.length === 0 ? new Set() : new Set([...found, ...foreignFlags]);
+  // The files of the house rules include no Python.
+  const ofPython = firstGroups(readFileSync(join(top, pythonCommand), 'utf8'), /add_argument\(\s*"--([a-z-]+)"/g);
+  return found.length === 0 ? new Set() : new Set([...found, ...ofPython, ...foreignFlags]);
 }
 
 function variables(files: readonly SourceFile[]): ReadonlySet<string> {
