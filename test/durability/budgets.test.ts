@@ -6,6 +6,7 @@ import { type ValueTypeName, valueTypes } from '../../broker/src/core/protocol/v
 import { newEntry } from '../../broker/src/core/protocol/values/journal.ts';
 import { DiskClaims } from '../../broker/src/shell/partition/replica/budgets/disk-claims.ts';
 import { MemoryBudget, memoryBudgetBytes } from '../../broker/src/shell/partition/replica/budgets/memory-budget.ts';
+import { PAGES } from '../../broker/src/shell/partition/store/packed-values.ts';
 import { oldGenerationBytes } from '../../broker/src/shell/platform/memory-limits.ts';
 import { activateCommand, completeCommand, deployCommand, jobsOf, newRemains, SimulatedPartition } from './simulated-partition.ts';
 
@@ -272,10 +273,10 @@ test('large calls wait when they have used up a part of the reserve, and steps a
       answers.push(await partition.submit(command, { exempt: true }));
     return answers.map(({ kind }) => kind === 'exhausted');
   };
-  expect(await refusedAt(21)).toEqual([true, false, false, false]);
-  expect(await refusedAt(28)).toEqual([true, true, false, false]);
-  expect(await refusedAt(32)).toEqual([true, true, true, true]);
-  expect(await refusedAt(21)).toEqual([true, false, false, false]);
+  expect(await refusedAt(16)).toEqual([true, false, false, false]);
+  expect(await refusedAt(21)).toEqual([true, true, false, false]);
+  expect(await refusedAt(24)).toEqual([true, true, true, true]);
+  expect(await refusedAt(16)).toEqual([true, false, false, false]);
 });
 
 test('the disk keeps room to compact the store, accepts the cures, and takes work again when the store has shrunk', async () => {
@@ -313,4 +314,51 @@ test.each([
 ])('the budget with "%s", a heap of %i MiB and a container of %d MiB for %i is %i MiB', (flags, heap, container, processes, budget) => {
   const limits = { heapBytes: oldGenerationBytes(flags, heap * MIB), containerBytes: container * MIB };
   expect(memoryBudgetBytes(limits, processes) / MIB).toBe(budget);
+});
+
+test('the disk keeps room to write the whole store again, and to compact it afterwards', async () => {
+  const { partition, pile } = await start(newRemains(64 * MIB));
+  const files = { tableBytes: 26 * MIB, temporaryBytes: () => 0 };
+  Object.assign(partition.store, { files });
+  await partition.pass(2_000);
+  expect(await pile(1, create)).toBe(1);
+  files.tableBytes = 30 * MIB;
+  await partition.pass(2_000);
+  expect(await pile(1, create)).toBe(0);
+});
+
+test('a store that grows on a full disk is compacted before it gets the next batch', async () => {
+  const { partition, pile } = await start(newRemains(32 * MIB));
+  await pile(20, create);
+  const files = { tableBytes: 16 * MIB, temporaryBytes: () => 0 };
+  Object.assign(partition.store, { files });
+  const purge = vi.spyOn(partition.store, 'purge').mockResolvedValue(undefined);
+  await partition.pass(12_000);
+  let finish = (): void => {};
+  purge.mockClear().mockReturnValue(new Promise((resolve) => (finish = () => resolve(undefined))));
+  files.tableBytes = 24 * MIB;
+  await partition.pass(6_000);
+  const commit = vi.spyOn(partition.store, 'commit');
+  expect(await partition.activate(20, LEASE_MS)).toHaveLength(20);
+  await partition.pass(12_000);
+  expect([purge.mock.calls.length, commit.mock.calls.length]).toEqual([1, 0]);
+  finish();
+  await partition.pass(12_000);
+  expect(commit).toHaveBeenCalled();
+  expect(purge).toHaveBeenCalledOnce();
+});
+
+test.each([
+  { tableMib: 0, isPaged: true },
+  { tableMib: 27, isPaged: false },
+])('instances that wait become pages only if the disk has room for that copy: %j', async ({ tableMib, isPaged }) => {
+  const { partition, metrics, pile } = await start(newRemains(64 * MIB), newBudgets(256 * MIB));
+  expect(await pile(100, create)).toBe(100);
+  await partition.pass(6_000);
+  await partition.store.flush();
+  Object.assign(partition.store, { files: { tableBytes: tableMib * MIB, temporaryBytes: () => 0 } });
+  await partition.pass(30_000);
+  let pages = 0;
+  await partition.store.load(() => void pages++, PAGES, PAGES);
+  expect([metrics['diskFull'], pages > 0]).toEqual([0, isPaged]);
 });

@@ -89,9 +89,19 @@ export class DiskMonitor {
     return this.#freeBytes;
   }
 
+  /** The fixed reserve, which only the stores may use. */
+  get reserveBytes(): number {
+    return this.#reserveBytes;
+  }
+
   /** Bytes of commands after which the space is measured, and the store flushed, whatever the time. */
   get stepBytes(): number {
     return Math.max(STEP_BYTES_MIN, STEP_SHARE * this.#commandBytes);
+  }
+
+  /** Whether so many bytes of the state can be stored a second time, without the space that accepted work needs. */
+  hasRoomFor(bytes: number): boolean {
+    return !this.#isFull && bytes <= this.#commandBytes;
   }
 
   /** Whether a sync does not end, so nothing is committed. */

@@ -9,7 +9,10 @@ import type { StateStore } from '../../store/state-store.ts';
 const MIB = 1024 * 1024;
 /** RocksDB frees space only by copying the rows that remain, up to this much at once: its `max_compaction_bytes`. */
 const COMPACTION_BYTES_MAX = 1600 * MIB;
-/** It also allocates a whole file in advance, however little is left to copy: its `target_file_size_base`. */
+/**
+ * Before that, rows that change are written a second time: a lease rewrites the input of its job. So much is claimed for that,
+ * which is also what RocksDB allocates in advance for one file: its `target_file_size_base`.
+ */
 const TABLE_FILE_BYTES = 64 * MIB;
 /** Records that the store lacks will be in one of its files, and in the copy of that. */
 const STORED_COPIES = 2;
@@ -56,7 +59,7 @@ export class DiskClaims {
   renew(partitionId: number, { log, store, exportedPosition, unflushedPayloadBytes }: DiskUser, freeBytes: number): number {
     const { files, durablePosition } = store;
     const tableBytes = files?.tableBytes ?? 0;
-    const ofCompaction = compactionBytes(tableBytes) + Math.min(tableBytes / 2, TABLE_FILE_BYTES);
+    const ofCompaction = compactionBytes(tableBytes) + Math.min(tableBytes, TABLE_FILE_BYTES);
     const ofStore = ofCompaction + STORED_COPIES * Math.max(bytesBehind(log, durablePosition), unflushedPayloadBytes);
     const ofHistory = Math.min(HISTORY_BYTES_MAX, bytesBehind(log, exportedPosition));
     this.#claims.set(partitionId, ofStore + ofHistory);

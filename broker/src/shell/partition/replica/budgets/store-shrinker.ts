@@ -1,5 +1,5 @@
 /**
- * Gives the space of deleted rows back to the disk. RocksDB does that only in the course of further writes, and a broker that
+ * Gives the space of deleted and replaced rows back to the disk. RocksDB does that only in the course of further writes, and a broker that
  * is idle or full has none.
  */
 import type { State } from '../../../../core/engine/state/state.ts';
@@ -11,28 +11,42 @@ import { compactionBytes } from './disk-claims.ts';
 const TABLE_BYTES_MIN = 4 * 1024 * 1024;
 /** The share of the store that must have been deleted. It limits how often the rest is copied. */
 const DELETED_SHARE = { idle: 1 / 2, full: 1 / 4, idleAndFull: 1 / 32 };
+/** The share by which the store may grow on a full disk. More could take the space that its compaction needs. */
+const GROWN_SHARE = 1 / 8;
+
+type Disk = Pick<DiskMonitor, 'isFull' | 'freeBytes' | 'reserveBytes'>;
 
 export class StoreShrinker {
   readonly #state: State;
   readonly #store: Pick<StateStore, 'files' | 'purge'>;
-  readonly #disk: Pick<DiskMonitor, 'isFull' | 'freeBytes'>;
+  readonly #disk: Disk;
   /** The deleted bytes when the last compaction began. */
   #compactedBytes: number | undefined;
-  #isRunning = false;
+  /** The size of the store when it was last compacted, or the disk had room. */
+  #settledBytes = Number.POSITIVE_INFINITY;
+  #running: Promise<void> | undefined;
 
-  constructor(state: State, store: Pick<StateStore, 'files' | 'purge'>, disk: Pick<DiskMonitor, 'isFull' | 'freeBytes'>) {
+  constructor(state: State, store: Pick<StateStore, 'files' | 'purge'>, disk: Disk) {
     this.#state = state;
     this.#store = store;
     this.#disk = disk;
   }
 
-  /** Compacts the store in the background if that pays. Call it after a batch; `isIdle`: that had no changes. */
-  look(isIdle: boolean): void {
-    const { isFull, freeBytes } = this.#disk;
-    const tableBytes = this.#store.files?.tableBytes ?? 0;
-    if (this.#isRunning || !(isIdle || isFull) || tableBytes < TABLE_BYTES_MIN) return;
+  /**
+   * Compacts the store in the background if that pays. Call it after a batch; `isIdle`: that had no changes.
+   * Resolves when the next batch may be written.
+   */
+  async look(isIdle: boolean): Promise<void> {
+    const { isFull, freeBytes, reserveBytes } = this.#disk;
+    const tableBytes = this.#tableBytes;
+    if (!isFull || tableBytes < this.#settledBytes) this.#settledBytes = tableBytes;
+    if (!(isIdle || isFull) || tableBytes < TABLE_BYTES_MIN) return;
     let deletedBytes = 0;
     for (const table of this.#state.tables.values()) deletedBytes += table.deletedBytes;
+    // A full disk takes little new data, so the store has grown by second copies of its rows.
+    const replacedBytes = Math.min(tableBytes - this.#settledBytes, this.#settledBytes);
+    if (replacedBytes > GROWN_SHARE * this.#settledBytes && freeBytes + reserveBytes >= compactionBytes(tableBytes - replacedBytes))
+      return this.#compact(deletedBytes);
     const freedBytes = deletedBytes - (this.#compactedBytes ?? 0);
     const ifFull = isIdle ? DELETED_SHARE.idleAndFull : DELETED_SHARE.full;
     // Nobody knows what was deleted before the start.
@@ -40,10 +54,17 @@ export class StoreShrinker {
     if (mayPay && freeBytes >= compactionBytes(tableBytes - freedBytes)) void this.#compact(deletedBytes);
   }
 
-  /** After a problem, the next look tries again. A store that cannot write is reported with the next batch. */
-  async #compact(deletedBytes: number): Promise<void> {
-    this.#isRunning = true;
-    if ((await this.#store.purge()) === undefined) this.#compactedBytes = deletedBytes;
-    this.#isRunning = false;
+  get #tableBytes(): number {
+    return this.#store.files?.tableBytes ?? 0;
+  }
+
+  /** After a problem, the next look tries again for the deleted rows. A store that cannot write is reported with the next batch. */
+  #compact(deletedBytes: number): Promise<void> {
+    this.#running ??= this.#store.purge().then((problem) => {
+      if (problem === undefined) this.#compactedBytes = deletedBytes;
+      this.#settledBytes = this.#tableBytes;
+      this.#running = undefined;
+    });
+    return this.#running;
   }
 }

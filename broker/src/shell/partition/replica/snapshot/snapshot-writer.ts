@@ -203,8 +203,9 @@ export class SnapshotWriter {
 
   #take(position: number): Changes {
     const lastOldKey = this.#lastOldKey();
-    // A page is a second copy of its rows until a compaction. So on a full disk, only a lack of memory makes new ones.
-    const pages = this.#parts.machine.pages.take(PAGES_PER_COMMIT, this.#parts.health.disk.isFull ? -1 : lastOldKey);
+    // A page is a second copy of its rows until a compaction. Without room for it, only a lack of memory makes new ones.
+    const hasRoom = this.#parts.health.disk.hasRoomFor(this.#parts.machine.engine.state.pages.bytes);
+    const pages = this.#parts.machine.pages.take(PAGES_PER_COMMIT, hasRoom ? lastOldKey : -1);
     const rows: RowChange[] = [];
     for (const table of this.#parts.machine.engine.state.tables.values()) table.takeDirty(rows);
     const { memory } = this.#parts.machine.pages;
@@ -225,7 +226,7 @@ export class SnapshotWriter {
     await this.#write({ position, level, changes: rows.concat(await this.#parts.machine.pages.changesOf(pages, level)) }, pages);
     if (this.#refused !== undefined) return;
     this.#parts.purge.look(erasedPosition);
-    if (this.#phase !== 'stopped') this.#shrinker.look(rows.length + pages.length === 0);
+    if (this.#phase !== 'stopped') await this.#shrinker.look(rows.length + pages.length === 0);
   }
 
   async #write(batch: StateBatch, pages: readonly PageChange[]): Promise<void> {
