@@ -124,7 +124,7 @@
                 <exclude>**/dev/millrace/api/*.java</exclude>
                 <exclude>**/NotIdempotent.java</exclude>
                 <exclude>**/OutboxSql.java</exclude>
-                <exclude>**/TextBounds.java</exclude>
+                <exclude>**/Bounds.java</exclude>
               </excludes>
               <googleJavaFormat>
                 <version>1.28.0</version>

@@ -13,10 +13,11 @@ import { all, codeOf, offered } from './calls.ts';
 type Kind = 'jobType' | 'id' | 'sequence' | 'queue' | 'tag' | 'messageName';
 type Entrance = (client: Client, text: string) => Promise<unknown>;
 
-const { bounds } = JSON.parse(readFileSync(new URL('../../proto/text-bounds.json', import.meta.url), 'utf8')) as {
-  readonly bounds: Readonly<Record<Kind, { readonly lengthMax: number; readonly countsCodePoints?: boolean }>>;
+const { texts: bounds, numbers } = JSON.parse(readFileSync(new URL('../../proto/bounds.json', import.meta.url), 'utf8')) as {
+  readonly numbers: Readonly<Record<'inputBytesMax' | 'timeMsMin' | 'timeMsMax', { readonly value: number }>>;
+  readonly texts: Readonly<Record<Kind, { readonly lengthMax: number; readonly countsCodePoints?: boolean }>>;
 };
-const LONG_INPUT = 4_096_000;
+const LONG_INPUT = numbers.inputBytesMax.value;
 const CALL = { kind: 'call', name: 'c', occurrence: 1, variables: '{}' } as const;
 const YEARLY = { id: 'yearly', job: 'any', cron: '0 0 1 1 *' };
 
@@ -107,6 +108,20 @@ describe.each(Object.keys(bounds) as Kind[])('the longest %s', (kind) => {
   });
 });
 
+test.each<[string, (client: Client, ms: number) => Promise<unknown>]>([
+  ['enqueue', (client, at) => client.enqueue('timed', {}, { at })],
+  ['enqueueAll', (client, at) => client.enqueueAll([{ job: 'timed', at }]).then(([one]) => one instanceof Error && Promise.reject(one))],
+  ['REST', (_, ms) => rest('/enqueued-jobs', { type: 'timed', at: new Date(ms) })],
+  ['send', (_, ms) => rest('/runs/messages', { type: 'timed', id: `at-${ms}`, name: 'm', orEnqueue: { at: new Date(ms) } })],
+  ['the start of a schedule', (client, startAt) => client.schedules.set({ ...YEARLY, startAt })],
+  ['the end of a schedule', (client, endAt) => client.schedules.set({ ...YEARLY, endAt })],
+])('%s takes the earliest and the latest time, and none beyond', async (_name, enter) => {
+  const [client, earliest, latest] = [open(), numbers.timeMsMin.value, numbers.timeMsMax.value];
+  const codes = [];
+  for (const ms of [earliest, latest, earliest - 1, latest + 1]) codes.push(await codeOf(enter(client, ms)));
+  expect(codes).toEqual(['OK', 'OK', 'INVALID_ARGUMENT', 'INVALID_ARGUMENT']);
+});
+
 test('a run and a filter have at most 10 tags, and a filter 1,000 job types', async () => {
   const client = open();
   const texts = (length: number): string[] => Array.from({ length }, (_, n) => String(n));
@@ -135,7 +150,9 @@ test('a larger input is refused under the edition and by a retry', async () => {
   const later = { delay: '1h' } as const;
   const { key } = await client.enqueue('large', inputOf(1), later);
   const codes = [await codeOf(ofEdition.enqueue('large', inputOf(0), later)), await codeOf(ofEdition.enqueue('large', inputOf(1), later))];
-  expect([...codes, await codeOf(client.runs.retry(key, { input: inputOf(1) }))]).toEqual(['OK', 'INVALID_ARGUMENT', 'INVALID_ARGUMENT']);
+  codes.push(await codeOf(ofEdition.runs.send({ job: 'large', id: 'a' }, 'm', {}, { orEnqueue: inputOf(1) })));
+  codes.push(await codeOf(client.runs.retry(key, { input: inputOf(1) })));
+  expect(codes).toEqual(['OK', ...Array(3).fill('INVALID_ARGUMENT')]);
 });
 
 test.each([{}, { id: 'a', keepId: 0, ifExists: 'fail' } as const])(

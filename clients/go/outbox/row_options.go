@@ -14,11 +14,8 @@ import (
 	"millrace.dev/clients/go/millrace"
 )
 
-const (
-	// keepMin leaves the relay time for a few tries.
-	keepMin = 10 * time.Minute
-	yearMax = 9999
-)
+// keepMin leaves the relay time for a few tries.
+const keepMin = 10 * time.Minute
 
 var overrides = []millrace.IfExists{millrace.IfExistsReplace, millrace.IfExistsFail, millrace.IfExistsAfter}
 
@@ -86,8 +83,8 @@ func checkJob(request *millrace.EnqueueRequest) error {
 	case !fits(request.Sequence, sequenceLengthMax) || !fits(request.Queue, queueLengthMax):
 		return invalid("expected a Sequence of up to %d characters and a Queue of up to %d, without control characters",
 			sequenceLengthMax, queueLengthMax)
-	case request.At.Year() > yearMax:
-		return invalid("expected a time up to the year %d, but got %s", yearMax, request.At)
+	case !request.At.Before(time.UnixMilli(timeMsMax + 1)):
+		return invalid("expected a time up to the year 9999, but got %s", request.At)
 	case len(tags) > room || slices.ContainsFunc(tags, isBadTag):
 		return invalid("expected up to %d tags of 1 to %d characters without control characters, but got %q", room, tagLengthMax, tags)
 	}

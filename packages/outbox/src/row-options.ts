@@ -1,7 +1,7 @@
 /** The column `options`, which programs in other languages write too. */
 
 import { checkNames, type Edition, type EnqueueOptions } from '@millrace/client';
-import { QUEUE_LENGTH_MAX, SEQUENCE_LENGTH_MAX, TAG_LENGTH_MAX, TAGS_MAX } from './gen/text-bounds.ts';
+import { QUEUE_LENGTH_MAX, SEQUENCE_LENGTH_MAX, TAG_LENGTH_MAX, TAGS_MAX, TIME_MS_MAX } from './gen/bounds.ts';
 import { invalid } from './table.ts';
 
 /** Times are milliseconds. */
@@ -33,7 +33,6 @@ const KEEP_MS_MIN = 600_000;
 
 /** Limits of the broker, which would refuse a row only after the commit. */
 const TAG = new RegExp(`^[^\\p{Cc}\\p{Cs}]{1,${TAG_LENGTH_MAX}}$`, 'u');
-const TIME_MS_MAX = Date.UTC(10_000, 0) - 1;
 
 type Type = readonly [expected: string, fits: (value: unknown) => boolean];
 

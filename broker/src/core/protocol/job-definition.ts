@@ -1,5 +1,5 @@
 /** The process that is generated for a job type. An enqueued job is an instance of it. */
-import { JOB_TYPE_LENGTH_MAX } from './gen/text-bounds.ts';
+import { JOB_TYPE_LENGTH_MAX } from './gen/bounds.ts';
 
 /** The feature level of enqueued jobs. */
 export const ENQUEUE_LEVEL = 3;

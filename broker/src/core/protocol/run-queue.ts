@@ -1,5 +1,5 @@
 /** Queues of runs. `engine/limits/README.md` explains them. */
-import { QUEUE_LENGTH_MAX } from './gen/text-bounds.ts';
+import { QUEUE_LENGTH_MAX } from './gen/bounds.ts';
 
 /** The limit and the suspension of a queue are those of a job type with this prefix. So they reach all partitions and clusters. */
 export const QUEUE_PREFIX = 'millrace:queue:';

@@ -1,5 +1,5 @@
 /** The tags of instances and of runs. */
-import { TAG_LENGTH_MAX, TAGS_MAX } from './gen/text-bounds.ts';
+import { TAG_LENGTH_MAX, TAGS_MAX } from './gen/bounds.ts';
 import { levelProblem } from './levels.ts';
 
 /** As in Zeebe from 8.8 on. */

@@ -4,7 +4,7 @@
  */
 
 import type { ExecutableElement, ExecutableProcess } from '../../model/executable.ts';
-import { ID_LENGTH_MAX } from '../../protocol/gen/text-bounds.ts';
+import { ID_LENGTH_MAX } from '../../protocol/gen/bounds.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { JOINING_GATEWAYS, processInstance } from '../../protocol/values/process-instance.ts';
 import type { Processing } from '../processing.ts';

@@ -5,13 +5,14 @@ from __future__ import annotations
 import re
 from typing import Any, NamedTuple
 
-from millrace._outbox.sql import schema_sql
-from millrace._outbox.text_bounds import (
+from millrace._outbox.bounds import (
     QUEUE_LENGTH_MAX,
     SEQUENCE_LENGTH_MAX,
     TAG_LENGTH_MAX,
     TAGS_MAX,
+    TIME_MS_MAX,
 )
+from millrace._outbox.sql import schema_sql
 from millrace.errors import invalid_argument
 from millrace.jobs import IfExists, OnExhausted, check_word
 
@@ -83,6 +84,8 @@ def _check_run(options: dict[str, Any]) -> None:
         raise invalid_argument("Expected an id in a sequence to have if_exists 'keep' or 'fail'")
     if "id" not in options and options.get("ifExists", "keep") != "keep":
         raise invalid_argument("Expected an id to which if_exists applies, but there is none")
+    if options.get("atMs", 0) > TIME_MS_MAX:
+        raise invalid_argument("Expected a time before the year 10000 in UTC")
     for name, most in _NAME_LENGTHS_MAX.items():
         text = options.get(name)
         # The broker counts these in UTF-16 units.

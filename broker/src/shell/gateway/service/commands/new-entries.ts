@@ -1,7 +1,7 @@
 /** Checks the entries of a write, and gives them the form of records. */
 
 import type * as proto from '@millrace/proto/v1/journal';
-import { MESSAGE_NAME_LENGTH_MAX } from '../../../../core/protocol/gen/text-bounds.ts';
+import { MESSAGE_NAME_LENGTH_MAX, TIME_MS_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import { jobProcessId, jobTypeProblem } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
@@ -20,8 +20,6 @@ const FAILURE_MESSAGE_LENGTH_MAX = 10_000;
 const MESSAGE_NAMES_MAX = 100;
 const CONCURRENCY_DEFAULT = 100;
 const CONCURRENCY_MAX = 1_000;
-/** The end of the year 9999. */
-const DATE_MS_MAX = 253_402_300_799_999;
 
 type Members = Partial<NewEntry> | Refusal;
 
@@ -145,7 +143,7 @@ function restartOf({ variables }: proto.RestartEntry): Members {
 }
 
 function dateMs(given: bigint | undefined): number {
-  return given === undefined ? -1 : Math.max(0, Math.min(Number(given), DATE_MS_MAX));
+  return given === undefined ? -1 : Math.max(0, Math.min(Number(given), TIME_MS_MAX));
 }
 
 function limitMs(given: bigint | undefined): number {

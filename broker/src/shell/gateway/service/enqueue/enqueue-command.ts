@@ -5,7 +5,7 @@ import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists, type JobOpti
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { answeredRun } from '../../../../core/engine/enqueue/lasting-requests.ts';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
-import { SEQUENCE_LENGTH_MAX } from '../../../../core/protocol/gen/text-bounds.ts';
+import { INPUT_BYTES_MAX, SEQUENCE_LENGTH_MAX, TIME_MS_MAX, TIME_MS_MIN } from '../../../../core/protocol/gen/bounds.ts';
 import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX } from '../../../../core/protocol/job-definition.ts';
 import { FIRST_LEVEL } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -30,12 +30,6 @@ export const NEWER_PARTS = 1_000;
 /** Is added in its place for options of level 5. */
 export const LEVEL_5_PARTS = 2_000;
 const DIGEST_BYTES = 18;
-/** A job reaches its worker in a message of 4 MiB, of which the engine keeps 2% and 8.5 KiB free, besides the headers. */
-const INPUT_BYTES_MAX = 4_000 * 1024;
-/** The end of the year 9999. */
-export const TIME_MS_MAX = 253_402_300_799_999n;
-/** The year 1971 begins here. An earlier time to start or end is a duration, or a time in seconds. */
-export const BOUND_MS_MIN = 31_536_000_000;
 
 type Enqueue = Extract<AnyCommand, { readonly valueType: 'PROCESS_INSTANCE_CREATION' }>;
 
@@ -183,7 +177,7 @@ function runProblem(request: EnqueueJobRequest, { clock }: GatewayContext): stri
   const { debounceMs, debounceMaxMs, sequence, atMs = 0n, tags } = request;
   if (atMs > TIME_MS_MAX) return `Expected a time before the year 10000 in ms since the epoch, but it is ${atMs}`;
   // Zero is a common way to say "now", and the clock of a test may start there.
-  if (atMs > 0n && atMs < BOUND_MS_MIN && clock.nowMs() >= BOUND_MS_MIN)
+  if (atMs > 0n && atMs < TIME_MS_MIN && clock.nowMs() >= TIME_MS_MIN)
     return `Expected a time in ms since the epoch, but ${atMs} is in 1970: multiply seconds by 1000, and pass a duration as the delay`;
   if (debounceMaxMs !== undefined && debounceMs <= 0n && !isLatestWinning(request))
     return "Expected a 'debounce' that 'maxDebounce' limits, but there is none: set both, or neither";

@@ -1,7 +1,7 @@
 /** Lists, counts, cancels and retries the runs of a filter. A call does one page, so nothing is stored, and its caller sets the pace. */
 
 import * as wire from '@millrace/proto/v1/runs';
-import { JOB_TYPE_LENGTH_MAX } from '../../../../core/protocol/gen/text-bounds.ts';
+import { JOB_TYPE_LENGTH_MAX, TIME_MS_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
@@ -12,7 +12,6 @@ import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter } from '../../../downstream/read-model/questions.ts';
 import { refusalOfScope } from '../authorization/command-limits.ts';
-import { TIME_MS_MAX } from '../enqueue/enqueue-command.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { type Operation, operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
@@ -333,7 +332,7 @@ export async function changeEach<R>(
 }
 
 function dateOf(ms: bigint): string {
-  return new Date(Math.max(0, Math.min(Number(ms), Number(TIME_MS_MAX)))).toISOString();
+  return new Date(Math.max(0, Math.min(Number(ms), TIME_MS_MAX))).toISOString();
 }
 
 export function refuseUnconditional({ types, states, tags, beforeMs, queue }: wire.RunFilter, verb: string): Refusal | undefined {

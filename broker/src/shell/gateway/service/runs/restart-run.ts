@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { EnqueueJobRequest, EnqueueJobResponse } from '@millrace/proto/v1/jobs';
 import { documentEntries } from '../../../../core/protocol/document.ts';
-import { SEQUENCE_LENGTH_MAX } from '../../../../core/protocol/gen/text-bounds.ts';
+import { SEQUENCE_LENGTH_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import { ATTEMPTS_DEFAULT, namesOfRun, RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';

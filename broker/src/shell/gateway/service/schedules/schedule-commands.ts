@@ -1,6 +1,7 @@
 /** The commands about one schedule. */
 import * as wire from '@millrace/proto/v1/schedules';
 import { DAY_MS } from '../../../../core/feel/calendar.ts';
+import { TIME_MS_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -15,7 +16,7 @@ import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
-import { previewOf, scheduleToWire, settingsOf, TIME_MS_MAX } from './schedule-messages.ts';
+import { previewOf, scheduleToWire, settingsOf } from './schedule-messages.ts';
 
 type Schedule = Value<'SCHEDULE'>;
 type Named = Pick<wire.GetScheduleRequest, 'id' | 'tenantId'>;

@@ -4,6 +4,7 @@ import * as wire from '@millrace/proto/v1/schedules';
 import { misleadingSteps } from '../../../../core/model/time/cron.ts';
 import { dayOf, firstTimes, recurrenceOf } from '../../../../core/model/time/recurrence.ts';
 import { documentEntries } from '../../../../core/protocol/document.ts';
+import { TIME_MS_MAX, TIME_MS_MIN } from '../../../../core/protocol/gen/bounds.ts';
 import { jobProcessId, jobTypeProblem } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
@@ -11,14 +12,12 @@ import { status } from '../../../../core/protocol/status.ts';
 import { runTagProblem } from '../../../../core/protocol/tags.ts';
 import { jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { MISSED_RULES, OVERLAPS, type ScheduleSettings, type ScheduleView } from '../../../../core/protocol/values/schedule.ts';
-import { BOUND_MS_MIN, jobOptionsOf, jobOptionsToWire } from '../enqueue/enqueue-command.ts';
+import { jobOptionsOf, jobOptionsToWire } from '../enqueue/enqueue-command.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedVariables, durationMs } from '../request-fields.ts';
 
 /** Longest variables as JSON, in UTF-16 units. They stay in memory. */
 const VARIABLES_LENGTH_MAX = 64 * 1024;
-/** The year 9999 ends here. */
-export const TIME_MS_MAX = 253_402_300_799_999;
 const PREVIEWED_TIMES = 3;
 /** A start that is so close to the present was probably read from a clock. */
 const NEAR_NOW_MS = 60_000;
@@ -34,7 +33,7 @@ export function settingsOf(given: wire.ScheduleSettings | undefined): ScheduleSe
   const wrongTarget = targetProblem(given);
   if (wrongTarget !== undefined) return refuse(status.INVALID_ARGUMENT, wrongTarget);
   const { jobType, timeZone, startAtMs, endAtMs } = given;
-  const wrongMs = [startAtMs, endAtMs].find((ms) => ms !== undefined && (ms < BOUND_MS_MIN || ms > TIME_MS_MAX));
+  const wrongMs = [startAtMs, endAtMs].find((ms) => ms !== undefined && (ms < TIME_MS_MIN || ms > TIME_MS_MAX));
   if (wrongMs !== undefined)
     return refuse(status.INVALID_ARGUMENT, `Expected a start and an end in the years 1971 to 9999, but one is ${wrongMs} ms after 1970`);
   const settings = {

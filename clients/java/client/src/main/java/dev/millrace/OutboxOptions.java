@@ -1,13 +1,13 @@
 package dev.millrace;
 
-import static dev.millrace.TextBounds.QUEUE_LENGTH_MAX;
-import static dev.millrace.TextBounds.SEQUENCE_LENGTH_MAX;
-import static dev.millrace.TextBounds.TAGS_MAX;
-import static dev.millrace.TextBounds.TAG_LENGTH_MAX;
+import static dev.millrace.Bounds.QUEUE_LENGTH_MAX;
+import static dev.millrace.Bounds.SEQUENCE_LENGTH_MAX;
+import static dev.millrace.Bounds.TAGS_MAX;
+import static dev.millrace.Bounds.TAG_LENGTH_MAX;
+import static dev.millrace.Bounds.TIME_MS_MAX;
 
 import dev.millrace.contract.v1.EnqueueJobRequest;
 import dev.millrace.contract.v1.IfExists;
-import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -21,7 +21,6 @@ final class OutboxOptions {
   /** Leaves a relay the time for a few tries. */
   private static final long KEEP_MS_MIN = 600_000;
 
-  private static final long TIME_MS_END = Instant.parse("+10000-01-01T00:00:00Z").toEpochMilli();
   private static final Pattern TAG = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1," + TAG_LENGTH_MAX + "}");
   private static final Pattern NAME = Pattern.compile("[^\\p{Cc}\\p{Cs}]+");
 
@@ -139,8 +138,7 @@ final class OutboxOptions {
   }
 
   private OutboxOptions time(String name, boolean isSet, long ms) {
-    expect(
-        ms >= 0 && ms < TIME_MS_END, name + " from 0 and below " + TIME_MS_END + ", but got " + ms);
+    expect(ms >= 0 && ms <= TIME_MS_MAX, name + " from 0 to " + TIME_MS_MAX + ", but got " + ms);
     return put(name, isSet, ms);
   }
 

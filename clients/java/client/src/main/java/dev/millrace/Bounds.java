@@ -1,11 +1,12 @@
-// Code generated from proto/text-bounds.json. DO NOT EDIT.
+// Code generated from proto/bounds.json. DO NOT EDIT.
 package dev.millrace;
 
-final class TextBounds {
+final class Bounds {
   static final int SEQUENCE_LENGTH_MAX = 200;
   static final int QUEUE_LENGTH_MAX = 100;
   static final int TAG_LENGTH_MAX = 100;
   static final int TAGS_MAX = 10;
+  static final long TIME_MS_MAX = 253402300799999L;
 
-  private TextBounds() {}
+  private Bounds() {}
 }

@@ -1,6 +1,7 @@
-# Code generated from proto/text-bounds.json. DO NOT EDIT.
+# Code generated from proto/bounds.json. DO NOT EDIT.
 # ruff: noqa
 SEQUENCE_LENGTH_MAX = 200
 QUEUE_LENGTH_MAX = 100
 TAG_LENGTH_MAX = 100
 TAGS_MAX = 10
+TIME_MS_MAX = 253402300799999

@@ -1,4 +1,4 @@
-// Code generated from proto/text-bounds.json. DO NOT EDIT.
+// Code generated from proto/bounds.json. DO NOT EDIT.
 
 package outbox
 
@@ -6,3 +6,4 @@ const sequenceLengthMax = 200
 const queueLengthMax = 100
 const tagLengthMax = 100
 const tagsMax = 10
+const timeMsMax = 253402300799999
