@@ -19,7 +19,9 @@ const ANSWER_WAIT_MS = 1_000;
 const KEPT_MS = 10_000;
 
 /** Commands whose first event is not their answer: that comes later, or has more than the event. */
-const ANSWERED_LATER: ReadonlySet<ValueTypeName> = new Set(['MESSAGE_CORRELATION', 'USER_TASK']);
+const ANSWERED_LATER: ReadonlySet<ValueTypeName> = new Set(['MESSAGE_CORRELATION', 'SCHEDULE', 'USER_TASK']);
+/** The events that answer commands about a run. The others are answered with a view of the run, which is not in the log. */
+const RUN_ANSWERS: Readonly<Record<string, string>> = { SEND: 'SENT', LINK: 'LINKED', DELETE: 'DELETED' };
 
 /** A command in the log. */
 interface Found {
@@ -147,7 +149,12 @@ function add(byRequest: Map<number, Found>, byPosition: Map<number, Found>, reco
   }
   const found = byPosition.get(record.sourcePosition);
   if (found === undefined || found.answer !== undefined) return;
-  if (record.recordType === 'COMMAND_REJECTION' || record.valueType === found.command.valueType) found.answer = record;
+  if (record.recordType === 'COMMAND_REJECTION' || (record.valueType === found.command.valueType && !isNote(record))) found.answer = record;
+}
+
+/** A run that loses its id writes down the answer to its own request, for repeats of that. */
+function isNote(event: AnyRecord): boolean {
+  return event.valueType === 'PROCESS_INSTANCE_CREATION' && event.intent === 'JOINED' && event.value.processInstanceKey >= 0;
 }
 
 /** Whether the answer to a command is the result of the process instance that it creates. */
@@ -157,7 +164,8 @@ export function awaitsResult(command: AnyCommand): command is CommandOf<'PROCESS
 
 function answerOf({ command, answer }: Found): Finding {
   if (answer === undefined) return 'unanswered';
+  const isOther = command.valueType === 'RUN' && answer.intent !== RUN_ANSWERS[command.intent];
   const isLater = ANSWERED_LATER.has(command.valueType) || awaitsResult(command);
-  if (isLater && answer.recordType === 'EVENT') return 'unanswered';
+  if ((isOther || isLater) && answer.recordType === 'EVENT') return 'unanswered';
   return { kind: 'record', record: answer, position: command.position };
 }
