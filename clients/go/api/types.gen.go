@@ -3071,6 +3071,10 @@ type Run struct {
 
 	// When a worker first got it. Only from GetRun and in lists, and only with the history.
 	StartedAt time.Time
+
+	// "no fitting worker": the workers that have asked for it cannot continue its journal, and Error
+	// says why.
+	WaitingFor string
 }
 
 // GetRunResponse is the run.

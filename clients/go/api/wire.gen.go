@@ -2827,6 +2827,7 @@ func runFrom(c converter, w *millracepb.Run) (m Run) {
 	if has(w, "started_at_ms") {
 		m.StartedAt = time.UnixMilli(w.GetStartedAtMs())
 	}
+	m.WaitingFor = w.GetWaitingFor()
 	return m
 }
 

@@ -513,12 +513,14 @@ func (x *Subscribe) GetAttempts() *AttemptRules {
 // the token of an earlier attempt is answered with NOT_FOUND, and one without a token is accepted.
 // The result of the job is not held back by checkpoints of the same name.
 //
-// ActivateJobs and StreamActivatedJobs take the same rules as the header
-// `millrace-lost-leases-max: N`, which other servers ignore.
+// ActivateJobs and StreamActivatedJobs take the same rules as the headers
+// `millrace-lost-leases-max: N`, and beside it `millrace-journal-edition: N`. Other servers ignore both.
 type AttemptRules struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A job whose lease ends this often in a row without an outcome gets an incident. 0: never.
 	LostLeasesMax uint32 `protobuf:"varint,1,opt,name=lost_leases_max,json=lostLeasesMax,proto3" json:"lost_leases_max,omitempty"`
+	// The latest edition whose journals the worker can serve. It gets none of a later one. Default: none.
+	Edition       *uint32 `protobuf:"varint,2,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -556,6 +558,13 @@ func (*AttemptRules) Descriptor() ([]byte, []int) {
 func (x *AttemptRules) GetLostLeasesMax() uint32 {
 	if x != nil {
 		return x.LostLeasesMax
+	}
+	return 0
+}
+
+func (x *AttemptRules) GetEdition() uint32 {
+	if x != nil && x.Edition != nil {
+		return *x.Edition
 	}
 	return 0
 }
@@ -1002,7 +1011,9 @@ type WriteJournalOutcome struct {
 	// As in WriteJournalRequest.
 	Entries []*NewEntry `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`
 	// As in WriteJournalRequest.
-	Park          bool `protobuf:"varint,3,opt,name=park,proto3" json:"park,omitempty"`
+	Park bool `protobuf:"varint,3,opt,name=park,proto3" json:"park,omitempty"`
+	// As in WriteJournalRequest.
+	Marks         *StepMarks `protobuf:"bytes,4,opt,name=marks,proto3,oneof" json:"marks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1056,6 +1067,13 @@ func (x *WriteJournalOutcome) GetPark() bool {
 		return x.Park
 	}
 	return false
+}
+
+func (x *WriteJournalOutcome) GetMarks() *StepMarks {
+	if x != nil {
+		return x.Marks
+	}
+	return nil
 }
 
 // Completes the job.
@@ -1949,9 +1967,12 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\battempts\x18\n" +
 	" \x01(\v2\x19.millrace.v1.AttemptRulesH\x01R\battempts\x88\x01\x01B\a\n" +
 	"\x05_poolB\v\n" +
-	"\t_attempts\"6\n" +
+	"\t_attempts\"a\n" +
 	"\fAttemptRules\x12&\n" +
-	"\x0flost_leases_max\x18\x01 \x01(\rR\rlostLeasesMax\"t\n" +
+	"\x0flost_leases_max\x18\x01 \x01(\rR\rlostLeasesMax\x12\x1d\n" +
+	"\aedition\x18\x02 \x01(\rH\x00R\aedition\x88\x01\x01B\n" +
+	"\n" +
+	"\b_edition\"t\n" +
 	"\x0ePoolMembership\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\x01R\x05share\x12\x1a\n" +
 	"\bpriority\x18\x02 \x01(\x01R\bpriority\x12\x16\n" +
@@ -1983,11 +2004,13 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\x04kindB\x16\n" +
 	"\x14_operation_referenceB\x0e\n" +
 	"\f_lease_tokenB\x10\n" +
-	"\x0e_write_journal\"p\n" +
+	"\x0e_write_journal\"\xad\x01\n" +
 	"\x13WriteJournalOutcome\x12\x14\n" +
 	"\x05known\x18\x01 \x01(\rR\x05known\x12/\n" +
 	"\aentries\x18\x02 \x03(\v2\x15.millrace.v1.NewEntryR\aentries\x12\x12\n" +
-	"\x04park\x18\x03 \x01(\bR\x04park\"t\n" +
+	"\x04park\x18\x03 \x01(\bR\x04park\x121\n" +
+	"\x05marks\x18\x04 \x01(\v2\x16.millrace.v1.StepMarksH\x00R\x05marks\x88\x01\x01B\b\n" +
+	"\x06_marks\"t\n" +
 	"\x0fCompleteOutcome\x12\x1c\n" +
 	"\tvariables\x18\x01 \x01(\tR\tvariables\x128\n" +
 	"\x06result\x18\x02 \x01(\v2\x1b.gateway_protocol.JobResultH\x00R\x06result\x88\x01\x01B\t\n" +
@@ -2104,10 +2127,11 @@ var file_millrace_v1_job_stream_proto_goTypes = []any{
 	(*DrainNotice)(nil),            // 23: millrace.v1.DrainNotice
 	(gatewaypb.TenantFilter)(0),    // 24: gateway_protocol.TenantFilter
 	(*NewEntry)(nil),               // 25: millrace.v1.NewEntry
-	(*gatewaypb.JobResult)(nil),    // 26: gateway_protocol.JobResult
-	(*gatewaypb.ActivatedJob)(nil), // 27: gateway_protocol.ActivatedJob
-	(*PositionToken)(nil),          // 28: millrace.v1.PositionToken
-	(*WriteJournalResponse)(nil),   // 29: millrace.v1.WriteJournalResponse
+	(*StepMarks)(nil),              // 26: millrace.v1.StepMarks
+	(*gatewaypb.JobResult)(nil),    // 27: gateway_protocol.JobResult
+	(*gatewaypb.ActivatedJob)(nil), // 28: gateway_protocol.ActivatedJob
+	(*PositionToken)(nil),          // 29: millrace.v1.PositionToken
+	(*WriteJournalResponse)(nil),   // 30: millrace.v1.WriteJournalResponse
 }
 var file_millrace_v1_job_stream_proto_depIdxs = []int32{
 	3,  // 0: millrace.v1.WorkRequest.subscribe:type_name -> millrace.v1.Subscribe
@@ -2132,19 +2156,20 @@ var file_millrace_v1_job_stream_proto_depIdxs = []int32{
 	15, // 19: millrace.v1.Outcome.extend_lease:type_name -> millrace.v1.ExtendLeaseOutcome
 	10, // 20: millrace.v1.Outcome.write_journal:type_name -> millrace.v1.WriteJournalOutcome
 	25, // 21: millrace.v1.WriteJournalOutcome.entries:type_name -> millrace.v1.NewEntry
-	26, // 22: millrace.v1.CompleteOutcome.result:type_name -> gateway_protocol.JobResult
-	27, // 23: millrace.v1.JobBatch.jobs:type_name -> gateway_protocol.ActivatedJob
-	20, // 24: millrace.v1.ResultBatch.results:type_name -> millrace.v1.OutcomeResult
-	28, // 25: millrace.v1.ResultBatch.positions:type_name -> millrace.v1.PositionToken
-	29, // 26: millrace.v1.OutcomeResult.journal:type_name -> millrace.v1.WriteJournalResponse
-	0,  // 27: millrace.v1.JobsRevoked.reason:type_name -> millrace.v1.JobsRevoked.Reason
-	1,  // 28: millrace.v1.JobStream.Work:input_type -> millrace.v1.WorkRequest
-	2,  // 29: millrace.v1.JobStream.Work:output_type -> millrace.v1.WorkResponse
-	29, // [29:30] is the sub-list for method output_type
-	28, // [28:29] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	26, // 22: millrace.v1.WriteJournalOutcome.marks:type_name -> millrace.v1.StepMarks
+	27, // 23: millrace.v1.CompleteOutcome.result:type_name -> gateway_protocol.JobResult
+	28, // 24: millrace.v1.JobBatch.jobs:type_name -> gateway_protocol.ActivatedJob
+	20, // 25: millrace.v1.ResultBatch.results:type_name -> millrace.v1.OutcomeResult
+	29, // 26: millrace.v1.ResultBatch.positions:type_name -> millrace.v1.PositionToken
+	30, // 27: millrace.v1.OutcomeResult.journal:type_name -> millrace.v1.WriteJournalResponse
+	0,  // 28: millrace.v1.JobsRevoked.reason:type_name -> millrace.v1.JobsRevoked.Reason
+	1,  // 29: millrace.v1.JobStream.Work:input_type -> millrace.v1.WorkRequest
+	2,  // 30: millrace.v1.JobStream.Work:output_type -> millrace.v1.WorkResponse
+	30, // [30:31] is the sub-list for method output_type
+	29, // [29:30] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_job_stream_proto_init() }
@@ -2170,6 +2195,7 @@ func file_millrace_v1_job_stream_proto_init() {
 		(*WorkResponse_Drain)(nil),
 	}
 	file_millrace_v1_job_stream_proto_msgTypes[2].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[3].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[7].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[8].OneofWrappers = []any{
 		(*Outcome_Complete)(nil),
@@ -2178,6 +2204,7 @@ func file_millrace_v1_job_stream_proto_init() {
 		(*Outcome_GiveBack)(nil),
 		(*Outcome_ExtendLease)(nil),
 	}
+	file_millrace_v1_job_stream_proto_msgTypes[9].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[10].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[11].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[16].OneofWrappers = []any{}

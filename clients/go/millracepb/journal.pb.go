@@ -107,7 +107,12 @@ type WriteJournalRequest struct {
 	ResumeWithParkDelayMs uint32 `protobuf:"varint,6,opt,name=resume_with_park_delay_ms,json=resumeWithParkDelayMs,proto3" json:"resume_with_park_delay_ms,omitempty"`
 	// With `park`: the worker can keep the waiting handler for so long, ms, up to 5,000. The broker may hold
 	// the call meanwhile, and the lease goes on. It answers when an entry settles, or else parks the job.
-	StayMs        *uint32 `protobuf:"varint,7,opt,name=stay_ms,json=stayMs,proto3,oneof" json:"stay_ms,omitempty"`
+	StayMs *uint32 `protobuf:"varint,7,opt,name=stay_ms,json=stayMs,proto3,oneof" json:"stay_ms,omitempty"`
+	// Applied after the entries. Ignored below feature level 5.
+	Marks *StepMarks `protobuf:"bytes,8,opt,name=marks,proto3,oneof" json:"marks,omitempty"`
+	// Why the handler cannot account for the journal. The answer is `parked`, and the job is offered again
+	// after a growing pause, which uses no attempt. Cut after 10,000 characters. From feature level 5.
+	HandBack      *string `protobuf:"bytes,9,opt,name=hand_back,json=handBack,proto3,oneof" json:"hand_back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -191,6 +196,130 @@ func (x *WriteJournalRequest) GetStayMs() uint32 {
 	return 0
 }
 
+func (x *WriteJournalRequest) GetMarks() *StepMarks {
+	if x != nil {
+		return x.Marks
+	}
+	return nil
+}
+
+func (x *WriteJournalRequest) GetHandBack() string {
+	if x != nil && x.HandBack != nil {
+		return *x.HandBack
+	}
+	return ""
+}
+
+// What the broker must know of steps that have no entry. The entry of a step removes its mark.
+type StepMarks struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Steps with an undo that are about to run. If one is left when the run is undone, an incident follows.
+	Started []*StepRef `protobuf:"bytes,1,rep,name=started,proto3" json:"started,omitempty"`
+	// Steps that have failed. Attempts are not renewed until they have an entry, or others have failed.
+	Failed        []*StepRef `protobuf:"bytes,2,rep,name=failed,proto3" json:"failed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepMarks) Reset() {
+	*x = StepMarks{}
+	mi := &file_millrace_v1_journal_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepMarks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepMarks) ProtoMessage() {}
+
+func (x *StepMarks) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_journal_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepMarks.ProtoReflect.Descriptor instead.
+func (*StepMarks) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *StepMarks) GetStarted() []*StepRef {
+	if x != nil {
+		return x.Started
+	}
+	return nil
+}
+
+func (x *StepMarks) GetFailed() []*StepRef {
+	if x != nil {
+		return x.Failed
+	}
+	return nil
+}
+
+// Names a step as its entry would.
+type StepRef struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in NewEntry.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// As in NewEntry.
+	Occurrence    uint32 `protobuf:"varint,2,opt,name=occurrence,proto3" json:"occurrence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepRef) Reset() {
+	*x = StepRef{}
+	mi := &file_millrace_v1_journal_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepRef) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepRef) ProtoMessage() {}
+
+func (x *StepRef) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_journal_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepRef.ProtoReflect.Descriptor instead.
+func (*StepRef) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *StepRef) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *StepRef) GetOccurrence() uint32 {
+	if x != nil {
+		return x.Occurrence
+	}
+	return 0
+}
+
 // The state of the journal after the call.
 type WriteJournalResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -199,14 +328,16 @@ type WriteJournalResponse struct {
 	// true: the job is parked, and the worker sends no outcome.
 	Parked bool `protobuf:"varint,2,opt,name=parked,proto3" json:"parked,omitempty"`
 	// Time until the next open sleep or time-out is due, ms. Absent if there is none.
-	NextDueInMs   *int64 `protobuf:"varint,3,opt,name=next_due_in_ms,json=nextDueInMs,proto3,oneof" json:"next_due_in_ms,omitempty"`
+	NextDueInMs *int64 `protobuf:"varint,3,opt,name=next_due_in_ms,json=nextDueInMs,proto3,oneof" json:"next_due_in_ms,omitempty"`
+	// The edition of the journal, if it has one.
+	Edition       *uint32 `protobuf:"varint,4,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WriteJournalResponse) Reset() {
 	*x = WriteJournalResponse{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[1]
+	mi := &file_millrace_v1_journal_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -218,7 +349,7 @@ func (x *WriteJournalResponse) String() string {
 func (*WriteJournalResponse) ProtoMessage() {}
 
 func (x *WriteJournalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[1]
+	mi := &file_millrace_v1_journal_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -231,7 +362,7 @@ func (x *WriteJournalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteJournalResponse.ProtoReflect.Descriptor instead.
 func (*WriteJournalResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{1}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *WriteJournalResponse) GetSettled() []*JournalEntry {
@@ -255,6 +386,13 @@ func (x *WriteJournalResponse) GetNextDueInMs() int64 {
 	return 0
 }
 
+func (x *WriteJournalResponse) GetEdition() uint32 {
+	if x != nil && x.Edition != nil {
+		return *x.Edition
+	}
+	return 0
+}
+
 // The journal as a worker gets it with the job.
 type JournalState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -262,18 +400,20 @@ type JournalState struct {
 	Settled []*JournalEntry `protobuf:"bytes,1,rep,name=settled,proto3" json:"settled,omitempty"`
 	// How long the handler must have been idle before the worker parks the job, ms. Default: 0.
 	ParkDelayMs uint32 `protobuf:"varint,2,opt,name=park_delay_ms,json=parkDelayMs,proto3" json:"park_delay_ms,omitempty"`
-	// Present when calls are open. From feature level 4, as is the following field.
+	// The open calls; under an edition, all open entries. From feature level 4, as is the following field.
 	Open *OpenEntries `protobuf:"bytes,3,opt,name=open,proto3,oneof" json:"open,omitempty"`
 	// true: the run was canceled or has failed for good. Its handler must begin nothing, and the worker
 	// undoes the steps with `has_undo`.
-	Undoing       *bool `protobuf:"varint,4,opt,name=undoing,proto3,oneof" json:"undoing,omitempty"`
+	Undoing *bool `protobuf:"varint,4,opt,name=undoing,proto3,oneof" json:"undoing,omitempty"`
+	// The edition whose rules the journal keeps; 0: none. Absent if it has no entry, and below feature level 5.
+	Edition       *uint32 `protobuf:"varint,5,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JournalState) Reset() {
 	*x = JournalState{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[2]
+	mi := &file_millrace_v1_journal_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -285,7 +425,7 @@ func (x *JournalState) String() string {
 func (*JournalState) ProtoMessage() {}
 
 func (x *JournalState) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[2]
+	mi := &file_millrace_v1_journal_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -298,7 +438,7 @@ func (x *JournalState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalState.ProtoReflect.Descriptor instead.
 func (*JournalState) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{2}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *JournalState) GetSettled() []*JournalEntry {
@@ -329,6 +469,13 @@ func (x *JournalState) GetUndoing() bool {
 	return false
 }
 
+func (x *JournalState) GetEdition() uint32 {
+	if x != nil && x.Edition != nil {
+		return *x.Edition
+	}
+	return 0
+}
+
 // Entries that have not settled.
 type OpenEntries struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -340,7 +487,7 @@ type OpenEntries struct {
 
 func (x *OpenEntries) Reset() {
 	*x = OpenEntries{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[3]
+	mi := &file_millrace_v1_journal_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -352,7 +499,7 @@ func (x *OpenEntries) String() string {
 func (*OpenEntries) ProtoMessage() {}
 
 func (x *OpenEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[3]
+	mi := &file_millrace_v1_journal_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -365,7 +512,7 @@ func (x *OpenEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenEntries.ProtoReflect.Descriptor instead.
 func (*OpenEntries) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{3}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OpenEntries) GetEntries() []*JournalEntry {
@@ -399,7 +546,7 @@ type JournalEntry struct {
 
 func (x *JournalEntry) Reset() {
 	*x = JournalEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[4]
+	mi := &file_millrace_v1_journal_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -411,7 +558,7 @@ func (x *JournalEntry) String() string {
 func (*JournalEntry) ProtoMessage() {}
 
 func (x *JournalEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[4]
+	mi := &file_millrace_v1_journal_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -424,7 +571,7 @@ func (x *JournalEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalEntry.ProtoReflect.Descriptor instead.
 func (*JournalEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{4}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *JournalEntry) GetKind() EntryKind {
@@ -491,7 +638,7 @@ type FanOut struct {
 
 func (x *FanOut) Reset() {
 	*x = FanOut{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[5]
+	mi := &file_millrace_v1_journal_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -503,7 +650,7 @@ func (x *FanOut) String() string {
 func (*FanOut) ProtoMessage() {}
 
 func (x *FanOut) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[5]
+	mi := &file_millrace_v1_journal_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -516,7 +663,7 @@ func (x *FanOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FanOut.ProtoReflect.Descriptor instead.
 func (*FanOut) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{5}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FanOut) GetNumber() uint32 {
@@ -557,7 +704,7 @@ type EntryFailure struct {
 
 func (x *EntryFailure) Reset() {
 	*x = EntryFailure{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[6]
+	mi := &file_millrace_v1_journal_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -569,7 +716,7 @@ func (x *EntryFailure) String() string {
 func (*EntryFailure) ProtoMessage() {}
 
 func (x *EntryFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[6]
+	mi := &file_millrace_v1_journal_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -582,7 +729,7 @@ func (x *EntryFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryFailure.ProtoReflect.Descriptor instead.
 func (*EntryFailure) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{6}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *EntryFailure) GetType() string {
@@ -629,14 +776,21 @@ type NewEntry struct {
 	// It ends the journal.
 	Restart *RestartEntry `protobuf:"bytes,9,opt,name=restart,proto3,oneof" json:"restart,omitempty"`
 	// It announces or ends the undoing of steps.
-	Undo          *UndoEntry `protobuf:"bytes,10,opt,name=undo,proto3,oneof" json:"undo,omitempty"`
+	Undo *UndoEntry `protobuf:"bytes,10,opt,name=undo,proto3,oneof" json:"undo,omitempty"`
+	// The edition whose rules the worker follows. That of the first entry stays with the journal. From
+	// feature level 5, as are the following fields, which count only under an edition.
+	Edition *uint32 `protobuf:"varint,11,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
+	// Default: it is in no race.
+	Race *Race `protobuf:"bytes,12,opt,name=race,proto3,oneof" json:"race,omitempty"`
+	// How many settled entries the handler had been given when it began this. Default: `known`.
+	BeganAfter    *uint32 `protobuf:"varint,13,opt,name=began_after,json=beganAfter,proto3,oneof" json:"began_after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NewEntry) Reset() {
 	*x = NewEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[7]
+	mi := &file_millrace_v1_journal_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -648,7 +802,7 @@ func (x *NewEntry) String() string {
 func (*NewEntry) ProtoMessage() {}
 
 func (x *NewEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[7]
+	mi := &file_millrace_v1_journal_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -661,7 +815,7 @@ func (x *NewEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewEntry.ProtoReflect.Descriptor instead.
 func (*NewEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{7}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *NewEntry) GetName() string {
@@ -749,6 +903,27 @@ func (x *NewEntry) GetUndo() *UndoEntry {
 	return nil
 }
 
+func (x *NewEntry) GetEdition() uint32 {
+	if x != nil && x.Edition != nil {
+		return *x.Edition
+	}
+	return 0
+}
+
+func (x *NewEntry) GetRace() *Race {
+	if x != nil {
+		return x.Race
+	}
+	return nil
+}
+
+func (x *NewEntry) GetBeganAfter() uint32 {
+	if x != nil && x.BeganAfter != nil {
+		return *x.BeganAfter
+	}
+	return 0
+}
+
 type isNewEntry_Kind interface {
 	isNewEntry_Kind()
 }
@@ -781,6 +956,62 @@ func (*NewEntry_Wait) isNewEntry_Kind() {}
 
 func (*NewEntry_Call) isNewEntry_Kind() {}
 
+// Puts an entry into races. When a race is decided, its open and later sleeps, waits and calls fail with
+// the type `Lost`. They take no message, and what they have called is canceled.
+type Race struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The races that it is inside, the outermost first: 1 to 16 names of 1 to 256 characters.
+	Names []string `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	// true: when it settles, it decides the last of them.
+	Decides       bool `protobuf:"varint,2,opt,name=decides,proto3" json:"decides,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Race) Reset() {
+	*x = Race{}
+	mi := &file_millrace_v1_journal_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Race) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Race) ProtoMessage() {}
+
+func (x *Race) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_journal_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Race.ProtoReflect.Descriptor instead.
+func (*Race) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Race) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *Race) GetDecides() bool {
+	if x != nil {
+		return x.Decides
+	}
+	return false
+}
+
 // A step that has ended.
 type StepEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -798,7 +1029,7 @@ type StepEntry struct {
 
 func (x *StepEntry) Reset() {
 	*x = StepEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[8]
+	mi := &file_millrace_v1_journal_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -810,7 +1041,7 @@ func (x *StepEntry) String() string {
 func (*StepEntry) ProtoMessage() {}
 
 func (x *StepEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[8]
+	mi := &file_millrace_v1_journal_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -823,7 +1054,7 @@ func (x *StepEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepEntry.ProtoReflect.Descriptor instead.
 func (*StepEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{8}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *StepEntry) GetValue() string {
@@ -870,7 +1101,7 @@ type SleepEntry struct {
 
 func (x *SleepEntry) Reset() {
 	*x = SleepEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[9]
+	mi := &file_millrace_v1_journal_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -882,7 +1113,7 @@ func (x *SleepEntry) String() string {
 func (*SleepEntry) ProtoMessage() {}
 
 func (x *SleepEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[9]
+	mi := &file_millrace_v1_journal_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -895,7 +1126,7 @@ func (x *SleepEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SleepEntry.ProtoReflect.Descriptor instead.
 func (*SleepEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{9}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SleepEntry) GetEnd() isSleepEntry_End {
@@ -956,7 +1187,7 @@ type WaitEntry struct {
 
 func (x *WaitEntry) Reset() {
 	*x = WaitEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[10]
+	mi := &file_millrace_v1_journal_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -968,7 +1199,7 @@ func (x *WaitEntry) String() string {
 func (*WaitEntry) ProtoMessage() {}
 
 func (x *WaitEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[10]
+	mi := &file_millrace_v1_journal_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -981,7 +1212,7 @@ func (x *WaitEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitEntry.ProtoReflect.Descriptor instead.
 func (*WaitEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{10}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *WaitEntry) GetMessageName() string {
@@ -1050,7 +1281,7 @@ type CallEntry struct {
 
 func (x *CallEntry) Reset() {
 	*x = CallEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[11]
+	mi := &file_millrace_v1_journal_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1062,7 +1293,7 @@ func (x *CallEntry) String() string {
 func (*CallEntry) ProtoMessage() {}
 
 func (x *CallEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[11]
+	mi := &file_millrace_v1_journal_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1075,7 +1306,7 @@ func (x *CallEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEntry.ProtoReflect.Descriptor instead.
 func (*CallEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{11}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CallEntry) GetTarget() isCallEntry_Target {
@@ -1230,7 +1461,7 @@ type CallTags struct {
 
 func (x *CallTags) Reset() {
 	*x = CallTags{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[12]
+	mi := &file_millrace_v1_journal_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1242,7 +1473,7 @@ func (x *CallTags) String() string {
 func (*CallTags) ProtoMessage() {}
 
 func (x *CallTags) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[12]
+	mi := &file_millrace_v1_journal_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1255,7 +1486,7 @@ func (x *CallTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallTags.ProtoReflect.Descriptor instead.
 func (*CallTags) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{12}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CallTags) GetValues() []string {
@@ -1266,8 +1497,8 @@ func (x *CallTags) GetValues() []string {
 }
 
 // Takes the oldest message with one of these names out of the mailbox of a run. The value of the entry is
-// `{"name":NAME,"data":OBJECT}`, or empty after the time-out. If another entry settles first, and the handler
-// then adds one, the receive has lost a race: it fails with the type `Lost`, and has taken nothing.
+// `{"name":NAME,"data":OBJECT}`, or empty after the time-out. Without an edition, if another entry settles first
+// and the handler then adds one, the receive has lost a race: it fails with the type `Lost`, and has taken nothing.
 type ReceiveEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 1 to 100 names.
@@ -1280,7 +1511,7 @@ type ReceiveEntry struct {
 
 func (x *ReceiveEntry) Reset() {
 	*x = ReceiveEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[13]
+	mi := &file_millrace_v1_journal_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1292,7 +1523,7 @@ func (x *ReceiveEntry) String() string {
 func (*ReceiveEntry) ProtoMessage() {}
 
 func (x *ReceiveEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[13]
+	mi := &file_millrace_v1_journal_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1305,7 +1536,7 @@ func (x *ReceiveEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiveEntry.ProtoReflect.Descriptor instead.
 func (*ReceiveEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{13}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReceiveEntry) GetNames() []string {
@@ -1344,7 +1575,7 @@ type CallAllEntry struct {
 
 func (x *CallAllEntry) Reset() {
 	*x = CallAllEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[14]
+	mi := &file_millrace_v1_journal_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1356,7 +1587,7 @@ func (x *CallAllEntry) String() string {
 func (*CallAllEntry) ProtoMessage() {}
 
 func (x *CallAllEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[14]
+	mi := &file_millrace_v1_journal_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1369,7 +1600,7 @@ func (x *CallAllEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAllEntry.ProtoReflect.Descriptor instead.
 func (*CallAllEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{14}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CallAllEntry) GetCall() *CallEntry {
@@ -1426,7 +1657,7 @@ type RestartEntry struct {
 
 func (x *RestartEntry) Reset() {
 	*x = RestartEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[15]
+	mi := &file_millrace_v1_journal_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +1669,7 @@ func (x *RestartEntry) String() string {
 func (*RestartEntry) ProtoMessage() {}
 
 func (x *RestartEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[15]
+	mi := &file_millrace_v1_journal_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +1682,7 @@ func (x *RestartEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestartEntry.ProtoReflect.Descriptor instead.
 func (*RestartEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{15}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RestartEntry) GetVariables() string {
@@ -1473,7 +1704,7 @@ type UndoEntry struct {
 
 func (x *UndoEntry) Reset() {
 	*x = UndoEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[16]
+	mi := &file_millrace_v1_journal_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1485,7 +1716,7 @@ func (x *UndoEntry) String() string {
 func (*UndoEntry) ProtoMessage() {}
 
 func (x *UndoEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[16]
+	mi := &file_millrace_v1_journal_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1498,7 +1729,7 @@ func (x *UndoEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoEntry.ProtoReflect.Descriptor instead.
 func (*UndoEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{16}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UndoEntry) GetFinished() bool {
@@ -1525,7 +1756,7 @@ type ReadOutcomesRequest struct {
 
 func (x *ReadOutcomesRequest) Reset() {
 	*x = ReadOutcomesRequest{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[17]
+	mi := &file_millrace_v1_journal_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1537,7 +1768,7 @@ func (x *ReadOutcomesRequest) String() string {
 func (*ReadOutcomesRequest) ProtoMessage() {}
 
 func (x *ReadOutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[17]
+	mi := &file_millrace_v1_journal_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1550,7 +1781,7 @@ func (x *ReadOutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutcomesRequest.ProtoReflect.Descriptor instead.
 func (*ReadOutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{17}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReadOutcomesRequest) GetJobKey() int64 {
@@ -1592,7 +1823,7 @@ type ReadOutcomesResponse struct {
 
 func (x *ReadOutcomesResponse) Reset() {
 	*x = ReadOutcomesResponse{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[18]
+	mi := &file_millrace_v1_journal_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1604,7 +1835,7 @@ func (x *ReadOutcomesResponse) String() string {
 func (*ReadOutcomesResponse) ProtoMessage() {}
 
 func (x *ReadOutcomesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[18]
+	mi := &file_millrace_v1_journal_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1617,7 +1848,7 @@ func (x *ReadOutcomesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutcomesResponse.ProtoReflect.Descriptor instead.
 func (*ReadOutcomesResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{18}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReadOutcomesResponse) GetOutcomes() []*JournalEntry {
@@ -1631,7 +1862,7 @@ var File_millrace_v1_journal_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\n" +
-	"\x19millrace/v1/journal.proto\x12\vmillrace.v1\"\x8e\x02\n" +
+	"\x19millrace/v1/journal.proto\x12\vmillrace.v1\"\xfb\x02\n" +
 	"\x13WriteJournalRequest\x12\x17\n" +
 	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n" +
 	"\vlease_token\x18\x02 \x01(\tR\n" +
@@ -1640,22 +1871,41 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\aentries\x18\x04 \x03(\v2\x15.millrace.v1.NewEntryR\aentries\x12\x12\n" +
 	"\x04park\x18\x05 \x01(\bR\x04park\x128\n" +
 	"\x19resume_with_park_delay_ms\x18\x06 \x01(\rR\x15resumeWithParkDelayMs\x12\x1c\n" +
-	"\astay_ms\x18\a \x01(\rH\x00R\x06stayMs\x88\x01\x01B\n" +
+	"\astay_ms\x18\a \x01(\rH\x00R\x06stayMs\x88\x01\x01\x121\n" +
+	"\x05marks\x18\b \x01(\v2\x16.millrace.v1.StepMarksH\x01R\x05marks\x88\x01\x01\x12 \n" +
+	"\thand_back\x18\t \x01(\tH\x02R\bhandBack\x88\x01\x01B\n" +
 	"\n" +
-	"\b_stay_ms\"\xa0\x01\n" +
+	"\b_stay_msB\b\n" +
+	"\x06_marksB\f\n" +
+	"\n" +
+	"_hand_back\"i\n" +
+	"\tStepMarks\x12.\n" +
+	"\astarted\x18\x01 \x03(\v2\x14.millrace.v1.StepRefR\astarted\x12,\n" +
+	"\x06failed\x18\x02 \x03(\v2\x14.millrace.v1.StepRefR\x06failed\"=\n" +
+	"\aStepRef\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
+	"\n" +
+	"occurrence\x18\x02 \x01(\rR\n" +
+	"occurrence\"\xcb\x01\n" +
 	"\x14WriteJournalResponse\x123\n" +
 	"\asettled\x18\x01 \x03(\v2\x19.millrace.v1.JournalEntryR\asettled\x12\x16\n" +
 	"\x06parked\x18\x02 \x01(\bR\x06parked\x12(\n" +
-	"\x0enext_due_in_ms\x18\x03 \x01(\x03H\x00R\vnextDueInMs\x88\x01\x01B\x11\n" +
-	"\x0f_next_due_in_ms\"\xce\x01\n" +
+	"\x0enext_due_in_ms\x18\x03 \x01(\x03H\x00R\vnextDueInMs\x88\x01\x01\x12\x1d\n" +
+	"\aedition\x18\x04 \x01(\rH\x01R\aedition\x88\x01\x01B\x11\n" +
+	"\x0f_next_due_in_msB\n" +
+	"\n" +
+	"\b_edition\"\xf9\x01\n" +
 	"\fJournalState\x123\n" +
 	"\asettled\x18\x01 \x03(\v2\x19.millrace.v1.JournalEntryR\asettled\x12\"\n" +
 	"\rpark_delay_ms\x18\x02 \x01(\rR\vparkDelayMs\x121\n" +
 	"\x04open\x18\x03 \x01(\v2\x18.millrace.v1.OpenEntriesH\x00R\x04open\x88\x01\x01\x12\x1d\n" +
-	"\aundoing\x18\x04 \x01(\bH\x01R\aundoing\x88\x01\x01B\a\n" +
+	"\aundoing\x18\x04 \x01(\bH\x01R\aundoing\x88\x01\x01\x12\x1d\n" +
+	"\aedition\x18\x05 \x01(\rH\x02R\aedition\x88\x01\x01B\a\n" +
 	"\x05_openB\n" +
 	"\n" +
-	"\b_undoing\"B\n" +
+	"\b_undoingB\n" +
+	"\n" +
+	"\b_edition\"B\n" +
 	"\vOpenEntries\x123\n" +
 	"\aentries\x18\x01 \x03(\v2\x19.millrace.v1.JournalEntryR\aentries\"\xb6\x02\n" +
 	"\fJournalEntry\x12*\n" +
@@ -1680,7 +1930,7 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\fEntryFailure\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
-	"\x04code\x18\x03 \x01(\tR\x04code\"\x8f\x04\n" +
+	"\x04code\x18\x03 \x01(\tR\x04code\"\xa5\x05\n" +
 	"\bNewEntry\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -1694,14 +1944,25 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\bcall_all\x18\b \x01(\v2\x19.millrace.v1.CallAllEntryH\x02R\acallAll\x88\x01\x01\x128\n" +
 	"\arestart\x18\t \x01(\v2\x19.millrace.v1.RestartEntryH\x03R\arestart\x88\x01\x01\x12/\n" +
 	"\x04undo\x18\n" +
-	" \x01(\v2\x16.millrace.v1.UndoEntryH\x04R\x04undo\x88\x01\x01B\x06\n" +
+	" \x01(\v2\x16.millrace.v1.UndoEntryH\x04R\x04undo\x88\x01\x01\x12\x1d\n" +
+	"\aedition\x18\v \x01(\rH\x05R\aedition\x88\x01\x01\x12*\n" +
+	"\x04race\x18\f \x01(\v2\x11.millrace.v1.RaceH\x06R\x04race\x88\x01\x01\x12$\n" +
+	"\vbegan_after\x18\r \x01(\rH\aR\n" +
+	"beganAfter\x88\x01\x01B\x06\n" +
 	"\x04kindB\n" +
 	"\n" +
 	"\b_receiveB\v\n" +
 	"\t_call_allB\n" +
 	"\n" +
 	"\b_restartB\a\n" +
-	"\x05_undo\"\xb5\x01\n" +
+	"\x05_undoB\n" +
+	"\n" +
+	"\b_editionB\a\n" +
+	"\x05_raceB\x0e\n" +
+	"\f_began_after\"6\n" +
+	"\x04Race\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\x12\x18\n" +
+	"\adecides\x18\x02 \x01(\bR\adecides\"\xb5\x01\n" +
 	"\tStepEntry\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x128\n" +
 	"\afailure\x18\x02 \x01(\v2\x19.millrace.v1.EntryFailureH\x00R\afailure\x88\x01\x01\x12\x1f\n" +
@@ -1804,59 +2065,66 @@ func file_millrace_v1_journal_proto_rawDescGZIP() []byte {
 }
 
 var file_millrace_v1_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_millrace_v1_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_millrace_v1_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_millrace_v1_journal_proto_goTypes = []any{
 	(EntryKind)(0),               // 0: millrace.v1.EntryKind
 	(*WriteJournalRequest)(nil),  // 1: millrace.v1.WriteJournalRequest
-	(*WriteJournalResponse)(nil), // 2: millrace.v1.WriteJournalResponse
-	(*JournalState)(nil),         // 3: millrace.v1.JournalState
-	(*OpenEntries)(nil),          // 4: millrace.v1.OpenEntries
-	(*JournalEntry)(nil),         // 5: millrace.v1.JournalEntry
-	(*FanOut)(nil),               // 6: millrace.v1.FanOut
-	(*EntryFailure)(nil),         // 7: millrace.v1.EntryFailure
-	(*NewEntry)(nil),             // 8: millrace.v1.NewEntry
-	(*StepEntry)(nil),            // 9: millrace.v1.StepEntry
-	(*SleepEntry)(nil),           // 10: millrace.v1.SleepEntry
-	(*WaitEntry)(nil),            // 11: millrace.v1.WaitEntry
-	(*CallEntry)(nil),            // 12: millrace.v1.CallEntry
-	(*CallTags)(nil),             // 13: millrace.v1.CallTags
-	(*ReceiveEntry)(nil),         // 14: millrace.v1.ReceiveEntry
-	(*CallAllEntry)(nil),         // 15: millrace.v1.CallAllEntry
-	(*RestartEntry)(nil),         // 16: millrace.v1.RestartEntry
-	(*UndoEntry)(nil),            // 17: millrace.v1.UndoEntry
-	(*ReadOutcomesRequest)(nil),  // 18: millrace.v1.ReadOutcomesRequest
-	(*ReadOutcomesResponse)(nil), // 19: millrace.v1.ReadOutcomesResponse
+	(*StepMarks)(nil),            // 2: millrace.v1.StepMarks
+	(*StepRef)(nil),              // 3: millrace.v1.StepRef
+	(*WriteJournalResponse)(nil), // 4: millrace.v1.WriteJournalResponse
+	(*JournalState)(nil),         // 5: millrace.v1.JournalState
+	(*OpenEntries)(nil),          // 6: millrace.v1.OpenEntries
+	(*JournalEntry)(nil),         // 7: millrace.v1.JournalEntry
+	(*FanOut)(nil),               // 8: millrace.v1.FanOut
+	(*EntryFailure)(nil),         // 9: millrace.v1.EntryFailure
+	(*NewEntry)(nil),             // 10: millrace.v1.NewEntry
+	(*Race)(nil),                 // 11: millrace.v1.Race
+	(*StepEntry)(nil),            // 12: millrace.v1.StepEntry
+	(*SleepEntry)(nil),           // 13: millrace.v1.SleepEntry
+	(*WaitEntry)(nil),            // 14: millrace.v1.WaitEntry
+	(*CallEntry)(nil),            // 15: millrace.v1.CallEntry
+	(*CallTags)(nil),             // 16: millrace.v1.CallTags
+	(*ReceiveEntry)(nil),         // 17: millrace.v1.ReceiveEntry
+	(*CallAllEntry)(nil),         // 18: millrace.v1.CallAllEntry
+	(*RestartEntry)(nil),         // 19: millrace.v1.RestartEntry
+	(*UndoEntry)(nil),            // 20: millrace.v1.UndoEntry
+	(*ReadOutcomesRequest)(nil),  // 21: millrace.v1.ReadOutcomesRequest
+	(*ReadOutcomesResponse)(nil), // 22: millrace.v1.ReadOutcomesResponse
 }
 var file_millrace_v1_journal_proto_depIdxs = []int32{
-	8,  // 0: millrace.v1.WriteJournalRequest.entries:type_name -> millrace.v1.NewEntry
-	5,  // 1: millrace.v1.WriteJournalResponse.settled:type_name -> millrace.v1.JournalEntry
-	5,  // 2: millrace.v1.JournalState.settled:type_name -> millrace.v1.JournalEntry
-	4,  // 3: millrace.v1.JournalState.open:type_name -> millrace.v1.OpenEntries
-	5,  // 4: millrace.v1.OpenEntries.entries:type_name -> millrace.v1.JournalEntry
-	0,  // 5: millrace.v1.JournalEntry.kind:type_name -> millrace.v1.EntryKind
-	7,  // 6: millrace.v1.JournalEntry.failure:type_name -> millrace.v1.EntryFailure
-	6,  // 7: millrace.v1.JournalEntry.fan_out:type_name -> millrace.v1.FanOut
-	9,  // 8: millrace.v1.NewEntry.step:type_name -> millrace.v1.StepEntry
-	10, // 9: millrace.v1.NewEntry.sleep:type_name -> millrace.v1.SleepEntry
-	11, // 10: millrace.v1.NewEntry.wait:type_name -> millrace.v1.WaitEntry
-	12, // 11: millrace.v1.NewEntry.call:type_name -> millrace.v1.CallEntry
-	14, // 12: millrace.v1.NewEntry.receive:type_name -> millrace.v1.ReceiveEntry
-	15, // 13: millrace.v1.NewEntry.call_all:type_name -> millrace.v1.CallAllEntry
-	16, // 14: millrace.v1.NewEntry.restart:type_name -> millrace.v1.RestartEntry
-	17, // 15: millrace.v1.NewEntry.undo:type_name -> millrace.v1.UndoEntry
-	7,  // 16: millrace.v1.StepEntry.failure:type_name -> millrace.v1.EntryFailure
-	13, // 17: millrace.v1.CallEntry.tags:type_name -> millrace.v1.CallTags
-	12, // 18: millrace.v1.CallAllEntry.call:type_name -> millrace.v1.CallEntry
-	5,  // 19: millrace.v1.ReadOutcomesResponse.outcomes:type_name -> millrace.v1.JournalEntry
-	1,  // 20: millrace.v1.Journal.WriteJournal:input_type -> millrace.v1.WriteJournalRequest
-	18, // 21: millrace.v1.FanOuts.ReadOutcomes:input_type -> millrace.v1.ReadOutcomesRequest
-	2,  // 22: millrace.v1.Journal.WriteJournal:output_type -> millrace.v1.WriteJournalResponse
-	19, // 23: millrace.v1.FanOuts.ReadOutcomes:output_type -> millrace.v1.ReadOutcomesResponse
-	22, // [22:24] is the sub-list for method output_type
-	20, // [20:22] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	10, // 0: millrace.v1.WriteJournalRequest.entries:type_name -> millrace.v1.NewEntry
+	2,  // 1: millrace.v1.WriteJournalRequest.marks:type_name -> millrace.v1.StepMarks
+	3,  // 2: millrace.v1.StepMarks.started:type_name -> millrace.v1.StepRef
+	3,  // 3: millrace.v1.StepMarks.failed:type_name -> millrace.v1.StepRef
+	7,  // 4: millrace.v1.WriteJournalResponse.settled:type_name -> millrace.v1.JournalEntry
+	7,  // 5: millrace.v1.JournalState.settled:type_name -> millrace.v1.JournalEntry
+	6,  // 6: millrace.v1.JournalState.open:type_name -> millrace.v1.OpenEntries
+	7,  // 7: millrace.v1.OpenEntries.entries:type_name -> millrace.v1.JournalEntry
+	0,  // 8: millrace.v1.JournalEntry.kind:type_name -> millrace.v1.EntryKind
+	9,  // 9: millrace.v1.JournalEntry.failure:type_name -> millrace.v1.EntryFailure
+	8,  // 10: millrace.v1.JournalEntry.fan_out:type_name -> millrace.v1.FanOut
+	12, // 11: millrace.v1.NewEntry.step:type_name -> millrace.v1.StepEntry
+	13, // 12: millrace.v1.NewEntry.sleep:type_name -> millrace.v1.SleepEntry
+	14, // 13: millrace.v1.NewEntry.wait:type_name -> millrace.v1.WaitEntry
+	15, // 14: millrace.v1.NewEntry.call:type_name -> millrace.v1.CallEntry
+	17, // 15: millrace.v1.NewEntry.receive:type_name -> millrace.v1.ReceiveEntry
+	18, // 16: millrace.v1.NewEntry.call_all:type_name -> millrace.v1.CallAllEntry
+	19, // 17: millrace.v1.NewEntry.restart:type_name -> millrace.v1.RestartEntry
+	20, // 18: millrace.v1.NewEntry.undo:type_name -> millrace.v1.UndoEntry
+	11, // 19: millrace.v1.NewEntry.race:type_name -> millrace.v1.Race
+	9,  // 20: millrace.v1.StepEntry.failure:type_name -> millrace.v1.EntryFailure
+	16, // 21: millrace.v1.CallEntry.tags:type_name -> millrace.v1.CallTags
+	15, // 22: millrace.v1.CallAllEntry.call:type_name -> millrace.v1.CallEntry
+	7,  // 23: millrace.v1.ReadOutcomesResponse.outcomes:type_name -> millrace.v1.JournalEntry
+	1,  // 24: millrace.v1.Journal.WriteJournal:input_type -> millrace.v1.WriteJournalRequest
+	21, // 25: millrace.v1.FanOuts.ReadOutcomes:input_type -> millrace.v1.ReadOutcomesRequest
+	4,  // 26: millrace.v1.Journal.WriteJournal:output_type -> millrace.v1.WriteJournalResponse
+	22, // 27: millrace.v1.FanOuts.ReadOutcomes:output_type -> millrace.v1.ReadOutcomesResponse
+	26, // [26:28] is the sub-list for method output_type
+	24, // [24:26] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_journal_proto_init() }
@@ -1865,26 +2133,26 @@ func file_millrace_v1_journal_proto_init() {
 		return
 	}
 	file_millrace_v1_journal_proto_msgTypes[0].OneofWrappers = []any{}
-	file_millrace_v1_journal_proto_msgTypes[1].OneofWrappers = []any{}
-	file_millrace_v1_journal_proto_msgTypes[2].OneofWrappers = []any{}
+	file_millrace_v1_journal_proto_msgTypes[3].OneofWrappers = []any{}
 	file_millrace_v1_journal_proto_msgTypes[4].OneofWrappers = []any{}
-	file_millrace_v1_journal_proto_msgTypes[7].OneofWrappers = []any{
+	file_millrace_v1_journal_proto_msgTypes[6].OneofWrappers = []any{}
+	file_millrace_v1_journal_proto_msgTypes[9].OneofWrappers = []any{
 		(*NewEntry_Step)(nil),
 		(*NewEntry_Sleep)(nil),
 		(*NewEntry_Wait)(nil),
 		(*NewEntry_Call)(nil),
 	}
-	file_millrace_v1_journal_proto_msgTypes[8].OneofWrappers = []any{}
-	file_millrace_v1_journal_proto_msgTypes[9].OneofWrappers = []any{
+	file_millrace_v1_journal_proto_msgTypes[11].OneofWrappers = []any{}
+	file_millrace_v1_journal_proto_msgTypes[12].OneofWrappers = []any{
 		(*SleepEntry_DurationMs)(nil),
 		(*SleepEntry_UntilMs)(nil),
 	}
-	file_millrace_v1_journal_proto_msgTypes[10].OneofWrappers = []any{}
-	file_millrace_v1_journal_proto_msgTypes[11].OneofWrappers = []any{
+	file_millrace_v1_journal_proto_msgTypes[13].OneofWrappers = []any{}
+	file_millrace_v1_journal_proto_msgTypes[14].OneofWrappers = []any{
 		(*CallEntry_JobType)(nil),
 		(*CallEntry_ProcessId)(nil),
 	}
-	file_millrace_v1_journal_proto_msgTypes[13].OneofWrappers = []any{}
+	file_millrace_v1_journal_proto_msgTypes[16].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -1893,7 +2161,7 @@ func file_millrace_v1_journal_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_journal_proto_rawDesc), len(file_millrace_v1_journal_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   19,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -220,7 +220,9 @@ type Run struct {
 	// The messages in its mailbox, if it has any. Not in lists.
 	UnreadMessages *int32 `protobuf:"varint,21,opt,name=unread_messages,json=unreadMessages,proto3,oneof" json:"unread_messages,omitempty"`
 	// When a worker first got it. Only from GetRun and in lists, and only with the history.
-	StartedAtMs   *int64 `protobuf:"varint,22,opt,name=started_at_ms,json=startedAtMs,proto3,oneof" json:"started_at_ms,omitempty"`
+	StartedAtMs *int64 `protobuf:"varint,22,opt,name=started_at_ms,json=startedAtMs,proto3,oneof" json:"started_at_ms,omitempty"`
+	// "no fitting worker": the workers that have asked for it cannot continue its journal, and `error` says why.
+	WaitingFor    *string `protobuf:"bytes,23,opt,name=waiting_for,json=waitingFor,proto3,oneof" json:"waiting_for,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -407,6 +409,13 @@ func (x *Run) GetStartedAtMs() int64 {
 		return *x.StartedAtMs
 	}
 	return 0
+}
+
+func (x *Run) GetWaitingFor() string {
+	if x != nil && x.WaitingFor != nil {
+		return *x.WaitingFor
+	}
+	return ""
 }
 
 // How far a handler has come.
@@ -2006,7 +2015,7 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n" +
-	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\x89\a\n" +
+	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\xbf\a\n" +
 	"\x03Run\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
@@ -2032,7 +2041,9 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\aundoing\x18\x14 \x01(\bH\n" +
 	"R\aundoing\x88\x01\x01\x12,\n" +
 	"\x0funread_messages\x18\x15 \x01(\x05H\vR\x0eunreadMessages\x88\x01\x01\x12'\n" +
-	"\rstarted_at_ms\x18\x16 \x01(\x03H\fR\vstartedAtMs\x88\x01\x01B\b\n" +
+	"\rstarted_at_ms\x18\x16 \x01(\x03H\fR\vstartedAtMs\x88\x01\x01\x12$\n" +
+	"\vwaiting_for\x18\x17 \x01(\tH\rR\n" +
+	"waitingFor\x88\x01\x01B\b\n" +
 	"\x06_inputB\t\n" +
 	"\a_resultB\b\n" +
 	"\x06_errorB\v\n" +
@@ -2047,7 +2058,8 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\n" +
 	"\b_undoingB\x12\n" +
 	"\x10_unread_messagesB\x10\n" +
-	"\x0e_started_at_ms\"v\n" +
+	"\x0e_started_at_msB\x0e\n" +
+	"\f_waiting_for\"v\n" +
 	"\vRunProgress\x12\x17\n" +
 	"\x04done\x18\x01 \x01(\x03H\x00R\x04done\x88\x01\x01\x12\x13\n" +
 	"\x02of\x18\x02 \x01(\x03H\x01R\x02of\x88\x01\x01\x12\x1d\n" +

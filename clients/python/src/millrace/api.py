@@ -2050,6 +2050,10 @@ class Run:
     """The messages in its mailbox, if it has any. Not in lists."""
     started_at: datetime | None = None
     """When a worker first got it. Only from GetRun and in lists, and only with the history."""
+    waiting_for: str | None = None
+    """"no fitting worker": the workers that have asked for it cannot continue its journal, and `error`
+    says why.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -7035,6 +7039,7 @@ _RUN = Shape(
     Field("undoing", "undoing", "scalar", "optional"),
     Field("unread_messages", "unread_messages", "scalar", "optional"),
     Field("started_at", "started_at_ms", "time", "optional"),
+    Field("waiting_for", "waiting_for", "scalar", "optional"),
 )
 _GET_RUN_RESPONSE = Shape(
     GetRunResponse,

@@ -3215,6 +3215,7 @@ impl FromWire<contract::millrace::v1::latest::Run> for Run {
             undoing: wire.undoing,
             unread_messages: wire.unread_messages,
             started_at: FromWire::from_wire(wire.started_at_ms),
+            waiting_for: wire.waiting_for,
         }
     }
 }

@@ -5179,6 +5179,9 @@ pub struct Run {
     pub unread_messages: Option<i32>,
     /// When a worker first got it. Only from GetRun and in lists, and only with the history.
     pub started_at: Option<SystemTime>,
+    /// "no fitting worker": the workers that have asked for it cannot continue its journal, and `error`
+    /// says why.
+    pub waiting_for: Option<String>,
 }
 
 /// The run.

@@ -3203,6 +3203,11 @@ export declare namespace Api {
     readonly unreadMessages?: number | undefined;
     /** When a worker first got it. Only from GetRun and in lists, and only with the history. */
     readonly startedAt?: Date | undefined;
+    /**
+     * "no fitting worker": the workers that have asked for it cannot continue its journal, and `error`
+     * says why.
+     */
+    readonly waitingFor?: string | undefined;
   }
 
   /** The run. */

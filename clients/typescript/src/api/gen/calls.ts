@@ -964,6 +964,7 @@ const Run: MessageShape = {
   undoing: { value: VALUES.bool, hasPresence: true },
   unreadMessages: { value: VALUES.int32, hasPresence: true },
   startedAt: { value: VALUES.time, wireName: 'startedAtMs', hasPresence: true },
+  waitingFor: { value: VALUES.string, hasPresence: true },
 };
 const GetRunResponse: MessageShape = {
   run: { message: Run, hasPresence: true },

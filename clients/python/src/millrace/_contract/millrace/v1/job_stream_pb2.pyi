@@ -64,10 +64,12 @@ class Subscribe(_message.Message):
     def __init__(self, subscription: _Optional[int] = ..., type: _Optional[str] = ..., worker: _Optional[str] = ..., tenant_ids: _Optional[_Iterable[str]] = ..., tenant_filter: _Optional[_Union[_gateway_pb2.TenantFilter, str]] = ..., fetch_variables: _Optional[_Iterable[str]] = ..., lease_ms: _Optional[int] = ..., credits: _Optional[int] = ..., pool: _Optional[_Union[PoolMembership, _Mapping]] = ..., attempts: _Optional[_Union[AttemptRules, _Mapping]] = ...) -> None: ...
 
 class AttemptRules(_message.Message):
-    __slots__ = ("lost_leases_max",)
+    __slots__ = ("lost_leases_max", "edition")
     LOST_LEASES_MAX_FIELD_NUMBER: _ClassVar[int]
+    EDITION_FIELD_NUMBER: _ClassVar[int]
     lost_leases_max: int
-    def __init__(self, lost_leases_max: _Optional[int] = ...) -> None: ...
+    edition: int
+    def __init__(self, lost_leases_max: _Optional[int] = ..., edition: _Optional[int] = ...) -> None: ...
 
 class PoolMembership(_message.Message):
     __slots__ = ("share", "priority", "weight", "limited")
@@ -130,14 +132,16 @@ class Outcome(_message.Message):
     def __init__(self, job_key: _Optional[int] = ..., complete: _Optional[_Union[CompleteOutcome, _Mapping]] = ..., fail: _Optional[_Union[FailOutcome, _Mapping]] = ..., throw_error: _Optional[_Union[ThrowErrorOutcome, _Mapping]] = ..., give_back: _Optional[_Union[GiveBackOutcome, _Mapping]] = ..., extend_lease: _Optional[_Union[ExtendLeaseOutcome, _Mapping]] = ..., operation_reference: _Optional[int] = ..., lease_token: _Optional[str] = ..., write_journal: _Optional[_Union[WriteJournalOutcome, _Mapping]] = ...) -> None: ...
 
 class WriteJournalOutcome(_message.Message):
-    __slots__ = ("known", "entries", "park")
+    __slots__ = ("known", "entries", "park", "marks")
     KNOWN_FIELD_NUMBER: _ClassVar[int]
     ENTRIES_FIELD_NUMBER: _ClassVar[int]
     PARK_FIELD_NUMBER: _ClassVar[int]
+    MARKS_FIELD_NUMBER: _ClassVar[int]
     known: int
     entries: _containers.RepeatedCompositeFieldContainer[_journal_pb2.NewEntry]
     park: bool
-    def __init__(self, known: _Optional[int] = ..., entries: _Optional[_Iterable[_Union[_journal_pb2.NewEntry, _Mapping]]] = ..., park: bool = ...) -> None: ...
+    marks: _journal_pb2.StepMarks
+    def __init__(self, known: _Optional[int] = ..., entries: _Optional[_Iterable[_Union[_journal_pb2.NewEntry, _Mapping]]] = ..., park: bool = ..., marks: _Optional[_Union[_journal_pb2.StepMarks, _Mapping]] = ...) -> None: ...
 
 class CompleteOutcome(_message.Message):
     __slots__ = ("variables", "result")

@@ -20,7 +20,7 @@ ENTRY_KIND_WAIT: EntryKind
 ENTRY_KIND_CALL: EntryKind
 
 class WriteJournalRequest(_message.Message):
-    __slots__ = ("job_key", "lease_token", "known", "entries", "park", "resume_with_park_delay_ms", "stay_ms")
+    __slots__ = ("job_key", "lease_token", "known", "entries", "park", "resume_with_park_delay_ms", "stay_ms", "marks", "hand_back")
     JOB_KEY_FIELD_NUMBER: _ClassVar[int]
     LEASE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     KNOWN_FIELD_NUMBER: _ClassVar[int]
@@ -28,6 +28,8 @@ class WriteJournalRequest(_message.Message):
     PARK_FIELD_NUMBER: _ClassVar[int]
     RESUME_WITH_PARK_DELAY_MS_FIELD_NUMBER: _ClassVar[int]
     STAY_MS_FIELD_NUMBER: _ClassVar[int]
+    MARKS_FIELD_NUMBER: _ClassVar[int]
+    HAND_BACK_FIELD_NUMBER: _ClassVar[int]
     job_key: int
     lease_token: str
     known: int
@@ -35,29 +37,51 @@ class WriteJournalRequest(_message.Message):
     park: bool
     resume_with_park_delay_ms: int
     stay_ms: int
-    def __init__(self, job_key: _Optional[int] = ..., lease_token: _Optional[str] = ..., known: _Optional[int] = ..., entries: _Optional[_Iterable[_Union[NewEntry, _Mapping]]] = ..., park: bool = ..., resume_with_park_delay_ms: _Optional[int] = ..., stay_ms: _Optional[int] = ...) -> None: ...
+    marks: StepMarks
+    hand_back: str
+    def __init__(self, job_key: _Optional[int] = ..., lease_token: _Optional[str] = ..., known: _Optional[int] = ..., entries: _Optional[_Iterable[_Union[NewEntry, _Mapping]]] = ..., park: bool = ..., resume_with_park_delay_ms: _Optional[int] = ..., stay_ms: _Optional[int] = ..., marks: _Optional[_Union[StepMarks, _Mapping]] = ..., hand_back: _Optional[str] = ...) -> None: ...
+
+class StepMarks(_message.Message):
+    __slots__ = ("started", "failed")
+    STARTED_FIELD_NUMBER: _ClassVar[int]
+    FAILED_FIELD_NUMBER: _ClassVar[int]
+    started: _containers.RepeatedCompositeFieldContainer[StepRef]
+    failed: _containers.RepeatedCompositeFieldContainer[StepRef]
+    def __init__(self, started: _Optional[_Iterable[_Union[StepRef, _Mapping]]] = ..., failed: _Optional[_Iterable[_Union[StepRef, _Mapping]]] = ...) -> None: ...
+
+class StepRef(_message.Message):
+    __slots__ = ("name", "occurrence")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    OCCURRENCE_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    occurrence: int
+    def __init__(self, name: _Optional[str] = ..., occurrence: _Optional[int] = ...) -> None: ...
 
 class WriteJournalResponse(_message.Message):
-    __slots__ = ("settled", "parked", "next_due_in_ms")
+    __slots__ = ("settled", "parked", "next_due_in_ms", "edition")
     SETTLED_FIELD_NUMBER: _ClassVar[int]
     PARKED_FIELD_NUMBER: _ClassVar[int]
     NEXT_DUE_IN_MS_FIELD_NUMBER: _ClassVar[int]
+    EDITION_FIELD_NUMBER: _ClassVar[int]
     settled: _containers.RepeatedCompositeFieldContainer[JournalEntry]
     parked: bool
     next_due_in_ms: int
-    def __init__(self, settled: _Optional[_Iterable[_Union[JournalEntry, _Mapping]]] = ..., parked: bool = ..., next_due_in_ms: _Optional[int] = ...) -> None: ...
+    edition: int
+    def __init__(self, settled: _Optional[_Iterable[_Union[JournalEntry, _Mapping]]] = ..., parked: bool = ..., next_due_in_ms: _Optional[int] = ..., edition: _Optional[int] = ...) -> None: ...
 
 class JournalState(_message.Message):
-    __slots__ = ("settled", "park_delay_ms", "open", "undoing")
+    __slots__ = ("settled", "park_delay_ms", "open", "undoing", "edition")
     SETTLED_FIELD_NUMBER: _ClassVar[int]
     PARK_DELAY_MS_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
     UNDOING_FIELD_NUMBER: _ClassVar[int]
+    EDITION_FIELD_NUMBER: _ClassVar[int]
     settled: _containers.RepeatedCompositeFieldContainer[JournalEntry]
     park_delay_ms: int
     open: OpenEntries
     undoing: bool
-    def __init__(self, settled: _Optional[_Iterable[_Union[JournalEntry, _Mapping]]] = ..., park_delay_ms: _Optional[int] = ..., open: _Optional[_Union[OpenEntries, _Mapping]] = ..., undoing: bool = ...) -> None: ...
+    edition: int
+    def __init__(self, settled: _Optional[_Iterable[_Union[JournalEntry, _Mapping]]] = ..., park_delay_ms: _Optional[int] = ..., open: _Optional[_Union[OpenEntries, _Mapping]] = ..., undoing: bool = ..., edition: _Optional[int] = ...) -> None: ...
 
 class OpenEntries(_message.Message):
     __slots__ = ("entries",)
@@ -104,7 +128,7 @@ class EntryFailure(_message.Message):
     def __init__(self, type: _Optional[str] = ..., message: _Optional[str] = ..., code: _Optional[str] = ...) -> None: ...
 
 class NewEntry(_message.Message):
-    __slots__ = ("name", "occurrence", "step", "sleep", "wait", "call", "receive", "call_all", "restart", "undo")
+    __slots__ = ("name", "occurrence", "step", "sleep", "wait", "call", "receive", "call_all", "restart", "undo", "edition", "race", "began_after")
     NAME_FIELD_NUMBER: _ClassVar[int]
     OCCURRENCE_FIELD_NUMBER: _ClassVar[int]
     STEP_FIELD_NUMBER: _ClassVar[int]
@@ -115,6 +139,9 @@ class NewEntry(_message.Message):
     CALL_ALL_FIELD_NUMBER: _ClassVar[int]
     RESTART_FIELD_NUMBER: _ClassVar[int]
     UNDO_FIELD_NUMBER: _ClassVar[int]
+    EDITION_FIELD_NUMBER: _ClassVar[int]
+    RACE_FIELD_NUMBER: _ClassVar[int]
+    BEGAN_AFTER_FIELD_NUMBER: _ClassVar[int]
     name: str
     occurrence: int
     step: StepEntry
@@ -125,7 +152,18 @@ class NewEntry(_message.Message):
     call_all: CallAllEntry
     restart: RestartEntry
     undo: UndoEntry
-    def __init__(self, name: _Optional[str] = ..., occurrence: _Optional[int] = ..., step: _Optional[_Union[StepEntry, _Mapping]] = ..., sleep: _Optional[_Union[SleepEntry, _Mapping]] = ..., wait: _Optional[_Union[WaitEntry, _Mapping]] = ..., call: _Optional[_Union[CallEntry, _Mapping]] = ..., receive: _Optional[_Union[ReceiveEntry, _Mapping]] = ..., call_all: _Optional[_Union[CallAllEntry, _Mapping]] = ..., restart: _Optional[_Union[RestartEntry, _Mapping]] = ..., undo: _Optional[_Union[UndoEntry, _Mapping]] = ...) -> None: ...
+    edition: int
+    race: Race
+    began_after: int
+    def __init__(self, name: _Optional[str] = ..., occurrence: _Optional[int] = ..., step: _Optional[_Union[StepEntry, _Mapping]] = ..., sleep: _Optional[_Union[SleepEntry, _Mapping]] = ..., wait: _Optional[_Union[WaitEntry, _Mapping]] = ..., call: _Optional[_Union[CallEntry, _Mapping]] = ..., receive: _Optional[_Union[ReceiveEntry, _Mapping]] = ..., call_all: _Optional[_Union[CallAllEntry, _Mapping]] = ..., restart: _Optional[_Union[RestartEntry, _Mapping]] = ..., undo: _Optional[_Union[UndoEntry, _Mapping]] = ..., edition: _Optional[int] = ..., race: _Optional[_Union[Race, _Mapping]] = ..., began_after: _Optional[int] = ...) -> None: ...
+
+class Race(_message.Message):
+    __slots__ = ("names", "decides")
+    NAMES_FIELD_NUMBER: _ClassVar[int]
+    DECIDES_FIELD_NUMBER: _ClassVar[int]
+    names: _containers.RepeatedScalarFieldContainer[str]
+    decides: bool
+    def __init__(self, names: _Optional[_Iterable[str]] = ..., decides: bool = ...) -> None: ...
 
 class StepEntry(_message.Message):
     __slots__ = ("value", "failure", "duration_ms", "has_undo")

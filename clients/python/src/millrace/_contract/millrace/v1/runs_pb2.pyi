@@ -42,7 +42,7 @@ class RunRef(_message.Message):
     def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ...) -> None: ...
 
 class Run(_message.Message):
-    __slots__ = ("key", "type", "id", "tenant_id", "state", "attempt", "tags", "sequence", "input", "result", "error", "has_incident", "progress", "enqueued_at_ms", "due_at_ms", "ended_at_ms", "changed_at_ms", "caller_key", "queue", "undoing", "unread_messages", "started_at_ms")
+    __slots__ = ("key", "type", "id", "tenant_id", "state", "attempt", "tags", "sequence", "input", "result", "error", "has_incident", "progress", "enqueued_at_ms", "due_at_ms", "ended_at_ms", "changed_at_ms", "caller_key", "queue", "undoing", "unread_messages", "started_at_ms", "waiting_for")
     KEY_FIELD_NUMBER: _ClassVar[int]
     TYPE_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
@@ -65,6 +65,7 @@ class Run(_message.Message):
     UNDOING_FIELD_NUMBER: _ClassVar[int]
     UNREAD_MESSAGES_FIELD_NUMBER: _ClassVar[int]
     STARTED_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    WAITING_FOR_FIELD_NUMBER: _ClassVar[int]
     key: int
     type: str
     id: str
@@ -87,7 +88,8 @@ class Run(_message.Message):
     undoing: bool
     unread_messages: int
     started_at_ms: int
-    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., state: _Optional[_Union[RunState, str]] = ..., attempt: _Optional[int] = ..., tags: _Optional[_Iterable[str]] = ..., sequence: _Optional[str] = ..., input: _Optional[str] = ..., result: _Optional[str] = ..., error: _Optional[str] = ..., has_incident: bool = ..., progress: _Optional[_Union[RunProgress, _Mapping]] = ..., enqueued_at_ms: _Optional[int] = ..., due_at_ms: _Optional[int] = ..., ended_at_ms: _Optional[int] = ..., changed_at_ms: _Optional[int] = ..., caller_key: _Optional[int] = ..., queue: _Optional[str] = ..., undoing: bool = ..., unread_messages: _Optional[int] = ..., started_at_ms: _Optional[int] = ...) -> None: ...
+    waiting_for: str
+    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., state: _Optional[_Union[RunState, str]] = ..., attempt: _Optional[int] = ..., tags: _Optional[_Iterable[str]] = ..., sequence: _Optional[str] = ..., input: _Optional[str] = ..., result: _Optional[str] = ..., error: _Optional[str] = ..., has_incident: bool = ..., progress: _Optional[_Union[RunProgress, _Mapping]] = ..., enqueued_at_ms: _Optional[int] = ..., due_at_ms: _Optional[int] = ..., ended_at_ms: _Optional[int] = ..., changed_at_ms: _Optional[int] = ..., caller_key: _Optional[int] = ..., queue: _Optional[str] = ..., undoing: bool = ..., unread_messages: _Optional[int] = ..., started_at_ms: _Optional[int] = ..., waiting_for: _Optional[str] = ...) -> None: ...
 
 class RunProgress(_message.Message):
     __slots__ = ("done", "of", "message")

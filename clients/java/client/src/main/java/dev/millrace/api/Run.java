@@ -32,6 +32,7 @@ public final class Run {
   private final Boolean undoing;
   private final Integer unreadMessages;
   private final Instant startedAt;
+  private final String waitingFor;
 
   Run(dev.millrace.contract.v1.Run wire, ApiCalls calls) {
     this.key = wire.getKey();
@@ -56,6 +57,7 @@ public final class Run {
     this.undoing = wire.hasUndoing() ? wire.getUndoing() : null;
     this.unreadMessages = wire.hasUnreadMessages() ? wire.getUnreadMessages() : null;
     this.startedAt = wire.hasStartedAtMs() ? Instant.ofEpochMilli(wire.getStartedAtMs()) : null;
+    this.waitingFor = wire.hasWaitingFor() ? wire.getWaitingFor() : null;
   }
 
   /** Key of its process instance. */
@@ -168,8 +170,16 @@ public final class Run {
     return Optional.ofNullable(this.startedAt);
   }
 
+  /**
+   * "no fitting worker": the workers that have asked for it cannot continue its journal, and {@code error}
+   * says why.
+   */
+  public Optional<String> waitingFor() {
+    return Optional.ofNullable(this.waitingFor);
+  }
+
   private Object[] fieldValues() {
-    return new Object[] {key, type, id, tenantId, state, attempt, tags, sequence, input, result, error, hasIncident, progress, enqueuedAt, dueAt, endedAt, changedAt, callerKey, queue, undoing, unreadMessages, startedAt};
+    return new Object[] {key, type, id, tenantId, state, attempt, tags, sequence, input, result, error, hasIncident, progress, enqueuedAt, dueAt, endedAt, changedAt, callerKey, queue, undoing, unreadMessages, startedAt, waitingFor};
   }
 
   @Override
@@ -184,6 +194,6 @@ public final class Run {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("Run", "key type id tenantId state attempt tags sequence input result error hasIncident progress enqueuedAt dueAt endedAt changedAt callerKey queue undoing unreadMessages startedAt", fieldValues());
+    return ApiCalls.describe("Run", "key type id tenantId state attempt tags sequence input result error hasIncident progress enqueuedAt dueAt endedAt changedAt callerKey queue undoing unreadMessages startedAt waitingFor", fieldValues());
   }
 }
