@@ -1,29 +1,23 @@
 /** One seed: real workers and pipelines work waves of jobs off real brokers. The brokers and the network have no faults. */
 import { crc32 } from 'node:zlib';
 import { createClient } from '@millrace/client';
-import type { RecordReader } from '../../../broker/src/shell/partition/replica/partition.ts';
-import { FIRST_POSITION } from '../../../broker/src/shell/partition/replica/raft/raft-entries.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
-import { createSimNetwork } from '../../../broker/src/shell/platform/simulated/sim-network.ts';
 import { createSimScheduler, type SimScheduler } from '../../../broker/src/shell/platform/simulated/sim-scheduler.ts';
 import { failureOf } from '../broken-promise.ts';
 import { SimGrpc } from '../fleet/sim-grpc.ts';
 import { Lines } from '../fleet/sim-lines.ts';
-import { SimProcess } from '../fleet/sim-process.ts';
-import { StrayCommands } from '../fleet/stray-commands.ts';
 import type { Outcome } from '../simulation.ts';
 import { App } from './app.ts';
 import { AppProcess, withAppProcesses } from './app-process.ts';
+import { type Logs, readLogs, startBrokers } from './brokers.ts';
 import { Ledger } from './ledger.ts';
 import { drawPlan, type Plan, times, type Wave } from './plan.ts';
 import { Watch } from './watch.ts';
 
 /** Mean time between two looks at the fleet, ms. It varies, so that the looks keep step with no job. */
 const LOOK_MS = 700;
-const BROKER_START_MS = 5_000;
 /** Time in which an idle worker drains, ms. */
 const IDLE_DRAIN_MS = 5_000;
-const READ_RECORDS_MAX = 10_000;
 
 class Fleet {
   readonly ledger: Ledger;
@@ -31,8 +25,6 @@ class Fleet {
   readonly #random: Random;
   readonly #scheduler: SimScheduler;
   readonly #grpc: SimGrpc;
-  /** By partition number. */
-  readonly #logs = new Map<number, RecordReader>();
   #processCount = 0;
 
   constructor(plan: Plan, random: Random) {
@@ -45,7 +37,8 @@ class Fleet {
 
   async run(): Promise<void> {
     const { ledger } = this;
-    const addresses = await this.#startBrokers();
+    const tell = (who: string, text: string): void => ledger.tell(`${who}: ${text}`);
+    const { addresses, logs } = await startBrokers(this.#plan, this.#grpc, this.#random, tell);
     const addressOf = (index: number): string => addresses[index % addresses.length] as string;
     const apps = this.#plan.apps.map(
       (plans, index) => new App({ plans, ledger, address: addressOf(index), newProcess: () => this.#newProcess() }),
@@ -53,7 +46,7 @@ class Fleet {
     for (const [index, wave] of this.#plan.waves.entries()) {
       await this.#scheduler.runFor(wave.idleMs);
       this.#enqueue(wave, addressOf(index));
-      await this.#workOff(wave, apps);
+      await this.#workOff(wave, apps, logs);
       if (ledger.failure !== '') return;
     }
     for (const app of apps) app.restart();
@@ -64,33 +57,6 @@ class Fleet {
 
   #newProcess(): AppProcess {
     return new AppProcess(`p${this.#processCount++}`, this.#grpc, createSeededRandom(this.#random.uint32()));
-  }
-
-  /** Resolves with the addresses of their gateways. */
-  async #startBrokers(): Promise<string[]> {
-    const random = this.#random;
-    const hosts = times(this.#plan.brokers, (nodeId) => `broker${nodeId}`);
-    const around = {
-      grpc: this.#grpc,
-      network: createSimNetwork(this.#scheduler, random),
-      random,
-      strays: new StrayCommands(random),
-      syncMs: () => random.integer(3),
-      tell: (who: string, text: string) => this.ledger.tell(`${who}: ${text}`),
-    };
-    const flags = {
-      clusterSize: String(hosts.length),
-      replicationFactor: '1',
-      partitions: String(this.#plan.partitions),
-      ...(hosts.length > 1 && { contactPoints: hosts.map((host) => `${host}:2`) }),
-    };
-    const brokers = hosts.map((host, nodeId) => new SimProcess('broker', host, () => ({ ...flags, nodeId: String(nodeId) }), around));
-    for (const broker of brokers) broker.start();
-    await this.#scheduler.runFor(BROKER_START_MS);
-    for (const { partition } of brokers.flatMap(({ leaders }) => leaders))
-      this.#logs.set(partition.number, partition.readRecords(FIRST_POSITION));
-    if (this.#logs.size < this.#plan.partitions) throw new TypeError(`Expected a leader of each partition after ${BROKER_START_MS} ms`);
-    return brokers.map(({ address }) => address);
   }
 
   #enqueue({ arrivals }: Wave, address: string): void {
@@ -107,15 +73,13 @@ class Fleet {
     });
   }
 
-  async #workOff({ actions }: Wave, apps: readonly App[]): Promise<void> {
+  async #workOff({ actions }: Wave, apps: readonly App[], logs: Logs): Promise<void> {
     const { ledger } = this;
     const watch = new Watch(this.#plan, ledger);
     const cancels = actions.map(({ atMs, action, app }) => this.#scheduler.at(ledger.nowMs() + atMs, () => apps[app]?.[action]()));
     do {
       await this.#scheduler.runFor(LOOK_MS * (0.5 + this.#random.fraction()));
-      for (const [partition, log] of this.#logs)
-        for (let records = await log.next(READ_RECORDS_MAX); records.length > 0; records = await log.next(READ_RECORDS_MAX))
-          for (const record of records) ledger.note(partition, record);
+      await readLogs(logs, (partition, record) => ledger.note(partition, record));
       watch.look();
     } while (ledger.failure === '' && ledger.open.length > 0);
     for (const cancel of cancels) cancel();
