@@ -9,7 +9,7 @@ import { Lines } from '../fleet/sim-lines.ts';
 import type { Outcome } from '../simulation.ts';
 import { App } from './app.ts';
 import { AppProcess, withAppProcesses } from './app-process.ts';
-import { type Logs, readLogs, startBrokers } from './brokers.ts';
+import { Brokers } from './brokers.ts';
 import { Ledger } from './ledger.ts';
 import { drawPlan, type Plan, times, type Wave } from './plan.ts';
 import { Watch } from './watch.ts';
@@ -38,7 +38,8 @@ class Fleet {
   async run(): Promise<void> {
     const { ledger } = this;
     const tell = (who: string, text: string): void => ledger.tell(`${who}: ${text}`);
-    const { addresses, logs } = await startBrokers(this.#plan, this.#grpc, this.#random, tell);
+    const brokers = new Brokers(this.#plan, this.#grpc, this.#random, tell);
+    const addresses = await brokers.start();
     const addressOf = (index: number): string => addresses[index % addresses.length] as string;
     const apps = this.#plan.apps.map(
       (plans, index) => new App({ plans, ledger, address: addressOf(index), newProcess: () => this.#newProcess() }),
@@ -46,7 +47,7 @@ class Fleet {
     for (const [index, wave] of this.#plan.waves.entries()) {
       await this.#scheduler.runFor(wave.idleMs);
       this.#enqueue(wave, addressOf(index));
-      await this.#workOff(wave, apps, logs);
+      await this.#workOff(wave, apps, brokers);
       if (ledger.failure !== '') return;
     }
     for (const app of apps) app.restart();
@@ -73,13 +74,13 @@ class Fleet {
     });
   }
 
-  async #workOff({ actions }: Wave, apps: readonly App[], logs: Logs): Promise<void> {
+  async #workOff({ actions }: Wave, apps: readonly App[], brokers: Brokers): Promise<void> {
     const { ledger } = this;
     const watch = new Watch(this.#plan, ledger);
     const cancels = actions.map(({ atMs, action, app }) => this.#scheduler.at(ledger.nowMs() + atMs, () => apps[app]?.[action]()));
     do {
       await this.#scheduler.runFor(LOOK_MS * (0.5 + this.#random.fraction()));
-      await readLogs(logs, (partition, record) => ledger.note(partition, record));
+      await brokers.readLogs((partition, record) => ledger.note(partition, record));
       watch.look();
     } while (ledger.failure === '' && ledger.open.length > 0);
     for (const cancel of cancels) cancel();
