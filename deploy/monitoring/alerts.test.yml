@@ -37,6 +37,24 @@ tests:
               description: Past it, new jobs of an edition are refused, and other failed runs are dropped. Run 'millrace runs retry-all' or 'delete-all'.
   - interval: 1m
     input_series:
+      - series: 'millrace_jobs_no_fitting_worker_total{type="order", instance="a"}'
+        values: 1+1x20 21x10
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: MillraceNoFittingWorker
+        exp_alerts: []
+      - eval_time: 18m
+        alertname: MillraceNoFittingWorker
+        exp_alerts:
+          - exp_labels: { severity: warning, type: order }
+            exp_annotations:
+              summary: Runs of order have found no fitting worker for 15 minutes
+              description: List them with 'millrace runs --state waiting'. Their errors say which code they need, and they go on once it is deployed.
+      - eval_time: 28m
+        alertname: MillraceNoFittingWorker
+        exp_alerts: []
+  - interval: 1m
+    input_series:
       - series: 'millrace_partition_memory_bytes{partition="1", instance="a"}'
         values: 40x10
       - series: 'millrace_partition_memory_bytes{partition="2", instance="a"}'

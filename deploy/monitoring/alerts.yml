@@ -122,6 +122,13 @@ groups:
         annotations:
           summary: The failed runs of partition {{ $labels.partition }} use {{ $value | humanizePercentage }} of their limit
           description: Past it, new jobs of an edition are refused, and other failed runs are dropped. Run 'millrace runs retry-all' or 'delete-all'.
+      - alert: MillraceNoFittingWorker
+        expr: sum by (type) (increase(millrace_jobs_no_fitting_worker_total[5m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Runs of {{ $labels.type }} have found no fitting worker for 15 minutes
+          description: List them with 'millrace runs --state waiting'. Their errors say which code they need, and they go on once it is deployed.
       - alert: MillraceJobsWaitTooLong
         expr: max by (process, type) (millrace_jobs_oldest_age_seconds) > 600
         for: 5m

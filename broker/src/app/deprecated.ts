@@ -103,7 +103,18 @@ type LaterField =
   | 'edition'
   | 'isRetry'
   | 'keptUntilMs'
-  | 'inSequence';
+  | 'inSequence'
+  | 'handBacks'
+  | 'journalEdition'
+  | 'leavesUnfit'
+  | 'unfitCount'
+  | 'lacksWorker'
+  | 'races'
+  | 'decidesRace'
+  | 'beganAfter'
+  | 'startedSteps'
+  | 'failedSteps'
+  | 'handBack';
 
 /** Other values had these names before jobs, their options and the entries of journals got them. */
 type LaterFieldOf<T> =

@@ -132,6 +132,7 @@ function managementView(assembly: Assembly): ManagementView {
     readModel: () => assembly.find('readModel'),
     jobWaits: replicas.jobWaits,
     failedRuns: replicas.failedRuns.byType,
+    unfitJobs: replicas.unfitJobs.byType,
     partitionMetrics: (id) => replicas.metrics(id),
     gateway: () => assembly.find('gateway')?.context,
   };

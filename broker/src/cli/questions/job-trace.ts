@@ -22,7 +22,7 @@ const STEPS: Readonly<Record<string, string>> = {
   'EVENT HANDED_OVER': 'the worker left the outcome to another program',
   'EVENT PARKED': 'parked: its handler sleeps, or waits for a message or a call',
   'EVENT UNPARKED': 'no longer parked: a worker can get it',
-  'EVENT POSTPONED': 'postponed, because it has lost its lease or was given back again and again',
+  'EVENT POSTPONED': 'postponed, because it has lost its lease or was given back again and again, or has no fitting worker',
   'EVENT RECURRED_AFTER_BACKOFF': 'the wait before the next try is over',
   'EVENT RETRIES_UPDATED': 'got new retries',
   'EVENT PRIORITY_UPDATED': 'got the priority',

@@ -46,6 +46,7 @@ export type Effect =
   /** A run of this job type has ended as failed. */
   | { readonly kind: 'runFailed'; readonly type: string; readonly tenantId: string }
   /** The failed runs that the state keeps are near their limit, or past it. */
+  | { readonly kind: 'noFittingWorker'; readonly type: string; readonly tenantId: string }
   | { readonly kind: 'failedRunsPileUp'; readonly bytes: number; readonly bytesMax: number }
   /** A run has ended with messages in its mailbox. */
   | { readonly kind: 'messagesUnread'; readonly processInstanceKey: number; readonly count: number }

@@ -10,6 +10,7 @@ import { fencedHeaders, headersLength, withJournal } from '../lifecycle/job-head
 import { leasePrefix } from '../lifecycle/lease-tokens.ts';
 import { Suspects } from '../lifecycle/lost-leases.ts';
 import { exhaustJob } from '../lifecycle/run-end.ts';
+import { awaitFittingWorker, editionProblem } from '../lifecycle/unfit-workers.ts';
 import { visibleVariables } from '../lifecycle/variables.ts';
 import { ask } from '../limits/borrower.ts';
 import { tellLender } from '../limits/exchange.ts';
@@ -45,11 +46,12 @@ function activateJobs(p: Processing, command: Command): Rejection | undefined {
     );
   }
   const collected = collectPastSuspended(p, () => collect(p, command));
-  const { truncated, jobs, jobKeys } = collected;
+  const { truncated, jobs, jobKeys, unfitCount } = collected;
   const event = p.emit('JOB_BATCH', 'ACTIVATED', p.nextKey(), {
     ...command.value,
     jobKeys,
     truncated,
+    unfitCount,
     leasePrefix: leasePrefix(p, command, jobKeys.length),
   });
   if (collected.buckets.length > 0) tellLender(p, ask(p, collected.buckets));
@@ -65,23 +67,24 @@ interface Collected {
   readonly jobKeys: number[];
   /** More jobs wait: the message is full, their permits are on the way, or those before them were postponed. */
   truncated: boolean;
+  unfitCount: number;
   readonly buckets: readonly string[];
 }
 
 function collect(p: Processing, command: Command): Collected {
   const { type, maxJobsToActivate, fetchVariables } = command.value;
-  if (p.state.timeline.isPaused) return { jobs: [], jobKeys: [], truncated: false, buckets: [] };
+  if (p.state.timeline.isPaused) return { jobs: [], jobKeys: [], truncated: false, unfitCount: 0, buckets: [] };
   let room = p.config.messageBytesMax - RESERVE_BYTES;
   // A message has no room for more, so the queues need not name more.
   const max = Math.min(maxJobsToActivate, Math.ceil(room / JOB_OVERHEAD_BYTES) + 1);
   const { keys, buckets, isPending } = selectJobs(p, type, tenantsOf(p, command), max);
-  const collected: Collected = { jobs: [], jobKeys: [], truncated: isPending, buckets };
+  const collected: Collected = { jobs: [], jobKeys: [], truncated: isPending, unfitCount: 0, buckets };
   let suspects: Suspects | undefined;
   for (let index = 0; index < keys.length; index++) {
     const key = keys[index] as number;
     p.state.jobs.requireFrom(keys, index);
     const row = p.state.jobs.get(key);
-    if (row === undefined || holdJob(p, key, row.value)) continue;
+    if (row === undefined || holdJob(p, key, row.value) || passOver(p, command, key, row.value, collected)) continue;
     if (row.value.lostLeases > 0 && (suspects ??= new Suspects(p, command.value)).postpone(key, row.value)) {
       collected.truncated = true;
       continue;
@@ -105,6 +108,16 @@ function collect(p: Processing, command: Command): Collected {
     collected.jobs.push(offered);
   }
   return collected;
+}
+
+/** Returns true if the worker does not know the rules of the job's journal. */
+function passOver(p: Processing, { value: batch }: Command, key: number, job: Job, collected: Collected): boolean {
+  const { edition } = p.state.journals.of(key);
+  if (edition <= batch.journalEdition) return false;
+  if (batch.leavesUnfit) collected.unfitCount++;
+  else awaitFittingWorker(p, key, job, editionProblem(edition));
+  collected.truncated = true;
+  return true;
 }
 
 function headersOf(p: Processing, { value: batch }: Command, key: number, job: JobRow['value']): JobRow['value']['customHeaders'] {
@@ -139,7 +152,7 @@ function variablesOf(p: Processing, { value: job, input }: JobRow, fetchVariable
 function tooLarge(p: Processing, key: number, job: Job, bytes: number): void {
   const context = contextOf(p, job.elementInstanceKey);
   if (context === undefined) return;
-  const ends = job.run.failsWhenExhausted && p.state.journals.of(key).keys().length === 0;
+  const ends = job.run.failsWhenExhausted && !p.state.journals.of(key).hasBegun;
   const cure = ends ? 'retry the run' : 'resolve the incident';
   const problem = `Expected a job of at most ${p.config.messageBytesMax} bytes, but its variables need ${bytes}. Fetch fewer variables or make them smaller, then ${cure}.`;
   (ends ? exhaustJob : raiseIncident)(context, failure('MESSAGE_SIZE_EXCEEDED', problem), key);

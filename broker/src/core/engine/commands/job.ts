@@ -163,6 +163,7 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
     recurringTime: backsOff ? p.nowMs + retryBackoff : -1,
     leaseToken: tokenAfterAttempt(row.value),
     lostLeases: isReturn ? row.value.lostLeases : 0,
+    handBacks: 0,
   };
   p.answer(p.emit('JOB', 'FAILED', command.key, failed));
   const context = contextOf(p, row.value.elementInstanceKey);
@@ -213,7 +214,7 @@ function yieldJob(p: Processing, command: Command): Rejection | undefined {
   else {
     // Only a broker names the deadline. Then no worker has seen the job.
     const giveBacks = deadline < 0 ? countGiveBack(p, command.key, row) : 0;
-    const yielded = { ...row.value, deadline: -1 };
+    const yielded = { ...row.value, deadline: -1, handBacks: 0 };
     p.answer(p.emit('JOB', 'YIELDED', command.key, yielded));
     offerGivenBack(p, command.key, yielded, giveBacks);
   }

@@ -12,22 +12,27 @@ import { contextOf, type ElementContext } from '../lifecycle/element-context.ts'
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
 import { journalBytesMax, settleByTimer } from '../lifecycle/journal.ts';
+import { addMark, markSteps, unmarkStep } from '../lifecycle/journal-marks.ts';
 import { isPostponed } from '../lifecycle/lost-leases.ts';
 import { deliverMessages, deliverTo, loseRaces, putBack } from '../lifecycle/mailbox.ts';
+import { addLost, hasLost, withdrawLosers } from '../lifecycle/races.ts';
 import { openTimer, subscribeToMessage } from '../lifecycle/subscription-kinds.ts';
 import { finishUndo, isInterrupted, offerUndo, UNDO_UNKNOWN } from '../lifecycle/undo.ts';
+import { awaitFittingWorker } from '../lifecycle/unfit-workers.ts';
 import type { Processing, Processors } from '../processing.ts';
 import type { JobRow, JobState } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
 import { lacksDefinition, openCall } from './journal-call.ts';
 import { addPart, awaitsPart, dropPartial, readOutcomes } from './journal-fan-out.ts';
-import { type Answer, beginStay, endStay, mayStay, news } from './journal-stay.ts';
+import { type Answer, beginStay, editionAnswer, endStay, mayStay, news } from './journal-stay.ts';
 
 type Command = RecordOf<'JOURNAL'>;
 
 const ENTRIES_MAX = 10_000;
 /** Each write looks at the open entries of its job, and the end of the job closes them in one step. */
 const OPEN_ENTRIES_MAX = 2_000;
+/** Each step that has one needs an entry, too. */
+const MARKS_MAX = ENTRIES_MAX;
 /** A journal that is full must still have room for its undo. */
 const UNDO_ROOM = { entries: ENTRIES_MAX + 1, bytes: 768 * 1024 };
 const PARKED: Answer = { isParked: true };
@@ -47,12 +52,29 @@ function write(p: Processing, command: Command): Rejection | undefined {
     p.answer(p.compose('JOURNAL', 'WRITTEN', jobKey, { lackingJobType: lacking.jobType, tenantId: context.instance.tenantId }));
     return undefined;
   }
-  const { undoing } = p.state.journals.of(jobKey);
-  const answer = undoing === undefined ? goOn(context, command) : undo(context, command, undoing);
+  const answer = request.handBack === '' ? continueJob(context, command) : handBack(p, command);
   if (isProblem(answer)) return answer;
   if (answer === 'stays') beginStay(p, command);
-  else p.answer(p.compose('JOURNAL', 'WRITTEN', jobKey, answer));
+  else p.answer(p.compose('JOURNAL', 'WRITTEN', jobKey, { ...answer, edition: editionAnswer(p, jobKey) }));
   return undefined;
+}
+
+function handBack(p: Processing, { key, value: request }: Command): Answer {
+  const { state, value } = p.state.jobs.get(key) as JobRow;
+  if (state !== 'ACTIVATED') return PARKED;
+  if (isInterrupted(p, key, value)) offerUndo(p, key);
+  else awaitFittingWorker(p, key, p.emit('JOB', 'YIELDED', key, { ...value, deadline: -1 }).value, request.handBack);
+  return PARKED;
+}
+
+function continueJob(context: ElementContext, command: Command): Answer | Rejection | 'stays' {
+  const { p } = context;
+  const { key, value: request } = command;
+  const { state, value } = p.state.jobs.get(key) as JobRow;
+  if (value.handBacks > 0 && state === 'ACTIVATED' && (request.park || request.entries.length > 0))
+    p.emitWhole('JOB', 'UPDATED', key, { ...value, handBacks: 0 });
+  const { undoing } = p.state.journals.of(key);
+  return undoing === undefined ? goOn(context, command) : undo(context, command, undoing);
 }
 
 function goOn(context: ElementContext, command: Command): Answer | Rejection | 'stays' {
@@ -69,6 +91,8 @@ function goOn(context: ElementContext, command: Command): Answer | Rejection | '
     if (refused !== undefined) return refused;
     lastStart = Math.max(lastStart, startOf(p, entry));
   }
+  const unmarked = mark(context, command);
+  if (unmarked !== undefined) return unmarked;
   if (lastStart >= 0) loseRaces(p, jobKey, request.known, lastStart);
   if (request.resumeWithParkDelayMs > 0) resume(p, jobKey, request.resumeWithParkDelayMs);
   return request.park ? park(p, command) : news(p, jobKey, request.known);
@@ -81,6 +105,7 @@ function undo(context: ElementContext, command: Command, undoing: Entry): Answer
   const isLate = request.known < undoing.order || isInterrupted(p, jobKey, (p.state.jobs.get(jobKey) as JobRow).value);
   for (const entry of request.entries) {
     if (entry.form === 'UNDONE') {
+      markSteps(p, jobKey, request);
       finishUndo(p, jobKey);
       return PARKED;
     }
@@ -88,6 +113,8 @@ function undo(context: ElementContext, command: Command, undoing: Entry): Answer
     const refused = entry.kind !== 'STEP' || p.state.journals.of(jobKey).has(entry) ? undefined : add(context, command, entry);
     if (refused !== undefined) return refused;
   }
+  const unmarked = mark(context, command);
+  if (unmarked !== undefined) return unmarked;
   if (!request.park) return news(p, jobKey, request.known);
   if (!isLate) return rejection('INVALID_STATE', UNDO_UNKNOWN);
   offerUndo(p, jobKey);
@@ -113,9 +140,25 @@ function restart(context: ElementContext, { key, value: { known } }: Command, in
 }
 
 function add(context: ElementContext, { key, value: { known } }: Command, entry: NewEntry): Rejection | undefined {
+  if (entry.edition > 0 && !context.p.state.journals.of(key).hasBegun)
+    addMark(context.p, key, { form: 'EDITION', name: 'millrace:edition', value: String(entry.edition) });
+  if (entry.kind === 'STEP') unmarkStep(context.p, key, entry);
   const refused = addEntry(context, key, entry, known) ?? refuseOversize(context, key);
   if (refused === undefined && entry.kind !== 'SLEEP' && !entry.isFailed && entry.form !== 'UNDO') noteProgress(context.p, key);
   return refused;
+}
+
+function mark(context: ElementContext, { key, value: request }: Command): Rejection | undefined {
+  if (request.startedSteps.length + request.failedSteps.length === 0) return undefined;
+  const { p } = context;
+  markSteps(p, key, request);
+  const { size, settledCount, openCount } = p.state.journals.of(key);
+  return size - settledCount - openCount > MARKS_MAX
+    ? rejection(
+        'INVALID_STATE',
+        `Expected at most ${MARKS_MAX} steps that have started or failed without an entry, but there are more. ${CURE}`,
+      )
+    : undefined;
 }
 
 function startOf(p: Processing, { kind, durationMs }: NewEntry): number {
@@ -155,19 +198,23 @@ function addEntry(context: ElementContext, jobKey: number, added: NewEntry, know
   entry.elementInstanceKey = instance.key;
   entry.tenantId = instance.tenantId;
   entry.startTime = startOf(p, added);
+  const { edition, settledCount } = p.state.journals.of(jobKey);
+  if (edition > 0) entry.openedAfter = added.beganAfter < 0 ? known : Math.min(added.beganAfter, settledCount);
+  else if (kind === 'WAIT' && p.state.partition.level >= RUNS_LEVEL) entry.openedAfter = added.form === 'RECEIVE' ? known : settledCount;
+  if (hasLost(p, entry)) return addLost(p, entry);
   if (added.form === 'FAN_OUT') return addPart(context, entry, added);
-  if (added.form === 'RECEIVE') return openReceive(context, entry, durationMs, known);
+  if (added.form === 'RECEIVE') return openReceive(context, entry, durationMs);
   if (kind === 'CALL') return openCall(context, entry, added);
   const entryKey = p.nextKey();
   const dueDate = durationMs < 0 ? added.untilMs : p.nowMs + durationMs;
   if (kind === 'STEP' || (kind === 'SLEEP' && dueDate <= p.nowMs)) {
-    entry.order = p.state.journals.of(jobKey).settledCount + 1;
+    entry.order = settledCount + 1;
     entry.endTime = p.nowMs;
     p.emitWhole('JOURNAL_ENTRY', 'SETTLED', entryKey, entry);
+    withdrawLosers(p, entry);
     return undefined;
   }
   entry.dueDate = dueDate;
-  if (kind === 'WAIT' && p.state.partition.level >= RUNS_LEVEL) entry.openedAfter = p.state.journals.of(jobKey).settledCount;
   p.emitWhole('JOURNAL_ENTRY', 'OPENED', entryKey, entry);
   const { elementId } = instance;
   if (dueDate >= 0) openTimer(context, { targetElementId: elementId, dueDate, entryKey });
@@ -176,22 +223,28 @@ function addEntry(context: ElementContext, jobKey: number, added: NewEntry, know
   return undefined;
 }
 
-function openReceive(context: ElementContext, draft: Entry, timeoutMs: number, openedAfter: number): undefined {
+function openReceive(context: ElementContext, draft: Entry, timeoutMs: number): undefined {
   const { p, instance } = context;
   const dueDate = timeoutMs > 0 ? p.nowMs + timeoutMs : -1;
-  const { key, value } = p.emit('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...draft, dueDate, openedAfter, isOverdue: timeoutMs === 0 });
+  const { key, value } = p.emit('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...draft, dueDate, isOverdue: timeoutMs === 0 });
   if (!deliverTo(p, key, value, false) && dueDate >= 0) openTimer(context, { targetElementId: instance.elementId, dueDate, entryKey: key });
 }
 
-/** The retries change only when the lease ends, because the worker counts from those that it got. */
+/** The retries change only when the lease ends, because the worker counts from those that it got. Work before a failed step is no progress. */
 function noteProgress(p: Processing, jobKey: number): void {
   const { state, value } = p.state.jobs.get(jobKey) as JobRow;
-  if (state === 'ACTIVATED' && value.enqueuedAt >= 0 && value.run.renewedIn < value.attempt)
+  if (
+    state === 'ACTIVATED' &&
+    value.enqueuedAt >= 0 &&
+    value.run.renewedIn < value.attempt &&
+    p.state.journals.of(jobKey).marks('FAILED').length === 0
+  )
     p.emitWhole('JOB', 'UPDATED', jobKey, { ...value, run: { ...value.run, renewedIn: value.attempt } });
 }
 
 function refuseOversize({ p, instance }: ElementContext, jobKey: number): Rejection | undefined {
-  const { size, openCount, bytes, undoing } = p.state.journals.of(jobKey);
+  const { settledCount, openCount, bytes, undoing } = p.state.journals.of(jobKey);
+  const size = settledCount + openCount;
   if (
     undoing !== undefined &&
     size <= ENTRIES_MAX + UNDO_ROOM.entries &&

@@ -11,7 +11,7 @@ import type { RunView } from '../../protocol/values/run.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
 import { dropFailedRun, linkFailedRun, sealFailedRun, unsealFailedRun } from '../enqueue/failed-runs.ts';
 import { creationWith, freeId, holderOf, isShared, markOver } from '../enqueue/held-ids.ts';
-import { entriesBefore, withoutFinalFailures } from '../enqueue/kept-entries.ts';
+import { keptEntries } from '../enqueue/kept-entries.ts';
 import { advanceLine, frozenOfLine } from '../enqueue/lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../enqueue/open-run.ts';
 import { endReferral, hasStayed, refer, referralOf } from '../enqueue/referrals.ts';
@@ -22,11 +22,12 @@ import { refuseEra } from '../lifecycle/claims.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
 import { withdrawEntries } from '../lifecycle/journal.ts';
-import { journalHeader, openEntriesOf } from '../lifecycle/journal-header.ts';
+import { editionOf, journalHeader, openEntriesOf } from '../lifecycle/journal-header.ts';
+import { dropMarks } from '../lifecycle/journal-marks.ts';
 import { putBack } from '../lifecycle/mailbox.ts';
 import { redirectMessage } from '../lifecycle/routing.ts';
 import { endRun } from '../lifecycle/run-end.ts';
-import { finishUndo } from '../lifecycle/undo.ts';
+import { endUndoneRun } from '../lifecycle/undo.ts';
 import { replaceLocal, visibleVariables } from '../lifecycle/variables.ts';
 import type { Processing, Processor, Processors } from '../processing.ts';
 import type { Entry } from '../state/journals.ts';
@@ -150,7 +151,7 @@ function send(p: Processing, command: Command): Rejection | undefined {
 function answerJournal(p: Processing, { instance, jobKey, job }: OpenRun): Rejection | undefined {
   if (job === undefined) return NO_RUN;
   const entries = p.state.journals.of(jobKey);
-  const journal = journalHeader(entries.settledAfter(0), job.value.parkDelayMs, openEntriesOf(entries));
+  const journal = journalHeader(entries.settledAfter(0), job.value.parkDelayMs, openEntriesOf(entries), editionOf(entries));
   const variables = documentOfVariables(visibleVariables(p, job.value.elementInstanceKey));
   p.answer(p.compose('RUN', 'ANSWERED', instance.key, { jobKey, journal, variables }));
   return undefined;
@@ -183,7 +184,7 @@ function cancel(p: Processing, asked: Asked, newest: OpenRun, runs: readonly Ope
     return rejection('INVALID_STATE', 'Expected to cancel a run, but a call activity waits for it: cancel the instance of that');
   const [view, ended] = [viewFor(p, asked, newest), endedHolder(p, asked)];
   for (const run of runs)
-    if (isUndoing(p, run) && stateOfRun(p, run) === 'FAILED') finishUndo(p, run.jobKey);
+    if (isUndoing(p, run) && stateOfRun(p, run) === 'FAILED') endUndoneRun(p, run.jobKey);
     else endRun(p, run.instance.key);
   if (ended !== undefined) freeId(p, lineOf(asked, ended));
   return answer(p, newest, { ...view, state: 'CANCELED', isUndoing: isUndoing(p, newest) });
@@ -245,9 +246,12 @@ function resolve(p: Processing, jobKey: number, job: Value<'JOB'>): void {
 /** Takes the entries out of the journal that run again. */
 function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: string): Rejection | undefined {
   const { journals } = p.state;
-  const settled = journals.of(jobKey).settledAfter(0);
-  const kept = fromStep === '' ? withoutFinalFailures(settled) : entriesBefore(settled, fromStep);
+  const journal = journals.of(jobKey);
+  const [settled, hasEdition] = [journal.settledAfter(0), journal.edition > 0];
+  const unsettled = [...journal.open(), ...journal.marks('STARTED')].map(([, entry]) => entry);
+  const kept = keptEntries({ hasEdition, settled, unsettled, causes: journal.marks('FAILED').map(([, mark]) => mark) }, fromStep);
   if (isProblem(kept)) return rejection('INVALID_STATE', kept.problem);
+  dropMarks(p, jobKey, 'FAILED');
   if (fromStep !== '') {
     withdrawEntries(p, jobKey);
     // A checkpoint may be from behind that step.
@@ -263,13 +267,16 @@ function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: stri
   const staying = new Set(kept);
   const dropped = settled.filter((entry) => !staying.has(entry));
   putBack(p, dropped);
-  for (const [key, receive] of dropped.length === 0 ? [] : journals.of(jobKey).receives())
-    p.emit('JOURNAL_ENTRY', 'OPENED', key, {
-      ...receive,
-      openedAfter: kept.findLastIndex(({ order }) => order <= receive.openedAfter) + 1,
-    });
+  const keptBefore = ({ openedAfter }: Entry): number => kept.findLastIndex(({ order }) => order <= openedAfter) + 1;
+  for (const [key, open] of dropped.length === 0 ? [] : journals.of(jobKey).open())
+    if (hasEdition || open.form === 'RECEIVE') p.emit('JOURNAL_ENTRY', 'OPENED', key, { ...open, openedAfter: keptBefore(open) });
   for (const entry of dropped) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', keyOf(entry), { ...entry, value: '' });
   for (const [index, entry] of kept.entries())
-    if (entry.order !== index + 1) p.emit('JOURNAL_ENTRY', 'SETTLED', keyOf(entry), { ...entry, order: index + 1 });
+    if (entry.order !== index + 1)
+      p.emit('JOURNAL_ENTRY', 'SETTLED', keyOf(entry), {
+        ...entry,
+        order: index + 1,
+        ...(hasEdition && { openedAfter: keptBefore(entry) }),
+      });
   return undefined;
 }

@@ -1,10 +1,65 @@
 /** Decides which entries of its journal a run keeps when it is retried. */
 
-import type { Problem } from '../../protocol/problem.ts';
-import { LOST } from '../../protocol/values/journal.ts';
+import { isProblem, type Problem } from '../../protocol/problem.ts';
+import { LOST, RETRIED } from '../../protocol/values/journal.ts';
 import type { Entry } from '../state/journals.ts';
 
 type Settled = Pick<Entry, 'kind' | 'name' | 'isFailed' | 'startTime' | 'endTime'> & { readonly failureType: string | null };
+
+type Row = Settled & Pick<Entry, 'occurrence' | 'order' | 'openedAfter'> & { readonly value: string | null };
+
+/** The rows of a journal. `unsettled` are its open entries and the marks of started steps. */
+export interface RetriedJournal<E> {
+  readonly hasEdition: boolean;
+  readonly settled: readonly E[];
+  readonly unsettled: readonly Pick<Entry, 'openedAfter'>[];
+  /** The marks of the failures that have ended the run. */
+  readonly causes: readonly Pick<Entry, 'name' | 'occurrence'>[];
+}
+
+/** The settled entries that stay. */
+export function keptEntries<E extends Row>(journal: RetriedJournal<E>, fromStep: string): readonly E[] | Problem {
+  const { hasEdition, settled } = journal;
+  if (!hasEdition) return fromStep === '' ? withoutFinalFailures(settled) : entriesBefore(settled, fromStep);
+  if (fromStep === '') return withoutUnhandledFailures(journal);
+  const before = entriesBefore(settled, fromStep);
+  if (isProblem(before)) return before;
+  const first = settled.findIndex((entry) => isNamed(entry, fromStep));
+  // A loser cannot run again without its race.
+  return settled.slice(
+    0,
+    Math.max(
+      0,
+      settled.findLastIndex((entry, at) => at <= first && !isLoser(entry)),
+    ),
+  );
+}
+
+function isLoser({ kind, failureType }: Settled): boolean {
+  return kind !== 'STEP' && failureType === LOST;
+}
+
+/** Leaves out the failures after which the handler has begun nothing, with their earlier tries and the losers of their races. */
+function withoutUnhandledFailures<E extends Row>({ settled, unsettled, causes }: RetriedJournal<E>): readonly E[] | Problem {
+  const seen = [...settled.filter((entry) => !isLoser(entry)), ...unsettled].reduce((max, one) => Math.max(max, one.openedAfter), 0);
+  const failures = settled.filter((entry) => entry.isFailed && !isLoser(entry) && !(entry.kind === 'STEP' && entry.value === RETRIED));
+  const handled = failures.find(
+    ({ name, occurrence, order }) => order <= seen && causes.some((cause) => cause.name === name && cause.occurrence === occurrence),
+  );
+  if (handled !== undefined)
+    return {
+      problem: `Expected a failure that the handler has not acted on, but it has begun more after '${handled.name}' had failed, and may have taken earlier steps back: say with fromStep, or --from-step, from which step the run goes on`,
+    };
+  const reopened = new Set(failures.filter(({ order }) => order > seen));
+  const steps = new Set([...reopened].flatMap(({ kind, name }) => (kind === 'STEP' ? name : [])));
+  let isKept = true;
+  return settled.filter((entry) => {
+    const isTry = steps.has(entry.name) && (entry.kind === 'SLEEP' || (entry.kind === 'STEP' && entry.value === RETRIED && entry.isFailed));
+    // Losers settle right behind their winner.
+    if (!isLoser(entry)) isKept = !reopened.has(entry) && !isTry;
+    return isKept;
+  });
+}
 
 /** Such a receive stays as long as the winner of its race. If it were opened again, it would take a message. */
 function hasLostRace({ kind, failureType }: Settled): boolean {
@@ -17,7 +72,7 @@ export function isNamed(entry: Pick<Entry, 'name'>, name: string): boolean {
 }
 
 /** The entries before the first one with this name, and any key. `settled` are in their order. */
-export function entriesBefore<E extends Settled>(settled: readonly E[], name: string): readonly E[] | Problem {
+function entriesBefore<E extends Settled>(settled: readonly E[], name: string): readonly E[] | Problem {
   const index = settled.findIndex((entry) => isNamed(entry, name));
   const lastEnd = settled[index - 1]?.endTime ?? -1;
   if (index >= 0) return settled.filter((entry, at) => at < index || (at > index && hasLostRace(entry) && entry.startTime < lastEnd));
@@ -30,7 +85,7 @@ export function entriesBefore<E extends Settled>(settled: readonly E[], name: st
  * Leaves out the failures after which the handler has begun nothing that it keeps: a replay would only end with them again.
  * One that it has acted on stays, because the later entries depend on it.
  */
-export function withoutFinalFailures<E extends Settled>(settled: readonly E[]): readonly E[] {
+function withoutFinalFailures<E extends Settled>(settled: readonly E[]): readonly E[] {
   const kept: E[] = [];
   let lastStart = Number.NEGATIVE_INFINITY;
   for (const entry of settled.toReversed()) {

@@ -7,7 +7,7 @@ import type { Processing } from '../processing.ts';
 import type { BusinessId } from '../state/creations.ts';
 import { type ElementInstanceRow, newElementRow } from '../state/element-instances.ts';
 import { isBlocked, type JobRow } from '../state/jobs.ts';
-import { runStateOf, runStateWithoutJob, taskOfRun } from '../state/run-state.ts';
+import { lacksWorker, runStateOf, runStateWithoutJob, taskOfRun } from '../state/run-state.ts';
 
 export interface OpenRun {
   readonly instance: ElementInstanceRow;
@@ -56,6 +56,7 @@ export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunVi
     state,
     callerKey,
     isUndoing: isUndoing(p, run),
+    lacksWorker: run.job !== undefined && lacksWorker(run.job),
     unreadMessages: p.state.journals.mailboxOf(key).size,
     input: hasInput
       ? (run.job?.input ?? documentOfVariables([...variables.of(key).values()].filter(({ name }) => name !== RESULT_VARIABLE)))

@@ -53,8 +53,8 @@ export const failedRunEvents: Appliers<'FAILED_RUN'> = {
 function keptEntryOf({ journals }: State, entryKey: number): (typeof failedRun.codec.initial.entries)[number] {
   const entry = journals.entries.get(entryKey)?.value as Entry;
   const { kind, name, occurrence, isFailed, failureType, failureMessage, failureCode, target, correlationKey } = entry;
-  const { form, order, startTime, endTime } = entry;
+  const { form, order, startTime, endTime, openedAfter } = entry;
   const value = form !== 'FAN_OUT' ? entry.value : ((order > 0 ? packOutcomes(journals, entry) : undefined) ?? '');
   const failure = { isFailed, failureType, failureMessage, failureCode };
-  return { kind, name, occurrence, value, ...failure, target, correlationKey, form, order, startTime, endTime };
+  return { kind, name, occurrence, value, ...failure, target, correlationKey, form, order, startTime, endTime, openedAfter };
 }

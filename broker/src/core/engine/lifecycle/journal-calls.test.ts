@@ -1,6 +1,8 @@
 /** The instances that jobs call. */
+
 import { expect, test } from 'vitest';
 import { after, between, extended, file, referring, serviceTask, tag, withBoundary } from '../../model/testing/bpmn-xml.ts';
+import { journal } from '../../protocol/values/journal.ts';
 import { asChild, call, JournalCluster, ONE_TASK } from '../testing/journal.suite.ts';
 
 const CHILD = asChild(file(between('inner', serviceTask('inner'))));
@@ -73,7 +75,7 @@ test('an instance that has not begun when its caller ends never does', () => {
   Object.assign(cluster.engines[0]?.config ?? {}, { followUpsMax: 1 });
   const entries = ['first', 'second'].map((name) => call(name, 'child', '{"n":1}'));
   const [engine, header] = [cluster.engines[0], cluster.records.at(-1)?.record];
-  const value = { leaseToken, entries, known: 0, park: false, resumeWithParkDelayMs: 0 };
+  const value = journal.codec.complete({ leaseToken, entries });
   const step = engine?.process({ ...header, recordType: 'COMMAND', valueType: 'JOURNAL', intent: 'WRITE', key, value } as never);
   cluster.ask('JOB', 'COMPLETE', key);
   for (const command of step?.followUps ?? []) cluster.run(1, command);

@@ -5,7 +5,7 @@ import { ENTRY_KINDS } from '../../protocol/values/journal.ts';
 import type { Entry, Journals } from '../state/journals.ts';
 
 /** Field numbers and wire types. */
-const STATE = { settled: 0x0a, parkDelayMs: 0x10, open: 0x1a, undoing: 0x20 } as const;
+const STATE = { settled: 0x0a, parkDelayMs: 0x10, open: 0x1a, undoing: 0x20, edition: 0x28 } as const;
 const ENTRY = { kind: 0x08, name: 0x12, occurrence: 0x18, value: 0x22, failure: 0x2a, hasUndo: 0x30, fanOut: 0x3a } as const;
 const OPEN = { entries: 0x0a } as const;
 const FAN_OUT = { number: 0x08, total: 0x10, digest: 0x18 } as const;
@@ -19,7 +19,7 @@ const [stateOut, openOut, entryOut, failureOut, fanOutOut] = [
   new ByteWriter(),
 ];
 
-export function journalHeader(settled: readonly Entry[], parkDelayMs: number, open: readonly Entry[] = []): string {
+export function journalHeader(settled: readonly Entry[], parkDelayMs: number, open: readonly Entry[] = [], edition?: number): string {
   stateOut.reset();
   for (const entry of settled) {
     writeEntry(entry);
@@ -33,7 +33,16 @@ export function journalHeader(settled: readonly Entry[], parkDelayMs: number, op
   }
   if (open.length > 0) writeMessage(stateOut, STATE.open, openOut);
   if (settled.some(({ form }) => form === 'UNDOING')) writeNumber(stateOut, STATE.undoing, 1);
+  if (edition !== undefined) {
+    stateOut.byte(STATE.edition);
+    stateOut.varint(edition);
+  }
   return encodeBase64(stateOut.view(0, stateOut.length));
+}
+
+/** Settled entries without an edition say that it has none. Open ones do not, because a worker gets only some of them. */
+export function editionOf({ edition, settledCount, openCount }: ReturnType<Journals['of']>): number | undefined {
+  return edition > 0 || (settledCount === 0 && openCount > 0) ? edition : undefined;
 }
 
 /** A fan-out that lacks inputs is left out, so that the worker sends it again. */

@@ -15,12 +15,12 @@ export function timeOutDateOf(p: Processing, key: number, wait: Entry): number {
 }
 
 /**
- * The wait that gets a message which is offered to `offered`. No worker can tell that a wait has lost a race. It counts as lost if
- * the handler has opened another for the same message after a sleep, a call or a wait for something else had ended.
+ * The wait that gets a message which is offered to `offered`. Without an edition, no worker says that a wait has lost a race. It
+ * counts as lost if the handler has opened another for the same message after a sleep, a call or a wait for something else had ended.
  */
 export function liveWaitFor(p: Processing, key: number, offered: Entry): readonly [number, Entry] {
   const journal = p.state.journals.of(offered.jobKey);
-  if (journal.openCount < 2) return [key, offered];
+  if (journal.openCount < 2 || journal.edition > 0) return [key, offered];
   const isAlike = ({ kind, form, target, correlationKey }: Entry): boolean =>
     kind === 'WAIT' && form === 'PLAIN' && target === offered.target && correlationKey === offered.correlationKey;
   const later = journal.open().filter(([, wait]) => isAlike(wait) && wait.openedAfter > offered.openedAfter);

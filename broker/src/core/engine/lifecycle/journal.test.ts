@@ -45,7 +45,7 @@ describe('steps', () => {
     const cluster = new JournalCluster();
     cluster.write(cluster.attempt(), [wait('a')]);
     cluster.pass(11);
-    expect(cluster.attempt().customHeaders).toMatchObject({ 'millrace:journal': '' });
+    expect(cluster.attempt().customHeaders).toMatchObject({ 'millrace:journal': Buffer.of(0x28, 0).toString('base64') });
   });
 
   test('reach no worker without fenced attempts', () => {

@@ -3,6 +3,7 @@
  * subscription on the element of the job, which names the entry in `entryKey`.
  */
 import type { Value } from '../../protocol/value-types.ts';
+import { LOST } from '../../protocol/values/journal.ts';
 import { requireAll } from '../move/table-rows.ts';
 import type { Processing } from '../processing.ts';
 import { type Entry, entryBytes } from '../state/journals.ts';
@@ -10,6 +11,7 @@ import { instanceValue } from './element-context.ts';
 import { announceJob } from './jobs.ts';
 import { timeOutDateOf } from './journal-waits.ts';
 import { timeOutReceive } from './mailbox.ts';
+import { withdrawLosers } from './races.ts';
 import { sendSubscription } from './subscription-kinds.ts';
 
 /** A job brings its journal in base64, and its variables must fit into the message, too. */
@@ -35,7 +37,8 @@ export function journalBytesMax(p: Processing): number {
 export function overflowOf(p: Processing, entry: Entry, settlement: Settlement): Settlement | undefined {
   const more = entryBytes({ ...entry, ...settlement }) - entryBytes(entry);
   const max = journalBytesMax(p);
-  if (more === 0 || p.state.journals.of(entry.jobKey).bytes + more <= max) return undefined;
+  if (more === 0 || (settlement.failureType === LOST && entry.races.length > 0) || p.state.journals.of(entry.jobKey).bytes + more <= max)
+    return undefined;
   const what = entry.kind === 'WAIT' ? 'message' : 'result';
   const failureMessage = `Expected a journal of at most ${max} bytes, but it has no room for a ${what} of ${more} bytes. Keep large data outside of it.`;
   return { isFailed: true, failureType: 'JournalFull', failureMessage };
@@ -44,7 +47,7 @@ export function overflowOf(p: Processing, entry: Entry, settlement: Settlement):
 /** Settles an open entry, and offers its job again if that is parked. */
 export function settleEntry(p: Processing, key: number, entry: Entry, settlement: Settlement = {}): void {
   const { jobKey } = entry;
-  if (entry.kind === 'WAIT' || (entry.kind === 'CALL' && entry.dueDate >= 0))
+  if (entry.kind === 'WAIT' || (entry.dueDate >= 0 && (entry.kind === 'CALL' || settlement.isFailed === true)))
     closeWaiting(p, entry.elementInstanceKey, (entryKey) => entryKey === key);
   p.emitWhole('JOURNAL_ENTRY', 'SETTLED', key, {
     ...entry,
@@ -54,6 +57,7 @@ export function settleEntry(p: Processing, key: number, entry: Entry, settlement
     dueDate: -1,
     calledInstanceKey: -1,
   });
+  withdrawLosers(p, entry);
   const job = p.state.jobs.get(jobKey);
   if (job?.state !== 'PARKED') return;
   p.emitWhole('JOB', 'UNPARKED', jobKey, job.value);

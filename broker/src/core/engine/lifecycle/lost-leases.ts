@@ -33,7 +33,7 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
   const context = isLast ? contextOf(p, job.elementInstanceKey) : undefined;
   const attempt = nextAttempt(p, job);
   if (context === undefined) {
-    const event = p.emit('JOB', intent, key, { ...job, attempt, lostLeases });
+    const event = p.emit('JOB', intent, key, { ...job, attempt, lostLeases, handBacks: 0 });
     announceJob(p, job);
     return event;
   }
@@ -49,11 +49,11 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
 }
 
 /**
- * Whether a job waits because it is a suspect or was given back. It still takes the outcome of its last attempt. A failure would have
- * reset both counts.
+ * Whether a job waits because it is a suspect, or was given or handed back. It still takes the outcome of its last attempt. A failure
+ * would have reset the counts.
  */
 export function isPostponed({ state, value, givenBack }: JobRow): boolean {
-  return state === 'FAILED' && (value.lostLeases > 0 || givenBack !== undefined) && value.recurringTime >= 0;
+  return state === 'FAILED' && (value.lostLeases + value.handBacks > 0 || givenBack !== undefined) && value.recurringTime >= 0;
 }
 
 /** Keeps the suspects of one activation apart from each other. */

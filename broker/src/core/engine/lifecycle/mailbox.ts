@@ -1,6 +1,6 @@
-/** Gives the messages of a run to its receives. No worker can tell that a receive has lost a race, so the journal decides that. */
+/** Gives the messages of a run to its receives. Without an edition, no worker says that a receive has lost a race, so timing decides that. */
 import { messageNameIn } from '../../protocol/entry-values.ts';
-import { LOST } from '../../protocol/values/journal.ts';
+import { LOST, RETRIED } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing.ts';
 import type { Entry } from '../state/journals.ts';
 import { entryOfJob, overflowOf, settleEntry } from './journal.ts';
@@ -29,7 +29,9 @@ export function putBack(p: Processing, entries: readonly Entry[]): void {
 export function deliverMessages(p: Processing, jobKey: number, isIdle: boolean): void {
   const journal = p.state.journals.of(jobKey);
   const { settledCount } = journal;
-  for (const [key, receive] of journal.receives()) deliverTo(p, key, receive, isIdle && journal.settledCount === settledCount);
+  // It may have lost against one before it.
+  for (const [key, receive] of journal.receives())
+    if (p.state.journals.openEntry(key) !== undefined) deliverTo(p, key, receive, isIdle && journal.settledCount === settledCount);
 }
 
 /** Returns whether the receive has settled. */
@@ -55,14 +57,20 @@ export function timeOutReceive(p: Processing, key: number, receive: Entry): void
 export function loseRaces(p: Processing, jobKey: number, known: number, startTime: number): void {
   for (const [key, receive] of p.state.journals.of(jobKey).receives()) {
     const winner = winnerOver(p, receive);
-    if (winner !== undefined && winner.order <= known && winner.endTime <= startTime + ROUNDING_MS)
-      settleEntry(p, key, receive, { isFailed: true, failureType: LOST, failureMessage: LOST_MESSAGE });
+    if (
+      winner !== undefined &&
+      p.state.journals.openEntry(key) !== undefined &&
+      winner.order <= known &&
+      winner.endTime <= startTime + ROUNDING_MS
+    )
+      settleEntry(p, key, { ...receive, decidesRace: false }, { isFailed: true, failureType: LOST, failureMessage: LOST_MESSAGE });
   }
 }
 
 /** The first entry since a receive was opened that can end a race. The worker's own marks cannot, nor a try that is repeated. */
 function winnerOver(p: Processing, { jobKey, openedAfter }: Entry): Entry | undefined {
   const journal = p.state.journals.of(jobKey);
+  if (journal.edition > 0) return undefined;
   const retried = new Set<string>();
   for (let order = openedAfter + 1; order <= journal.settledCount; order++) {
     const entry = journal.settledAt(order) as Entry;
@@ -72,7 +80,7 @@ function winnerOver(p: Processing, { jobKey, openedAfter }: Entry): Entry | unde
       entry.occurrence >= NOTE_OCCURRENCE ||
       name.startsWith('millrace:') ||
       (form === 'RECEIVE' && entry.failureType === LOST);
-    if (entry.isFailed && entry.value === '{"retried":true}') retried.add(name);
+    if (entry.isFailed && entry.value === RETRIED) retried.add(name);
     else if (!isMark && !(kind === 'SLEEP' && retried.has(name))) return entry;
   }
   return undefined;

@@ -9,14 +9,20 @@ import type { Processing } from '../processing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
 import { allAttempts } from './attempt-numbers.ts';
-import { resolveIncidents } from './incident.ts';
-import { announceJob } from './jobs.ts';
+import { contextOf, failure } from './element-context.ts';
+import { raiseIncident, resolveIncidents } from './incident.ts';
+import { announceJob, NO_RETRIES } from './jobs.ts';
 import { entryOfJob, withdrawEntries } from './journal.ts';
 import { settleCall } from './journal-calls.ts';
+import { dropMarks } from './journal-marks.ts';
+import { tokenAfterAttempt } from './lease-tokens.ts';
 import { failRun, terminateRun } from './run-end.ts';
 
 /** Without a type, the run was canceled. */
 type Ending = Partial<Pick<Entry, 'failureMessage' | 'failureCode' | 'keptValue'>> & { readonly failureType?: 'Failed' | 'BpmnError' };
+
+/** In the text of an incident. */
+const LOST_NAMES_MAX = 10;
 
 export const UNDO_UNKNOWN =
   'Expected the worker to undo the steps of a run that was canceled or has failed, but it went on with the handler. ' +
@@ -29,7 +35,7 @@ export function beginUndo(p: Processing, key: number, ending: Ending = {}): bool
   if (job === undefined || !journal.mayUndo || p.state.partition.isBanned(key)) return false;
   if (journal.undoing !== undefined) return true;
   const { state, value } = job;
-  if (state !== 'ACTIVATED' && journal.undoableCount === 0) return false;
+  if (state !== 'ACTIVATED' && journal.undoableCount + journal.marks('STARTED').length === 0) return false;
   withdrawEntries(p, jobKey);
   const entry = { ...entryOfJob(p, jobKey, value), ...ending, name: 'millrace:undoing', correlationKey: value.leaseToken };
   p.emit('JOURNAL_ENTRY', 'SETTLED', p.nextKey(), { ...entry, form: 'UNDOING', order: journal.settledCount + 1, endTime: p.nowMs });
@@ -47,6 +53,7 @@ function renew(p: Processing, jobKey: number, job: Value<'JOB'>): void {
     retries: allAttempts(job),
     recurringTime: -1,
     lostLeases: 0,
+    handBacks: 0,
     run: { ...job.run, renewedIn: job.attempt },
   });
   if (state !== 'ACTIVATED') announceJob(p, job);
@@ -65,8 +72,30 @@ export function offerUndo(p: Processing, jobKey: number): void {
   else announceJob(p, value);
 }
 
-/** Ends a run in the way that was put off. */
+/** All recorded steps are undone. Ends the run, unless a step may have had an effect that nobody has recorded. */
 export function finishUndo(p: Processing, jobKey: number): void {
+  const lost = p.state.journals.of(jobKey).marks('STARTED');
+  const { value: job } = p.state.jobs.get(jobKey) as JobRow;
+  const context = lost.length === 0 ? undefined : contextOf(p, job.elementInstanceKey);
+  if (context === undefined) return endUndoneRun(p, jobKey);
+  const names = lost.slice(0, LOST_NAMES_MAX).map(([, { name }]) => `'${name}'`);
+  const errorMessage =
+    `Expected the outcome of each step with an undo, but it was lost for ${names.join(', ')}${lost.length > names.length ? ' and more' : ''}. ` +
+    'The other steps are undone. Check whether it has had an effect, take that back by hand, and then cancel the run to end it.';
+  dropMarks(p, jobKey, 'STARTED');
+  p.emit('JOB', 'FAILED', jobKey, {
+    ...job,
+    retries: 0,
+    errorMessage,
+    deadline: -1,
+    recurringTime: -1,
+    leaseToken: tokenAfterAttempt(job),
+  });
+  raiseIncident(context, failure(NO_RETRIES[job.jobKind], errorMessage), jobKey);
+}
+
+/** Ends a run in the way that was put off. */
+export function endUndoneRun(p: Processing, jobKey: number): void {
   const { processInstanceKey, failureType, failureMessage, failureCode, keptValue: value } = p.state.journals.of(jobKey).undoing as Entry;
   const job = p.state.jobs.get(jobKey) as JobRow;
   const root = p.state.elements.get(processInstanceKey);

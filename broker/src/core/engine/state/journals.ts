@@ -21,8 +21,9 @@ export interface EntryRow {
 const ENTRY_OVERHEAD_BYTES = 32;
 
 /** What an entry counts towards the limits of its journal and its instance. */
-export function entryBytes({ name, value, failureType, failureMessage, failureCode, target, correlationKey, keptValue }: Entry): number {
-  const others = failureType + failureMessage + failureCode + target + correlationKey + keptValue;
+export function entryBytes(entry: Entry): number {
+  const { name, value, failureType, failureMessage, failureCode, target, correlationKey, keptValue, races } = entry;
+  const others = failureType + failureMessage + failureCode + target + correlationKey + keptValue + (races.length > 0 ? races.join() : '');
   return ENTRY_OVERHEAD_BYTES + utf8Length(name) + utf8Length(value) + utf8Length(others);
 }
 
@@ -30,6 +31,11 @@ type Identity = Pick<Entry, 'kind' | 'name' | 'occurrence'>;
 
 function idOf({ kind, name, occurrence }: Identity): string {
   return `${kind} ${occurrence} ${name}`;
+}
+
+/** A mark may have the identity of an entry. */
+function rowIdOf(row: Entry): string {
+  return row.order < 0 ? `${row.form} ${idOf(row)}` : idOf(row);
 }
 
 const NO_FAN_OUTS = new FanOuts();
@@ -46,6 +52,20 @@ export class Journal {
   #undoMarks = 0;
   #undoableCount = 0;
   #receiveCount = 0;
+  #edition = 0;
+  #marks: Map<number, Entry> | undefined;
+  /** By the name of a race, the number of settled entries that decide it. */
+  #decided: Map<string, number> | undefined;
+
+  /** The edition whose rules it keeps; 0: none. */
+  get edition(): number {
+    return this.#edition;
+  }
+
+  /** Whether its rules are decided. Marks of steps decide nothing. */
+  get hasBegun(): boolean {
+    return this.#edition + this.#open.size + this.#settled.size > 0;
+  }
 
   get fanOuts(): Omit<FanOuts, 'count' | 'weigh'> {
     return this.#fanOuts ?? NO_FAN_OUTS;
@@ -65,6 +85,7 @@ export class Journal {
     return this.#undoableCount;
   }
 
+  /** Its entries and marks. */
   get size(): number {
     return this.#keys.size;
   }
@@ -96,6 +117,20 @@ export class Journal {
     return this.#keys.get(idOf(entry));
   }
 
+  /** The key of the mark that names an entry. */
+  markKeyOf(form: Entry['form'], named: Identity): number | undefined {
+    return this.#marks && this.#keys.get(`${form} ${idOf(named)}`);
+  }
+
+  /** The oldest first. */
+  marks(form: Entry['form']): (readonly [number, Entry])[] {
+    return this.#marks === undefined ? [] : [...this.#marks].filter(([, mark]) => mark.form === form).sort(([one], [other]) => one - other);
+  }
+
+  isDecided(race: string): boolean {
+    return (this.#decided?.get(race) ?? 0) > 0;
+  }
+
   /** The keys of its entries, and of the inputs and children of its fan-outs. */
   rowKeys(): number[] {
     return this.#fanOuts === undefined ? this.keys() : this.keys().concat(this.#fanOuts.keys());
@@ -118,7 +153,7 @@ export class Journal {
     return this.#settled.get(order);
   }
 
-  /** The keys of all entries, the oldest first. */
+  /** The keys of all entries and marks, the oldest first. */
   keys(): number[] {
     return [...this.#keys.values()].sort((one, other) => one - other);
   }
@@ -142,18 +177,27 @@ export class Journal {
 
   add(key: number, entry: Entry): void {
     if (entry.form !== 'PLAIN' && !this.#countForm(key, entry, 1)) return;
-    this.#keys.set(idOf(entry), key);
-    if (entry.order === 0) this.#open.set(key, entry);
+    this.#keys.set(rowIdOf(entry), key);
+    if (entry.order < 0) (this.#marks ??= new Map()).set(key, entry);
+    else if (entry.order === 0) this.#open.set(key, entry);
     else this.#settled.set(entry.order, entry);
-    this.#bytes += entryBytes(entry);
+    this.#count(entry, 1);
   }
 
   remove(key: number, entry: Entry): void {
     if (entry.form !== 'PLAIN' && !this.#countForm(key, entry, -1)) return;
-    this.#keys.delete(idOf(entry));
-    if (entry.order === 0) this.#open.delete(key);
+    this.#keys.delete(rowIdOf(entry));
+    if (entry.order < 0) this.#marks?.delete(key);
+    else if (entry.order === 0) this.#open.delete(key);
     else this.#settled.delete(entry.order);
-    this.#bytes -= entryBytes(entry);
+    this.#count(entry, -1);
+  }
+
+  #count(entry: Entry, sign: 1 | -1): void {
+    this.#bytes += sign * entryBytes(entry);
+    if (!entry.decidesRace || entry.order === 0) return;
+    const race = entry.races.at(-1) ?? '';
+    (this.#decided ??= new Map()).set(race, (this.#decided.get(race) ?? 0) + sign);
   }
 
   /** Returns whether the row is a part of the journal. */
@@ -161,6 +205,7 @@ export class Journal {
     const { form } = entry;
     if (entry.fanOutNumber > 0) (this.#fanOuts ??= new FanOuts()).count(key, entry, entryBytes(entry), sign);
     else if (form === 'UNDOING') this.#undoing = sign > 0 ? entry : undefined;
+    else if (form === 'EDITION') this.#edition = sign > 0 ? Number(entry.value) : 0;
     else if (form === 'UNDO') this.#undoMarks += sign;
     else if (form === 'UNDOABLE') this.#undoableCount += sign;
     else if (form === 'RECEIVE' && entry.order === 0) this.#receiveCount += sign;

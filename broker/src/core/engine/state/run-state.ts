@@ -37,8 +37,14 @@ export function runStateOf(job: JobRow): RunState {
       return 'FAILED';
     case 'FAILED':
       if (job.value.recurringTime < 0) return 'FAILED';
+      if (lacksWorker(job)) return 'WAITING';
       return isDelayed(job) ? 'DELAYED' : 'RETRYING';
   }
+}
+
+/** Whether a job waits because the last worker that asked for it could not continue its journal. */
+export function lacksWorker({ state, value }: JobRow): boolean {
+  return value.handBacks > 0 && (state === 'ACTIVATABLE' || (state === 'FAILED' && value.recurringTime >= 0));
 }
 
 /** The element instance of the job of a run; -1 if there is none. A modification can add more, and then the latest job counts. */

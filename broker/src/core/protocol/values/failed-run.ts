@@ -8,7 +8,7 @@ import { scopes } from './schedule.ts';
 
 export const FAILED_RUNS_LEVEL = 5;
 
-export const keptFailedEntry = shape({ ...entryFields, form, order: int(), startTime: int(-1), endTime: int(-1) });
+export const keptFailedEntry = shape({ ...entryFields, form, order: int(), startTime: int(-1), endTime: int(-1), openedAfter: int() });
 
 const runFields = {
   processInstanceKey: key(),

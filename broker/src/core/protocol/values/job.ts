@@ -92,6 +92,8 @@ export const jobFields = {
   /** Of the job of a run. */
   enqueuedAt: since(4, int(-1)),
   run: since(4, runOptions),
+  /** Workers in a row that could not continue its journal. */
+  handBacks: since(5, int()),
 };
 
 /** JOB: a unit of work for a worker, from its creation to its outcome. */
@@ -168,6 +170,12 @@ export const jobBatch = valueType({
     isTokenOptional: since(2, flag()),
     /** 0 or more asks for fenced attempts; see the field of the job. */
     lostLeasesMax: since(3, int(-1)),
+    /** The latest edition whose journals the worker can serve. */
+    journalEdition: since(5, int()),
+    /** A worker that can serve them has room, so the jobs that this one cannot take stay in their queue. */
+    leavesUnfit: since(5, flag()),
+    /** Of ACTIVATED: how many have stayed. */
+    unfitCount: since(5, int()),
   },
 });
 

@@ -4,13 +4,15 @@ import { valueType } from '../value-type.ts';
 import { jobOptions } from './job-options.ts';
 
 export const JOURNAL_LEVEL = 3;
+/** From this feature level on, journals have editions, races and marks. */
+export const STEP_RULES_LEVEL = 5;
 
 /** In the order of their numbers in the contract, which begin at 1. */
 export const ENTRY_KINDS = ['STEP', 'SLEEP', 'WAIT', 'CALL'] as const;
 
 /**
  * What an entry is beyond its kind. UNDO announces steps that are UNDOABLE, and UNDOING says that their run ends. RESTART and UNDONE
- * are never stored. The last three are stored like entries, but are no part of the journal: see "Journals" in the engine's README.
+ * are never stored. Those from MESSAGE on are stored like entries, but are no part of the journal: see "Journals" in the engine's README.
  */
 const ENTRY_FORMS = [
   'PLAIN',
@@ -24,12 +26,21 @@ const ENTRY_FORMS = [
   'MESSAGE',
   'INPUTS',
   'CHILD',
+  'EDITION',
+  'STARTED',
+  'FAILED',
 ] as const;
 export type EntryForm = (typeof ENTRY_FORMS)[number];
-export const form = since(4, word(ENTRY_FORMS, 'PLAIN'));
+export const form = since(4, word(ENTRY_FORMS, 'PLAIN', { EDITION: 5, STARTED: 5, FAILED: 5 }));
 
-/** The failure of a receive that has lost a race. */
+/** The failure of an entry that has lost a race. */
 export const LOST = 'Lost';
+/** The value of a failed step that gets another try. */
+export const RETRIED = '{"retried":true}';
+
+/** `Race` of `journal.proto`. */
+const raceFields = { races: since(5, list(text())), decidesRace: since(5, flag()) };
+const stepRefs = list(shape({ name: text(), occurrence: int(1) }));
 
 /** `journal.proto` explains the fields. The `total` of INPUTS is their own number. */
 export const fanOutPlan = shape({ total: int(), digest: int(), concurrency: int(), jobOptions, tags: list(text()) });
@@ -79,7 +90,7 @@ export const journalEntry = valueType({
     dueDate: int(-1),
     /** Of an open call. */
     calledInstanceKey: key(),
-    /** Of a wait: how many entries had settled when it was opened. */
+    /** Of a wait: how many entries had settled when it was opened. Under an edition, of any entry: how many its handler had been given. */
     openedAfter: since(4, int(0)),
     form,
     /** Of an open receive. */
@@ -93,6 +104,7 @@ export const journalEntry = valueType({
     /** Of a FAN_OUT, its INPUTS and each CHILD. The occurrence of the last two is the index of their first input. */
     fanOutNumber: since(4, int()),
     fanOut: since(4, fanOutPlan),
+    ...raceFields,
   },
 });
 
@@ -116,6 +128,9 @@ export const newEntry = shape({
   fanOut: since(4, fanOutPlan),
   offset: since(4, int()),
   inputs: since(4, list(longText())),
+  edition: since(5, int()),
+  beganAfter: since(5, int(-1)),
+  ...raceFields,
 });
 export type NewEntry = FieldValue<typeof newEntry>;
 
@@ -145,5 +160,10 @@ export const journal = valueType({
     jobKey: since(4, key()),
     /** Of READ, whose offset is `known`. */
     fanOutNumber: since(4, int()),
+    startedSteps: since(5, stepRefs),
+    failedSteps: since(5, stepRefs),
+    handBack: since(5, text()),
+    /** Of the answer. 0: the journal has none. -1: the feature level is too low for one. */
+    edition: since(5, int(-1)),
   },
 });

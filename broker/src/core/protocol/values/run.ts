@@ -42,6 +42,7 @@ const view = shape({
   isUndoing: flag(),
   unreadMessages: int(),
   idInSequence: since(5, text()),
+  lacksWorker: since(5, flag()),
 });
 export interface RunView extends FieldValue<typeof view> {}
 export const runView: Field<RunView> & ShapeValues<RunView> = view;

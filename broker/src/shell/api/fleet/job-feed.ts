@@ -138,7 +138,7 @@ class FeedSession {
     demand?.request(Math.min(credits, CREDITS_MAX - demand.open));
   }
 
-  #open(id: number, request: ActivateJobsRequest, { isTokenOptional, lostLeasesMax }: FeedGrant): Refusal | undefined {
+  #open(id: number, request: ActivateJobsRequest, { isTokenOptional, lostLeasesMax, servesEdition }: FeedGrant): Refusal | undefined {
     if (this.#offers.size >= OFFERS_MAX)
       return refuse(status.RESOURCE_EXHAUSTED, `more than ${OFFERS_MAX} kinds of requests for jobs: let workers share their names`);
     const rules = { method: 'ActivateJobs', blank: 'allowed' } as const;
@@ -148,6 +148,7 @@ class FeedSession {
       ...selection,
       isTokenOptional,
       lostLeasesMax,
+      servesEdition,
       deliver: (source, jobs, isTruncated) => this.#deliver(offer, source, jobs, isTruncated),
     });
     const registration = this.#context.workers.register({ protocol: 'proxy', userAgent: '' }, selection, { freeSlots: () => undefined });

@@ -57,6 +57,8 @@ export interface ManagementView extends ProcessView, ExporterHost {
   readonly jobWaits?: JobWaits;
   /** Runs that have ended as failed while this broker led their partitions, by job type. */
   readonly failedRuns?: ReadonlyMap<string, number>;
+  /** By job type, how often a job was put off for lack of a fitting worker. */
+  readonly unfitJobs?: ReadonlyMap<string, number>;
   /** Counters of a partition. */
   partitionMetrics(id: number): Readonly<Record<string, number>>;
   gateway(): GatewayContext | undefined;

@@ -54,6 +54,16 @@ export function addRunMetrics(registry: Registry, view: ManagementView): void {
       for (const [type, count] of view.failedRuns ?? []) this.inc({ type }, count);
     },
   });
+  new Counter({
+    name: 'millrace_jobs_no_fitting_worker_total',
+    help: 'Times that a job was put off because a worker could not continue its journal, by type',
+    labelNames: ['type'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const [type, count] of view.unfitJobs ?? []) this.inc({ type }, count);
+    },
+  });
   new Gauge({
     name: 'millrace_failed_runs_used_ratio',
     help: 'Share of their limit that the failed runs in the state use; reported by the leader',

@@ -17,6 +17,8 @@ export interface Failure {
 
 /** With this header, a poll or a push stream asks for fenced attempts. */
 export const LOST_LEASES_HEADER = 'millrace-lost-leases-max';
+/** Beside that header: the latest edition whose journals the worker can serve. */
+export const JOURNAL_EDITION_HEADER = 'millrace-journal-edition';
 
 /** How a client says who it is. The text is not checked; the certificate is. */
 export interface Credentials {
@@ -30,6 +32,8 @@ export interface Credentials {
   readonly userAgent?: string | undefined;
   /** The header {@link LOST_LEASES_HEADER}. */
   readonly lostLeasesMax?: string | undefined;
+  /** The header {@link JOURNAL_EDITION_HEADER}. */
+  readonly journalEdition?: string | undefined;
 }
 
 /** A call with one request and one response. */

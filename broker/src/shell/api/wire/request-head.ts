@@ -1,5 +1,5 @@
 /** Reads the header fields of a request: what the call is, and whether HTTP/2 and gRPC allow it. */
-import { LOST_LEASES_HEADER } from './calls.ts';
+import { JOURNAL_EDITION_HEADER, LOST_LEASES_HEADER } from './calls.ts';
 import { HEADER_LIST_BYTES_MAX } from './header-decoder.ts';
 import type { HeaderField } from './header-field.ts';
 
@@ -32,6 +32,8 @@ export interface RequestHead {
   readonly userAgent: string | undefined;
   /** The header `millrace-lost-leases-max`. */
   readonly lostLeasesMax: string | undefined;
+  /** The header `millrace-journal-edition`. */
+  readonly journalEdition: string | undefined;
   /** Bytes of the body, or -1 when the request does not say. */
   readonly contentLength: number;
   /** Why these fields cannot begin a request. The stream is then reset. */
@@ -57,6 +59,7 @@ class Fields {
   onBehalfOf: string | undefined;
   userAgent: string | undefined;
   lostLeasesMax: string | undefined;
+  journalEdition: string | undefined;
   contentLength = -1;
   fault: string | undefined;
   hasPseudo = false;
@@ -88,6 +91,9 @@ class Fields {
         return;
       case LOST_LEASES_HEADER:
         this.lostLeasesMax = value;
+        return;
+      case JOURNAL_EDITION_HEADER:
+        this.journalEdition = value;
         return;
       case 'content-length':
         this.contentLength = Number(value);
@@ -121,6 +127,7 @@ export function readRequestHead(fields: readonly HeaderField[] | undefined): Req
     onBehalfOf,
     userAgent: found.userAgent,
     lostLeasesMax: found.lostLeasesMax,
+    journalEdition: found.journalEdition,
     contentLength,
     fault: fault ?? (isIncomplete && fields !== undefined ? 'a pseudo field is missing' : undefined),
     isTrailer: fault === undefined && !found.hasPseudo,

@@ -1,18 +1,24 @@
 /** Reads the rules for attempts from the header of a poll or a push stream. Zeebe's requests have no field for them. */
 import type { AttemptRules } from '@millrace/proto/v1/job_stream';
+import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
-import { type Credentials, LOST_LEASES_HEADER } from '../wire/calls.ts';
+import { type Credentials, JOURNAL_EDITION_HEADER, LOST_LEASES_HEADER } from '../wire/calls.ts';
 
 /** The field of the job stream has 32 bits. */
 const LOST_LEASES_MAX = 2 ** 32 - 1;
 
 /** Undefined: the call has no such header. */
 export function attemptRulesOf(call: object): AttemptRules | Refusal | undefined {
-  return attemptRulesFrom((call as { readonly credentials?: Credentials }).credentials?.lostLeasesMax);
+  const { lostLeasesMax, journalEdition } = (call as { readonly credentials?: Credentials }).credentials ?? {};
+  const rules = attemptRulesFrom(lostLeasesMax);
+  if (rules === undefined || isProblem(rules) || journalEdition === undefined) return rules;
+  return /^\d{4}$/.test(journalEdition)
+    ? { ...rules, edition: Number(journalEdition) }
+    : refuse(status.INVALID_ARGUMENT, `the header ${JOURNAL_EDITION_HEADER} is not valid: send the year of an edition`);
 }
 
-/** The same for the value of the header. */
+/** The same for the value of the header about lost leases. */
 export function attemptRulesFrom(text: string | undefined): AttemptRules | Refusal | undefined {
   if (text === undefined) return undefined;
   if (/^\d+$/.test(text) && Number(text) <= LOST_LEASES_MAX) return { lostLeasesMax: Number(text) };

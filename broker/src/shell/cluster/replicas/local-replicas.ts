@@ -6,9 +6,9 @@
 import type { DiskState } from '../../../core/membership/properties.ts';
 import { PARTITIONS_PER_CLUSTER, partitionNumber } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import { FailedRuns } from '../../partition/replica/jobs/failed-runs.ts';
 import { JobWaits } from '../../partition/replica/jobs/job-waits.ts';
 import { LeaseHolders } from '../../partition/replica/jobs/lease-holders.ts';
+import { TypeCounts } from '../../partition/replica/jobs/type-counts.ts';
 import type { OpenedPartition, OpenPartition, OpenPartitionOptions, OpenPartitionProblem } from '../../partition/replica/open-options.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
 import { hasReplica } from '../../partition/replica/raft/raft-file.ts';
@@ -86,7 +86,8 @@ export class LocalReplicas {
   readonly featureLevel: FeatureLevel;
   readonly jobWaits = new JobWaits();
   readonly #leaseHolders = new LeaseHolders();
-  readonly failedRuns = new FailedRuns();
+  readonly failedRuns = new TypeCounts();
+  readonly unfitJobs = new TypeCounts();
   /** The exporters set it before the replicas are opened. */
   exportProgress: ExportProgress = NO_EXPORTERS;
   /** The link to other clusters sets it before the replicas are opened. */
@@ -190,6 +191,7 @@ export class LocalReplicas {
       jobWaits: this.jobWaits,
       leaseHolders: this.#leaseHolders,
       runFailed: (type, tenantId) => this.failedRuns.add(type, tenantId),
+      noFittingWorker: (type, tenantId) => this.unfitJobs.add(type, tenantId),
       metrics,
     });
     if (isProblem(opened)) return opened;

@@ -107,6 +107,7 @@ const TOKEN_OPTIONAL = 8;
 /** From feature level 3 on: the limit of lost leases follows the selection. */
 const HAS_ATTEMPT_RULES = 16;
 const HAS_REPORT = 32;
+const SERVES_EDITION = 64;
 
 const scratch = new ByteWriter();
 const { codec: batchCodec } = valueTypes.JOB_BATCH;
@@ -184,6 +185,7 @@ function writeDemand({ heldJobs, changes, readsCanceled }: DemandMessage): void 
         (selection?.withLease === true ? WITH_LEASE : 0) |
         (selection?.isTokenOptional === true ? TOKEN_OPTIONAL : 0) |
         (selection?.lostLeasesMax === undefined ? 0 : HAS_ATTEMPT_RULES) |
+        (selection?.servesEdition === true ? SERVES_EDITION : 0) |
         (report === undefined ? 0 : HAS_REPORT),
     );
     if (selection !== undefined) writeSelection(selection);
@@ -204,6 +206,7 @@ function readDemand(input: ByteReader): Pick<DemandMessage, 'heldJobs' | 'change
             ...readSelection(input),
             ...((bits & WITH_LEASE) !== 0 && { withLease: true }),
             ...((bits & TOKEN_OPTIONAL) !== 0 && { isTokenOptional: true }),
+            ...((bits & SERVES_EDITION) !== 0 && { servesEdition: true }),
             ...((bits & HAS_ATTEMPT_RULES) !== 0 && { lostLeasesMax: input.varint() }),
           };
     const report = (bits & HAS_REPORT) === 0 ? undefined : { workerId: input.varint(), held: input.varint(), free: input.varint() };

@@ -5,6 +5,9 @@ import { date, flag, integer, key, nullable, text, textList, word } from './fiel
 /** How a state is stored and selected. */
 export const runStateNumber = (state: RunState): number => RUN_STATES.indexOf(state);
 
+/** Added to the stored state of a run that waits for a fitting worker. It is above all states. */
+export const LACKS_WORKER = 16;
+
 /** The JSON of the field `options`. It has no names, because each run of a definition with options stores it. */
 export type StoredRunOptions = readonly [
   attempts: number,
@@ -33,6 +36,8 @@ export const runs = {
   hasLostId: flag,
   /** That run had completed or failed. An older broker says so of any, and does not answer with `hasLostId`. */
   isSuperseded: flag,
+  /** The workers that have asked for it cannot continue its journal. An older broker does not answer with it. */
+  lacksWorker: flag,
   attempt: integer,
   tags: textList,
   queue: nullable(text),

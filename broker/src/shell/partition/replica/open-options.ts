@@ -163,6 +163,8 @@ export interface OpenPartitionOptions {
   readonly failedRunKeepMs?: number | undefined;
   /** The leader calls it for each run that has ended as failed. */
   readonly runFailed?: (type: string, tenantId: string) => void;
+  /** Called by the leader when a job is put off, because a worker could not continue its journal. */
+  readonly noFittingWorker?: (type: string, tenantId: string) => void;
   /** How a leader reaches the other clusters of its fleet. Default: it does not. */
   readonly fleetLink?:
     | {

@@ -132,6 +132,8 @@ export interface JobSubscription {
   readonly isTokenOptional?: boolean | undefined;
   /** Asks for fenced attempts, and an incident after so many lost leases in a row; 0: never. Ignored below feature level 3. */
   readonly lostLeasesMax?: number | undefined;
+  /** The worker can continue journals of the edition. */
+  readonly servesEdition?: boolean | undefined;
   readonly tenantIds: readonly string[];
   /** How full the worker is. Without it, the leases under the worker's name are compared with the open credits. */
   readonly slots?: WorkerSlots | undefined;

@@ -103,7 +103,8 @@ export const jobs: Projection<'JOB'> = {
     else if (before !== PARKED_JOB) tables.jobs.change(key, { state });
     touchJob(tables, record, { retries: value.retries });
   },
-  POSTPONED(tables, { key, timestampMs }) {
+  POSTPONED(tables, { key, value, timestampMs }) {
+    if (value.handBacks > 0) tables.jobs.change(key, { error_message: textOrNull(value.errorMessage) });
     if (!keepsPhases(tables)) return;
     const before = tables.jobs.written(key)?.['state'];
     if (before === undefined) tables.addFirst(change(`UPDATE job SET state = state + ${BACKING_OFF} WHERE key = ?1`, [key]));

@@ -26,6 +26,7 @@ const create: Project<'JOURNAL_ENTRY'> = (tables, { key, value: entry }) => {
   // An earlier build may have projected the record that raised the level, without this table.
   if (!tables.marks.has(HAS_JOURNALS)) tables.level = Math.max(tables.level ?? 0, JOURNAL_LEVEL);
   tables.marks.add(HAS_JOURNALS);
+  if (isStepMark(entry)) return;
   if (entry.form === 'INPUTS' || entry.form === 'CHILD') {
     if (entry.value.length > '{}'.length)
       tables.add(change(ADD_OUTLINE, [key, entry.processInstanceKey, -entry.jobKey, outlineOf(entry.value)]));
@@ -52,13 +53,14 @@ const create: Project<'JOURNAL_ENTRY'> = (tables, { key, value: entry }) => {
 export const journalEntries: Projection<'JOURNAL_ENTRY'> = {
   OPENED: create,
   SETTLED(tables, record) {
-    const { kind, order, startTime, endTime } = record.value;
+    const { kind, order, startTime, endTime, isFailed } = record.value;
     // Only steps, sleeps without a length, and what is no part of the journal have no row yet.
-    if (kind === 'STEP' || order < 0 || (kind === 'SLEEP' && endTime === startTime)) return create(tables, record);
+    if (kind === 'STEP' || order < 0 || (kind === 'SLEEP' && endTime === startTime && !isFailed)) return create(tables, record);
     tables.journalEntries.change(record.key, outcomeOf(record.value));
     noteOutline(tables, record.key, record.value);
   },
   WITHDRAWN(tables, { key, value }) {
+    if (isStepMark(value)) return;
     if (value.form === 'INPUTS') tables.add(change(DELETE, [key]));
     // A message that is put back in this transaction gets its key again.
     else if (value.form === 'MESSAGE' && tables.journalEntries.created(key) === undefined) tables.addFirst(change(DELETE, [key]));
@@ -69,6 +71,11 @@ export const journalEntries: Projection<'JOURNAL_ENTRY'> = {
 
 /** A snapshot or an arrival tells each entry once. */
 export const foundEntries: Projection<'JOURNAL_ENTRY'> = { SETTLED: create };
+
+/** Only the engine needs these. */
+function isStepMark({ form }: Entry): boolean {
+  return form === 'STARTED' || form === 'FAILED';
+}
 
 /** An erasure must find an id behind the cut, too. */
 function noteOutline(tables: Tables, key: number, { value }: Entry): void {

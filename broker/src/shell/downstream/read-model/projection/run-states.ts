@@ -1,11 +1,11 @@
 /** Copies into the row of a job the state that the engine gives its run. The column is there from feature level 5. */
 import type { JobState } from '../../../../core/engine/state/jobs.ts';
-import { JOB_STATE_AFTER, runStateOf } from '../../../../core/engine/state/run-state.ts';
+import { JOB_STATE_AFTER, lacksWorker, runStateOf } from '../../../../core/engine/state/run-state.ts';
 import type { Value, ValueTypeName } from '../../../../core/protocol/value-types.ts';
 import { job } from '../../../../core/protocol/values/job.ts';
 import { FILL_RUN_STATES } from '../legacy-run-state.ts';
 import { HAS_RUN_STATES } from '../meta.ts';
-import { runStateNumber } from '../run-collection.ts';
+import { LACKS_WORKER, runStateNumber } from '../run-collection.ts';
 import { change } from '../statements.ts';
 import type { Project, Projection } from './projection.ts';
 import type { Tables } from './tables.ts';
@@ -17,7 +17,7 @@ const RUN_STATES_LEVEL = 5;
 /** Events of other value types do not have the job. They end its delay, if it had one. */
 function note(tables: Tables, jobKey: number, state: JobState, value: Value<'JOB'> = job.codec.initial): void {
   if (jobKey < 0 || !tables.marks.has(HAS_RUN_STATES)) return;
-  const run_state = runStateNumber(runStateOf({ state, value }));
+  const run_state = runStateNumber(runStateOf({ state, value })) + (lacksWorker({ state, value }) ? LACKS_WORKER : 0);
   const created = tables.jobs.created(jobKey);
   if (created === undefined) tables.jobs.change(jobKey, { run_state });
   else created['run_state'] = run_state;
@@ -56,6 +56,6 @@ export const foundRunStates: Projections = {
   ...runStates,
   JOB: {
     ...runStates.JOB,
-    CREATED: (tables, { key, value, timestampMs }) => note(tables, key, value.deadline < timestampMs ? 'ACTIVATABLE' : 'ACTIVATED'),
+    CREATED: (tables, { key, value, timestampMs }) => note(tables, key, value.deadline < timestampMs ? 'ACTIVATABLE' : 'ACTIVATED', value),
   },
 };

@@ -13,6 +13,7 @@ import {
   HAS_RUN_STATES,
   HAS_RUNS,
 } from '../meta.ts';
+import { LACKS_WORKER } from '../run-collection.ts';
 import type { Statements } from '../statements.ts';
 
 const NO_TEXT = 'CAST(NULL AS TEXT)';
@@ -26,7 +27,8 @@ function noRows(numbers: string, texts: string): string {
 /** Each placeholder with its mark in the table `meta`, and its SQL before and after that. */
 const PLACEHOLDERS = [
   // These come first, because they name other placeholders.
-  [':runState', HAS_RUN_STATES, LEGACY_STATE_OF_RUN, 'o.run_state'],
+  [':runState', HAS_RUN_STATES, LEGACY_STATE_OF_RUN, `o.run_state % ${LACKS_WORKER}`],
+  [':lacksWorker', HAS_RUN_STATES, 'FALSE', `coalesce(j.run_state, 0) >= ${LACKS_WORKER}`],
   [':parkedRunState', HAS_RUN_STATES, LEGACY_STATE_OF_JOB, 'o.run_state'],
   [':stackTrace', HAS_CAUSES, NO_TEXT, 'x.stack_trace'],
   [':hasStackTrace', HAS_CAUSES, 'FALSE', 'traced_failure = failures'],

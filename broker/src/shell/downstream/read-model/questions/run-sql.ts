@@ -49,6 +49,7 @@ export const runSource = {
     isEndUnknown: 'x.end_unknown = 1',
     hasLostId: `coalesce(${ofRun('superseded')}, 0) > 0`,
     isSuperseded: `coalesce(${ofRun('superseded')}, 0) = 1`,
+    lacksWorker: '(x.state = 0 AND :lacksWorker)',
     attempt: 'coalesce(j.:runAttempt, 1)',
     tags: 'x.tags',
     queue: ofRun('queue'),

@@ -98,8 +98,8 @@ class Feed {
     this.#cancelIdle?.();
     return {
       grant: (credits, question) => {
-        const { isTokenOptional = false, lostLeasesMax } = selection;
-        this.#soon().grants.push({ offer, selection: unsent, credits, question, isTokenOptional, lostLeasesMax });
+        const { isTokenOptional = false, lostLeasesMax, servesEdition } = selection;
+        this.#soon().grants.push({ offer, selection: unsent, credits, question, isTokenOptional, lostLeasesMax, servesEdition });
         unsent = undefined;
       },
       withdraw: () => {

@@ -7,7 +7,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
-import { jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
+import { EDITION, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { fanOutPlan, type NewEntry, newEntry } from '../../../../core/protocol/values/journal.ts';
 import { jobOptionsOf } from '../enqueue/enqueue-command.ts';
 import { JsonScan } from '../json-scan.ts';
@@ -18,6 +18,7 @@ import { checkedVariables, durationMs } from '../request-fields.ts';
 const NAME_LENGTH_MAX = 256;
 const FAILURE_MESSAGE_LENGTH_MAX = 10_000;
 const MESSAGE_NAMES_MAX = 100;
+const RACES_MAX = 16;
 const CONCURRENCY_DEFAULT = 100;
 const CONCURRENCY_MAX = 1_000;
 /** The end of the year 9999. */
@@ -33,6 +34,20 @@ export function checkedEntries(all: readonly proto.NewEntry[]): NewEntry[] | Ref
     entries.push(entry);
   }
   return entries;
+}
+
+export function marksRefusal({ started, failed }: proto.StepMarks): Refusal | undefined {
+  return [...started, ...failed].every(({ name, occurrence }) => fits(name, NAME_LENGTH_MAX) && occurrence >= 1)
+    ? undefined
+    : invalid(`a mark needs the name of a step, of 1 to ${NAME_LENGTH_MAX} characters, and its occurrence from 1`);
+}
+
+/** The reason with which a job is handed back, as the record has it. */
+export function checkedHandBack({ handBack, entries }: proto.WriteJournalRequest): string | Refusal {
+  if (handBack === undefined) return '';
+  return handBack === '' || entries.length > 0
+    ? invalid('hand_back needs a reason, and a write without entries')
+    : cut(handBack, FAILURE_MESSAGE_LENGTH_MAX);
 }
 
 export function messageNameRefusal(name: string): Refusal | undefined {
@@ -55,6 +70,15 @@ function checkedEntry(given: proto.NewEntry): NewEntry | Refusal {
   const entry: ReturnType<typeof newEntry.copy> = newEntry.complete(members);
   entry.name = name;
   entry.occurrence = occurrence;
+  const { edition = 0, race, beganAfter = -1 } = given;
+  if (edition !== 0 && edition !== EDITION) return invalid(`its edition must be ${EDITION}: a later one needs a newer broker`);
+  entry.edition = edition;
+  if (edition !== 0) entry.beganAfter = beganAfter;
+  if (race === undefined) return entry;
+  if (race.names.length === 0 || race.names.length > RACES_MAX || !race.names.every((one) => fits(one, NAME_LENGTH_MAX)))
+    return invalid(`its race needs 1 to ${RACES_MAX} names of 1 to ${NAME_LENGTH_MAX} characters`);
+  entry.races = race.names;
+  entry.decidesRace = race.decides;
   return entry;
 }
 

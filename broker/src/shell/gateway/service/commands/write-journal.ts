@@ -6,7 +6,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
-import { ENTRY_KINDS, journal, type NewEntry } from '../../../../core/protocol/values/journal.ts';
+import { ENTRY_KINDS, journal, type NewEntry, STEP_RULES_LEVEL } from '../../../../core/protocol/values/journal.ts';
 import { JournalWritten } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { VisiblePart } from '../../../downstream/read-model/questions.ts';
 import type { Caller } from '../authorization/caller.ts';
@@ -18,7 +18,7 @@ import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { NO_TOKEN } from './attempt-commands.ts';
-import { checkedEntries } from './new-entries.ts';
+import { checkedEntries, checkedHandBack, marksRefusal } from './new-entries.ts';
 
 const PARK_DELAY_MS_MAX = 3_600_000;
 const STAY_MS_MAX = 5_000;
@@ -33,9 +33,23 @@ export const journalCommand: CommandRpc<proto.WriteJournalRequest, JournalWritte
     if (leaseToken === '') return NO_TOKEN;
     const entries = checkedEntries(request.entries);
     if (isProblem<Refusal>(entries)) return entries;
+    const handBack = checkedHandBack(request);
+    if (isProblem<Refusal>(handBack)) return handBack;
+    const marks = request.marks && (context.cluster.upgrade?.level ?? STEP_RULES_LEVEL) >= STEP_RULES_LEVEL ? request.marks : undefined;
+    const refusal = marks && marksRefusal(marks);
+    if (refusal !== undefined) return refusal;
     const stayMs = park ? stayMsOf(request, context) : 0;
     const resumeWithParkDelayMs = Math.min(request.resumeWithParkDelayMs, PARK_DELAY_MS_MAX);
-    const value = journal.codec.complete({ leaseToken, known, entries, park, resumeWithParkDelayMs, stayMs });
+    const value = journal.codec.complete({
+      leaseToken,
+      known,
+      entries,
+      park,
+      resumeWithParkDelayMs,
+      stayMs,
+      handBack,
+      ...(marks && { startedSteps: marks.started, failedSteps: marks.failed }),
+    });
     return { valueType: 'JOURNAL', intent: 'WRITE', key: counterOfKey(request.jobKey), value };
   },
   authorize: limitedCalls,
@@ -45,7 +59,8 @@ export const journalCommand: CommandRpc<proto.WriteJournalRequest, JournalWritte
     const { settled, isParked, nextDueInMs: dueMs, lackingJobType: type, tenantId } = record.value;
     if (type !== '') return { response: undefined, lacking: { type, tenantId } };
     const nextDueInMs = dueMs < 0 ? undefined : BigInt(dueMs);
-    return { response: { settled: settled.map(entryMessage), parked: isParked, nextDueInMs }, lacking: undefined };
+    const edition = record.value.edition < 0 ? undefined : record.value.edition;
+    return { response: { settled: settled.map(entryMessage), parked: isParked, nextDueInMs, edition }, lacking: undefined };
   },
 };
 
@@ -94,7 +109,7 @@ export async function writeJournal(
     const { response, lacking } = result;
     // The stay is over, and has brought nothing.
     if (request.park && request.stayMs && response?.parked === false && response.settled.length === 0)
-      return await writeJournal({ ...request, entries: [], stayMs: undefined }, context, requester);
+      return await writeJournal({ ...request, entries: [], marks: undefined, stayMs: undefined }, context, requester);
     if (response !== undefined) return response;
     if (lacking === undefined || deployed.includes(lacking.type))
       return refuse(status.UNAVAILABLE, 'the partition of the job has not received the latest deployments yet: repeat the call');

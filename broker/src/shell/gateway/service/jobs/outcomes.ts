@@ -66,9 +66,9 @@ export function settleOutcomes(
 function addOutcome(commands: CommandBatch<Settled>, outcome: Outcome): void {
   const { jobKey, leaseToken: jobLeaseToken, operationReference, complete, fail, throwError: error, extendLease: lease } = outcome;
   if (outcome.writeJournal !== undefined) {
-    const { known, entries, park } = outcome.writeJournal;
+    const { known, entries, park, marks } = outcome.writeJournal;
     if (complete ?? fail ?? error ?? lease ?? outcome.giveBack) commands.addRefused(TWO_KINDS);
-    else commands.add(journalCommand, { jobKey, leaseToken: jobLeaseToken ?? '', known, entries, park, resumeWithParkDelayMs: 0 });
+    else commands.add(journalCommand, { jobKey, leaseToken: jobLeaseToken ?? '', known, entries, park, marks, resumeWithParkDelayMs: 0 });
   } else if (complete !== undefined)
     commands.add(completeJob, { jobKey, jobLeaseToken, operationReference, variables: complete.variables, result: complete.result });
   else if (fail !== undefined) {

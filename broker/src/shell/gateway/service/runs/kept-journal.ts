@@ -1,6 +1,6 @@
 /** What the retry of a run that has ended takes over: entries, outcomes and messages. */
 import { EntryKind, FanOut, type JournalEntry } from '@millrace/proto/v1/journal';
-import { entriesBefore, isNamed, withoutFinalFailures } from '../../../../core/engine/enqueue/kept-entries.ts';
+import { isNamed, keptEntries } from '../../../../core/engine/enqueue/kept-entries.ts';
 import { hasForm, markOf } from '../../../../core/protocol/entry-values.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -13,7 +13,7 @@ import type { KeptRun } from './failed-runs.ts';
 type Stored = Omit<
   Item<'journalEntries'>,
   'target' | 'dueDate' | 'calledInstanceKey' | 'elementInstanceKey' | 'processInstanceKey' | 'tenantId'
->;
+> & { /** The history does not have it. */ readonly openedAfter?: number };
 type Timeless = Omit<Stored, 'startTime' | 'endTime'>;
 
 const cannot = (problem: string): Refusal => refuse(status.FAILED_PRECONDITION, problem);
@@ -37,7 +37,7 @@ export function wasUndone(entries: readonly Stored[]): boolean {
   return entries.some((entry) => hasForm(entry, 'UNDOING'));
 }
 
-/** The entries that stay, and then the messages of the mailbox, which have the occurrence 0. */
+/** The entries that stay, and then the marks that do and the messages of the mailbox, which have the occurrence 0. */
 export function journalOf(run: Pick<Item<'runs'>, 'jobKey'>, entries: readonly Stored[], fromStep: string): JournalEntry[] | Refusal {
   const own = entries.filter(({ jobKey }) => jobKey === run.jobKey);
   const settled = own
@@ -50,7 +50,13 @@ export function journalOf(run: Pick<Item<'runs'>, 'jobKey'>, entries: readonly S
     ...settled.filter((entry) => hasForm(entry, 'RECEIVE') && entry.state === 'COMPLETED' && !staying.has(entry.entryKey)),
     ...entries.filter((entry) => hasForm(entry, 'MESSAGE')).sort((one, other) => Number(BigInt(one.entryKey) - BigInt(other.entryKey))),
   ];
-  return refuseIncomplete(kept, messages) ?? [...kept.map(wireEntry), ...messages.map((entry) => ({ ...wireEntry(entry), occurrence: 0 }))];
+  const marks = kept.length === 0 ? [] : own.filter((entry) => hasForm(entry, 'EDITION'));
+  return (
+    refuseIncomplete(kept, messages) ?? [
+      ...kept.map(wireEntry),
+      ...[...marks, ...messages].map((entry) => ({ ...wireEntry(entry), occurrence: 0 })),
+    ]
+  );
 }
 
 function keptOf(own: readonly Stored[], settled: readonly Stored[], fromStep: string): readonly Timeless[] | Refusal {
@@ -65,12 +71,20 @@ function keptOf(own: readonly Stored[], settled: readonly Stored[], fromStep: st
   const timed = settled.map((entry) => ({
     ...entry,
     isFailed: entry.state === 'FAILED',
+    order: entry.order ?? 0,
+    openedAfter: entry.openedAfter ?? (entry.order ?? 1) - 1,
     startTime: Date.parse(entry.startTime),
     endTime: Date.parse(entry.endTime ?? ''),
   }));
   const isFromEnd =
     fromStep === '' || (stopped !== undefined && isNamed(stopped, fromStep) && !settled.some((one) => isNamed(one, fromStep)));
-  const kept = isFromEnd ? withoutFinalFailures(timed) : entriesBefore(timed, fromStep);
+  const journal = {
+    hasEdition: own.some((entry) => hasForm(entry, 'EDITION')),
+    settled: timed,
+    unsettled: own.flatMap(({ order, openedAfter = 0 }) => (order === null ? { openedAfter } : [])),
+    causes: own.filter((entry) => hasForm(entry, 'FAILED')),
+  };
+  const kept = keptEntries(journal, isFromEnd ? '' : fromStep);
   return isProblem(kept) ? cannot(kept.problem) : kept;
 }
 
@@ -124,7 +138,7 @@ export function keptEntryOf(entry: JournalEntry): typeof keptEntry.initial {
 }
 
 function formOf({ kind, occurrence, hasUndo, fanOut }: JournalEntry): EntryForm {
-  if (occurrence === 0) return 'MESSAGE';
+  if (occurrence === 0) return kind === EntryKind.ENTRY_KIND_STEP ? 'EDITION' : 'MESSAGE';
   if (fanOut !== undefined) return 'FAN_OUT';
   if (hasUndo !== false) return hasUndo ? 'UNDOABLE' : 'PLAIN';
   return kind === EntryKind.ENTRY_KIND_WAIT ? 'RECEIVE' : 'UNDO';

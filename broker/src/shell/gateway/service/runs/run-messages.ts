@@ -8,6 +8,8 @@ import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 
+const NO_FITTING_WORKER = 'no fitting worker';
+
 /** The states in which a retry changes a run that has not ended. */
 export const RETRIABLE: readonly RunState[] = [RunState.RUN_STATE_DELAYED, RunState.RUN_STATE_RETRYING, RunState.RUN_STATE_FAILED];
 
@@ -35,6 +37,7 @@ export function runOfView(partition: number, key: number, view: RunView): Run {
     key: wireKey(partition, key),
     ...common(view, callerKey < 0 ? view.businessId : ''),
     ...(view.idInSequence !== '' && { id: view.idInSequence }),
+    waitingFor: view.lacksWorker ? NO_FITTING_WORKER : undefined,
     undoing: view.isUndoing || undefined,
     unreadMessages: view.unreadMessages || undefined,
     queue: view.queue || undefined,
@@ -62,6 +65,7 @@ export function runOfItem(item: Item<'runs'>): Run {
     ...(id !== '' && { id }),
     error: state === 'COMPLETED' ? undefined : (item.errorMessage ?? undefined),
     hasIncident: state === 'FAILED' && item.isOpen,
+    waitingFor: item.lacksWorker ? NO_FITTING_WORKER : undefined,
     ...reportsOf(item),
     queue: item.queue ?? undefined,
     enqueuedAtMs: msOf(item.startDate),

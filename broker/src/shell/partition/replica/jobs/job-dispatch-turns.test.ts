@@ -1,7 +1,7 @@
 /** How a dispatch shares jobs between tenants, and what it does while the permits of a limit are on their way. */
 import { expect, test } from 'vitest';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
-import { valueTypes } from '../../../../core/protocol/value-types.ts';
+import { type Value, valueTypes } from '../../../../core/protocol/value-types.ts';
 import { createSeededRandom } from '../../../platform/random.ts';
 import { createSimScheduler } from '../../../platform/simulated/sim-scheduler.ts';
 import { createSimTimers } from '../../../platform/simulated/sim-timers.ts';
@@ -91,4 +91,30 @@ test.each([true, false])('a poll that does not wait for jobs waits a moment for 
   dispatch.available('work');
   await scheduler.runFor(200);
   expect(found).toEqual([isGranted]);
+});
+
+test.each([
+  [1, ['old leaves it', 'new takes it']],
+  [0, ['old puts it off']],
+])('a job that a worker cannot take goes at once to a fitting one with %i credits', async (credits, expected) => {
+  const scheduler = createSimScheduler(createSeededRandom(1));
+  const seen: string[] = [];
+  let waiting = 0;
+  const submit = async (command: AnyCommand): Promise<Answer> => {
+    const { worker, journalEdition, leavesUnfit } = command.value as Value<'JOB_BATCH'>;
+    seen.push(`${worker} ${journalEdition > 0 ? 'takes it' : leavesUnfit ? 'leaves it' : 'puts it off'}`);
+    waiting = leavesUnfit && seen.length < 9 ? 1 : 0;
+    const jobs = journalEdition > 0 ? [valueTypes.JOB.codec.initial] : [];
+    const value = valueTypes.JOB_BATCH.codec.complete({ jobs, jobKeys: jobs.map(() => 1), unfitCount: waiting });
+    return { kind: 'record', record: { valueType: 'JOB_BATCH', recordType: 'EVENT', value } as unknown as AnyRecord, position: 1 };
+  };
+  const dispatch = new JobDispatch({ countWaiting: () => waiting, level: () => 5, submit, timers: createSimTimers(scheduler) });
+  const subscription = { type: 'work', timeoutMs: 1000, fetchVariables: [], tenantIds: [], deliver: () => true };
+  dispatch.open({ ...subscription, worker: 'old' }).request(9);
+  const slots = { held: 8, free: 1, underWay: 0, turn: 0 };
+  dispatch.open({ ...subscription, worker: 'new', servesEdition: true, slots }).request(credits);
+  waiting = 1;
+  dispatch.available('work');
+  await scheduler.runFor(1);
+  expect(seen).toEqual(expected);
 });

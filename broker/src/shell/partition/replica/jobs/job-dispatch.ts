@@ -5,6 +5,8 @@
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { ATTEMPTS_LEVEL } from '../../../../core/protocol/values/job.ts';
+import { EDITION } from '../../../../core/protocol/values/job-options.ts';
+import { STEP_RULES_LEVEL } from '../../../../core/protocol/values/journal.ts';
 import type { Timers } from '../../../platform/timers.ts';
 import { TransientMap } from '../../../platform/transient-map.ts';
 import { type ActivatedJob, type Answer, type JobDemand, type JobSubscription, RECEIPT_TIMEOUT_MS } from '../partition.ts';
@@ -44,6 +46,7 @@ export interface JobDispatchParts {
 interface JobBatch {
   readonly jobs: readonly ActivatedJob[];
   readonly truncated: boolean;
+  readonly unfitCount: number;
 }
 
 /** The dispatch of one partition. */
@@ -165,6 +168,7 @@ export class JobDispatch {
     this.#reserved.set(type, this.reserved(type) + count);
     const level = this.#parts.level?.() ?? 0;
     const withLease = waiter.subscription.withLease === true && level >= 2;
+    const { servesEdition = false } = waiter.subscription;
     const value = valueTypes.JOB_BATCH.codec.complete({
       type,
       worker,
@@ -175,6 +179,8 @@ export class JobDispatch {
       withLease,
       isTokenOptional: withLease && waiter.subscription.isTokenOptional === true,
       lostLeasesMax: level >= ATTEMPTS_LEVEL ? (waiter.subscription.lostLeasesMax ?? -1) : -1,
+      journalEdition: level >= STEP_RULES_LEVEL && servesEdition ? EDITION : 0,
+      leavesUnfit: level >= STEP_RULES_LEVEL && !servesEdition && waiter.group.hasFitting,
     });
     const command: AnyCommand = { valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value };
     const answered = this.#parts.submit(command).then((answer) => {
@@ -227,6 +233,7 @@ export class JobDispatch {
       waiter.credits += count - (batch?.jobs.length ?? 0);
     this.#keepReady(waiter);
     if (batch !== undefined) this.#endTurn(waiter, batch);
+    waiter.group.unfitCount += batch?.unfitCount ?? 0;
     if (batch?.truncated === true && batch.jobs.length === 0 && waiter.probes.length > 0)
       this.#parts.timers.schedule(PERMIT_WAIT_MS, () => waiter.requested === 0 && endProbes(waiter, false));
     else endProbes(waiter, delivered);
@@ -316,6 +323,6 @@ function accepts(subscription: JobSubscription, { jobs, truncated }: JobBatch): 
 
 function jobsOf(record: AnyRecord): JobBatch | undefined {
   if (record.valueType !== 'JOB_BATCH' || record.recordType !== 'EVENT') return undefined;
-  const { jobs, jobKeys, truncated } = record.value;
-  return { jobs: jobs.map((value, index) => ({ key: jobKeys[index] ?? -1, value })), truncated };
+  const { jobs, jobKeys, truncated, unfitCount } = record.value;
+  return { jobs: jobs.map((value, index) => ({ key: jobKeys[index] ?? -1, value })), truncated, unfitCount };
 }

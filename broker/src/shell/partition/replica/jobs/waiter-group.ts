@@ -47,6 +47,8 @@ export class WaiterGroup {
   size = 0;
   /** Those that may have room. So full workers cost nothing. */
   readonly ready = new Set<Waiter>();
+  /** Jobs that an activation has left in the queue for a worker that serves the edition. */
+  unfitCount = 0;
 
   constructor(type: string, tenantIds: readonly string[], name: string) {
     this.type = type;
@@ -54,9 +56,17 @@ export class WaiterGroup {
     this.name = name;
   }
 
+  /** Whether a worker that serves the edition has credits. */
+  get hasFitting(): boolean {
+    for (const { credits, subscription } of this.ready) if (credits > 0 && subscription.servesEdition === true) return true;
+    return false;
+  }
+
   /** Returns the part of each waiter that has one. It exceeds the credits of a waiter that is expected to ask for more. */
   divide(jobs: number, partitionId: number): Map<Waiter, number> {
     const candidates: Candidate<Waiter>[] = [];
+    const fittingJobs = this.unfitCount > 0 && this.hasFitting ? Math.min(jobs, this.unfitCount) : 0;
+    this.unfitCount = 0;
     // Partitions with different leaders begin at different workers, because they divide a burst without seeing each other.
     let place = (partitionId - 1) * GOLDEN_RATIO;
     const step = 1 / this.ready.size;
@@ -68,11 +78,12 @@ export class WaiterGroup {
       const slots = Math.max(1, held + free);
       const load = free > 0 ? held / slots : Math.max(1, held / slots);
       if (room === 0) this.ready.delete(waiter);
-      else candidates.push({ waiter, load, slots, room, turn: worker.turn, rank: waiter.turn + (place % 1) });
+      else if (fittingJobs === 0 || (credits > 0 && subscription.servesEdition === true))
+        candidates.push({ waiter, load, slots, room, turn: worker.turn, rank: waiter.turn + (place % 1) });
       place += step;
     }
     levelFailing(candidates);
-    return divideJobs(jobs, candidates);
+    return divideJobs(fittingJobs || jobs, candidates);
   }
 }
 

@@ -25,6 +25,7 @@ export class Effects {
     if (effect.kind === 'jobsAvailable') this.#dispatch.available(effect.type);
     else if (effect.kind === 'jobCanceled') this.#dispatch.canceled.add(effect);
     else if (effect.kind === 'runFailed') this.#options.runFailed?.(effect.type, effect.tenantId);
+    else if (effect.kind === 'noFittingWorker') this.#options.noFittingWorker?.(effect.type, effect.tenantId);
     else if (effect.kind === 'failedRunsPileUp') this.#health.failedRunsPileUp(effect.bytes, effect.bytesMax);
     else if (effect.kind === 'messagesUnread') this.#health.messagesUnread(effect.processInstanceKey, effect.count);
     else if (effect.kind === 'resumed') this.#dispatch.resume();

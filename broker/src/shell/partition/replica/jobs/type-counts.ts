@@ -1,8 +1,8 @@
-/** Counts the runs that have ended as failed. They leave no incident that a metric could show. */
+/** Counts by job type what leaves no trace in the state that a metric could show, such as runs that have ended as failed. */
 import { LabelSets, labelText } from '../../../platform/label-text.ts';
 
 /** One for all partitions of a broker, so that no count falls when a replica moves away. */
-export class FailedRuns {
+export class TypeCounts {
   readonly #byType = new Map<string, number>();
   readonly #labels = new LabelSets();
 
