@@ -83,6 +83,7 @@ export type { ClusterOptions, SourceChoice, WorkerOptions } from './options.ts';
 export type { SourceMode } from './sources/source.ts';
 export { StepFailed } from './steps/step-failed.ts';
 export type {
+  Branches,
   CallAllOptions,
   CallTarget,
   ChildOptions,
@@ -91,6 +92,7 @@ export type {
   DurableContext,
   KeyOption,
   Mail,
+  PatchOptions,
   ReceiveOptions,
   RunningStep,
   StepContext,
@@ -98,6 +100,7 @@ export type {
   Steps,
   UndoOption,
   WaitOptions,
+  WithBranches,
   WithDurableCalls,
   WithSteps,
 } from './steps/steps.ts';

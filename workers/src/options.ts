@@ -96,7 +96,7 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
   /**
    * With `strict`, a run stops before a step whose name repeats without a `key`, or that is new in its replayed past without
    * `ctx.patched`. `StepFailed` then has no `cause`, and checkpoints between steps are not saved. `warn` only logs, once for each task.
-   * Default: `strict` under the `edition`, else `warn`.
+   * Default: `warn`. It has no effect on journals of the `edition`, but a worker with an explicit `warn` begins none.
    */
   readonly steps?: 'strict' | 'warn' | undefined;
   /** Seals and offloads variables and the results of steps: `createCodec` of `@millrace/codec`. Default: that of its client. */

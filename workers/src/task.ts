@@ -112,7 +112,7 @@ export interface TaskDefaults {
   readonly tenants: readonly string[];
   readonly use: readonly AnyInterceptor[];
   readonly edition: Edition | undefined;
-  readonly hasStrictSteps: boolean;
+  readonly steps: 'strict' | 'warn' | undefined;
   readonly codec?: VariableCodec | undefined;
 }
 
@@ -212,7 +212,7 @@ export function createTask(
     // The lines of a batch are about several jobs, which may belong to different tenants.
     warnsOfLogFields: defaults.warnsOfLogFields,
     sendsLogs: defaults.sendsLogs && waiting === nobodyWaits,
-    stepRules: new StepRules({ isStrict: defaults.hasStrictSteps, edition: defaults.edition }),
+    stepRules: new StepRules({ steps: defaults.steps, edition: defaults.edition, task: options }),
     hasCodec: codec !== undefined,
     onDuplicate: options.onDuplicate ?? 'join',
     work: withAttempts(work, type, options, timing),
@@ -228,7 +228,7 @@ function mayStay(
   isPipeline: boolean,
 ): boolean {
   const isBare = defaults.use.length + use.length === 0 && timeout === undefined && !isPipeline;
-  return renew && rate === undefined && limits.length === 0 && (isBare || defaults.hasStrictSteps);
+  return renew && rate === undefined && limits.length === 0 && (isBare || (defaults.steps ?? (defaults.edition && 'strict')) === 'strict');
 }
 
 /** None means all. Undefined: the task does not say what it reads. */

@@ -10,7 +10,7 @@ import type { AcceptedHandler, Handler } from './job/handler.ts';
 import type { Job, Variables } from './job/job.ts';
 import type { RunningWorker } from './lifecycle/running-worker.ts';
 import type { WorkerOptions } from './options.ts';
-import type { WithDurableCalls } from './steps/steps.ts';
+import type { WithBranches } from './steps/steps.ts';
 import type { TaskOptions } from './task.ts';
 import { worker as declareWorker, type WorkerBuilder } from './worker.ts';
 
@@ -53,22 +53,22 @@ export interface TypedWorkerBuilder<J, Open extends keyof J = keyof J, C extends
   /** Adds the task of a definition. It need not be listed; if it is, `without` ticks it off. */
   task<I, O>(
     job: JobDefinition<I, O, unknown>,
-    handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
+    handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithBranches<C>>,
   ): TypedWorkerBuilder<J, Open, C>;
   task<I, O>(
     job: JobDefinition<I, O, unknown>,
     options: TaskOptions<I, O>,
-    handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
+    handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithBranches<C>>,
   ): TypedWorkerBuilder<J, Open, C>;
   /** Adds the task of a listed type that has none yet. */
   task<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
     type: T,
-    handler: AcceptedTypedHandler<J[T], V, O, WithDurableCalls<C>>,
+    handler: AcceptedTypedHandler<J[T], V, O, WithBranches<C>>,
   ): TypedWorkerBuilder<J, Exclude<Open, T>, C>;
   task<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
     type: T,
     options: TaskOptions<V, O>,
-    handler: AcceptedTypedHandler<J[T], V, O, WithDurableCalls<C>>,
+    handler: AcceptedTypedHandler<J[T], V, O, WithBranches<C>>,
   ): TypedWorkerBuilder<J, Exclude<Open, T>, C>;
   /** Adds a task whose handler gets many jobs at once. */
   batch<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(

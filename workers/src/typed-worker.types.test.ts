@@ -8,7 +8,7 @@ import { expect, expectTypeOf, test } from 'vitest';
 import type { JobContext } from './job/context.ts';
 import { outcome } from './job/outcome.ts';
 import type { RunningWorker } from './lifecycle/running-worker.ts';
-import type { WithDurableCalls } from './steps/steps.ts';
+import type { WithBranches } from './steps/steps.ts';
 import { type HandlerMissingFor, worker } from './typed-worker.ts';
 
 interface JobTypes {
@@ -27,7 +27,7 @@ test('headers and inputs are known, and a schema says more', () => {
     .task('charge-card', { input: schema, max: 2 }, (job, ctx) => {
       expectTypeOf(job.variables).toEqualTypeOf<{ readonly amount: number }>();
       expectTypeOf(job.headers.currency).toEqualTypeOf<string>();
-      expectTypeOf(ctx).toEqualTypeOf<WithDurableCalls<JobContext>>();
+      expectTypeOf(ctx).toEqualTypeOf<WithBranches<JobContext>>();
       return { charged: job.variables.amount };
     })
     .task('ship', async (job) => {

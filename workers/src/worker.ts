@@ -10,7 +10,7 @@ import type { AcceptedHandler, Handler } from './job/handler.ts';
 import type { Variables } from './job/job.ts';
 import { type RunningWorker, runWorker } from './lifecycle/running-worker.ts';
 import { clusterOptionNames, sourceChoices, type WorkerOptions, workerDefaults, workerOptionNames } from './options.ts';
-import type { WithDurableCalls } from './steps/steps.ts';
+import type { WithBranches } from './steps/steps.ts';
 import { createTask, type Task, type TaskDefaults, type TaskOptions, taskOptionNames } from './task.ts';
 import { adapted } from './telemetry/library-loggers.ts';
 import { consoleLogger, guarded } from './telemetry/log.ts';
@@ -25,18 +25,18 @@ export interface WorkerBuilder<C extends object = JobContext> {
   /** Returns a builder with an interceptor inside those before it, for the tasks declared after it. */
   use<Needs extends object, Adds extends object>(interceptor: C extends Needs ? Interceptor<Needs, Adds> : never): WorkerBuilder<C & Adds>;
   /** Returns a builder with the task of a definition, whose types, schemas and tenant it takes. Its other options are for `enqueue`. */
-  task<I, O>(job: JobDefinition<I, O, unknown>, handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>): WorkerBuilder<C>;
+  task<I, O>(job: JobDefinition<I, O, unknown>, handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithBranches<C>>): WorkerBuilder<C>;
   task<I, O>(
     job: JobDefinition<I, O, unknown>,
     options: TaskOptions<I, O>,
-    handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
+    handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithBranches<C>>,
   ): WorkerBuilder<C>;
   /** Returns a builder with this task, too. Throws for a blank type, or one that was added before. */
-  task<I = Variables, O extends object = object>(type: string, handler: AcceptedHandler<I, O, WithDurableCalls<C>>): WorkerBuilder<C>;
+  task<I = Variables, O extends object = object>(type: string, handler: AcceptedHandler<I, O, WithBranches<C>>): WorkerBuilder<C>;
   task<I = Variables, O extends object = object>(
     type: string,
     options: TaskOptions<I, O>,
-    handler: AcceptedHandler<I, O, WithDurableCalls<C>>,
+    handler: AcceptedHandler<I, O, WithBranches<C>>,
   ): WorkerBuilder<C>;
   /** Returns a builder with a task whose handler gets many jobs at once. */
   batch<I = Variables, O extends object = object>(type: string, handler: AcceptedBatchHandler<I, O>): WorkerBuilder<C>;
@@ -113,7 +113,7 @@ function builder<C extends object>(
     lease: options.lease ?? workerDefaults.lease,
     codec: options.codec ?? [options, ...(options.clusters ?? [])].map((one) => (one.client ?? one.connect)?.codec).find(Boolean),
     edition,
-    hasStrictSteps: options.steps === undefined ? edition !== undefined : options.steps === 'strict',
+    steps: options.steps,
     sendsLogs: options.sendLogs !== false,
     warnsOfLogFields: options.sendLogs === undefined && options.log !== undefined,
     maxLostLeases: options.maxLostLeases ?? workerDefaults.maxLostLeases,

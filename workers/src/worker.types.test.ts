@@ -11,7 +11,7 @@ import { type TraceSpan, tracing } from './interceptors/tracing.ts';
 import type { JobContext } from './job/context.ts';
 import type { Variables } from './job/job.ts';
 import { outcome } from './job/outcome.ts';
-import type { WithDurableCalls } from './steps/steps.ts';
+import type { WithBranches } from './steps/steps.ts';
 import { worker as typedWorker } from './typed-worker.ts';
 import { worker } from './worker.ts';
 
@@ -64,8 +64,8 @@ test('an interceptor with a type of its own is inferred in the list, too', () =>
     expectTypeOf(ctx.user).toEqualTypeOf<string>();
     expectTypeOf(ctx.span).toEqualTypeOf<TraceSpan>();
   });
-  typedWorker().task('plain', (_job, ctx) => void expectTypeOf(ctx).toEqualTypeOf<WithDurableCalls<JobContext>>());
-  typedWorker({ max: 2 }).task('plain', (_job, ctx) => void expectTypeOf(ctx).toEqualTypeOf<WithDurableCalls<JobContext>>());
+  typedWorker().task('plain', (_job, ctx) => void expectTypeOf(ctx).toEqualTypeOf<WithBranches<JobContext>>());
+  typedWorker({ max: 2 }).task('plain', (_job, ctx) => void expectTypeOf(ctx).toEqualTypeOf<WithBranches<JobContext>>());
   expect(declared).toBeDefined();
 });
 

@@ -115,6 +115,7 @@ const requestOf = ({ type, worker, leaseMs, fetch, tenantIds, lostLeasesMax }: S
   lease: leaseMs,
   fetchVariables: fetch,
   maxLostLeases: lostLeasesMax,
+  journalEdition: 2027 as const,
   ...(tenantIds.length > 0 ? { tenantIds } : {}),
 });
 

@@ -34,6 +34,8 @@ export interface AttemptScope {
   /** Undefined for a gateway without a client. */
   readonly enqueue: Enqueue | undefined;
   readonly stepRules: StepRules;
+  /** The waits between the attempts of the job, if the broker has stored any. In milliseconds. */
+  readonly backoff?: { readonly from: number; readonly to: number } | undefined;
   /** An earlier call of the handler has used steps. */
   readonly isReplay: boolean;
   /** The only call of the handler that may use steps. */

@@ -5,7 +5,7 @@ import type { RawJob } from '../connection/gateway.ts';
 import type { Slot, Slots } from '../flow-control/slots.ts';
 import type { ProgressReport } from '../job/context.ts';
 import { type LeaseLost, messageOf } from '../job/errors.ts';
-import { hasStoredBackoff, type Job, readJob } from '../job/job.ts';
+import { hasStoredBackoff, type Job, readJob, storedBackoffOf } from '../job/job.ts';
 import { clients } from '../job/job-codec.ts';
 import { copyOfJob } from '../job/job-copy.ts';
 import { type Outcome, outcome } from '../job/outcome.ts';
@@ -56,6 +56,7 @@ export class JobRun implements AttemptScope {
   #writer: ProgressWriter | undefined;
   #reporter: JobReporter | undefined;
   #checkpoints: object | undefined;
+  #backoff: AttemptScope['backoff'];
   #hasEnded = false;
   readonly beganAtMs: number;
   /** Ends the wait for a handler that was told to stop. */
@@ -114,6 +115,10 @@ export class JobRun implements AttemptScope {
     return this.#held.task.stepRules;
   }
 
+  get backoff(): AttemptScope['backoff'] {
+    return (this.#backoff ??= storedBackoffOf(this.#raw));
+  }
+
   get isReplay(): boolean {
     return this.journal !== undefined || hasJournal(this.#held.headersJson);
   }
@@ -125,7 +130,19 @@ export class JobRun implements AttemptScope {
     const stay = { begin: () => this.#beginStay(), end: () => this.#worker.slots.endStay(slot, task.stayAgeMsMax) };
     const { gateway, channel } = cluster;
     this.journal ??= new Journal(
-      { job: this.#raw, gateway, channel, lease, timing, log, stop, flush, stay, codec: this.codec },
+      {
+        job: this.#raw,
+        gateway,
+        channel,
+        lease,
+        timing,
+        log,
+        stop,
+        flush,
+        stay,
+        codec: this.codec,
+        edition: task.stepRules.journalEdition,
+      },
       headersJson,
     );
     if (this.#hasEnded) this.journal.close();
@@ -135,7 +152,7 @@ export class JobRun implements AttemptScope {
   /** The handler of a task in a process may rely on fresh variables in each replay. */
   #beginStay(): number {
     const { task, slot } = this.#held;
-    if (!(task.stepRules.isStrict || hasStoredBackoff(this.#raw))) return 0;
+    if (!(task.stepRules.isStrict || this.journal?.edition || hasStoredBackoff(this.#raw))) return 0;
     const stayMs = Math.min(STAY_MS_MAX, Math.floor(this.beganAtMs + task.stayAgeMsMax - this.timing.now()));
     return stayMs > 0 && this.#worker.slots.beginStay(slot, task.canLendSlot) ? stayMs : 0;
   }

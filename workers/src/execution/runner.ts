@@ -12,6 +12,7 @@ import { messageOf } from '../job/errors.ts';
 import { isProblem, type Job, readJob } from '../job/job.ts';
 import { isOutcome, type Outcome, outcome } from '../job/outcome.ts';
 import { closeOn } from '../sources/source.ts';
+import { guardingUndo } from '../steps/refusal.ts';
 import type { Task } from '../task.ts';
 import type { FailureLog } from '../telemetry/failure-log.ts';
 import type { Logger } from '../telemetry/log.ts';
@@ -266,7 +267,7 @@ export class Runner {
     const { run } = held;
     if (!run) return this.#reportLate(held, own);
     held.run = undefined;
-    const end = own.kind === 'later' || own.kind === 'giveBack' ? own : (run.refusal ?? own);
+    const end = own.kind === 'later' || own.kind === 'giveBack' ? own : guardingUndo(run.refusal ?? own, run.journal);
     const nowMs = timing.now();
     metricsOf(held.task.type).handlerMs += nowMs - run.beganAtMs;
     const written = run.end();

@@ -6,8 +6,9 @@ import { isThenable } from '../job/handler.ts';
 import { isUnread, type Job } from '../job/job.ts';
 import { codecs } from '../job/job-codec.ts';
 import { copyOfJob } from '../job/job-copy.ts';
-import { isOutcome, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { asDeparture, isOutcome, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { HandlerRun } from '../steps/handler-run.ts';
+import { handBack } from '../steps/refusal.ts';
 import { type AnyInterceptor, type BuiltIn, builtInOf, type Conversion, inLayerOrder } from './interceptor.ts';
 
 /** The work on a job, ending in an outcome; it never throws or rejects. A bare handler that does not wait costs no promise. */
@@ -43,6 +44,7 @@ function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[]
   // The list was checked where it was typed; here every context is just a context.
   const wrap = interceptor as unknown as BuiltIn;
   const isBuiltIn = builtInOf(interceptor) !== undefined;
+  const converts = builtInOf(interceptor)?.convert !== undefined;
   const conversions = outside.flatMap((other) => builtInOf(other)?.convert ?? []);
   // What an interceptor of the user has done to the job cannot be done again, so a layer that may repeat keeps a copy.
   const keepsCopy = (!isBuiltIn || interceptor.layer === 'retry') && outside.some((other) => builtInOf(other) === undefined);
@@ -62,12 +64,17 @@ function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[]
     try {
       const result: unknown = await (isBuiltIn ? wrap(job, ctx, callNext, scope) : wrap(job, ctx, callNext));
       if (!isOutcome(result)) throw new TypeError('An interceptor must return an outcome: that of next, or its own');
+      // A schema or a codec has kept the handler from a run that another version of the worker has begun.
+      if (converts && calls === 0 && result.kind === 'fail' && scope.isReplay)
+        return unlessStopped(result.retries === 0 ? await handBack(scope, scope.openJournal(), result) : asDeparture(result), scope);
       // The attempt had ended by itself when the worker lost the job or began to close.
       const stands = result.kind === 'fail' ? isBuiltIn && scope.lost?.why === 'closing' : last !== undefined && isResult(last);
       if (stands) return result;
       return scope.lost && last?.kind === 'giveBack' ? outcome.giveBack() : unlessStopped(result, scope);
     } catch (error) {
-      return unlessStopped(outcomeOfError(error), scope);
+      const end = outcomeOfError(error);
+      const isBeforeReplay = calls === 0 && end.kind === 'fail' && end.retries === undefined && scope.isReplay;
+      return unlessStopped(isBeforeReplay ? asDeparture(end) : end, scope);
     }
   };
 }

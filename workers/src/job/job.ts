@@ -80,6 +80,12 @@ export function hasStoredBackoff({ headersJson }: RawJob): boolean {
   return headersJson.includes('"millrace:backoff":');
 }
 
+/** The first and the longest of those waits, in milliseconds. */
+export function storedBackoffOf({ headersJson }: RawJob): { readonly from: number; readonly to: number } | undefined {
+  const [, from, to] = /"millrace:backoff":"(\d+)-(\d+)"/.exec(headersJson) ?? [];
+  return from === undefined ? undefined : { from: Number(from), to: Math.max(Number(from), Number(to)) };
+}
+
 /** Longer variables are parsed when they are first read. For shorter ones, an accessor saves next to nothing. UTF-16 units. */
 const EAGER_LENGTH_MAX = 1_024;
 

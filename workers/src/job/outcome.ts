@@ -4,6 +4,7 @@ import type { Duration } from '../time/duration.ts';
 import { BpmnError, failureOf, NonRetryable, Retryable } from './errors.ts';
 import type { Job } from './job.ts';
 import { codecs, isReference } from './job-codec.ts';
+import { isUnopened } from './unopened.ts';
 
 /** Marks outcomes, so that a process variable named `kind` is never taken for one. */
 const outcomeMark: unique symbol = Symbol.for('millrace.outcome');
@@ -135,7 +136,7 @@ export function parkedOutcome(): GiveBackOutcome {
 const departureMark: unique symbol = Symbol.for('millrace.departure');
 
 /** Marks the failure of a handler that does not fit its journal. Its run waits for other code, whatever its `onExhausted` says. */
-export function asDeparture(failure: Outcome): Outcome {
+export function asDeparture<O extends Outcome>(failure: O): O {
   return Object.assign(failure, { [departureMark]: true });
 }
 
@@ -182,7 +183,8 @@ export function outcomeOfError(error: unknown): Outcome {
     });
   }
   if (NonRetryable.is(error)) {
-    return outcome.fail(failureOf(error), { retries: 0, cause: error, ...(error.variables ? { variables: error.variables } : {}) });
+    const end = outcome.fail(failureOf(error), { retries: 0, cause: error, ...(error.variables ? { variables: error.variables } : {}) });
+    return isUnopened(error) ? asDeparture(end) : end;
   }
   return outcome.fail(failureOf(error), { cause: error });
 }

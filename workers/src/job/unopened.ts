@@ -7,6 +7,12 @@ import { copyOf, UNOPENED } from './job-copy.ts';
 
 const MEMBER = 'millrace:codec';
 let hasHidden = false;
+const refusals = new WeakSet<object>();
+
+/** Whether an error only says that this worker lacks a codec. Another worker may have it, so the run must not end. */
+export function isUnopened(error: unknown): boolean {
+  return refusals.has(error as object);
+}
 
 /**
  * Hides the envelopes of a value that was parsed from `text`, in place. Throws `NonRetryable` if the value itself is one.
@@ -16,7 +22,9 @@ export function withoutEnvelopes<T>(value: T, text: string, name = '', needsCode
   if (!text.includes(`"${MEMBER}"`)) return value;
   const refuse = (path: string): never => {
     const cure = `Give ${needsCodec} the option 'codec'`;
-    throw new NonRetryable(`The value of '${path}' is sealed, stored or binary, and only a codec can read it. ${cure}`);
+    const error = new NonRetryable(`The value of '${path}' is sealed, stored or binary, and only a codec can read it. ${cure}`);
+    refusals.add(error);
+    throw error;
   };
   const visit = (holder: object, around: string): void => {
     for (const [key, part] of Object.entries(holder) as [string, unknown][]) {

@@ -12,7 +12,7 @@ import { type AcceptedHandler, type Handler, isThenable, settle } from '../job/h
 import type { Job, Variables } from '../job/job.ts';
 import { isOutcome, type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
 import { pipelineRunOf } from '../steps/handler-run.ts';
-import type { WithDurableCalls } from '../steps/steps.ts';
+import type { WithBranches } from '../steps/steps.ts';
 import { type Duration, durationMs } from '../time/duration.ts';
 import { type Cancel, realTiming, type Timing } from '../time/timing.ts';
 import { KeyTurns, type Turn } from './key-turns.ts';
@@ -31,14 +31,14 @@ const KEY_MISSING =
 /** `onReturn` is called when the handler has ended, before the broker has confirmed its outcome. */
 async function work<V, C extends object, O>(
   leased: LeasedJob<V, C, O>,
-  handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
+  handler: AcceptedJobHandler<V, WithBranches<C>, O>,
   onReturn?: () => void,
 ): Promise<SettledJob> {
   const { job, ctx, settle: end } = leased;
   watchOf(leased)?.begin();
   let ending: Outcome = outcome.giveBack();
   const run = pipelineRunOf(ctx);
-  const call = async (): Promise<unknown> => settle(handler(job, ctx as WithDurableCalls<C> & JobContext), ctx);
+  const call = async (): Promise<unknown> => settle(handler(job, ctx as WithBranches<C> & JobContext), ctx);
   try {
     // A job that was lost while it waited for its turn may be with another worker.
     if (!peekSignal(ctx).aborted) ending = outcomeOfValue(await (run ? run.withSteps(call) : call()), job);
@@ -97,14 +97,14 @@ function lifted<V, C extends object, O>(
  * handler's error ends its job, never the stream.
  */
 export function mergeJobs<V = Variables, C extends object = JobContext, O = unknown>(
-  handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
+  handler: AcceptedJobHandler<V, WithBranches<C>, O>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob>;
 /** The same for a {@link JobHandler}. */
 export function mergeJobs<V = Variables, C extends object = JobContext, O = unknown>(
-  handler: JobHandler<V, WithDurableCalls<C>, O>,
+  handler: JobHandler<V, WithBranches<C>, O>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob>;
 export function mergeJobs<V = Variables, C extends object = JobContext, O = unknown>(
-  handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
+  handler: AcceptedJobHandler<V, WithBranches<C>, O>,
   ...ignored: readonly unknown[]
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
   // Plain JavaScript may pass a limit, as to `mergeMap`. `handlers.map(mergeJobs)` passes two more arguments.
@@ -178,16 +178,16 @@ export function filterJobs<V = Variables, C extends object = JobContext, O = unk
  */
 export function groupByKey<V = Variables, C extends object = JobContext, O = unknown>(
   keyOf: (job: Job<V>) => string,
-  handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
+  handler: AcceptedJobHandler<V, WithBranches<C>, O>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob>;
 /** The same for a {@link JobHandler}. */
 export function groupByKey<V = Variables, C extends object = JobContext, O = unknown>(
   keyOf: (job: Job<V>) => string,
-  handler: JobHandler<V, WithDurableCalls<C>, O>,
+  handler: JobHandler<V, WithBranches<C>, O>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob>;
 export function groupByKey<V = Variables, C extends object = JobContext, O = unknown>(
   keyOf: (job: Job<V>) => string,
-  handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
+  handler: AcceptedJobHandler<V, WithBranches<C>, O>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
   let hasWarned = false;
   return (source) => {

@@ -4,7 +4,7 @@ import { type EnqueueOptions, type JobDefinition, MillraceError } from '@millrac
 import type { AttemptScope } from '../execution/attempt.ts';
 import { NonRetryable } from '../job/errors.ts';
 import { passedOn } from '../job/unopened.ts';
-import type { StepCode } from './step-timeout.ts';
+import type { StepCode } from './step-code.ts';
 import type { KeyOption } from './steps.ts';
 
 type Target = string | JobDefinition<unknown, unknown, unknown>;

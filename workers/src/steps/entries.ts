@@ -11,8 +11,8 @@ import {
 import { checkNumber } from '../check-number.ts';
 import { Retryable } from '../job/errors.ts';
 import { type Duration, durationMs } from '../time/duration.ts';
-import { byCodePoint, shown } from './names.ts';
-import type { KeyOption, ReceiveOptions, StepOptions, UndoOption, WaitOptions } from './steps.ts';
+import { byCodePoint, entryName, PATCH_PREFIX, receiveName, shown } from './names.ts';
+import type { KeyOption, PatchOptions, ReceiveOptions, StepOptions, UndoOption, WaitOptions } from './steps.ts';
 
 type Without<Entry, Name extends string> = Entry extends unknown ? Omit<Entry, Name> : never;
 /** A sleep, wait or call before it has its name. */
@@ -24,18 +24,26 @@ const waitOptionNames: NamesOf<WaitOptions> = { correlationKey: true, timeout: t
 /** How a step is repeated and undone. */
 export interface Tries {
   readonly attempts: number;
+  /** The step names its `attempts` itself. */
+  readonly hasOwnAttempts?: boolean;
   readonly timeoutMs?: number | undefined;
   readonly undo?: UndoOption['undo'];
   /** The sleep after so many failures, in milliseconds. */
   pauseMs(failures: number): number;
 }
 
+/** A label is part of the name of an entry. */
+const LABEL_LENGTH_MAX = 200;
+
 const once: Tries = { attempts: 1, pauseMs: () => 0 };
 
-export function triesOf(code: unknown, options: (StepOptions & UndoOption) | undefined): Tries {
+/** `ofJob` applies to a step without `attempts`. Default: one try. */
+export function triesOf(code: unknown, given: (StepOptions & UndoOption) | undefined, ofJob?: StepOptions): Tries {
   if (typeof code !== 'function') throw new TypeError(`Expected a function, such as () => send(mail), but got ${shown(code)}`);
-  if (options === undefined) return once;
-  const { attempts = 1, backoff = {} } = options;
+  if (given === undefined && ofJob === undefined) return once;
+  const options = given === undefined ? {} : given;
+  const hasOwnAttempts = options.attempts !== undefined;
+  const { attempts = ofJob?.attempts ?? 1, backoff = hasOwnAttempts ? {} : (ofJob?.backoff ?? {}) } = options;
   checkNames('options of a step', options, stepOptionNames);
   checkNumber('attempts', attempts, 1);
   if (options.undo !== undefined && typeof options.undo !== 'function')
@@ -50,6 +58,7 @@ export function triesOf(code: unknown, options: (StepOptions & UndoOption) | und
   checkNumber('timeout of a step in ms', timeoutMs, 1);
   return {
     attempts: Math.floor(attempts),
+    hasOwnAttempts,
     timeoutMs,
     undo: options.undo,
     pauseMs: (failures) => exponentialBackoffMs({ firstMs: fromMs, maxMs: toMs }, failures - 1),
@@ -95,7 +104,24 @@ export function receiveOf(given: string | readonly string[], options: ReceiveOpt
     throw new TypeError("Expected the name of a message or a list of names, such as ['cancel', 'upgrade']");
   names.sort(byCodePoint);
   const timeoutMs = options.timeout === undefined ? undefined : remainingMs(options.timeout);
-  return [`receive:${names.join(',')}`, { kind: 'wait', messageName: '', correlationKey: '', names, timeoutMs }];
+  return [entryName('receive', receiveName(names)), { kind: 'wait', messageName: '', correlationKey: '', names, timeoutMs }];
+}
+
+/** The name of the marker of a patch. */
+export function patchOf(name: string, options: PatchOptions = {}): string {
+  checkNames('options of patched', options, { key: true, deprecated: true });
+  return entryName('patch', PATCH_PREFIX + entryName('patch', name, options.key));
+}
+
+/** The operands of `ctx.all` or `ctx.race`, with their indexes or labels. */
+export function operandsOf(call: 'all' | 'race', given: object): readonly (readonly [string, unknown])[] {
+  const operands = Object.entries(Object(given) as object);
+  if (call === 'all' && !Array.isArray(given)) throw new TypeError(`Expected an array of branches, but got ${shown(given)}`);
+  if (call === 'race' && (Array.isArray(given) || operands.length === 0 || operands.some(([label]) => label.length > LABEL_LENGTH_MAX)))
+    throw new TypeError(
+      `Expected branches with labels of up to ${LABEL_LENGTH_MAX} characters, such as { stop: ctx.receive('stop'), work }`,
+    );
+  return operands;
 }
 
 /** `dueAt - Date.now()` is negative in the replay that follows its sleep or wait. */

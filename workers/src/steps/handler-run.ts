@@ -6,19 +6,35 @@ import type { Job } from '../job/job.ts';
 import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
 import { passedOn } from '../job/unopened.ts';
 import { callAllOf, callOf, restartOf } from './call-entries.ts';
-import { CheckpointWatch } from './checkpoint-watch.ts';
-import { DurableSteps } from './durable-steps.ts';
 import { enqueueStep } from './enqueue-step.ts';
 import { sleepOf, waitOf } from './entries.ts';
+import { LegacyRules } from './legacy/legacy-rules.ts';
+import type { StepMachine } from './machine.ts';
 import { RESTART_NAME } from './names.ts';
-import { Replay } from './replay.ts';
-import type { DurableCalls } from './steps.ts';
+import { Operations } from './operations.ts';
+import type { Branches, DurableCalls } from './steps.ts';
+import { never } from './use.ts';
 
+type Calls = Omit<DurableCalls, 'checkpoint'> & Branches;
 type StepMembers = {
-  readonly [Name in Exclude<keyof DurableCalls, 'checkpoint'>]: (...given: Parameters<DurableCalls[Name]>) => Promise<unknown>;
+  readonly [Name in keyof Calls]: (...given: Parameters<Calls[Name]>) => Promise<unknown>;
 };
 
-const NAMES = ['step', 'sleep', 'waitFor', 'call', 'patched', 'enqueue', 'receive', 'restart', 'callAll', 'report', 'checkpoint'] as const;
+const NAMES = [
+  'step',
+  'sleep',
+  'waitFor',
+  'call',
+  'patched',
+  'enqueue',
+  'receive',
+  'restart',
+  'callAll',
+  'all',
+  'race',
+  'report',
+  'checkpoint',
+] as const;
 
 function refuse(): never {
   throw new NonRetryable('Durable steps do not work in a batch handler. Use worker().task(type, handler) for this job type');
@@ -35,6 +51,8 @@ export const noSteps: StepMembers = {
   receive: refuse,
   restart: refuse,
   callAll: refuse,
+  all: refuse,
+  race: refuse,
 };
 
 /** Marks the handler that emits the jobs of an RxJS pipeline. */
@@ -53,17 +71,15 @@ export function pipelineRunOf(ctx: object): HandlerRun | undefined {
 /** 31 years. Each timestamp since 2001 is larger. */
 const PLAUSIBLE_SLEEP_MS_MAX = 1e12;
 
-const never = (): Promise<never> => new Promise(() => {});
-
 export class HandlerRun {
   readonly #job: Job;
   readonly #ctx: JobContext;
   readonly #scope: AttemptScope;
   readonly #earlier: HandlerRun | undefined;
   readonly #members: StepMembers & Reports & Pick<DurableCalls, 'checkpoint'>;
-  readonly #watch: CheckpointWatch | undefined;
-  #replay: Replay | undefined;
-  #steps: DurableSteps | undefined;
+  /** Set from the start for a replay of a journal without an edition. */
+  readonly #legacy: LegacyRules | undefined;
+  #steps: StepMachine | undefined;
   #handlerEnd: Outcome['kind'] | undefined;
   /** Gets the outcome of a handler that waits or has used steps. Only the first call counts. */
   onEnd: (end: Outcome) => void = ignore;
@@ -91,14 +107,17 @@ export class HandlerRun {
       restart: (input) => this.#use()?.open('call', RESTART_NAME, undefined, () => restartOf(this.#packed(input))) ?? never(),
       enqueue: (name, target, variables, options) =>
         this.#members.step(name, enqueueStep(scope, job.tenantId, target, variables as object, options), { key: options?.key }),
-      patched: (name) => this.#use()?.patched(name) ?? never(),
+      patched: (name, options) => this.#use()?.patched(name, options) ?? never(),
+      all: (branches) => this.#use()?.all(branches) ?? never(),
+      race: (branches) => this.#use()?.race(branches) ?? never(),
     };
     if (isPipeline) pipelineRuns.set(this.#members.sleep, this);
     else this.#onStepsEnd = ignore;
-    if (scope.isReplay) this.#watch = new CheckpointWatch(job);
+    if (scope.isReplay && !scope.openJournal().edition) this.#legacy = new LegacyRules(job, scope);
     this.#earlier = scope.latestRun;
     scope.latestRun = this;
-    if (this.#earlier) this.#earlier.#replay?.supersede();
+    if (this.#earlier) this.#earlier.#steps?.supersede();
+    if (!isPipeline) this.#expectSteps();
   }
 
   /** Whether the handler has neither returned nor thrown. */
@@ -108,12 +127,12 @@ export class HandlerRun {
 
   /** Whether the handler does what no earlier run has done. Undefined before its first step. */
   get isPastJournal(): boolean | undefined {
-    return this.#replay?.isPastJournal;
+    return this.#steps?.isPastJournal;
   }
 
-  /** Undefined before its first step. */
-  get past(): Replay['past'] | undefined {
-    return this.#replay?.past;
+  /** After a dry replay of a journal without an edition: what the run needs, and the handler has not asked for. */
+  get leftOver(): string | undefined {
+    return this.#legacy?.leftOver();
   }
 
   get hasSteps(): boolean {
@@ -147,6 +166,8 @@ export class HandlerRun {
       if (!('receive' in given)) given.receive = members.receive;
       if (!('restart' in given)) given.restart = members.restart;
       if (!('callAll' in given)) given.callAll = members.callAll;
+      if (!('all' in given)) given.all = members.all;
+      if (!('race' in given)) given.race = members.race;
       if (!('report' in given)) given.report = members.report;
       if (!('checkpoint' in given)) given.checkpoint = members.checkpoint;
       return given;
@@ -184,6 +205,7 @@ export class HandlerRun {
         hasEnded = true;
         resolve(STEPS_ENDED);
       };
+      this.#expectSteps();
       handler().then(
         (value) => (hasEnded ? this.returned(value) : resolve(value)),
         (error: Error) => (hasEnded ? this.threw(error) : reject(error)),
@@ -192,7 +214,7 @@ export class HandlerRun {
   }
 
   outcomeOfThrow(error: unknown): Outcome {
-    return this.#steps?.outcomeOfThrow(error) ?? outcomeOfError(error);
+    return this.#steps?.outcomeOfThrow(error) ?? this.#legacy?.outcomeBeforeSteps(error) ?? outcomeOfError(error);
   }
 
   #packed(value: unknown): object {
@@ -214,13 +236,18 @@ export class HandlerRun {
     const variables = passedOn(given);
     const end = variables === given ? own : ({ ...own, variables } as Outcome);
     this.#handlerEnd = end.kind;
-    if (this.#replay) this.#replay.handlerEnded(end);
+    if (this.#steps) this.#steps.handlerEnded(end);
     else this.onEnd(end);
     return end;
   }
 
+  /** A handler must account for a journal of the edition, even if it has no steps any more. */
+  #expectSteps(): void {
+    if (this.#scope.isReplay && !this.#legacy) this.#use();
+  }
+
   /** Undefined: this run may begin nothing any more. */
-  #use(): DurableSteps | undefined {
+  #use(): StepMachine | undefined {
     const scope = this.#scope;
     if (!this.#onStepsEnd) throw new NonRetryable('In an RxJS pipeline, only the handlers of mergeJobs and groupByKey have durable steps');
     const end = (last: Outcome): void => {
@@ -234,8 +261,11 @@ export class HandlerRun {
       end(outcome.giveBack());
       return undefined;
     }
-    this.#replay = new Replay(scope.openJournal(), scope, this.#ctx, end);
-    return (this.#steps = new DurableSteps(this.#replay, this.#job.id ?? this.#job.key, scope, () => this.#ctx.log, this.#watch));
+    const journal = scope.openJournal();
+    this.#steps = journal.edition
+      ? new Operations(journal, this.#job, scope, this.#ctx, end)
+      : (this.#legacy ?? new LegacyRules(this.#job, scope, false)).machine(this.#ctx, end);
+    return this.#steps;
   }
 }
 

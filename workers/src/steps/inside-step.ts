@@ -1,6 +1,8 @@
 /** Tells whether the code that runs belongs to a step. A process whose handlers have no steps never turns the storage on. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 
+export const NESTED = 'It is inside a step, whose code a replay skips. Move it out, or make the outer step a plain function';
+
 const storage = new AsyncLocalStorage<{ run: object | undefined }>();
 
 /** Stack traces show the name of this method, and programs may group errors by it. A minifier leaves it alone. */

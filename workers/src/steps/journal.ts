@@ -1,5 +1,6 @@
 /** The journal of one job in hand: the entries that have settled, and the writes that add more. All attempts of a delivery share it. */
 import {
+  type Edition,
   type JobCodec,
   type JournalEntry,
   type NewJournalEntry,
@@ -13,17 +14,21 @@ import { asGatewayError, GatewayError, type JobGateway, type RawJob } from '../c
 import type { JobStreamChannel } from '../connection/job-stream-channel.ts';
 import type { Lease } from '../execution/lease.ts';
 import { codecFailure, messageOf, NonRetryable } from '../job/errors.ts';
-import { type Outcome, outcomeOfError } from '../job/outcome.ts';
+import { asDeparture, type Outcome, outcomeOfError } from '../job/outcome.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { backoffMs } from '../time/backoff.ts';
 import { pause, type Timing } from '../time/timing.ts';
-import { UNDO_WANTED } from './names.ts';
-import { encodeEntries, requestsOf } from './write-parts.ts';
+import { type Identity, UNDO_ANNOUNCED, UNDO_WANTED } from './names.ts';
+import { encodeEntries, encodeMarks, requestsOf } from './write-parts.ts';
 
 export const JOURNAL_HEADER = 'millrace:journal';
 
 /** Longest that one try of a write may take, in milliseconds. */
 const WRITE_MS_MAX = 10_000;
+/** Longest time between two writes while the handler waits for news and is not parked, in milliseconds. */
+const POLL_MS_MAX = 1_000;
+/** Shortest such time, in milliseconds. */
+const POLL_MS_MIN = 10;
 /** The replay of a shorter journal costs too little to keep its handler in the worker. */
 const STAY_ENTRIES_MIN = 16;
 /** How long the worker tries to wake a job that it has parked too early, in milliseconds. */
@@ -39,6 +44,12 @@ const NO_JOURNAL =
   'Expected a broker that keeps journals for durable steps, but this one has none. Use a Millrace broker at feature level 3 or ' +
   "higher ('millrace admin finalize' raises it), or take ctx.step, ctx.sleep, ctx.waitFor and ctx.call out of the handler";
 
+const NO_EDITION =
+  'Expected a broker at feature level 5 for durable steps under the edition. Upgrade the brokers and finalize ' +
+  "('millrace admin finalize'), or leave the edition out until then";
+
+/** The gateways that are known to keep journals of the edition. A feature level never falls. */
+const withEdition = new WeakSet<object>();
 /** When each gateway last answered UNIMPLEMENTED. */
 const unsupportedAtMs = new WeakMap<object, number>();
 
@@ -46,7 +57,12 @@ export function idOf({ kind, name, occurrence }: Pick<JournalEntry, 'kind' | 'na
   return `${kind}:${occurrence}:${name}`;
 }
 
+/** Steps that have no entry: those with an undo that are about to run, and those whose failure is not written. */
+export type Marks = { readonly [Kind in 'started' | 'failed']?: readonly Identity[] };
+
 export interface JournalParts {
+  /** That of a journal whose first entry this worker writes. */
+  readonly edition?: Edition | undefined;
   readonly job: Pick<RawJob, 'key' | 'type'>;
   readonly gateway: Pick<JobGateway, 'writeJournal' | 'readOutcomes'>;
   readonly channel?: Pick<JobStreamChannel, 'writeJournal'>;
@@ -74,9 +90,16 @@ export function hasJournal(headersJson: string): boolean {
 export class Journal {
   readonly #parts: JournalParts;
   readonly #positions = new Map<string, number>();
+  #isMade = false;
   #isClosed = false;
   #isStaying = false;
   #parkedWith: string | undefined;
+  #wroteAtMs = Number.NEGATIVE_INFINITY;
+  /** When the next open sleep or time-out is due, by the last answer. */
+  #nextDueAtMs = Number.POSITIVE_INFINITY;
+  /** The edition whose rules the journal keeps. */
+  edition: number | undefined;
+  hasEntries = false;
   /** In the order in which they have settled. */
   readonly settled: JournalEntry[] = [];
   /** The open entries that the job came with. */
@@ -89,8 +112,6 @@ export class Journal {
   readonly outcomes = new Map<JournalEntry, readonly JournalEntry[]>();
   /** How long the handler must have been idle before the job is parked, in milliseconds. */
   parkDelayMs = 0;
-  /** When the next open sleep or time-out is due, by the last answer. */
-  nextDueAtMs = Number.POSITIVE_INFINITY;
   /** The write, or the reading of outcomes, that is under way. It never rejects. */
   writing: Promise<void> | undefined;
   #reading: Promise<void> | undefined;
@@ -103,10 +124,12 @@ export class Journal {
 
   constructor(parts: JournalParts, headersJson: string) {
     this.#parts = parts;
+    this.edition = parts.edition;
     const { gateway, lease, timing } = parts;
     const isUnsupported = timing.now() - (unsupportedAtMs.get(gateway) ?? Number.NEGATIVE_INFINITY) < UNSUPPORTED_MS;
     if (lease.token === undefined || gateway.writeJournal === undefined || isUnsupported) this.refusal = new NonRetryable(NO_JOURNAL);
     else this.merge(headersJson);
+    this.#isMade = true;
   }
 
   /** The lease has ended, and the broker offers the job again when an entry settles. */
@@ -119,6 +142,27 @@ export class Journal {
     return this.#isClosed || this.#parts.stop.aborted;
   }
 
+  /** The outcome for a refusal. It undoes nothing, and a broker without journals needs no word of that. */
+  get failure(): Outcome | undefined {
+    const end = this.refusal && outcomeOfError(this.refusal);
+    return end && this.refusal?.message !== NO_JOURNAL ? asDeparture(end) : end;
+  }
+
+  /** Whether the broker is known to take the entries of the edition. Until then no step may run. */
+  get isEditionConfirmed(): boolean {
+    return this.hasEntries || withEdition.has(this.#parts.gateway);
+  }
+
+  /** Whether a cancellation would wait for this worker, which then learns of it only by a write. */
+  get mayUndo(): boolean {
+    return this.#positions.has(idOf(UNDO_ANNOUNCED));
+  }
+
+  /** When a worker that waits for news writes again. */
+  get pollAtMs(): number {
+    return Math.max(this.#wroteAtMs + POLL_MS_MIN, Math.min(this.#wroteAtMs + POLL_MS_MAX, this.#nextDueAtMs));
+  }
+
   /** Undefined for an entry that has not settled. */
   positionOf(id: string): number | undefined {
     return this.#positions.get(id);
@@ -129,7 +173,14 @@ export class Journal {
     if (!hasJournal(headersJson)) return;
     try {
       const header = (parseJson(headersJson) as Readonly<Record<string, string | undefined>>)[JOURNAL_HEADER];
-      const { settled, parkDelayMs, open = [], isUndoing = false } = readJournal(header ?? '');
+      const { settled, parkDelayMs, open = [], isUndoing = false, edition } = readJournal(header ?? '');
+      // Below feature level 5, the header itself is the only sign of an open sleep or wait.
+      if (edition !== undefined || settled.length + open.length > 0 || parkDelayMs === 0) {
+        // Another worker has written the first entry meanwhile, by other rules.
+        if (this.#isMade && (edition || undefined) !== this.edition) this.close();
+        this.edition = edition || undefined;
+        this.hasEntries = true;
+      }
       this.open = open;
       this.isUndoing ||= isUndoing;
       this.isRunOver ||= isUndoing;
@@ -145,13 +196,25 @@ export class Journal {
   /** Resolves when the codec has read the entries of the last delivery; with an outcome if it could not. */
   async whenRead(): Promise<Outcome | undefined> {
     await this.#reading;
-    return this.refusal && outcomeOfError(this.refusal);
+    return this.failure;
   }
 
   /** Begins a write. The caller waits until none is under way. */
-  write(entries: readonly NewJournalEntry[], park: boolean): void {
-    const written = this.#write(entries, park);
+  write(entries: readonly NewJournalEntry[], park: boolean, marks: Marks = {}): void {
+    const { edition } = this;
+    this.#wroteAtMs = this.#parts.timing.now();
+    const written = this.#write(edition ? entries.map((entry) => ({ ...entry, edition })) : entries, park, marks);
     this.#occupy(park ? written.then(() => this.#endStay()) : written);
+  }
+
+  /** Parks the job until the broker offers it to a worker again. Never rejects. */
+  async handBack(problem: string): Promise<void> {
+    const { job, log } = this.#parts;
+    await this.#persist(async (leaseToken, limitMs) => {
+      const request = { jobKey: job.key, leaseToken, known: this.settled.length, handBack: problem };
+      this.#accept({ ...(await this.#call(request, limitMs)), settled: [] }, leaseToken);
+    });
+    if (this.isParked) log.warn('run handed back', { code: 'worker-run-handed-back', type: job.type, jobKey: job.key, problem });
   }
 
   /** The handler sees nothing before it has a slot. Without one, its job is given back. */
@@ -230,12 +293,15 @@ export class Journal {
     }
   }
 
-  async #write(plain: readonly NewJournalEntry[], parks: boolean): Promise<void> {
+  async #write(plain: readonly NewJournalEntry[], parks: boolean, plainMarks: Marks): Promise<void> {
     const { job, codec, channel } = this.#parts;
     // Entries that a duplicate brings meanwhile were not known when the handler decided to park.
     const known = this.settled.length;
     const encoded = codec ? await this.#withCodec(codec, encodeEntries(plain, codec)) : plain;
-    if (encoded === undefined) return;
+    const hasMarks = Boolean(plainMarks.started?.length || plainMarks.failed?.length);
+    const marks =
+      hasMarks && (codec ? await this.#withCodec(codec, encodeMarks(plainMarks, codec)) : { started: [], failed: [], ...plainMarks });
+    if (encoded === undefined || marks === undefined) return;
     // A parked job takes no checkpoints.
     if (parks) await this.#parts.flush();
     const requests = requestsOf(encoded);
@@ -245,7 +311,7 @@ export class Journal {
       let leaseToken = '';
       const written = await this.#persist(async (token, limitMs, isRepeat) => {
         leaseToken = token;
-        const request = { jobKey: job.key, leaseToken, known, entries, park };
+        const request = { jobKey: job.key, leaseToken, known, entries, park, ...(isLast && marks && { marks }) };
         const stayMs = park && !isRepeat && known >= STAY_ENTRIES_MIN ? (this.#parts.stay?.begin() ?? 0) : 0;
         this.#isStaying ||= stayMs > 0;
         if (stayMs > 0) return this.#call({ ...request, stayMs }, limitMs + stayMs);
@@ -254,12 +320,20 @@ export class Journal {
         return (streamed && (await streamed)) ?? (await this.#call(request, limitMs));
       });
       if (!written) return;
+      this.hasEntries ||= entries.length > 0;
+      if (this.edition && !this.#confirmEdition(written)) return;
       // The answer to the last part has all that has settled beyond `known`.
       if (!isLast && !written.parked) continue;
       if (!codec) return this.#accept(written, leaseToken);
       if (written.settled.length > 0) await this.#decodeAndAdd(written.settled, codec);
       return this.#accept({ ...written, settled: [] }, leaseToken);
     }
+  }
+
+  #confirmEdition({ edition, parked }: WrittenJournal): boolean {
+    if (edition !== undefined) withEdition.add(this.#parts.gateway);
+    else if (!parked) this.refusal ??= new NonRetryable(NO_EDITION);
+    return this.refusal === undefined;
   }
 
   async #readOutcomes(entry: JournalEntry): Promise<void> {
@@ -320,7 +394,7 @@ export class Journal {
   #accept({ settled, parked, nextDueInMs }: WrittenJournal, leaseToken: string): void {
     const { lease, timing } = this.#parts;
     for (const entry of settled) this.#add(entry);
-    this.nextDueAtMs = nextDueInMs === undefined ? Number.POSITIVE_INFINITY : timing.now() + nextDueInMs;
+    this.#nextDueAtMs = nextDueInMs === undefined ? Number.POSITIVE_INFINITY : timing.now() + nextDueInMs;
     // The job may have woken and come again before this answer.
     if (!parked || lease.token !== leaseToken) return;
     this.#parkedWith = leaseToken;

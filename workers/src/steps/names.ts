@@ -1,4 +1,5 @@
 /** The names of entries. A key is part of the name, so brokers, codecs and other workers need not know about keys. */
+import { createHash } from 'node:crypto';
 import type { JournalEntry } from '@millrace/client';
 
 export type Identity = Pick<JournalEntry, 'kind' | 'name' | 'occurrence'>;
@@ -7,6 +8,8 @@ export type Identity = Pick<JournalEntry, 'kind' | 'name' | 'occurrence'>;
 const NAME_LENGTH_MAX = 256;
 /** Begins the name of the step that records a true answer of `patched`. */
 export const PATCH_PREFIX = 'millrace:patch:';
+/** The value of such a step that a worker need not know. */
+export const DEPRECATED_PATCH = '"deprecated"';
 /** Tells the broker that steps with an undo follow. */
 export const UNDO_ANNOUNCED = { kind: 'step', name: 'millrace:undo', occurrence: 1 } as const;
 /** The broker adds it when it ends a run whose job a worker has. */
@@ -35,30 +38,17 @@ export function entryName(kind: string, name: unknown, key?: unknown): string {
   throw new RangeError(`Expected name and key to have at most ${NAME_LENGTH_MAX - 2} whole characters together. Use a hash as key`);
 }
 
-/** The opposite of {@link entryName}. */
-export function splitName(name: string): { readonly base: string; readonly key?: string } {
-  const at = name.endsWith(']') ? name.indexOf('[') : -1;
-  return at < 0 ? { base: name } : { base: name.slice(0, at), key: name.slice(at + 1, -1) };
-}
-
-/** Says that the failure at this position of the journal has ended an attempt. As a step, it would renew the job's attempts. */
-export function rerunMarkOf(position: number): Identity & { readonly kind: 'sleep' } {
-  return { kind: 'sleep', name: 'millrace:rerun', occurrence: position + 1 };
-}
-
-/** The entry that takes the place of such a failure. The next occurrence of its own name may belong to the next round. */
-export function rerunOf(name: string, position: number): Identity {
-  return sequelOf(name, ' (rerun)', position);
-}
-
-/** The entry that says that the step at this position is undone. */
-export function undoOf(name: string, position: number): Identity {
-  return sequelOf(name, ' (undo)', position);
-}
-
-function sequelOf(name: string, suffix: string, position: number): Identity {
+/** A step that stands for something that has become of the entry at this position, such as its undo. */
+export function sequelOf(name: string, what: string, position: number): Identity {
+  const suffix = ` (${what})`;
   const start = name.slice(0, NAME_LENGTH_MAX - suffix.length).replace(/\p{Surrogate}/u, '');
   return { kind: 'step', name: start + suffix, occurrence: position + 1 };
+}
+
+/** The name of a receive. A hash stands for a list that is too long. */
+export function receiveName(names: readonly string[]): string {
+  const whole = `receive:${names.join(',')}`;
+  return whole.length <= NAME_LENGTH_MAX ? whole : `receive:#${createHash('sha256').update(whole).digest('hex')}`;
 }
 
 /** The order of texts in every language: JavaScript's own compares UTF-16 units. */

@@ -1,12 +1,25 @@
-/** Ends a run whose handler must not go on. The handler does not get the error: it would take it for a failure of its step. */
+/** Ends an execution whose handler must not go on. The handler does not get the error: it would take it for a failure of its step. */
+import type { AttemptScope } from '../execution/attempt.ts';
 import { messageOf, NonRetryable } from '../job/errors.ts';
-import { asDeparture, type Outcome, outcome } from '../job/outcome.ts';
+import { concealed } from '../job/job-codec.ts';
+import { asDeparture, type FailOutcome, type Outcome, outcome, parkedOutcome } from '../job/outcome.ts';
+import type { Journal } from './journal.ts';
+import { StepFailed } from './step-failed.ts';
 
-/** The handler does not fit the journal of its run. */
-export class Departure extends Error {}
-
-export function refusalOf(label: string, error: unknown): Outcome {
+/** An incident, which undoes nothing. */
+export function refusalOf(label: string, error: unknown): FailOutcome {
   const message = `The worker refused ${label}. ${messageOf(error)}`;
-  const failure = outcome.fail(message, { retries: 0, cause: new NonRetryable(message, { cause: error }) });
-  return error instanceof Departure ? asDeparture(failure) : failure;
+  return asDeparture(outcome.fail(message, { retries: 0, cause: new NonRetryable(message, { cause: error }) }));
+}
+
+/** Leaves a run to a worker that fits its journal. Only the edition can; otherwise the failure becomes an incident. */
+export async function handBack({ codec }: AttemptScope, journal: Journal, failure: FailOutcome): Promise<Outcome> {
+  if (journal.edition && journal.hasEntries) await journal.handBack(codec ? concealed(failure.message, codec) : failure.message);
+  return journal.isParked ? parkedOutcome() : asDeparture(failure);
+}
+
+/** Under the edition, only a step's or call's final failure and `NonRetryable` may start an undo. */
+export function guardingUndo(end: Outcome, journal: Journal | undefined): Outcome {
+  if (end.kind !== 'fail' || !journal?.edition || StepFailed.is(end.cause) || NonRetryable.is(end.cause)) return end;
+  return journal.settled.some(({ hasUndo }) => hasUndo) ? asDeparture({ ...end }) : end;
 }

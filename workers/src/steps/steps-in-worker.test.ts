@@ -272,3 +272,15 @@ test.each([
   await timing.advance(5_000);
   expect([gateway.commands.length, write.mock.calls.filter(([{ stayMs }]) => stayMs === 2_000).length]).toEqual([1, offers]);
 });
+
+test('below feature level 5, a step of the edition is refused before its code runs', async () => {
+  const { timing, start, commands, wire, sound } = setUp({ edition: 2027 });
+  wire.write = async (request, limits) => ({ ...(await sound(request, limits)), edition: undefined });
+  let runs = 0;
+  start((ctx) => ctx.step('a', () => ++runs));
+  await timing.advance(100);
+  expect([runs, commands()]).toMatchObject([
+    0,
+    [{ kind: 'fail', retries: -1, message: expect.stringMatching(/feature level 5.*finalize/) }],
+  ]);
+});

@@ -37,7 +37,7 @@ export interface UndoOption<Result = unknown> {
 export interface StepOptions extends KeyOption {
   /** Limits each try. Then its `signal` aborts, and it fails with the type `TimeoutError`. Default: no limit. */
   readonly timeout?: Duration;
-  /** Tries in all. They use none of the job's attempts. `NonRetryable` and `BpmnError` end them. Default: 1. */
+  /** Tries in all. They use none of the job's attempts. `NonRetryable` and `BpmnError` end them. Default: 1; under the edition, the job's number and backoff. */
   readonly attempts?: number;
   /** The durable sleep between two tries doubles from `from` (default '1s') to `to` (default '1m'). `Retryable` can ask for more. */
   readonly backoff?: { readonly from?: Duration; readonly to?: Duration };
@@ -58,6 +58,14 @@ export interface ReceiveOptions {
   readonly key?: KeyOption['key'];
   /** Longest wait; 0 only takes a message that is there. Default: no limit. */
   readonly timeout?: Duration;
+}
+
+/** Which answer `ctx.patched` gives. */
+export interface PatchOptions {
+  /** Names the round of a loop, so that a run in the middle of it takes the new way from its next round on. Default: one answer per run. */
+  readonly key?: KeyOption['key'];
+  /** The old way is gone from the code, so the answer is always true. Workers without the call can continue new runs. Default: false. */
+  readonly deprecated?: boolean | undefined;
 }
 
 /** A message of `runs.send`. */
@@ -150,13 +158,13 @@ export interface DurableCalls extends Steps {
    */
   readonly checkpoint: (variables: object) => void;
   /**
-   * Guards a change of the code: resolves with false where the run had passed this place before, and otherwise with true. Each
-   * call gets the same answer in every replay. In a loop it is asked for each round, so the loop needs a fixed order.
+   * Guards a change of the code: resolves with false where the run had passed this place before, and otherwise with true. Under
+   * the edition, a run has one answer for each name and `key`. Otherwise each call has its own, which is the same in every replay.
    *
    * @example
    * if (await ctx.patched('fee')) await ctx.step('fee', () => bank.fee(account));
    */
-  readonly patched: (name: string) => Promise<boolean>;
+  readonly patched: (name: string, options?: PatchOptions) => Promise<boolean>;
   /**
    * A step that enqueues a job in the caller's cluster and tenant, with the options of `client.enqueue`. The job outlives its caller.
    * Without an `id` or a `sequence`, it gets an id made of the step's, so a repeat within 24 hours starts no second run.
@@ -170,7 +178,7 @@ export interface DurableCalls extends Steps {
   ) => Promise<{ readonly key: RunKey<O> }>;
   /**
    * Takes the oldest message with one of these names out of the mailbox of the run; resolves with undefined after the `timeout`.
-   * One that loses a race takes nothing, and rejects with `StepFailed` of the type `Lost`: make a new one for each round.
+   * Without the edition, one that another branch overtakes takes nothing, and rejects with `StepFailed` of the type `Lost`.
    *
    * @example
    * const mail = await ctx.receive(['cancel', 'upgrade'], { timeout: '30d' });
@@ -205,5 +213,34 @@ export interface DurableCalls extends Steps {
 /** Like {@link WithSteps}, with all of {@link DurableCalls}. */
 export type WithDurableCalls<C extends object> = WithSteps<C> & Omit<DurableCalls, keyof C | keyof Steps>;
 
-/** What the handler of a task gets beside its job. */
+/** A step, sleep, wait or call that was just made, or a function that makes any number of them. */
+type Operand = Promise<unknown> | (() => unknown);
+type ResultOf<O> = O extends () => infer Result ? Awaited<Result> : Awaited<O>;
+
+/** Operations side by side. In a journal without the edition, these calls work as their namesakes of `Promise` do. */
+export interface Branches {
+  /**
+   * Resolves with the results of all operands in their order, or rejects with the first error. Unlike after `Promise.all`, the handler
+   * may then wait for the same messages again, or restart.
+   *
+   * @example
+   * const [manager, finance] = await ctx.all([ctx.receive('manager'), () => approval('finance')]);
+   */
+  readonly all: <const T extends readonly Operand[]>(branches: T) => Promise<{ -readonly [At in keyof T]: ResultOf<T[At]> }>;
+  /**
+   * Resolves with the label and the result of the operand that ends first, or rejects with its error. The others never go on: their
+   * waits take no further message, their children are canceled, and their steps are aborted unless they have an `undo`.
+   *
+   * @example
+   * const { winner } = await ctx.race({ stop: ctx.receive('stop'), work: () => work(ctx) });
+   */
+  readonly race: <T extends Readonly<Record<string, Operand>>>(
+    branches: T,
+  ) => Promise<{ [Label in keyof T]: { readonly winner: Label; readonly value: ResultOf<T[Label]> } }[keyof T]>;
+}
+
+/** Like {@link WithDurableCalls}, with {@link Branches}. */
+export type WithBranches<C extends object> = WithDurableCalls<C> & Omit<Branches, keyof C>;
+
+/** What the handler of a task gets beside its job, except for {@link Branches}. */
 export interface DurableContext extends StepContext, DurableCalls {}

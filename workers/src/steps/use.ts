@@ -1,9 +1,28 @@
 /** The promise that a handler gets from its journal. */
 
+export const FORGOTTEN = 'Await it, and each async function that makes it: use for...of or Promise.all in place of forEach';
+
+export const never = (): Promise<never> => new Promise(() => {});
+
 /** One call of `ctx.step`, `ctx.sleep`, `ctx.waitFor` or `ctx.call`. It notices whether the handler awaits it. */
 export class Use extends Promise<unknown> {
   isAwaited = false;
   label = '';
+  resolve: (value: unknown) => void = () => {};
+  reject: (error: unknown) => void = () => {};
+
+  static of(kind: string, name: unknown): Use {
+    let ends!: readonly [Use['resolve'], Use['reject']];
+    const use = new Use((...given) => (ends = given));
+    use.label = typeof name === 'string' ? `the ${kind} '${name}'` : `a ${kind}`;
+    use.resolve = ends[0];
+    use.reject = (error) => {
+      // The handler may await it later, so a failure must not end the process.
+      void Promise.prototype.then.call(use, undefined, () => {});
+      ends[1](error);
+    };
+    return use;
+  }
 
   static override get [Symbol.species](): PromiseConstructor {
     return Promise;
@@ -16,10 +35,5 @@ export class Use extends Promise<unknown> {
   ): Promise<A | B> {
     this.isAwaited = true;
     return super.then(onValue, onError);
-  }
-
-  /** The handler may await it later, so a failure must not end the process. */
-  markHandled(): void {
-    void super.then(undefined, () => {});
   }
 }

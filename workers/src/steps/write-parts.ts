@@ -1,5 +1,6 @@
 /** Prepares new entries for the wire: encodes them with the job's codec, and splits them into requests. */
-import { groupsOf, type JobCodec, type NewJournalEntry } from '@millrace/client';
+import { groupsOf, type JobCodec, type NewJournalEntry, type WriteJournalRequest } from '@millrace/client';
+import type { Identity } from './names.ts';
 
 /** Most characters of the values in one request, unless it has only one. Each has up to 3 bytes, and a gateway takes 4 MiB. */
 const PART_LENGTH_MAX = 1_000_000;
@@ -19,6 +20,16 @@ export async function encodeEntries(entries: readonly NewJournalEntry[], codec: 
     encoded[at] = { ...entry, all: { ...entry.all, inputs } };
   }
   return [...entries.filter(isUndoMark), ...encoded];
+}
+
+/** A mark has the name that the entry of its step will have. */
+export async function encodeMarks(
+  { started = [], failed = [] }: { readonly started?: readonly Identity[]; readonly failed?: readonly Identity[] },
+  codec: JobCodec,
+): Promise<NonNullable<WriteJournalRequest['marks']>> {
+  const entries = [...started, ...failed].map(({ name, occurrence }) => ({ kind: 'step', name, occurrence, value: '' }) as const);
+  const encoded = await encodeEntries(entries, codec);
+  return { started: encoded.slice(0, started.length), failed: encoded.slice(started.length) };
 }
 
 /** The entries of each request. There is at least one. */

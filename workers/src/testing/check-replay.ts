@@ -12,9 +12,8 @@ import { copyOfJob } from '../job/job-copy.ts';
 import { outcomeOfError } from '../job/outcome.ts';
 import { withoutEnvelopes } from '../job/unopened.ts';
 import type { Journal, JournalParts } from '../steps/journal.ts';
-import { ReplayedPast } from '../steps/replayed-past.ts';
 import { StepRules } from '../steps/step-rules.ts';
-import type { DurableContext } from '../steps/steps.ts';
+import type { Branches, DurableContext } from '../steps/steps.ts';
 import { type Duration, durationMs } from '../time/duration.ts';
 import { realTiming, within } from '../time/timing.ts';
 import { journalWithoutLease } from './handler-journal.ts';
@@ -31,18 +30,18 @@ export interface CheckReplayOptions extends Pick<RunHandlerOptions, 'use' | 'cod
 export interface ReplayReport {
   /** The open runs that have a journal. */
   readonly checked: number;
-  /** Those that a strict worker would stop, whose replay fails, or whose undo or open entry is gone from the code. */
+  /** Those that the handler would hand back or stop, whose replay fails, or whose undo or open entry is gone from the code. */
   readonly departures: readonly (Pick<RunSummary, 'key' | 'id'> & { readonly problem: string })[];
 }
 
 /**
- * Replays each open run of a job with this handler, as a strict worker would. No step runs and nothing is written, but code
+ * Replays each open run of a job by the rules of its journal, or else as a strict worker would. No step runs and nothing is written, but code
  * outside of steps runs as in any replay. It needs the history and the permission to read, and rejects with the client's errors.
  *
  * @example
  * const { departures } = await checkReplay(client, 'charge-card', chargeCard);
  */
-export async function checkReplay<V = Variables, C extends object = DurableContext>(
+export async function checkReplay<V = Variables, C extends object = DurableContext & Branches>(
   { runs }: { readonly runs: Omit<Runs, 'delete' | 'deleteAll'> },
   job: string | JobDefinition<V, unknown, unknown>,
   handler: AcceptedHandler<V, object, C>,
@@ -70,7 +69,7 @@ export async function checkReplay<V = Variables, C extends object = DurableConte
 }
 
 function removalIn(scope: AttemptScope): string | undefined {
-  const missing = (scope.latestRun?.past ?? new ReplayedPast(scope.openJournal(), true)).leftOver();
+  const missing = scope.latestRun?.leftOver;
   return missing && `The handler does not have ${missing} any more, which this run needs. Guard the removal with ctx.patched`;
 }
 
@@ -103,7 +102,7 @@ function deliveryOf(
     isWatched: true,
     isDraining: false,
     isReplay: true,
-    stepRules: new StepRules({ isStrict: true, trial: 'dry' }),
+    stepRules: new StepRules({ steps: 'strict', trial: 'dry' }),
     enqueue: undefined,
     latestRun: undefined,
     openJournal: () =>

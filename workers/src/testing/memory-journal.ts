@@ -25,12 +25,13 @@ const WIRE_KINDS: Readonly<Record<JournalEntry['kind'], EntryKind>> = {
 export const entryToWire = (entry: JournalEntry): WireEntry => ({ ...entry, kind: WIRE_KINDS[entry.kind] });
 
 /** The headers of a job that comes with this journal. */
-export function headersWith({ settled, parkDelayMs, open = [], isUndoing }: JobJournal, given = '{}'): string {
+export function headersWith({ settled, parkDelayMs, open = [], isUndoing, edition }: JobJournal, given = '{}'): string {
   const state = {
     settled: settled.map(entryToWire),
     parkDelayMs,
     open: open.length > 0 ? { entries: open.map(entryToWire) } : undefined,
     undoing: isUndoing || undefined,
+    edition,
   };
   return JSON.stringify({
     ...JSON.parse(given || '{}'),
@@ -75,6 +76,8 @@ const LOST = {
     'It has taken no message. Receive after the other branches, since the mailbox keeps messages, or catch Lost and receive again.',
 };
 
+const WITHDRAWN = { type: 'Lost', code: '', message: 'Another operand has won the race' };
+
 const failedBy = (error: unknown): End => ({
   value: BpmnError.is(error) ? encodeVariables(error.variables) : '',
   failure: journalFailureOf(error),
@@ -100,6 +103,9 @@ export class MemoryJournal {
     { readonly names: readonly string[]; overtaken?: { readonly position: number; readonly atMs: number } }
   >();
   readonly #outcomes: End[][] = [];
+  readonly #races = new Map<Key, NonNullable<NewJournalEntry['race']>>();
+  readonly #decided = new Set<string>();
+  #edition = 0;
   /** The JSON text of the input with which the run begins anew. */
   restartsWith: string | undefined;
   isUndoing = false;
@@ -139,12 +145,18 @@ export class MemoryJournal {
   /** The headers of a delivery. */
   headersJson(given: string): string {
     if (this.#ids.size === 0) return given;
-    const open = this.open.flatMap((key) => (key.kind === 'call' ? [{ ...key, value: '' }] : []));
-    return headersWith({ settled: this.#settled, parkDelayMs: this.#parkDelayMs, open, isUndoing: this.isUndoing }, given);
+    const open = this.open.flatMap((key) => (key.kind === 'call' || this.#edition ? [{ ...key, value: '' }] : []));
+    return headersWith(
+      { settled: this.#settled, parkDelayMs: this.#parkDelayMs, open, isUndoing: this.isUndoing, edition: this.#edition },
+      given,
+    );
   }
 
   write(request: Omit<WriteJournalRequest, 'jobKey'>): WrittenJournal {
     const { known = 0, entries = [], park = false, resumeWithParkDelayMs = 0 } = request;
+    // No other worker could take the run, so the test gets the reason as a failure.
+    if (request.handBack !== undefined) throw new GatewayError('FAILED_PRECONDITION', request.handBack);
+    if (this.#ids.size === 0) this.#edition = entries[0]?.edition ?? 0;
     const added = entries.filter((entry) => !this.#ids.has(idOf(entry)));
     const bytes = added.reduce(
       (sum, entry) => sum + Buffer.byteLength(entry.name + (entry.kind === 'step' ? entry.value : '')),
@@ -157,7 +169,10 @@ export class MemoryJournal {
       );
     this.#bytes = bytes;
     this.settleDue();
-    for (const entry of added) this.#add(entry);
+    for (const entry of added) {
+      this.#add(entry);
+      if (this.#edition) this.#deliver(true);
+    }
     for (const entry of added) this.#loseRaces(entry, known);
     this.#deliver(park && known === this.#settled.length);
     this.#parkDelayMs = Math.max(this.#parkDelayMs, resumeWithParkDelayMs);
@@ -166,7 +181,7 @@ export class MemoryJournal {
     const isOver = this.restartsWith !== undefined || entries.some((entry) => entry.kind === 'step' && entry.undo === 'finished');
     const parked = isOver || (park && settled.length === 0);
     this.isParked ||= parked;
-    return { settled, parked, nextDueInMs: this.dueInMs };
+    return { settled, parked, nextDueInMs: this.dueInMs, edition: this.#edition };
   }
 
   settleDue(): void {
@@ -178,6 +193,12 @@ export class MemoryJournal {
   #add(entry: NewJournalEntry): void {
     const { kind, name, occurrence } = entry;
     const key = { kind, name, occurrence };
+    if (entry.race) this.#races.set(key, entry.race);
+    if (kind !== 'step' && this.#hasLost(key)) {
+      this.#ids.add(idOf(key));
+      this.#open.set(key, 0);
+      return this.#settle(key, { value: '', failure: WITHDRAWN });
+    }
     if (entry.kind === 'call') return this.#addCall(key, entry);
     const { onSleep, onWait } = this.#answers;
     const nowMs = this.#now();
@@ -245,7 +266,13 @@ export class MemoryJournal {
     if (!this.#open.delete(key)) return;
     const position = this.#settled.push({ ...key, ...end }) - 1;
     this.#receives.delete(key);
+    const { names = [], decides = false } = this.#races.get(key) ?? {};
+    if (decides && !this.#hasLost(key)) {
+      this.#decided.add(names.at(-1) ?? '');
+      for (const other of this.open) if (this.#hasLost(other)) this.#settle(other, { value: '', failure: WITHDRAWN });
+    }
     if (
+      !this.#edition &&
       end.failure !== LOST &&
       !key.name.startsWith('millrace:') &&
       retryMarkOf(end) !== true &&
@@ -253,6 +280,10 @@ export class MemoryJournal {
     )
       for (const receive of this.#receives.values()) receive.overtaken ??= { position, atMs: this.#now() };
     this.#wake();
+  }
+
+  #hasLost(key: Key): boolean {
+    return this.#races.get(key)?.names.some((name) => this.#decided.has(name)) === true;
   }
 
   #wake(): void {

@@ -1,5 +1,5 @@
 /** Runs a handler on a made-up job, without worker or broker, and returns its outcome. */
-import { type EnqueueOptions, parseJson, type VariableCodec } from '@millrace/client';
+import { type Edition, type EnqueueOptions, parseJson, resolveEdition, type VariableCodec } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { codecInterceptor } from '../interceptors/codec.ts';
 import { compose } from '../interceptors/compose.ts';
@@ -12,8 +12,9 @@ import { withVariables } from '../job/job-codec.ts';
 import { copyOf, copyOfJob } from '../job/job-copy.ts';
 import { comparable, isDeparture, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import type { Journal } from '../steps/journal.ts';
+import { guardingUndo } from '../steps/refusal.ts';
 import { StepRules } from '../steps/step-rules.ts';
-import type { DurableContext } from '../steps/steps.ts';
+import type { Branches, DurableContext } from '../steps/steps.ts';
 import { silentLogger } from '../telemetry/log.ts';
 import { durationMs } from '../time/duration.ts';
 import { realTiming, type Timing } from '../time/timing.ts';
@@ -30,6 +31,8 @@ export interface RunHandlerOptions {
   readonly timing?: Timing;
   /** Answers the handler's waits and calls. Sleeps and time-outs take no time, and the handler is replayed after each. */
   readonly steps?: StepAnswers;
+  /** The edition whose rules the steps follow. Default: `MILLRACE_EDITION`, else none. */
+  readonly edition?: Edition | undefined;
   /** Checks steps as `worker({ steps: 'strict' })` does, and also replays the handler between two steps. Default: false. */
   readonly strict?: boolean;
   /** If the handler fails, or waits for something that never comes, its steps are undone as at the end of its run. Default: false. */
@@ -74,7 +77,7 @@ export function testJob<V = Variables>(job: Partial<Job<V>> = {}): Job<V> {
  * const outcome = await runHandler(chargeCard, { variables: { total: 12 } });
  * expect(outcome).toEqual({ kind: 'complete', variables: { charged: 12 } });
  */
-export async function runHandler<V = Variables, C extends object = DurableContext>(
+export async function runHandler<V = Variables, C extends object = DurableContext & Branches>(
   handler: AcceptedHandler<V, object, C>,
   job: Partial<Job<V>> = {},
   options: RunHandlerOptions = {},
@@ -118,7 +121,10 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
   let failure: Outcome | undefined;
   const delivered = copyOfJob(first);
   const handle = compose(options.use ?? [], (attempt, context) => settle(run(attempt, context), context));
-  const stepRules = new StepRules({ isStrict: options.strict === true, trial: options.strict ? 'replay each step' : undefined });
+  const stepRules = new StepRules({
+    edition: resolveEdition(options.edition),
+    ...(options.strict && { steps: 'strict', trial: 'replay each step' }),
+  });
   for (let given = first; ; given = copyOfJob(delivered, checkpoints)) {
     const ctx = testContext(first, options, timing, (saved): boolean => {
       if (scope.latestRun?.admitCheckpoint(saved) === false) return false;
@@ -147,12 +153,14 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
         return given !== first || journal !== undefined;
       },
       latestRun: undefined,
-      openJournal: () => (journal ??= journals.open(first, scope.timing, ctx.log)),
+      openJournal: () => (journal ??= journals.open(first, scope.timing, ctx.log, stepRules.journalEdition)),
       checkLease() {},
       readAgain: (from = delivered) => copyOfJob(from, checkpoints),
     };
-    const end = await handle(given, ctx, scope);
+    const end = guardingUndo(await handle(given, ctx, scope), journal);
     journal?.close();
+    // An undo with attempts of its own is tried again.
+    if (failure && end.kind === 'giveBack' && end.backoff !== undefined) continue;
     if (failure) return journal?.isParked ? failure : end;
     const input = journals.restart();
     if (input !== undefined) return input;

@@ -25,22 +25,30 @@ export interface JobRequest {
    * without an outcome. A whole number; 0: tokens, but no incident. Default: neither.
    */
   readonly maxLostLeases?: number | undefined;
+  /** With `maxLostLeases`: the latest edition whose journals the caller can serve. It gets no job with a later one. Default: none. */
+  readonly journalEdition?: number | undefined;
 }
 
 /** The largest number of lost leases that the contract can carry. */
 const LOST_LEASES_MAX = 2 ** 32 - 1;
 
 /** Reads the option `maxLostLeases`. Throws MillraceError INVALID_ARGUMENT. */
-export function attemptRulesOf({ maxLostLeases }: JobRequest): { readonly lostLeasesMax: number } | undefined {
+export function attemptRulesOf({
+  maxLostLeases,
+  journalEdition,
+}: JobRequest): { readonly lostLeasesMax: number; readonly edition?: number } | undefined {
   if (maxLostLeases === undefined) return undefined;
-  if (Number.isInteger(maxLostLeases) && maxLostLeases >= 0 && maxLostLeases <= LOST_LEASES_MAX) return { lostLeasesMax: maxLostLeases };
+  if (Number.isInteger(maxLostLeases) && maxLostLeases >= 0 && maxLostLeases <= LOST_LEASES_MAX)
+    return { lostLeasesMax: maxLostLeases, ...(journalEdition && { edition: journalEdition }) };
   throw invalidArgument(`Expected maxLostLeases to be a whole number from 0 (never) to ${LOST_LEASES_MAX}, but got ${maxLostLeases}`);
 }
 
 /** Zeebe's requests have no field for the rules, so they travel as a header. */
 function withAttemptRules(request: JobRequest, options: CallOptions | undefined): CallOptions | undefined {
   const rules = attemptRulesOf(request);
-  return rules ? { ...options, headers: { ...options?.headers, 'millrace-lost-leases-max': String(rules.lostLeasesMax) } } : options;
+  if (!rules) return options;
+  const edition = rules.edition === undefined ? {} : { 'millrace-journal-edition': String(rules.edition) };
+  return { ...options, headers: { ...options?.headers, 'millrace-lost-leases-max': String(rules.lostLeasesMax), ...edition } };
 }
 
 /** A request for jobs by long poll. */

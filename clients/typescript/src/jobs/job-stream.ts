@@ -68,6 +68,7 @@ const SUBSCRIBE_FIELDS: NamesOf<SubscribeRequest> = {
   fetchVariables: true,
   tenantIds: true,
   maxLostLeases: true,
+  journalEdition: true,
   credits: true,
   pool: true,
   onJobs: true,

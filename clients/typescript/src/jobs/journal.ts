@@ -47,15 +47,23 @@ export interface JobJournal {
   readonly settled: readonly JournalEntry[];
   /** How long its handler must be idle before the job is parked, in milliseconds. */
   readonly parkDelayMs: number;
-  /** Entries that have not settled. A job brings only its calls. */
+  /** Entries that have not settled. A job brings only its calls, unless the journal has an edition. */
   readonly open?: readonly JournalEntry[] | undefined;
   /** The run was canceled or has failed for good, so its steps are to be undone. */
   readonly isUndoing?: boolean | undefined;
+  /** The edition whose rules the journal keeps; 0 for none. Undefined if it has no entry, and below feature level 5. */
+  readonly edition?: number | undefined;
 }
 
 /** A step that has ended, or a sleep, wait or call that begins. `value` and `variables` are JSON text; times are whole milliseconds. */
-export type NewJournalEntry = Pick<JournalEntry, 'name' | 'occurrence'> &
-  (
+export type NewJournalEntry = Pick<JournalEntry, 'name' | 'occurrence'> & {
+  /** The edition whose rules the worker follows. That of the first entry stays with the journal. From feature level 5. */
+  readonly edition?: number | undefined;
+  /** The races that it is inside, the outermost first, and whether it decides the last of them when it settles. */
+  readonly race?: { readonly names: readonly string[]; readonly decides: boolean } | undefined;
+  /** How many settled entries the handler had been given when it began this. Default: `known` of the write. */
+  readonly beganAfter?: number | undefined;
+} & (
     | {
         readonly kind: 'step';
         readonly value: string;
@@ -112,6 +120,10 @@ export interface WriteJournalRequest extends HandOverJobRequest {
   readonly resumeWithParkDelayMs?: number | undefined;
   /** With `park`: the broker may first wait so long for an entry to settle, up to 5,000 ms. Default: not at all. */
   readonly stayMs?: number | undefined;
+  /** Steps without an entry: those with an undo that are about to run, and those that have failed. Ignored below feature level 5. */
+  readonly marks?: Readonly<Record<'started' | 'failed', readonly Pick<JournalEntry, 'name' | 'occurrence'>[]>> | undefined;
+  /** Why the handler cannot account for a journal of an edition. The job is parked, and offered again after a growing pause. */
+  readonly handBack?: string | undefined;
 }
 
 /** The journal after a write. */
@@ -122,6 +134,8 @@ export interface WrittenJournal {
   readonly parked: boolean;
   /** Time until the next open sleep or time-out is due; undefined if there is none. */
   readonly nextDueInMs?: number | undefined;
+  /** The edition whose rules the journal keeps; 0 for none. Undefined below feature level 5. */
+  readonly edition?: number | undefined;
 }
 
 const METHOD = {
@@ -140,17 +154,33 @@ export async function writeJournal(transport: Transport, request: WriteJournalRe
     park,
     resumeWithParkDelayMs,
     stayMs,
+    marks: marksToWire(request),
+    handBack: request.handBack,
   };
   return journalFromWire(await transport.unary(METHOD, message, { idempotent: true }, options));
 }
 
 /** Converts a write for the job stream. */
-export function journalOutcome({ jobKey, leaseToken, known = 0, entries = [], park = false }: WriteJournalRequest): Outcome {
-  return { jobKey: keyToWire(jobKey), leaseToken, writeJournal: { known, entries: entries.map(entryToWire), park } };
+export function journalOutcome(request: WriteJournalRequest): Outcome {
+  const { jobKey, leaseToken, known = 0, entries = [], park = false } = request;
+  return {
+    jobKey: keyToWire(jobKey),
+    leaseToken,
+    writeJournal: { known, entries: entries.map(entryToWire), park, marks: marksToWire(request) },
+  };
 }
 
-export function journalFromWire({ settled, parked, nextDueInMs }: WriteJournalResponse): WrittenJournal {
-  return { settled: settled.map(entryFromWire), parked, nextDueInMs: nextDueInMs === undefined ? undefined : Number(nextDueInMs) };
+function marksToWire({ marks }: WriteJournalRequest): WireRequest['marks'] {
+  return marks && { started: [...marks.started], failed: [...marks.failed] };
+}
+
+export function journalFromWire({ settled, parked, nextDueInMs, edition }: WriteJournalResponse): WrittenJournal {
+  return {
+    settled: settled.map(entryFromWire),
+    parked,
+    nextDueInMs: nextDueInMs === undefined ? undefined : Number(nextDueInMs),
+    ...(edition !== undefined && { edition }),
+  };
 }
 
 /** Reads the header `millrace:journal` of a job. Throws for other text. */
@@ -158,12 +188,13 @@ export function readJournal(header: string): JobJournal {
   return stateFromWire(decodeMessage(JournalState, Buffer.from(header, 'base64')));
 }
 
-export function stateFromWire({ settled, parkDelayMs, open, undoing }: JournalState): JobJournal {
+export function stateFromWire({ settled, parkDelayMs, open, undoing, edition }: JournalState): JobJournal {
   return {
     settled: settled.map(entryFromWire),
     parkDelayMs,
     ...(open && { open: open.entries.map(entryFromWire) }),
     ...(undoing && { isUndoing: true }),
+    ...(edition !== undefined && { edition }),
   };
 }
 
@@ -176,6 +207,12 @@ function entryFromWire({ kind, name, occurrence, value, failure, hasUndo, fanOut
 }
 
 function entryToWire(entry: NewJournalEntry): NewEntry {
+  const { edition, race, beganAfter } = entry;
+  const plain = kindToWire(entry);
+  return edition ? { ...plain, edition, beganAfter, race: race && { ...race, names: [...race.names] } } : plain;
+}
+
+function kindToWire(entry: NewJournalEntry): NewEntry {
   const { name, occurrence } = entry;
   switch (entry.kind) {
     case 'step':

@@ -213,6 +213,7 @@ function summaryOf(run: Api.Run): RunSummary {
       ...(run.startedAt && { startedAt: run.startedAt.toISOString() }),
     },
     callerKey,
+    ...(run.waitingFor && { waitingFor: run.waitingFor }),
   };
 }
 

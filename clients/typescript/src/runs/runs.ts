@@ -39,6 +39,8 @@ export interface RunSummary<Out = Variables> {
   readonly error: string | undefined;
   /** true: it has failed without ending, and waits for a person to retry or cancel it. */
   readonly hasIncident: boolean;
+  /** 'no fitting worker': the workers that have asked for it cannot continue its journal, and `error` says why. */
+  readonly waitingFor?: string | undefined;
   /** What its handler has last passed to `ctx.report`. */
   readonly progress:
     | { readonly done: number | undefined; readonly of: number | undefined; readonly message: string | undefined }

@@ -61,6 +61,7 @@ const OF_JOBS = {
   fetchVariables: OPTIONAL,
   tenantIds: OPTIONAL,
   maxLostLeases: OPTIONAL,
+  journalEdition: OPTIONAL,
 } as const;
 const OF_ACTIVATION = { jobKey: REQUIRED, leaseToken: OPTIONAL } as const;
 const OF_INSTANCE = {
@@ -150,6 +151,8 @@ const REQUEST_FIELDS: RequestFields = {
     park: OPTIONAL,
     resumeWithParkDelayMs: OPTIONAL,
     stayMs: OPTIONAL,
+    marks: OPTIONAL,
+    handBack: OPTIONAL,
   },
   activateJobs: { ...OF_JOBS, max: REQUIRED, requestTimeout: OPTIONAL },
   streamActivatedJobs: OF_JOBS,

@@ -112,7 +112,8 @@ function applyJob(jobs: Map<string, WaitingJob>, record: TestRecord): void {
   // A parked job waits for its timer, its message or its call, and not for a worker.
   if (record.intent === 'CREATED' || record.intent === 'UNPARKED') jobs.set(key, { ...describe(record), ...free });
   else if (record.intent === 'FAILED') change(jobs, key, failed(record));
-  else if (record.intent === 'DELAYED') change(jobs, key, { state: 'backoff', dueAtMs: numberOf(record, 'recurringTime') });
+  else if (/^(DELAYED|POSTPONED)$/.test(record.intent))
+    change(jobs, key, { state: 'backoff', worker: '', dueAtMs: numberOf(record, 'recurringTime') });
   else if (record.intent === 'TIMEOUT_UPDATED') change(jobs, key, { dueAtMs: numberOf(record, 'deadline') });
   else if (/^(TIMED_OUT|YIELDED|RECURRED_AFTER_BACKOFF)$/.test(record.intent)) change(jobs, key, free);
   // Nobody has caught the error: the incident can bring the job back.

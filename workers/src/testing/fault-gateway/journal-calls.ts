@@ -55,13 +55,14 @@ class JobJournal implements RecordedJournal {
 
   write(job: StoredJob, request: WriteJournalRequest): WriteJournalResponse {
     job.withJournal = (headers) => this.#memory.headersJson(headers);
-    const { settled, parked, nextDueInMs } = this.#memory.write({ ...request, entries: request.entries.map(entryFromWire) });
+    const entries = request.entries.map((entry) => ({ ...entryFromWire(entry), edition: entry.edition, race: entry.race }));
+    const { settled, parked, nextDueInMs, edition } = this.#memory.write({ ...request, entries });
     if (parked && this.#state.store.leasedJob(job.key)) {
       this.#parked = { job, leaseToken: request.leaseToken };
       this.#memory.onWake = this.#state.store.park(job);
       this.#memory.settleDue();
     }
-    return { settled: settled.map(entryToWire), parked, nextDueInMs: nextDueInMs === undefined ? undefined : BigInt(nextDueInMs) };
+    return { settled: settled.map(entryToWire), parked, edition, nextDueInMs: nextDueInMs === undefined ? undefined : BigInt(nextDueInMs) };
   }
 
   report({ lines, progress }: ReportProgressRequest): object {

@@ -3,8 +3,8 @@
  * handler reads a variable and saves it between two uses of one name, but never with the value that the job came with.
  */
 import { inspect, isDeepStrictEqual } from 'node:util';
-import type { Job } from '../job/job.ts';
-import { copyOf } from '../job/job-copy.ts';
+import type { Job } from '../../job/job.ts';
+import { copyOf } from '../../job/job-copy.ts';
 
 /** Makes `console.log` show the values, and not their accessors. */
 const inspection: PropertyDescriptor = {

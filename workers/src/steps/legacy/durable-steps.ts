@@ -1,42 +1,28 @@
 /** The steps, sleeps, waits and calls of one run of a handler: their names, their tries, and the promises that the handler gets. */
-import { encodeVariables, type JournalEntry, parseJson } from '@millrace/client';
-import type { AttemptScope } from '../execution/attempt.ts';
-import { BpmnError, failureOf, isError, NonRetryable } from '../job/errors.ts';
-import { settle } from '../job/handler.ts';
-import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
-import { withoutEnvelopes } from '../job/unopened.ts';
-import type { Logger } from '../telemetry/log.ts';
-import type { Call } from './call-entries.ts';
+import type { JournalEntry } from '@millrace/client';
+import type { AttemptScope } from '../../execution/attempt.ts';
+import { failureOf, isError, NonRetryable } from '../../job/errors.ts';
+import { type Outcome, outcome, outcomeOfError } from '../../job/outcome.ts';
+import { isUnopened } from '../../job/unopened.ts';
+import type { Logger } from '../../telemetry/log.ts';
+import { askedPauseMs, type Opening, operandsOf, patchOf, receiveOf, type Tries, triesOf } from '../entries.ts';
+import { isInsideStep, NESTED } from '../inside-step.ts';
+import { idOf } from '../journal.ts';
+import type { StepMachine } from '../machine.ts';
+import { DEPRECATED_PATCH, entryName, type Identity } from '../names.ts';
+import { refusalOf } from '../refusal.ts';
+import { checkInputs, resultOf } from '../results.ts';
+import { type EndedTry, entryOfTry, runTry, StepArgument, type StepCode } from '../step-code.ts';
+import { endsTries, errorOf, retryMark, StepFailed } from '../step-failed.ts';
+import type { KeyOption, PatchOptions, ReceiveOptions, StepOptions } from '../steps.ts';
+import { FORGOTTEN, Use } from '../use.ts';
 import type { CheckpointWatch } from './checkpoint-watch.ts';
-import { askedPauseMs, type Opening, receiveOf, resultText, type Tries, triesOf } from './entries.ts';
-import { isInsideStep, runAsStep } from './inside-step.ts';
-import { idOf } from './journal.ts';
-import { entryName, type Identity, PATCH_PREFIX } from './names.ts';
-import { Departure, refusalOf } from './refusal.ts';
-import type { Replay, StepEntry } from './replay.ts';
+import { Departure } from './departure.ts';
+import type { Replay } from './replay.ts';
 import { ReplayChecks } from './replay-checks.ts';
-import { endsTries, errorOf, journalFailureOf, retryMark, StepFailed } from './step-failed.ts';
-import { type StepCode, withTimeout } from './step-timeout.ts';
-import type { ChildOutcome, KeyOption, ReceiveOptions, RunningStep, StepOptions } from './steps.ts';
-import { Use } from './use.ts';
 
 type Kind = JournalEntry['kind'];
 type HandOver = (entry: JournalEntry) => void;
-
-/** The signal is made when it is read, which most steps never do. */
-class StepArgument implements RunningStep {
-  readonly #replay: Replay;
-  readonly id: string;
-
-  constructor(id: string, replay: Replay) {
-    this.id = id;
-    this.#replay = replay;
-  }
-
-  get signal(): AbortSignal {
-    return this.#replay.stepSignal;
-  }
-}
 
 /** The uses of one kind and name. */
 interface Counter {
@@ -50,10 +36,7 @@ interface Counter {
 
 const nextOf = ({ kind, name, count }: Counter): Identity => ({ kind, name, occurrence: count + 1 });
 
-function hasSameInputs({ all }: Call, { fanOut, failure }: JournalEntry): boolean {
-  if (!all || !fanOut) return !fanOut && (!all || failure !== undefined);
-  return all.total === fanOut.total && (all.digest === fanOut.digest || all.digest === 0 || fanOut.digest === 0);
-}
+const begun = async (operand: unknown): Promise<unknown> => (typeof operand === 'function' ? (operand as () => unknown)() : operand);
 
 function freeing(counter: Counter, handOver: HandOver): HandOver {
   return (entry) => {
@@ -62,12 +45,13 @@ function freeing(counter: Counter, handOver: HandOver): HandOver {
   };
 }
 
-export class DurableSteps {
+export class DurableSteps implements StepMachine {
   readonly #replay: Replay;
   readonly #jobId: string;
   readonly #scope: AttemptScope;
   readonly #checks: ReplayChecks;
   readonly #counters = new Map<string, Counter>();
+  readonly #patches = new Map<string | undefined, Promise<unknown>>();
   /** Uses that the handler may not have awaited. */
   #unawaited: Use[] = [];
   #last: Use | undefined;
@@ -102,9 +86,12 @@ export class DurableSteps {
       const counter = this.#begin(kind, name, options);
       const opening = describe();
       this.#open(counter, opening, (entry) => {
-        if (opening.kind !== 'call' || hasSameInputs(opening, entry)) return onEntry(entry);
-        const cure = 'Make them in a step, or of the input of the run, in a fixed order';
-        this.#refuse(`the call '${name}'`, new Departure(`Its inputs differ from those with which its jobs have run. ${cure}`));
+        try {
+          checkInputs(opening, entry);
+        } catch (error) {
+          return this.#refuse(`the call '${name}'`, error);
+        }
+        onEntry(entry);
       });
     });
   }
@@ -113,23 +100,53 @@ export class DurableSteps {
   receive(names: string | readonly string[], options: ReceiveOptions | undefined): Promise<unknown> {
     return this.#use('wait', 'receive', (onEntry) => {
       const [name, opening] = receiveOf(names, options);
-      this.#open(this.#counterOf('wait', entryName('receive', name)), opening, onEntry);
+      this.#open(this.#counterOf('wait', name), opening, onEntry);
     });
   }
 
   /** Only a true answer is written. A false one stays false, because the entries that show it stay. */
-  patched(name: string): Promise<unknown> {
+  patched(name: string, options: PatchOptions | undefined): Promise<unknown> {
+    // Each call has its own marker here, so the key only says which calls share an answer.
+    const shared = options?.key === undefined ? undefined : `${name}[${options.key}]`;
+    const answer = this.#patches.get(shared) ?? this.#askPatch(name, options);
+    if (shared !== undefined) this.#patches.set(shared, answer);
+    return answer;
+  }
+
+  #askPatch(name: string, options: PatchOptions | undefined): Promise<unknown> {
     const before = [this.#last, this.#lastTurn] as const;
-    return this.#use('patch', name, (handOver) => {
+    return this.#use('patch', name, (onEntry) => {
       const replay = this.#replay;
-      const counter = this.#counterOf('step', entryName('patch', PATCH_PREFIX + entryName('patch', name)));
-      const entry = { kind: 'step', name: counter.name, occurrence: ++counter.count, value: 'true' } as const;
+      const counter = this.#counterOf('step', patchOf(name, options && { ...options, key: undefined }));
+      const value = options?.deprecated ? DEPRECATED_PATCH : 'true';
+      const entry = { kind: 'step', name: counter.name, occurrence: ++counter.count, value } as const;
+      const handOver = (): void => onEntry({ ...entry, value: 'true' });
       if (replay.past.has(entry) || !replay.past.wasPassed('call'))
         return this.#whenAdmitted(() => replay.request({ id: idOf(entry), isOpen: false, handOver }) || replay.send(entry));
       // It ends at once, so the handler may return in this turn.
       [this.#last, this.#lastTurn] = before;
-      handOver({ ...entry, value: 'false' });
+      onEntry({ ...entry, value: String(options?.deprecated === true) });
     });
+  }
+
+  async all(branches: readonly unknown[]): Promise<unknown> {
+    return Promise.all(operandsOf('all', branches).map(([, operand]) => begun(operand)));
+  }
+
+  async race(branches: Readonly<Record<string, unknown>>): Promise<unknown> {
+    return Promise.race(operandsOf('race', branches).map(async ([winner, operand]) => ({ winner, value: await begun(operand) })));
+  }
+
+  get isPastJournal(): boolean {
+    return this.#replay.isPastJournal;
+  }
+
+  handlerEnded(end: Outcome): void {
+    this.#replay.handlerEnded(end);
+  }
+
+  supersede(): void {
+    this.#replay.supersede();
   }
 
   /** Returns whether a checkpoint of the handler is to be saved. */
@@ -145,8 +162,7 @@ export class DurableSteps {
     const forgotten =
       this.#unawaited.find(({ isAwaited }) => !isAwaited) ?? (this.#lastTurn === this.#replay.turn ? this.#last : undefined);
     if (!forgotten) return end;
-    const cure = 'Await it, and each async function that makes it: use for...of or Promise.all in place of forEach';
-    return outcomeOfError(new NonRetryable(`The handler has returned, but it never awaited ${forgotten.label}. ${cure}`));
+    return outcomeOfError(new NonRetryable(`The handler has returned, but it never awaited ${forgotten.label}. ${FORGOTTEN}`));
   }
 
   /** The outcome of a handler that has thrown. */
@@ -156,7 +172,7 @@ export class DurableSteps {
     // Pools such as p-map go on after a failure, and throw all of them at their end.
     if (isError(error) && error.name === 'AggregateError' && 'errors' in error && Array.isArray(error.errors))
       for (const one of error.errors) this.#runsAgain(one);
-    if (!StepFailed.is(error)) return outcomeOfError(error);
+    if (!StepFailed.is(error)) return this.#replay.past.guarded(outcomeOfError(error));
     const entry = this.#entriesByError.get(error);
     const message = `'${error.step}' failed: ${failureOf(error)}`;
     const runsAgain = this.#runsAgain(error);
@@ -178,9 +194,7 @@ export class DurableSteps {
   }
 
   #use(kind: Kind | 'patch', name: string, begin: (onEntry: HandOver) => void): Promise<unknown> {
-    let ends!: { resolve(value: unknown): void; reject(error: unknown): void };
-    const use = new Use((resolve, reject) => (ends = { resolve, reject }));
-    use.label = typeof name === 'string' ? `the ${kind} '${name}'` : `a ${kind}`;
+    const use = Use.of(kind, name);
     // Sequential steps leave nothing behind.
     if (this.#unawaited.at(-1)?.isAwaited) void this.#unawaited.pop();
     this.#unawaited.push(use);
@@ -190,25 +204,22 @@ export class DurableSteps {
       if (this.#replay.running > 0 && isInsideStep(this.#replay)) {
         // The outer step would never end.
         this.#replay.dropRunningSteps();
-        throw new Error('It is inside a step, whose code a replay skips. Move it out, or make the outer step a plain function');
+        throw new Error(NESTED);
       }
       begin((entry) => {
         if (kind !== 'step' && entry.failure?.type === 'JournalFull') return this.#refuse(use.label, entry.failure.message);
-        let value: unknown;
         try {
-          value = this.#replay.outcomesOf(entry)?.map((one) => this.#outcomeOfChild(name, one)) ?? this.#valueOf(entry);
+          const value = resultOf(name, entry, this.#replay.outcomesOf(entry), this.#scope.codec);
+          if (entry.failure) use.reject(this.#errorOf(name, entry, entry.failure, value as object | undefined));
+          else use.resolve(value);
         } catch (error) {
-          return this.#refuse(`the result of ${use.label}`, error);
-        }
-        try {
-          ends.resolve(this.#resultOf(name, entry, value));
-        } catch (error) {
-          use.markHandled();
-          ends.reject(error);
+          this.#refuse(`the result of ${use.label}`, error);
         }
       });
     } catch (error) {
-      this.#refuse(use.label, error);
+      const refusal = refusalOf(use.label, error);
+      const isIncident = error instanceof Departure || isUnopened(error);
+      this.#replay.end(isIncident ? refusal : outcome.fail(refusal.message, { retries: 0, cause: refusal.cause }));
     }
     return use;
   }
@@ -239,28 +250,12 @@ export class DurableSteps {
     return counter;
   }
 
-  /** Throws for an entry that has failed. */
-  #resultOf(name: string, entry: JournalEntry, value: unknown): unknown {
-    if (!entry.failure) return value === undefined && entry.kind === 'call' ? {} : value;
-    const variables = value as object | undefined;
+  #errorOf(name: string, entry: JournalEntry, failure: NonNullable<JournalEntry['failure']>, variables: object | undefined): Error {
     // A replay has no original, so a handler that decides by it would go another way.
     const hasCause = this.#originals.has(entry) && !this.#scope.stepRules.isStrict;
-    const error = errorOf(name, entry.failure, variables, hasCause ? { cause: this.#originals.get(entry) } : {});
+    const error = errorOf(name, failure, variables, hasCause ? { cause: this.#originals.get(entry) } : {});
     this.#entriesByError.set(error, entry);
-    throw error;
-  }
-
-  #outcomeOfChild(name: string, child: JournalEntry): ChildOutcome<object> {
-    const value = this.#valueOf(child) as object | undefined;
-    return child.failure
-      ? { status: 'rejected', reason: errorOf(name, child.failure, value, {}) }
-      : { status: 'fulfilled', value: value ?? {} };
-  }
-
-  #valueOf({ name, value }: Pick<JournalEntry, 'name' | 'value'>): unknown {
-    if (value === '') return undefined;
-    const { codec } = this.#scope;
-    return codec ? codec.unpack(parseJson(value)) : withoutEnvelopes(parseJson(value), value, name);
+    return error;
   }
 
   /** What has to wait keeps the asynchronous context of the handler, such as its span. */
@@ -290,23 +285,22 @@ export class DurableSteps {
   async #tryAll(counter: Counter, code: StepCode, tries: Tries): Promise<JournalEntry> {
     const { attempts, pauseMs, undo } = tries;
     const { past } = this.#replay;
-    const argument = new StepArgument(`${this.#jobId}:${counter.name}:${counter.count + 1}`, this.#replay);
+    const argument = new StepArgument(`${this.#jobId}:${counter.name}:${counter.count + 1}`, () =>
+      this.#replay.stepSignal(undo !== undefined),
+    );
     for (let count = 1; ; count += 1) {
       const own = nextOf(counter);
       counter.count += 1;
       const step = past.latestOf(own);
       const isLast = count >= attempts || step !== own;
-      const run = (): void => this.#try(counter, step, () => this.#run(counter.name, code, argument, tries), isLast, undo !== undefined);
+      const attempt = (): Promise<EndedTry> => runTry(this.#replay, this.#scope, counter.name, code, argument, tries);
+      const run = (): void => this.#try(counter, step, attempt, isLast, undo !== undefined);
       const begin = (): unknown => {
-        if (undo) this.#replay.announceUndo();
+        if (undo) this.#replay.markStart(step);
         return this.#replay.waitsOpened()?.then(run) ?? run();
       };
       if (undo) past.noteUndoable(step);
-      if (undo)
-        this.#replay.undoing?.note(step, (value) => {
-          const undoing: StepCode = (running) => undo(this.#valueOf({ name: counter.name, value }), running);
-          return this.#run(`${counter.name} (undo)`, undoing, new StepArgument(`${argument.id}:undo`, this.#replay), tries);
-        });
+      this.#replay.undoing?.note(step, { name: counter.name, id: argument.id, tries });
       const entry = await new Promise<JournalEntry>((resolve) => this.#request(step, count === 1 && step === own, resolve, begin));
       if (!entry.failure) return entry;
       if (attempts === 1 && !endsTries(entry.failure)) this.#repeatable.add(entry);
@@ -327,43 +321,21 @@ export class DurableSteps {
     }
   }
 
-  #run(name: string, code: StepCode, argument: RunningStep, { timeoutMs }: Tries): Promise<unknown> {
-    const { timing, aroundStep } = this.#scope;
-    const settled: StepCode = (step) => settle(code(step), step);
-    const limited = timeoutMs === undefined ? settled : withTimeout(settled, timeoutMs, timing);
-    return runAsStep(this.#replay, aroundStep ? () => aroundStep(name, () => limited(argument)) : limited, argument);
-  }
-
-  #try(counter: Counter, step: Identity, run: () => Promise<unknown>, isLast: boolean, hasUndo: boolean): void {
-    const { timing, codec } = this.#scope;
+  #try(counter: Counter, step: Identity, run: () => Promise<EndedTry>, isLast: boolean, hasUndo: boolean): void {
     const replay = this.#replay;
-    if (!replay.stepBegins(idOf(step))) return;
-    const beganAtMs = timing.now();
-    const onEnd = (hasFailed: boolean) => (result: unknown) => {
+    if (!replay.stepBegins(idOf(step), hasUndo)) return;
+    void run().then((ended) => {
       try {
-        const durationMs = Math.round(timing.now() - beganAtMs);
-        const failure = hasFailed ? journalFailureOf(result) : undefined;
-        const given = hasFailed ? (BpmnError.is(result) ? result.variables : undefined) : result;
-        const packed = codec ? codec.pack(given) : given;
-        const text = hasFailed ? encodeVariables(packed as object | undefined) : resultText(packed);
-        const value = failure && !endsTries(failure) ? retryMark(!isLast) : text;
-        const entry: StepEntry = {
-          kind: 'step',
-          name: step.name,
-          occurrence: step.occurrence,
-          value,
-          failure,
-          durationMs,
-          hasUndo: (hasUndo && !failure) || undefined,
-        };
-        if (failure) this.#originals.set(entry, result);
-        counter.askedPauseMs = failure && !isLast ? askedPauseMs(result) : 0;
-        replay.stepEnded(entry, failure && (isLast || endsTries(failure)));
+        const entry = entryOfTry(step, ended, { isLast, hasUndo }, this.#scope.codec);
+        const { failure } = entry;
+        if (failure) this.#originals.set(entry, ended.result);
+        counter.askedPauseMs = failure && !isLast ? askedPauseMs(ended.result) : 0;
+        // A cancellation has aborted it.
+        replay.stepEnded(replay.isCanceled && !hasUndo ? undefined : entry, failure && (isLast || endsTries(failure)));
       } catch (error) {
         replay.stepEnded(undefined);
         this.#refuse(`the result of the step '${counter.name}'`, error);
       }
-    };
-    run().then(onEnd(false), onEnd(true));
+    });
   }
 }

@@ -2,16 +2,16 @@
 import { inspect } from 'node:util';
 import type { NewJournalEntry } from '@millrace/client';
 import { describe, expect, test } from 'vitest';
-import { retry } from '../interceptors/retry.ts';
-import { NonRetryable } from '../job/errors.ts';
-import type { Variables } from '../job/job.ts';
-import { type LogFields, silentLogger } from '../telemetry/log.ts';
-import { MemoryJournal } from '../testing/memory-journal.ts';
-import { type RunHandlerOptions, runHandler } from '../testing/run-handler.ts';
-import { setUpWorker } from '../testing/worker-setup.ts';
-import { worker } from '../worker.ts';
-import type { StepFailed } from './step-failed.ts';
-import type { DurableContext, RunningStep } from './steps.ts';
+import { retry } from '../../interceptors/retry.ts';
+import { NonRetryable } from '../../job/errors.ts';
+import type { Variables } from '../../job/job.ts';
+import { type LogFields, silentLogger } from '../../telemetry/log.ts';
+import { MemoryJournal } from '../../testing/memory-journal.ts';
+import { type RunHandlerOptions, runHandler } from '../../testing/run-handler.ts';
+import { setUpWorker } from '../../testing/worker-setup.ts';
+import { worker } from '../../worker.ts';
+import type { StepFailed } from '../step-failed.ts';
+import type { DurableContext, RunningStep } from '../steps.ts';
 
 const STRICT = { strict: true };
 const RETRIED = { use: [retry({ delay: 0 })] };

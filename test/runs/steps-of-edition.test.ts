@@ -1,0 +1,165 @@
+/** The rules of steps that need both a worker and a broker: rollouts, races, cancellations and attempts. */
+import { once } from 'node:events';
+import { type Branches, type DurableContext, type Job, silentLogger, type WorkerOptions } from '@millrace/worker';
+import { checkReplay, createTestBroker, type TestBroker } from '@millrace/worker/testing';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+
+type Handler = (job: Job, ctx: DurableContext & Branches) => Promise<object | void>;
+
+const EDITION = { edition: 2027 } as const;
+let broker: TestBroker;
+
+beforeAll(async () => {
+  broker = await createTestBroker({ history: true, timeout: '30s' });
+});
+afterAll(() => broker.close());
+
+function serve(type: string, handler: Handler, options: WorkerOptions = EDITION): () => Promise<unknown> {
+  const running = broker
+    .worker({ log: silentLogger, ...options })
+    .task(type, handler)
+    .run();
+  onTestFinished(async () => void (await running.drain()));
+  return () => running.drain();
+}
+
+async function begin(type: string, attempts = 3) {
+  const { key } = await broker.client.enqueue(type, {}, { onExhausted: 'fail', attempts });
+  const after = async (span: '1s' | '1h' = '1s') => {
+    await broker.advance(span);
+    return broker.client.runs.get(key);
+  };
+  return { key, after };
+}
+
+test('an old worker hands back a run with a patch, as checkReplay predicts, and a new one ends it', async () => {
+  const paid: string[] = [];
+  const code =
+    (isNew: boolean): Handler =>
+    async (_job, ctx) => {
+      const isPrepaid = isNew && (await ctx.patched('prepay'));
+      if (isPrepaid) await ctx.step('prepay', () => paid.push('prepay'));
+      await ctx.receive('delivered');
+      if (!isPrepaid) await ctx.step('charge', () => paid.push('charge'));
+    };
+  const stopFirst = serve('order', code(true));
+  const { key, after } = await begin('order');
+  await after();
+  await stopFirst();
+  expect(await checkReplay(broker.client, 'order', code(true))).toEqual({ checked: 1, departures: [] });
+  const problem = expect.stringContaining("the patch 'prepay'");
+  expect((await checkReplay(broker.client, 'order', code(false))).departures).toMatchObject([{ key, problem }]);
+
+  // The journal keeps its rules, also on a worker without the edition.
+  const stopOld = serve('order', code(false), {});
+  await broker.client.runs.send(key, 'delivered');
+  await broker.untilIdle();
+  expect(await broker.client.runs.get(key)).toMatchObject({
+    waitingFor: 'no fitting worker',
+    error: problem,
+    attempt: 1,
+    hasIncident: false,
+  });
+  await stopOld();
+  serve('order', code(true));
+  expect([(await after())?.state, paid]).toEqual(['completed', ['prepay']]);
+});
+
+test('a run that went to sleep without the edition keeps its rules and keys', async () => {
+  const keys: string[] = [];
+  const handler: Handler = async (job, ctx) => {
+    for (let round = 0; round < 3; round++) {
+      await ctx.step('charge', ({ id }) => keys.push(id.replace(`${job.id}:`, '')));
+      await ctx.sleep('month', '20m');
+    }
+  };
+  const stop = serve('monthly', handler, {});
+  const { after } = await begin('monthly');
+  await after();
+  await stop();
+  serve('monthly', handler);
+  expect([(await after('1h'))?.state, keys]).toEqual(['completed', ['charge:1', 'charge:2', 'charge:3']]);
+});
+
+test('a message stops work in a race, and a wait that has lost takes none', async () => {
+  const ticks: number[] = [];
+  serve('ticker', async (_job, ctx) => {
+    for (let key = 0; ; key++) {
+      const work = async (): Promise<void> => {
+        await ctx.sleep('tick', '25m');
+        await ctx.step('work', () => ticks.push(key), { key });
+      };
+      if ((await ctx.race({ stop: ctx.receive('stop'), work })).winner === 'stop') return { key };
+    }
+  });
+  const { key, after } = await begin('ticker');
+  await after('1h');
+  await broker.client.runs.send(key, 'stop');
+  expect([(await after('1h'))?.result, ticks]).toEqual([{ key: 2 }, [0, 1]]);
+});
+
+test.each([EDITION, {}])('a cancellation aborts a step without an undo after one with an undo (%j)', async (options) => {
+  const effects: string[] = [];
+  const type = `canceled-${Object.keys(options).length}`;
+  serve(
+    type,
+    async (_job, ctx) => {
+      await ctx.step('hold', () => {}, { undo: () => effects.push('release') });
+      await ctx.step('ship', async ({ signal }) => {
+        effects.push('ship');
+        await once(signal, 'abort');
+        effects.push('aborted');
+      });
+    },
+    options,
+  );
+  const { key, after } = await begin(type);
+  await expect.poll(() => effects).toEqual(['ship']);
+  await broker.client.runs.cancel(key);
+  expect([(await after())?.state, effects]).toEqual(['canceled', ['ship', 'aborted', 'release']]);
+});
+
+test.each([EDITION, {}])('a step with an undo that has failed is no lost outcome (%j)', async (options) => {
+  const type = `declined-${Object.keys(options).length}`;
+  const effects: string[] = [];
+  const handler: Handler = async (_job, ctx) => {
+    await ctx.step('hold', () => {}, { undo: () => effects.push('release') });
+    await ctx.step('charge', () => Promise.reject(new Error('declined')), { undo: () => effects.push('refund') });
+  };
+  serve(type, handler, options);
+  expect([await (await begin(type)).after('1h'), effects]).toMatchObject([{ state: 'failed', hasIncident: false }, ['release']]);
+});
+
+test('a step that keeps failing is bounded by the attempts, although others succeed', async () => {
+  let charges = 0;
+  const handler: Handler = async (job, ctx) => {
+    await ctx.step(`quote-${job.attempt}`, () => 12);
+    await ctx.step('charge', () => (++charges > 9 ? 'enough' : Promise.reject(new Error('declined'))));
+  };
+  serve('buy', handler, {});
+  expect([(await (await begin('buy')).after('1h'))?.state, charges]).toEqual(['failed', 3]);
+});
+
+test('a manual retry does not resume a saga that was refunded', async () => {
+  serve('transfer', (_job, ctx) =>
+    ctx
+      .step('credit', () => Promise.reject(new Error('503')))
+      .catch(async (error: unknown) => {
+        await ctx.step('refund', () => {});
+        throw error;
+      }),
+  );
+  const { key, after } = await begin('transfer', 1);
+  await after();
+  await expect(broker.client.runs.retry(key)).rejects.toThrow(/fromStep/);
+});
+
+test('a manual retry gives a final failure all its attempts again', async () => {
+  let tries = 0;
+  serve('flaky', (_job, ctx) => ctx.step('call', () => (++tries < 4 ? Promise.reject(new Error('503')) : {})));
+  const { key, after } = await begin('flaky', 2);
+  expect([(await after('1h'))?.state, tries]).toEqual(['failed', 2]);
+  await broker.client.runs.retry(key);
+  await broker.advance('1h');
+  expect(tries).toBe(4);
+});

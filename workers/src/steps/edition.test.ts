@@ -1,0 +1,296 @@
+/** The rules of the edition, on a handler that runs alone. It is replayed after each sleep and before each step. */
+import { Session } from 'node:inspector/promises';
+import { describe, expect, test } from 'vitest';
+import { BpmnError, NonRetryable } from '../job/errors.ts';
+import { type RunHandlerOptions, runHandler } from '../testing/run-handler.ts';
+import type { StepFailed } from './step-failed.ts';
+import type { Branches, DurableContext, RunningStep } from './steps.ts';
+
+type Context = DurableContext & Branches;
+
+interface Story {
+  /** The sleep 'deploy' has begun. */
+  readonly isNew: boolean;
+  /** Code for a step, which notes its idempotency key. */
+  readonly effect: (step: RunningStep) => void;
+  /** Like `effect`, and then it throws. */
+  readonly decline: (step: RunningStep) => never;
+  readonly undo: (result: unknown, step: RunningStep) => void;
+}
+
+async function run(handler: (ctx: Context, story: Story) => Promise<object | void>, options: RunHandlerOptions = {}) {
+  const effects: string[] = [];
+  let isNew = false;
+  const effect: Story['effect'] = ({ id }) => void effects.push(id.slice(2).replace(':1', ''));
+  const decline: Story['decline'] = (step) => {
+    effect(step);
+    throw new Error('declined');
+  };
+  const end = await runHandler(
+    (_job, ctx) => handler(ctx, { isNew, effect, decline, undo: (_, step) => effect(step) }),
+    { id: '7', retries: 3 },
+    {
+      edition: 2027,
+      strict: true,
+      undo: true,
+      ...options,
+      steps: { onSleep: ({ name }) => void (isNew ||= name === 'deploy'), ...options.steps },
+    },
+  );
+  const told = end.kind === 'complete' ? (end.variables ?? 'complete') : `${end.kind}: ${'message' in end ? end.message : ''}`;
+  return [told, effects.join(' ')];
+}
+
+const failure = (text: RegExp) => expect.stringMatching(text);
+const mail = (...names: string[]): RunHandlerOptions => ({ steps: { mailbox: names.map((name) => ({ name })) } });
+
+describe('a failure', () => {
+  test("reaches the handler when the job's number of attempts is used, and is final", async () => {
+    const saga = await run(async (ctx, { effect, decline }) => {
+      await ctx.step('debit', effect);
+      await ctx.step('credit', decline).catch(async (error: unknown) => {
+        await ctx.step('refund', effect);
+        throw error;
+      });
+    });
+    expect(saga).toEqual([failure(/'credit' failed.*declined/), 'debit credit credit credit refund']);
+  });
+
+  test('is the same in each replay, whatever the attempts are by then', async () => {
+    const caught = await run(async (ctx, { isNew, decline }) => {
+      const type = await ctx.step('card', decline, { attempts: isNew ? 5 : 2 }).catch((error: StepFailed) => error.type);
+      await ctx.sleep('deploy', '1d');
+      return { type };
+    });
+    expect(caught).toEqual([{ type: 'Error' }, 'card card']);
+  });
+
+  test.each([
+    ['NonRetryable', () => Promise.reject(new NonRetryable('no')), 'hold hold:undo'],
+    ['a step', (ctx: Context) => ctx.step('ship', () => Promise.reject(new Error('no'))), 'hold hold:undo'],
+    ['a bug', () => Promise.reject(new TypeError('no')), 'hold'],
+    ['a result that is no JSON', (ctx: Context) => ctx.step('map', () => new Map()), 'hold'],
+    ['a full journal', (ctx: Context) => ctx.step('big', () => 'x'.repeat(2_200_000)), 'hold'],
+    ['a repeated name', (ctx: Context) => ctx.step('hold', () => {}), 'hold'],
+  ])('by %s starts an undo, or not', async (_, fail, effects) => {
+    const ended = await run(async (ctx, { effect, undo }) => {
+      await ctx.step('hold', effect, { undo });
+      await fail(ctx);
+    });
+    expect(ended).toEqual([failure(/^fail/), effects]);
+  });
+
+  test.each([2027, undefined] as const)('outside of steps undoes nothing while entries are unread (edition %s)', async (edition) => {
+    const ended = await run(
+      async (ctx, { isNew, effect, undo }) => {
+        if (isNew) throw new TypeError('bad release');
+        await ctx.step('hold', effect, { undo });
+        await ctx.sleep('deploy', '1d');
+      },
+      { edition },
+    );
+    expect(ended).toEqual([failure(/bad release/), 'hold']);
+  });
+
+  test.each([2027, undefined] as const)("of an undo is repeated as often as its step's attempts say (edition %s)", async (edition) => {
+    const ended = await run(
+      async (ctx, { effect, decline }) => {
+        await ctx.step('hold', effect, { attempts: 4, undo: (_, step) => decline(step) });
+        throw new NonRetryable('no');
+      },
+      { edition },
+    );
+    expect(ended).toEqual([failure(/undo of 'hold' failed/), 'hold hold:undo hold:undo hold:undo hold:undo']);
+  });
+
+  test.each([2027, undefined] as const)('for want of a codec is no failure of a step (edition %s)', async (edition) => {
+    const onWait = () => ({ card: { 'millrace:codec': { v: 1 } } });
+    const ended = await run(
+      async (ctx, { effect, undo }) => {
+        await ctx.step('hold', effect, { undo });
+        const given = await ctx.waitFor('card', { correlationKey: 'a' });
+        await ctx.step('charge', () => given['card']).catch(() => ctx.step('invoice', effect));
+      },
+      { edition, steps: { onWait } },
+    );
+    expect(ended).toEqual([failure(/only a codec can read it/), 'hold']);
+  });
+});
+
+test('an undo gets its result, and sees the variables of the handler as they were last', async () => {
+  const refunds: number[] = [];
+  await run(async (ctx) => {
+    let refunded = 0;
+    await ctx.step('charge', () => 100, { undo: (total) => refunds.push(total - refunded) });
+    refunded += await ctx.step('refund', () => 30);
+    throw new NonRetryable('no');
+  });
+  expect(refunds).toEqual([70]);
+});
+
+describe('a patch', () => {
+  test('has one answer for each run', async () => {
+    const moved = await run(async (ctx, { isNew, effect }) => {
+      if (isNew && (await ctx.patched('move'))) await ctx.step('prepay', effect);
+      await ctx.sleep('deploy', '1d');
+      if (!(isNew && (await ctx.patched('move')))) await ctx.step('charge', effect);
+    });
+    expect(moved).toEqual(['complete', 'charge']);
+  });
+
+  test('has one for each key', async () => {
+    const loop = await run(async (ctx, { isNew, effect }) => {
+      for (const key of [1, 2]) {
+        if (isNew && (await ctx.patched('fee', { key }))) await ctx.step('fee', effect, { key });
+        await ctx.sleep('deploy', '1d');
+      }
+    });
+    expect(loop).toEqual(['complete', 'fee[2]']);
+  });
+
+  test.each([
+    ['asked', 'gone', failure(/has the patch 'fee'/), 'fee'],
+    ['asked', 'deprecated', 'complete', 'fee end'],
+    ['deprecated', 'gone', 'complete', 'fee end'],
+    ['deprecated', 'asked', 'complete', 'fee end'],
+    ['gone', 'deprecated', 'complete', 'fee end'],
+  ])('that was %s and is %s', async (before, after, end, effects) => {
+    const ended = await run(async (ctx, { isNew, effect }) => {
+      const phase = isNew ? after : before;
+      if (phase === 'gone' || (await ctx.patched('fee', { deprecated: phase === 'deprecated' }))) await ctx.step('fee', effect);
+      await ctx.sleep('deploy', '1d');
+      await ctx.step('end', effect);
+    });
+    expect(ended).toEqual([end, effects]);
+  });
+});
+
+test.each([
+  ['has another key', (ctx: Context, { effect }: Story) => ctx.step('pay', effect, { key: 'ada' })],
+  ['returns early', async () => {}],
+  ['throws a BPMN error', () => Promise.reject(new BpmnError('NO'))],
+])('a handler that %s does not fit the journal, and has no effect', async (_, changed) => {
+  const ended = await run(async (ctx, story) => {
+    if (story.isNew) return changed(ctx, story);
+    await ctx.step('pay', story.effect, { key: 0 });
+    await ctx.sleep('deploy', '1d');
+  });
+  expect(ended).toEqual([failure(/has the step 'pay\[0\]', which the handler does not ask for/), 'pay[0]']);
+});
+
+describe('side by side,', () => {
+  const approvals = (together: (ctx: Context, approve: (role: string) => Promise<void>) => Promise<unknown>) =>
+    run(
+      async (ctx, { effect }) => {
+        let round = 0;
+        const approve = async (role: string): Promise<void> => {
+          await ctx.receive(role);
+          await ctx.step(role, effect, { key: round });
+        };
+        for (; round < 2; round++) await together(ctx, approve);
+      },
+      mail('a', 'b', 'a', 'b'),
+    );
+
+  test('waits stay open, and only ctx.all lets the handler wait again', async () => {
+    expect(await approvals((ctx, approve) => ctx.all([() => approve('a'), () => approve('b')]))).toEqual([
+      'complete',
+      'a[0] b[0] a[1] b[1]',
+    ]);
+    expect(await approvals((_, approve) => Promise.all(['a', 'b'].map(approve)))).toEqual([failure(/ctx.race or ctx.all/), 'a[0] b[0]']);
+  });
+
+  test('a restart is refused after a native race', async () => {
+    const [end] = await run(async (ctx) => {
+      await Promise.race([ctx.receive('stop'), ctx.sleep('tick', '1h')]);
+      return ctx.restart({});
+    });
+    expect(end).toMatch(/The message 'stop' was awaited beside/);
+  });
+
+  test('the loser of ctx.race takes no message', async () => {
+    const taken = await run(
+      async (ctx) => {
+        const winners: string[] = [];
+        for (let round = 0; round < 3; round++)
+          winners.push((await ctx.race({ a: ctx.receive('a'), b: ctx.receive('b'), late: ctx.sleep('late', '1h') })).winner);
+        return { winners };
+      },
+      mail('b', 'a'),
+    );
+    expect(taken).toEqual([{ winners: ['a', 'b', 'late'] }, '']);
+  });
+
+  test('a function wins when it ends, and one that has lost never goes on', async () => {
+    const raced = await run(async (ctx, { effect }) => {
+      const work = (name: string, time: '1h' | '2h') => async () => {
+        await ctx.sleep(name, time);
+        await ctx.step(name, effect);
+        return name.length;
+      };
+      const won = await ctx.race({ slow: work('slow', '2h'), quick: work('quick', '1h'), stop: ctx.receive('stop') });
+      await ctx.sleep('rest', '1d');
+      await ctx.receive('stop', { timeout: 0 });
+      return won;
+    });
+    expect(raced).toEqual([{ winner: 'quick', value: 5 }, 'quick']);
+  });
+
+  test('a losing step is aborted, unless it has an undo', async () => {
+    const aborted: boolean[] = [];
+    const ended = await run(
+      async (ctx, { effect, undo }) => {
+        const slow = async (step: RunningStep): Promise<void> => {
+          await new Promise((resolve) => setTimeout(resolve, 200));
+          if (aborted.push(step.signal.aborted) && !step.signal.aborted) effect(step);
+        };
+        await ctx.race({ plain: ctx.step('plain', slow), hold: ctx.step('hold', slow, { undo }), fast: ctx.step('fast', () => {}) });
+        throw new NonRetryable('no');
+      },
+      { strict: false },
+    );
+    expect([ended[1], aborted.sort()]).toEqual(['hold hold:undo', [false, true]]);
+  });
+
+  test('a promise that has begun elsewhere is no operand', async () => {
+    const end = await runHandler((_job, ctx) => ctx.race({ work: ctx.sleep('a', 1).then(() => 1) }), {}, { edition: 2027 });
+    expect(end).toMatchObject({ message: failure(/or a function such as/) });
+  });
+});
+
+test('a receive takes as many names as the limits promise', async () => {
+  const names = Array.from({ length: 100 }, (_, at) => `message-${at}`);
+  expect(await run((ctx) => ctx.receive(names), mail('message-99'))).toEqual([{ name: 'message-99', data: {} }, '']);
+});
+
+test('a run of the edition enters nothing in legacy', async () => {
+  const session = new Session();
+  session.connect();
+  await session.post('Profiler.enable');
+  await session.post('Profiler.startPreciseCoverage', { callCount: true });
+  const enteredBy = async (edition: 2027 | undefined): Promise<string[]> => {
+    await session.post('Profiler.takePreciseCoverage');
+    const [, effects] = await run(
+      async (ctx, { effect, decline, undo }) => {
+        if (await ctx.patched('hold')) await ctx.step('hold', effect, { undo });
+        ctx.checkpoint({ page: 1 });
+        await ctx.all([ctx.receive('go'), ctx.callAll('none', 'job', [])]);
+        await ctx.race({ tick: ctx.sleep('tick', '1h'), paid: ctx.waitFor('paid', { correlationKey: 'a' }) });
+        await ctx.step('ship', decline, { attempts: 2 });
+      },
+      { edition, ...mail('go') },
+    );
+    expect(effects).toBe('hold ship ship hold:undo');
+    const { result } = await session.post('Profiler.takePreciseCoverage');
+    return result.flatMap(({ url, functions }) =>
+      url.includes('/steps/legacy/') && functions.some(({ ranges }) => ranges[0]?.count) ? url : [],
+    );
+  };
+  try {
+    expect(await enteredBy(2027)).toEqual([]);
+    expect(await enteredBy(undefined)).not.toEqual([]);
+  } finally {
+    await session.post('Profiler.stopPreciseCoverage');
+    session.disconnect();
+  }
+});

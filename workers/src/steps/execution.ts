@@ -1,0 +1,382 @@
+/**
+ * Drives one execution of a handler over a journal of the edition: docs/reference/steps.md, "Rules of the edition". It acts only
+ * while the handler is idle, one action at a time. A handler that must not go on stands still: its promises never settle.
+ */
+import type { JournalEntry, NewJournalEntry } from '@millrace/client';
+import { type AttemptScope, isFinished } from '../execution/attempt.ts';
+import { whenAborted } from '../execution/handler-context.ts';
+import type { JobContext } from '../job/context.ts';
+import { asDeparture, type FailOutcome, type Outcome, outcome, outcomeOfError, parkedOutcome } from '../job/outcome.ts';
+import type { Cancel } from '../time/timing.ts';
+import { hasLost, type Operation, raceOf } from './branches.ts';
+import { isInsideStep } from './inside-step.ts';
+import { idOf, type Journal } from './journal.ts';
+import { type Identity, PATCH_PREFIX, UNDO_ANNOUNCED } from './names.ts';
+import { handBack, refusalOf } from './refusal.ts';
+import type { StepEntry } from './step-code.ts';
+import { retryMarkOf } from './step-failed.ts';
+import { Undoing } from './undoing.ts';
+import { UnreadEntries } from './unread-entries.ts';
+
+/** How long a waiting handler gets to ask for an unread entry, in milliseconds. Another branch of it may be busy outside of steps. */
+const UNREAD_MS_MAX = 500;
+
+type State = 'writing' | 'starting' | 'ending' | 'replaying' | 'undoing' | 'unaccounted' | 'running';
+
+/** An entry that the handler waits for. */
+export type Request = { readonly operation: Operation; readonly onSettled: (entry: JournalEntry) => void } & (
+  | { readonly entry: NewJournalEntry; readonly run?: undefined }
+  | StepRequest
+);
+
+interface StepRequest {
+  readonly entry: Identity;
+  readonly hasUndo: boolean;
+  /** Runs the try. Resolves with undefined if its result was refused. */
+  readonly run: (signal: () => AbortSignal) => Promise<StepEntry | undefined>;
+}
+
+type Step = Request & StepRequest;
+
+export class Execution {
+  readonly #journal: Journal;
+  readonly #scope: AttemptScope;
+  readonly #onIdle: () => void;
+  readonly #onEnd: (end: Outcome) => void;
+  readonly #stopListening: Cancel;
+  readonly #unread = new UnreadEntries();
+  /** Requests whose entries have not settled, by id. */
+  readonly #waiting = new Map<string, Request>();
+  /** Those of them that the journal does not have, and that have not begun. */
+  #new: Request[] = [];
+  /** Steps whose start mark was sent. */
+  #marked: Step[] = [];
+  /** The failure that ends the run, until the broker knows it. A manual retry depends on what began after it. */
+  #failed: Identity[] = [];
+  /** Steps whose code runs. */
+  readonly #running = new Map<Step, AbortController>();
+  /** Patches and ended steps that are not written yet. */
+  #unsent: NewJournalEntry[] = [];
+  /** Requests whose entries have settled, with their positions. The first one is at the end. */
+  readonly #ready: { readonly position: number; readonly request: Request }[] = [];
+  #isSorted = true;
+  /** How many settled entries were compared with the requests. */
+  #seen = 0;
+  /** How many the journal had when this execution began. */
+  readonly #replayedCount: number;
+  #activeAtMs: number;
+  /** While a write parks the job: for how many milliseconds the handler had been idle when it went on nevertheless. */
+  #parking: { wentOnAfterMs?: number } | undefined;
+  #isTickDue = false;
+  #cancelTimer: Cancel | undefined;
+  /** Aborts undos. */
+  readonly #stopped = new AbortController();
+  #hasHandlerEnded = false;
+  /** The outcome, once running steps and writes have ended. `isUnfit`: the run is handed back instead, if that is possible. */
+  #ending: { readonly end: Outcome; readonly isUnfit?: boolean } | undefined;
+  #hasEnded = false;
+  /** How many settled entries lie behind the handler. */
+  given = 0;
+  isPastJournal: boolean;
+  readonly undoing: Undoing | undefined;
+
+  constructor(journal: Journal, scope: AttemptScope, ctx: JobContext, onIdle: () => void, onEnd: (end: Outcome) => void) {
+    this.#journal = journal;
+    this.#scope = scope;
+    this.#onIdle = onIdle;
+    this.#onEnd = onEnd;
+    this.undoing = journal.isUndoing ? new Undoing(journal) : undefined;
+    this.#replayedCount = journal.settled.length;
+    this.#activeAtMs = scope.timing.now();
+    this.#takeSettled();
+    this.isPastJournal = this.#unread.isEmpty;
+    for (const entry of journal.open) this.#unread.add(entry);
+    journal.onChange = this.#onChange;
+    this.#stopListening = whenAborted(ctx, (reason) => {
+      // A step that obeys its signal may return half of its work.
+      this.#abortSteps(() => true, reason);
+      this.#stopped.abort(reason);
+      this.#marked = [];
+      this.#end(outcomeOfError(reason));
+    });
+  }
+
+  get #state(): State {
+    if (this.#journal.writing) return 'writing';
+    if (this.#marked.length > 0) return 'starting';
+    if (this.#ending) return 'ending';
+    if (this.#ready.length > 0) return 'replaying';
+    if (this.undoing) return 'undoing';
+    return this.#unread.isEmpty ? 'running' : 'unaccounted';
+  }
+
+  /** Whether the code of a step or of an undo runs. */
+  get isRunningCode(): boolean {
+    return this.#running.size > 0 || this.undoing?.hasBegun === true;
+  }
+
+  request(request: Request): void {
+    const id = idOf(request.entry);
+    const isKnown = this.#unread.take(id);
+    const position = this.#journal.positionOf(id);
+    if (position !== undefined) this.#isSorted = this.#ready.push({ position, request }) === 1;
+    else this.#waiting.set(id, request);
+    if (position === undefined && !isKnown) this.#new.push(request);
+    this.#noteActivity();
+  }
+
+  /** Returns whether the run takes the new way at a patch. If it begins to do so now, the marker is written before the next step. */
+  takesPatch(marker: StepEntry): boolean {
+    this.#unread.take(idOf(marker));
+    if (this.#journal.positionOf(idOf(marker)) !== undefined) return true;
+    if (!this.#unread.isEmpty || this.undoing) return false;
+    this.#unsent.push({ ...marker, beganAfter: this.given });
+    return true;
+  }
+
+  /** Forgets what the losers of a race wait for. Their steps are aborted, unless they have an undo. */
+  dropLosers(): void {
+    for (const [id, { operation }] of this.#waiting) if (hasLost(operation)) this.#waiting.delete(id);
+    this.#new = this.#new.filter(({ operation }) => !hasLost(operation));
+    this.#abortSteps((step) => hasLost(step.operation) && !step.hasUndo);
+    for (const [step, { signal }] of this.#running) if (signal.aborted && hasLost(step.operation)) this.#running.delete(step);
+  }
+
+  /** The handler must not go on. While entries are unread, or if `isUnfit`, the fault may be this worker's alone. */
+  refuse(failure: FailOutcome, isUnfit = false): void {
+    // Once all undos are known, only their own code can end the run.
+    if (this.undoing?.isReady && !isInsideStep(this)) return this.#noteActivity();
+    // A step with another one inside would never end.
+    if (isInsideStep(this)) this.#abortSteps(() => true);
+    this.#end(failure, !this.undoing?.isReady && (isUnfit || !this.#unread.isEmpty));
+  }
+
+  /** The handler has returned or thrown. `failed` is the entry whose final failure it has thrown. */
+  handlerEnded(end: Outcome, failed: Identity | undefined): void {
+    this.#hasHandlerEnded = true;
+    if (this.undoing) return this.undoing.isReady ? this.#noteActivity() : this.#end(this.undoing.refusal(), true);
+    if (!this.#unread.isEmpty && end.kind !== 'giveBack') {
+      // The error may pass, so it uses an attempt.
+      const mayPass = end.kind === 'fail' && end.retries !== 0 && !this.#unread.hasPatch;
+      const thrown = end.kind === 'fail' ? `. The handler has failed: ${end.message}` : '';
+      return mayPass ? this.#end(asDeparture({ ...end })) : this.#end(refusalOf('the run', this.#unread.describe() + thrown), true);
+    }
+    if (failed && !this.#ending && this.#scope.stepRules.trial !== 'dry') this.#failed = [failed];
+    // After an error, the next attempt and the undo need the results of the other steps.
+    if (!this.#ending && (end.kind === 'complete' || end.kind === 'later')) {
+      this.#unsent = [];
+      this.#marked = [];
+      this.#abortSteps(() => true);
+      this.#running.clear();
+    }
+    const isAllDone = isFinished(end) && !this.#ending && !this.#parking && this.#state === 'running';
+    if (isAllDone && this.#running.size + this.#unsent.length === 0) this.#finish(end);
+    else this.#end(end);
+  }
+
+  supersede(): void {
+    this.#parking = undefined;
+    this.#abortSteps(() => true);
+    this.#finish(outcome.giveBack());
+  }
+
+  /** Nothing more begins or is handed over. The first outcome counts. */
+  #end(end: Outcome, isUnfit = false): void {
+    this.#ending ??= { end, isUnfit };
+    this.#noteActivity();
+  }
+
+  /** Their results are not written. */
+  #abortSteps(isMeant: (step: Step) => boolean, reason?: unknown): void {
+    for (const [step, controller] of this.#running)
+      if (isMeant(step)) controller.abort(reason ?? new Error('The result of this step is not needed any more'));
+  }
+
+  /** The tick comes when the handler has done all that it can do without input. */
+  #noteActivity(): void {
+    const nowMs = this.#scope.timing.now();
+    if (this.#parking && !this.#stopped.signal.aborted) this.#parking.wentOnAfterMs ??= nowMs - this.#activeAtMs;
+    this.#activeAtMs = nowMs;
+    this.#resumeIfParkedEarly();
+    if (this.#isTickDue || this.#hasEnded) return;
+    this.#isTickDue = true;
+    this.#scope.timing.soon(() => {
+      this.#onIdle();
+      this.#isTickDue = false;
+      this.#advance();
+    });
+  }
+
+  #resumeIfParkedEarly(): void {
+    const idleMs = this.#parking?.wentOnAfterMs;
+    if (!this.#journal.isParked || idleMs === undefined) return;
+    this.#parking = undefined;
+    void this.#journal.resume(idleMs);
+  }
+
+  readonly #onChange = (): void => {
+    if (!this.#isTickDue) this.#advance();
+  };
+
+  #advance(): void {
+    if (this.#hasEnded) return;
+    const journal = this.#journal;
+    this.#cancelTimer?.();
+    this.#resumeIfParkedEarly();
+    if (journal.isParked) return this.#finish(parkedOutcome());
+    if (!journal.writing) this.#parking = undefined;
+    this.#takeSettled();
+    const isCanceled = journal.isRunOver && !this.undoing;
+    if (isCanceled) this.#abortSteps(({ hasUndo }) => !hasUndo);
+    if (journal.refusal || this.#scope.lost || journal.isClosed || isCanceled) {
+      this.#ending ??= { end: journal.failure ?? outcome.giveBack() };
+      this.#marked = [];
+    }
+    this.#actions[this.#state]();
+  }
+
+  readonly #actions: Readonly<Record<State, () => void>> = {
+    writing: () => {},
+    starting: () => this.#start(this.#marked.splice(0)),
+    ending: () => this.#windDown(),
+    replaying: () => this.#handOver(),
+    undoing: () => this.#undo(this.undoing as Undoing),
+    unaccounted: () => this.#giveUpLater(() => refusalOf('the run', this.#unread.describe())),
+    running: () => (this.#scope.stepRules.trial === 'dry' ? this.#end(outcome.giveBack()) : this.#begin()),
+  };
+
+  #takeSettled(): void {
+    const { settled } = this.#journal;
+    for (; this.#seen < settled.length; this.#seen += 1) {
+      const entry = settled[this.#seen] as JournalEntry;
+      const request = this.#waiting.get(idOf(entry));
+      if (request) this.#isSorted = this.#ready.push({ position: this.#seen, request }) === 1;
+      else this.#unread.add(entry);
+      this.#waiting.delete(idOf(entry));
+    }
+  }
+
+  #handOver(): void {
+    const journal = this.#journal;
+    if (!this.#isSorted) this.#ready.sort((one, other) => other.position - one.position);
+    this.#isSorted = true;
+    const { position, request } = this.#ready.at(-1) as { readonly position: number; readonly request: Request };
+    const entry = journal.settled[position] as JournalEntry;
+    const isLast = position >= this.#replayedCount - 1;
+    // What follows the last entry may never have run, and need not be in a step.
+    if (isLast && this.#scope.stepRules.trial === 'dry' && journal.open.length === 0 && this.#unread.isEmpty)
+      return this.#end(outcome.giveBack());
+    if (entry.fanOut && !journal.outcomes.has(entry)) return journal.readOutcomes(entry);
+    this.#ready.pop();
+    this.given = Math.max(this.given, position + 1);
+    this.isPastJournal ||= isLast;
+    this.#noteActivity();
+    if (!hasLost(request.operation)) request.onSettled(entry);
+  }
+
+  /** A handler that waits for nothing of ours is busy with its own code, and has the time limits of its task. */
+  #giveUpLater(refusal: () => FailOutcome): void {
+    if (this.#waiting.size > 0) this.#cancelTimer = this.#scope.timing.after(UNREAD_MS_MAX, () => this.#end(refusal(), true));
+  }
+
+  #undo(undoing: Undoing): void {
+    if (!undoing.isReady) return this.#giveUpLater(() => undoing.refusal());
+    if (!undoing.hasBegun) void undoing.run(this, this.#scope, this.#stopped.signal).then((end) => this.#end(end));
+  }
+
+  /** Opens what is new, and then starts the steps: they may cause a message, or depend on a patch. */
+  #begin(): void {
+    // Another worker may have written one of them meanwhile.
+    const fresh = this.#new.splice(0).filter(({ entry }) => this.#waiting.has(idOf(entry)));
+    const steps = fresh.filter((request): request is Step => request.run !== undefined);
+    const openings = fresh.flatMap((request) => (request.run ? [] : this.#stamped(request.entry, request.operation)));
+    if (steps.length > 0 && this.#mustStopBeforeStep()) return this.#end(outcome.giveBack());
+    this.#unsent.push(...openings);
+    if (steps.length === 0) return this.#writeOrWait();
+    // Results need not hold up other steps.
+    const mustWrite = this.#unsent.some((entry) => entry.kind !== 'step' || entry.name.startsWith(PATCH_PREFIX));
+    if (mustWrite || !this.#journal.isEditionConfirmed) {
+      this.#new = steps;
+      return this.#write(false);
+    }
+    this.#marked = steps.filter(({ hasUndo }) => hasUndo);
+    if (this.#marked.length === 0) return this.#start(steps);
+    this.#new = steps.filter(({ hasUndo }) => !hasUndo);
+    if (this.#journal.positionOf(idOf(UNDO_ANNOUNCED)) === undefined)
+      this.#unsent.push({ ...UNDO_ANNOUNCED, value: '', undo: 'announced' });
+    this.#write(false);
+  }
+
+  /** Another worker can go on from here, so no step is cut off at the deadline of a drain. */
+  #mustStopBeforeStep(): boolean {
+    const scope = this.#scope;
+    scope.checkLease();
+    if (scope.stepRules.trial === 'replay each step' && this.#running.size === 0 && this.given > this.#replayedCount)
+      this.#journal.needsReplay = true;
+    return scope.isDraining || scope.lost !== undefined || this.#journal.needsReplay;
+  }
+
+  #stamped(entry: NewJournalEntry, operation: Operation): NewJournalEntry {
+    const isFinal = entry.kind === 'step' ? !entry.failure || retryMarkOf(entry) !== true : operation.opening !== undefined;
+    return { ...entry, beganAfter: operation.beganAfter, race: raceOf(operation, isFinal) };
+  }
+
+  #start(steps: readonly Step[]): void {
+    this.isPastJournal = true;
+    for (const step of steps) {
+      const controller = new AbortController();
+      this.#running.set(step, controller);
+      void step
+        .run(() => controller.signal)
+        .then((entry) => {
+          if (!this.#running.delete(step)) return;
+          if (entry && !controller.signal.aborted) this.#unsent.push(this.#stamped(entry, step.operation));
+          this.#noteActivity();
+        });
+    }
+    this.#noteActivity();
+  }
+
+  #writeOrWait(): void {
+    const journal = this.#journal;
+    const { timing } = this.#scope;
+    const hasResults = this.#unsent.some(({ kind }) => kind === 'step');
+    const onlyWaits = this.#waiting.size > 0 && this.#running.size === 0 && !hasResults;
+    const parkAtMs = onlyWaits ? this.#activeAtMs + journal.parkDelayMs : Number.POSITIVE_INFINITY;
+    const nowMs = timing.now();
+    if (nowMs >= parkAtMs || this.#unsent.length > 0) return this.#write(nowMs >= parkAtMs);
+    // Only the answer to a write tells of entries that have settled, and of a cancellation that waits for an undo.
+    const awaitsNews = [...this.#waiting.values()].some(({ run }) => !run) || (this.#running.size > 0 && journal.mayUndo);
+    if (!awaitsNews) return;
+    if (nowMs >= journal.pollAtMs) return this.#write(false);
+    this.#cancelTimer = timing.after(Math.min(journal.pollAtMs, parkAtMs) - nowMs, this.#onChange);
+  }
+
+  #write(park: boolean): void {
+    if (park) this.#parking = {};
+    this.#journal.write(this.#unsent.splice(0), park, { started: this.#marked.map(({ entry }) => entry), failed: this.#failed.splice(0) });
+  }
+
+  #windDown(): void {
+    const { end, isUnfit } = this.#ending as { readonly end: Outcome; readonly isUnfit?: boolean };
+    if (this.#unsent.length + this.#failed.length > 0 && !this.#journal.refusal) return this.#write(false);
+    // After a signal the next attempt should not run beside code of this one. The worker limits that wait.
+    const isInOwnCode = this.#stopped.signal.aborted && !this.#hasHandlerEnded && this.#waiting.size + this.#ready.length === 0;
+    if (this.#running.size > 0 || isInOwnCode) return;
+    if (!isUnfit || end.kind !== 'fail') return this.#finish(end);
+    this.#close();
+    void handBack(this.#scope, this.#journal, end).then(this.#onEnd);
+  }
+
+  #finish(end: Outcome): void {
+    if (this.#hasEnded) return;
+    this.#close();
+    this.#onEnd(end);
+  }
+
+  #close(): void {
+    this.#hasEnded = true;
+    this.#cancelTimer?.();
+    this.#stopListening();
+  }
+}

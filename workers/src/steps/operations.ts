@@ -1,0 +1,274 @@
+/** The calls of one execution of a handler under the edition: docs/reference/steps.md, "Rules of the edition". */
+import { AsyncResource } from 'node:async_hooks';
+import type { JournalEntry } from '@millrace/client';
+import type { AttemptScope } from '../execution/attempt.ts';
+import type { JobContext } from '../job/context.ts';
+import { BpmnError, failureOf, isError } from '../job/errors.ts';
+import type { Job } from '../job/job.ts';
+import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { isUnopened } from '../job/unopened.ts';
+import { type Branch, currentBranches, hasLost, type Operation, PendingOperations, runAsBranch } from './branches.ts';
+import { askedPauseMs, type Opening, operandsOf, patchOf, receiveOf, type Tries, triesOf } from './entries.ts';
+import { Execution } from './execution.ts';
+import { isInsideStep, NESTED } from './inside-step.ts';
+import type { Journal } from './journal.ts';
+import type { StepMachine } from './machine.ts';
+import { DEPRECATED_PATCH, entryName, type Identity } from './names.ts';
+import { refusalOf } from './refusal.ts';
+import { checkInputs, resultOf } from './results.ts';
+import { entryOfTry, runTry, StepArgument, type StepCode, type StepEntry } from './step-code.ts';
+import { errorOf, journalFailureOf, retryMarkOf, StepFailed } from './step-failed.ts';
+import type { KeyOption, PatchOptions, ReceiveOptions, StepOptions } from './steps.ts';
+import { FORGOTTEN, never, Use } from './use.ts';
+
+type Kind = JournalEntry['kind'];
+type OnSettled = (entry: JournalEntry) => void;
+
+/** As many as the broker takes. */
+const RACE_DEPTH_MAX = 16;
+
+export class Operations implements StepMachine {
+  readonly #execution: Execution;
+  readonly #journal: Journal;
+  readonly #scope: AttemptScope;
+  readonly #ctx: JobContext;
+  readonly #job: Job;
+  /** How often each kind and name was used. */
+  readonly #counts = new Map<string, number>();
+  readonly #patches = new Map<string, boolean>();
+  readonly #pending = new PendingOperations();
+  /** The operations that were made since the handler was last idle, by their promises. */
+  readonly #latest = new Map<unknown, Operation>();
+  readonly #unawaited = new Set<Use>();
+  /** What the last try of each step has thrown in this execution. */
+  readonly #thrown = new Map<Operation, unknown>();
+  /** The entries of the errors that the handler has got. */
+  readonly #failures = new Map<unknown, Identity>();
+  #races = 0;
+
+  constructor(journal: Journal, job: Job, scope: AttemptScope, ctx: JobContext, onEnd: (end: Outcome) => void) {
+    this.#execution = new Execution(journal, scope, ctx, () => this.#onIdle(), onEnd);
+    this.#journal = journal;
+    this.#scope = scope;
+    this.#ctx = ctx;
+    this.#job = job;
+  }
+
+  get isPastJournal(): boolean {
+    return this.#execution.isPastJournal;
+  }
+
+  step(name: string, code: StepCode, options: StepOptions | undefined): Promise<unknown> {
+    return this.#operation('step', name, (operation, onSettled) => {
+      const tries = triesOf(code, options, this.#scope.stepRules.triesOfJob(this.#job, this.#scope.backoff));
+      void this.#tryAll(operation, this.#unique('step', entryName('step', name, options?.key)).name, code, tries).then(onSettled);
+    });
+  }
+
+  open(kind: Kind, name: string, options: KeyOption | undefined, describe: () => Opening): Promise<unknown> {
+    return this.#operation(kind, name, (operation, onSettled) => {
+      const whole = entryName(kind, name, options?.key);
+      this.#open(operation, kind === 'sleep' ? this.#next(kind, whole) : this.#unique(kind, whole), describe(), onSettled);
+    });
+  }
+
+  receive(names: string | readonly string[], options: ReceiveOptions | undefined): Promise<unknown> {
+    return this.#operation('wait', 'receive', (operation, onSettled) => {
+      const [name, opening] = receiveOf(names, options);
+      this.#open(operation, this.#next('wait', name), opening, onSettled);
+    });
+  }
+
+  /** A false answer is not written. It stays false, because the entries that show it stay. */
+  patched(given: string, options: PatchOptions | undefined): Promise<unknown> {
+    return this.#guarded('a patch', () => {
+      const name = patchOf(given, options);
+      const marker = { kind: 'step', name, occurrence: 1, value: options?.deprecated ? DEPRECATED_PATCH : 'true' } as const;
+      const answer = this.#patches.get(name) ?? (this.#execution.takesPatch(marker) || options?.deprecated === true);
+      this.#patches.set(name, answer);
+      return Promise.resolve(answer);
+    });
+  }
+
+  all(given: readonly unknown[]): Promise<unknown> {
+    return this.#guarded('ctx.all', () => Promise.all(this.#fork(operandsOf('all', given), {}).map(({ ended }) => ended)));
+  }
+
+  race(given: Readonly<Record<string, unknown>>): Promise<unknown> {
+    return this.#guarded('ctx.race', () => {
+      const outer = currentBranches(this);
+      if (outer.filter(({ group }) => group.race).length >= RACE_DEPTH_MAX)
+        throw new RangeError(`Expected at most ${RACE_DEPTH_MAX} races inside one another`);
+      const [race, beganAfter] = [`millrace:race:${++this.#races}`, this.#execution.given];
+      const forks = this.#fork(operandsOf('race', given), { race });
+      return new Promise((resolve, reject) => {
+        for (const { label, branch, ended } of forks) {
+          const end = { use: Use.of('race', label), beganAfter, branches: [...outer, branch], isEnd: true };
+          const decide = async (failure?: unknown): Promise<void> => {
+            if (!branch.isPlain) await this.#endBranch(end, `${race}[${label}]`, failure);
+            for (const other of forks) other.branch.isLost = other.branch !== branch;
+            this.#execution.dropLosers();
+            this.#pending.deleteLosers();
+          };
+          ended.then(
+            (value) => decide().then(() => resolve({ winner: label, value })),
+            // Any other error may be gone in the next attempt, so it must not decide the race for good.
+            (error: Error) => (StepFailed.is(error) || BpmnError.is(error) ? decide(error).then(() => reject(error)) : reject(error)),
+          );
+        }
+      });
+    });
+  }
+
+  /** One of a running step is that step's own position. */
+  admitCheckpoint(): boolean {
+    if (this.#execution.isRunningCode || this.#counts.size === 0) return true;
+    this.#scope.stepRules.warnOfCheckpoint(this.#ctx.log);
+    return false;
+  }
+
+  outcomeOfReturn(end: Outcome): Outcome {
+    if (end.kind !== 'complete' && end.kind !== 'later') return end;
+    // What was made since the handler was last idle has lost no race. It belongs to a function that nobody awaits.
+    const forgotten =
+      [...this.#unawaited].find(({ isAwaited }) => !isAwaited) ?? [...this.#latest.values()].find((one) => !hasLost(one))?.use;
+    return forgotten ? refusalOf('the result', `The handler has returned, but it never awaited ${forgotten.label}. ${FORGOTTEN}`) : end;
+  }
+
+  outcomeOfThrow(error: unknown): Outcome {
+    if (!StepFailed.is(error)) return outcomeOfError(error);
+    return outcome.fail(`The step or call '${error.step}' failed: ${failureOf(error)}`, { retries: 0, cause: error });
+  }
+
+  handlerEnded(end: Outcome): void {
+    if (end.kind === 'fail' && isUnopened(end.cause)) this.#execution.refuse(end, true);
+    this.#execution.handlerEnded(end, end.kind === 'fail' ? this.#failures.get(end.cause) : undefined);
+  }
+
+  supersede(): void {
+    this.#execution.supersede();
+  }
+
+  /** By now each new operation is in its `ctx.all` or `ctx.race`. */
+  #onIdle(): void {
+    for (const operation of this.#latest.values()) {
+      if (!operation.use.isAwaited) this.#unawaited.add(operation.use);
+      if (!hasLost(operation)) void this.#guarded(operation.use.label, () => this.#pending.add(operation), []);
+    }
+    this.#latest.clear();
+  }
+
+  /** Refuses what `call` throws. */
+  #guarded<T>(label: string, call: () => T, branches = currentBranches(this)): T | Promise<never> {
+    try {
+      if (this.#execution.isRunningCode && isInsideStep(this.#execution)) throw new Error(NESTED);
+      return hasLost({ branches }) ? never() : call();
+    } catch (error) {
+      this.#execution.refuse(refusalOf(label, error), isUnopened(error));
+      return never();
+    }
+  }
+
+  #operation(kind: Kind, name: string, begin: (operation: Operation, onSettled: OnSettled) => void): Promise<unknown> {
+    const use = Use.of(kind, name);
+    const operation: Operation = { use, beganAfter: this.#execution.given, branches: currentBranches(this) };
+    this.#latest.set(use, operation);
+    void this.#guarded(use.label, () => begin(operation, (entry) => this.#settle(operation, name, entry)));
+    return use;
+  }
+
+  #settle(operation: Operation, name: string, entry: JournalEntry): void {
+    const { use, opening } = operation;
+    const { failure } = entry;
+    this.#pending.delete(operation);
+    if (opening && failure?.type === 'JournalFull') return this.#execution.refuse(refusalOf(use.label, failure.message));
+    try {
+      if (opening) checkInputs(opening, entry);
+      const value = resultOf(name, entry, this.#journal.outcomes.get(entry), this.#scope.codec);
+      if (!failure) return use.resolve(value);
+      const [error, thrown] = [errorOf(name, failure, value as object | undefined, {}), this.#thrown.get(operation)];
+      this.#failures.set(error, entry);
+      use.reject(isError(thrown) && thrown.stack ? Object.assign(error, { stack: thrown.stack }) : error);
+    } catch (error) {
+      this.#execution.refuse(refusalOf(`the result of ${use.label}`, error), true);
+    }
+  }
+
+  #next(kind: Kind, name: string): Identity {
+    const occurrence = (this.#counts.get(`${kind}:${name}`) ?? 0) + 1;
+    this.#counts.set(`${kind}:${name}`, occurrence);
+    return { kind, name, occurrence };
+  }
+
+  #unique(kind: Kind, name: string): Identity {
+    const identity = this.#next(kind, name);
+    if (identity.occurrence === 1) return identity;
+    throw new Error(`The run has used the name '${name}' before. Give each use its own name or key, such as { key: order.id }`);
+  }
+
+  #open(operation: Operation, { name, occurrence }: Identity, opening: Opening, onSettled: OnSettled): void {
+    operation.opening = opening;
+    this.#execution.request({ operation, entry: { ...opening, name, occurrence }, onSettled });
+  }
+
+  /** The journal says whether a try is followed by another, so that other `attempts` do not change the past. */
+  async #tryAll(operation: Operation, name: string, code: StepCode, tries: Tries): Promise<JournalEntry> {
+    const execution = this.#execution;
+    const id = `${this.#job.id ?? this.#job.key}:${name}:1`;
+    const hasUndo = tries.undo !== undefined;
+    for (let occurrence = 1; ; occurrence += 1) {
+      const step = { kind: 'step', name, occurrence } as const;
+      const run = async (signal: () => AbortSignal): Promise<StepEntry | undefined> => {
+        const ended = await runTry(execution, this.#scope, name, code, new StepArgument(id, signal), tries);
+        if (ended.hasFailed) this.#thrown.set(operation, ended.result);
+        try {
+          return entryOfTry(step, ended, { isLast: occurrence >= tries.attempts, hasUndo }, this.#scope.codec);
+        } catch (error) {
+          if (!signal().aborted) execution.refuse(refusalOf(`the result of the step '${name}'`, error), isUnopened(error));
+          return undefined;
+        }
+      };
+      execution.undoing?.note(step, { name, id, tries });
+      // The code keeps the asynchronous context of the handler, such as its span.
+      const context = new AsyncResource('millrace.step');
+      const entry = await new Promise<JournalEntry>((onSettled) =>
+        execution.request({ operation, entry: step, hasUndo, run: (signal) => context.runInAsyncScope(run, undefined, signal), onSettled }),
+      );
+      if (!entry.failure || retryMarkOf(entry) !== true) return entry;
+      await this.#pause(operation, entry, tries);
+    }
+  }
+
+  #pause(operation: Operation, { name, occurrence, failure }: JournalEntry, tries: Tries): Promise<JournalEntry> {
+    const durationMs = Math.max(tries.pauseMs(occurrence), askedPauseMs(this.#thrown.get(operation)));
+    if (this.#thrown.delete(operation)) {
+      const [step, error] = [name, failure?.message ?? ''].map((text) => this.#scope.codec?.redact(text) ?? text);
+      this.#ctx.log.warn('step failed, and is tried again', { code: 'worker-step-retried', step, attempt: occurrence, durationMs, error });
+    }
+    const entry = { ...this.#next('sleep', name), kind: 'sleep', durationMs } as const;
+    return new Promise((onSettled) => this.#execution.request({ operation, entry, onSettled }));
+  }
+
+  /** Puts each operand into a branch of its own, and calls those that are functions. */
+  #fork(operands: readonly (readonly [string, unknown])[], group: Branch['group']) {
+    const outer = currentBranches(this);
+    for (const [label, operand] of operands)
+      if (typeof operand !== 'function' && this.#latest.get(operand)?.branches.length !== outer.length)
+        throw new TypeError(
+          `Expected a new step, sleep, wait or call as the operand '${label}', or a function such as () => work(). A promise that has begun elsewhere cannot be withdrawn`,
+        );
+    return operands.map(([label, operand]) => {
+      const operation = this.#latest.get(operand);
+      const branch: Branch = { group, isPlain: operation !== undefined, isLost: false };
+      if (operation) operation.branches = [...outer, branch];
+      return { label, branch, ended: operation?.use ?? runAsBranch(this, [...outer, branch], operand as () => unknown) };
+    });
+  }
+
+  /** Resolves when the journal says that this function has won its race; never if another operand has. */
+  #endBranch(operation: Operation, name: string, error: unknown): Promise<unknown> {
+    const failure = error === undefined ? undefined : journalFailureOf(error);
+    const entry = { kind: 'step', name, occurrence: 1, value: '', failure } as const;
+    return hasLost(operation) ? never() : new Promise((onSettled) => this.#execution.request({ operation, entry, onSettled }));
+  }
+}

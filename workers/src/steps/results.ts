@@ -1,0 +1,38 @@
+/** Reads what a handler gets for a settled entry. */
+import { type JobCodec, type JournalEntry, parseJson } from '@millrace/client';
+import { withoutEnvelopes } from '../job/unopened.ts';
+import type { Opening } from './entries.ts';
+import { errorOf } from './step-failed.ts';
+import type { ChildOutcome } from './steps.ts';
+
+/** Throws if this worker cannot read it. */
+export function storedValue({ name, value }: Pick<JournalEntry, 'name' | 'value'>, codec: JobCodec | undefined): unknown {
+  if (value === '') return undefined;
+  return codec ? codec.unpack(parseJson(value)) : withoutEnvelopes(parseJson(value), value, name);
+}
+
+/** Like {@link storedValue}. `children` are the outcomes of a fan-out; `name` is the one that the handler gave. */
+export function resultOf(name: string, entry: JournalEntry, children: readonly JournalEntry[] | undefined, codec?: JobCodec): unknown {
+  const outcomeOf = (child: JournalEntry): ChildOutcome<object> => {
+    const value = storedValue(child, codec) as object | undefined;
+    return child.failure
+      ? { status: 'rejected', reason: errorOf(name, child.failure, value, {}) }
+      : { status: 'fulfilled', value: value ?? {} };
+  };
+  const value = children?.map(outcomeOf) ?? storedValue(entry, codec);
+  return value === undefined && entry.kind === 'call' && !entry.failure ? {} : value;
+}
+
+/** Throws unless a fan-out has the inputs with which its jobs have run. */
+export function checkInputs(opening: Opening, { fanOut, failure }: JournalEntry): void {
+  if (opening.kind !== 'call') return;
+  const { all } = opening;
+  const isSame =
+    all && fanOut
+      ? all.total === fanOut.total && (all.digest === fanOut.digest || all.digest === 0 || fanOut.digest === 0)
+      : !fanOut && (!all || failure !== undefined);
+  if (!isSame)
+    throw new Error(
+      'Its inputs differ from those with which its jobs have run. Make them in a step, or of the input of the run, in a fixed order',
+    );
+}

@@ -1,0 +1,88 @@
+/** Runs one try of a step, and makes an entry of how it has ended. */
+import { encodeVariables, type JobCodec, type NewJournalEntry } from '@millrace/client';
+import type { AttemptScope } from '../execution/attempt.ts';
+import { BpmnError } from '../job/errors.ts';
+import { settle } from '../job/handler.ts';
+import { isUnopened } from '../job/unopened.ts';
+import type { Timing } from '../time/timing.ts';
+import { resultText, type Tries } from './entries.ts';
+import { runAsStep } from './inside-step.ts';
+import type { Identity } from './names.ts';
+import { endsTries, journalFailureOf, retryMark } from './step-failed.ts';
+import type { RunningStep } from './steps.ts';
+
+export type StepCode = (step: RunningStep) => unknown;
+export type StepEntry = Extract<NewJournalEntry, { readonly kind: 'step' }>;
+
+export interface EndedTry {
+  readonly hasFailed: boolean;
+  /** What the code has returned or thrown. */
+  readonly result: unknown;
+  readonly durationMs: number;
+}
+
+/** The signal is made when it is read, which most steps never do. */
+export class StepArgument implements RunningStep {
+  readonly #signal: () => AbortSignal;
+  readonly id: string;
+
+  constructor(id: string, signal: () => AbortSignal) {
+    this.id = id;
+    this.#signal = signal;
+  }
+
+  get signal(): AbortSignal {
+    return this.#signal();
+  }
+}
+
+/** Never rejects. `owner` is the execution that the step belongs to. */
+export function runTry(
+  owner: object,
+  { timing, aroundStep }: AttemptScope,
+  name: string,
+  code: StepCode,
+  argument: RunningStep,
+  { timeoutMs }: Tries,
+): Promise<EndedTry> {
+  const settled: StepCode = (step) => settle(code(step), step);
+  const limited = timeoutMs === undefined ? settled : withTimeout(settled, timeoutMs, timing);
+  const beganAtMs = timing.now();
+  const ended = (hasFailed: boolean) => (result: unknown) => ({ hasFailed, result, durationMs: Math.round(timing.now() - beganAtMs) });
+  return runAsStep(owner, aroundStep ? () => aroundStep(name, () => limited(argument)) : limited, argument).then(ended(false), ended(true));
+}
+
+/** Throws for a result that cannot be written, and for a failure that only says that this worker lacks a codec. */
+export function entryOfTry(
+  { name, occurrence }: Identity,
+  { hasFailed, result, durationMs }: EndedTry,
+  { isLast, hasUndo }: { readonly isLast: boolean; readonly hasUndo: boolean },
+  codec: JobCodec | undefined,
+): StepEntry {
+  if (hasFailed && isUnopened(result)) throw result;
+  const failure = hasFailed ? journalFailureOf(result) : undefined;
+  const given = hasFailed ? (BpmnError.is(result) ? result.variables : undefined) : result;
+  const packed = codec ? codec.pack(given) : given;
+  const text = hasFailed ? encodeVariables(packed as object | undefined) : resultText(packed);
+  const value = failure && !endsTries(failure) ? retryMark(!isLast) : text;
+  return { kind: 'step', name, occurrence, value, failure, durationMs, hasUndo: (hasUndo && !failure) || undefined };
+}
+
+/** After `limitMs`, the signal of the code aborts, and the try fails with a `TimeoutError`, whatever the code still returns. */
+function withTimeout(code: StepCode, limitMs: number, timing: Timing): StepCode {
+  return ({ id, signal }) =>
+    new Promise((resolve, reject) => {
+      const own = new AbortController();
+      const cancel = timing.after(limitMs, () => {
+        const error = Object.assign(new Error(`The step has not ended within its timeout of ${limitMs} ms`), { name: 'TimeoutError' });
+        reject(error);
+        own.abort(error);
+      });
+      const both = AbortSignal.any([signal, own.signal]);
+      both.addEventListener('abort', cancel);
+      void new Promise((begin) => begin(code({ id, signal: both }))).then(resolve, reject).then(() => {
+        cancel();
+        both.removeEventListener('abort', cancel);
+      });
+    });
+}

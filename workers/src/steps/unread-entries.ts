@@ -1,0 +1,48 @@
+/** The entries of a journal that the handler has not asked for. While there is one, the worker cannot account for the journal. */
+import type { JournalEntry } from '@millrace/client';
+import { idOf } from './journal.ts';
+import { DEPRECATED_PATCH, PATCH_PREFIX, UNDO_ANNOUNCED, UNDO_WANTED } from './names.ts';
+
+/** From here on, occurrences belong to a codec: docs/reference/codec-format.md, "Names of steps". */
+const CODEC_OCCURRENCE_MIN = 1_000_000;
+
+const isPatch = ({ name }: JournalEntry): boolean => name.startsWith(PATCH_PREFIX);
+
+function isOptional(entry: JournalEntry): boolean {
+  const { name, occurrence, value } = entry;
+  if (isPatch(entry)) return value === DEPRECATED_PATCH;
+  return occurrence >= CODEC_OCCURRENCE_MIN || name === UNDO_ANNOUNCED.name || name === UNDO_WANTED.name;
+}
+
+export class UnreadEntries {
+  readonly #entries = new Map<string, JournalEntry>();
+  readonly #asked = new Set<string>();
+
+  get isEmpty(): boolean {
+    return this.#entries.size === 0;
+  }
+
+  get hasPatch(): boolean {
+    return [...this.#entries.values()].some(isPatch);
+  }
+
+  add(entry: JournalEntry): void {
+    const id = idOf(entry);
+    if (!this.#asked.has(id) && !isOptional(entry)) this.#entries.set(id, entry);
+  }
+
+  /** The handler asks for an entry. Returns whether that was unread. */
+  take(id: string): boolean {
+    this.#asked.add(id);
+    return this.#entries.delete(id);
+  }
+
+  /** Says what is missing, and what to do about it. */
+  describe(): string {
+    const entries = [...this.#entries.values()];
+    const { kind, name = '' } = entries.find(isPatch) ?? entries[0] ?? {};
+    const missing = name.startsWith(PATCH_PREFIX) ? `the patch '${name.slice(PATCH_PREFIX.length)}'` : `the ${kind} '${name}'`;
+    const cure = 'Run a worker with the code that wrote it, or guard the change with ctx.patched';
+    return `Its journal has ${missing}, which the handler does not ask for. ${cure}`;
+  }
+}
