@@ -3,7 +3,9 @@
 import { isProblem } from '../../protocol/problem.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import { runTagProblem, tagLevelProblem } from '../../protocol/tags.ts';
-import type { NewEntry } from '../../protocol/values/journal.ts';
+import { keptEntry, type NewEntry } from '../../protocol/values/journal.ts';
+import { continueJournal } from '../enqueue/continued-journal.ts';
+import { type KeptChild, takeKeptChild } from '../enqueue/kept-children.ts';
 import { jobDefinitionWithId, startJob } from '../enqueue/start-job.ts';
 import type { ElementContext } from '../lifecycle/element-context.ts';
 import { sizeProblem } from '../lifecycle/instance-limits.ts';
@@ -28,7 +30,7 @@ export function openCall(context: ElementContext, entry: Entry, call: NewEntry):
   const called = calledDefinition(context, call);
   if (isProblem(called)) return called;
   const dueDate = call.timeoutMs < 0 ? -1 : p.nowMs + call.timeoutMs;
-  const entryKey = startCalled(p, { ...entry, dueDate }, called, call);
+  const entryKey = startCalled(p, { ...entry, dueDate }, called, call, takeKeptChild(p, entry));
   if (dueDate >= 0) openTimer(context, { targetElementId: instance.elementId, dueDate, entryKey });
   return undefined;
 }
@@ -63,8 +65,15 @@ export function startCalled(
   entry: Entry,
   called: ProcessRow,
   call: Pick<NewEntry, 'value' | 'jobType' | 'jobOptions' | 'tags'>,
+  kept: KeptChild | undefined,
 ): number {
   const { bpmnProcessId, version, processDefinitionKey, tenantId } = called.value;
+  const {
+    jobId = '',
+    input = call.value,
+    checkpoint = '',
+    journal = [],
+  } = kept?.target === bpmnProcessId && call.jobType !== '' ? kept : {};
   // The event of the entry, which has the higher key, uses up both.
   const calledInstanceKey = p.nextKey();
   const { key } = p.emitWhole('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...entry, value: '', calledInstanceKey });
@@ -82,12 +91,13 @@ export function startCalled(
     const tags = withTagsOf(p, entry.processInstanceKey, call.tags);
     p.emit('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), { ...child, businessId, tags, isCalled: true });
   }
-  setLocal(p, child, calledInstanceKey, call.value);
+  setLocal(p, child, calledInstanceKey, input);
   const trace = p.state.variables.get(entry.processInstanceKey, TRACE_VARIABLE);
   if (trace !== undefined && p.state.variables.get(calledInstanceKey, TRACE_VARIABLE) === undefined)
     inheritVariable(p, child, calledInstanceKey, TRACE_VARIABLE, trace.value);
   if (call.jobType === '') startProcess(p, child);
-  else startJob(p, child, call.jobOptions);
+  else startJob(p, child, call.jobOptions, { jobId });
+  if (jobId !== '') continueJournal(p, calledInstanceKey, { checkpoint, journal: journal.map((row) => keptEntry.complete(row)) });
   return key;
 }
 

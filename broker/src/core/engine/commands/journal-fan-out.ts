@@ -5,6 +5,7 @@ import { jobTypeOfProcess } from '../../protocol/job-definition.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { fanOutPlan, journalEntry, type NewEntry } from '../../protocol/values/journal.ts';
+import { takeKeptChild } from '../enqueue/kept-children.ts';
 import { jobDefinitionWithId } from '../enqueue/start-job.ts';
 import type { ElementContext } from '../lifecycle/element-context.ts';
 import { childOf, outcomesFull, queueNextChild, settleChild } from '../lifecycle/fan-out.ts';
@@ -116,12 +117,15 @@ function startChild(p: Processing, entry: Entry, rows: FanOutRows): void {
   if (tooLarge !== undefined && rows.running.size > 0) return;
   const child = journalEntry.codec.complete(childOf(p, entry, rows.children.size));
   const value = takeInput(p, rows);
+  const kept = takeKeptChild(p, child);
+  if (kept?.result !== undefined)
+    return settleChild(p, p.nextKey(), child, { ...kept.failure, value: kept.result === 'null' ? '' : kept.result });
   const full = tooLarge ? { isFailed: true, failureType: 'JournalFull', failureMessage: tooLarge.problem } : outcomesFull(p, entry.jobKey);
   if (full !== undefined) return settleChild(p, p.nextKey(), child, full);
   const called = jobDefinitionWithId(p, entry.tenantId, entry.target);
   if (isProblem(called))
     return settleChild(p, p.nextKey(), child, { isFailed: true, failureType: 'Failed', failureMessage: called.problem });
-  startCalled(p, child, called, { ...entry.fanOut, value, jobType: jobTypeOfProcess(entry.target) });
+  startCalled(p, child, called, { ...entry.fanOut, value, jobType: jobTypeOfProcess(entry.target) }, kept);
   if (hasRoom(entry, rows)) queueNextChild(p, entry);
 }
 

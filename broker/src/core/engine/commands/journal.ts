@@ -5,6 +5,7 @@ import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { journalEntry, type NewEntry } from '../../protocol/values/journal.ts';
+import { forgetPassedChildren } from '../enqueue/kept-children.ts';
 import { openRun } from '../enqueue/open-run.ts';
 import { restartRun } from '../enqueue/restart.ts';
 import { renewedRetries } from '../lifecycle/attempt-numbers.ts';
@@ -31,8 +32,8 @@ type Command = RecordOf<'JOURNAL'>;
 const ENTRIES_MAX = 10_000;
 /** Each write looks at the open entries of its job, and the end of the job closes them in one step. */
 const OPEN_ENTRIES_MAX = 2_000;
-/** Each step that has one needs an entry, too. */
-const MARKS_MAX = ENTRIES_MAX;
+/** Their names must fit into a retry and a move, beside a full journal. */
+const MARKS_MAX = 2_000;
 /** A journal that is full must still have room for its undo. */
 const UNDO_ROOM = { entries: ENTRIES_MAX + 1, bytes: 768 * 1024 };
 const PARKED: Answer = { isParked: true };
@@ -152,8 +153,8 @@ function mark(context: ElementContext, { key, value: request }: Command): Reject
   if (request.startedSteps.length + request.failedSteps.length === 0) return undefined;
   const { p } = context;
   markSteps(p, key, request);
-  const { size, settledCount, openCount } = p.state.journals.of(key);
-  return size - settledCount - openCount > MARKS_MAX
+  const journal = p.state.journals.of(key);
+  return journal.marks('STARTED').length + journal.marks('FAILED').length > MARKS_MAX
     ? rejection(
         'INVALID_STATE',
         `Expected at most ${MARKS_MAX} steps that have started or failed without an entry, but there are more. ${CURE}`,
@@ -201,6 +202,7 @@ function addEntry(context: ElementContext, jobKey: number, added: NewEntry, know
   const { edition, settledCount } = p.state.journals.of(jobKey);
   if (edition > 0) entry.openedAfter = added.beganAfter < 0 ? known : Math.min(added.beganAfter, settledCount);
   else if (kind === 'WAIT' && p.state.partition.level >= RUNS_LEVEL) entry.openedAfter = added.form === 'RECEIVE' ? known : settledCount;
+  forgetPassedChildren(p, entry);
   if (hasLost(p, entry)) return addLost(p, entry);
   if (added.form === 'FAN_OUT') return addPart(context, entry, added);
   if (added.form === 'RECEIVE') return openReceive(context, entry, durationMs);
@@ -243,8 +245,8 @@ function noteProgress(p: Processing, jobKey: number): void {
 }
 
 function refuseOversize({ p, instance }: ElementContext, jobKey: number): Rejection | undefined {
-  const { settledCount, openCount, bytes, undoing } = p.state.journals.of(jobKey);
-  const size = settledCount + openCount;
+  const { settledCount, openCount, bytes: allBytes, keptChildBytes, undoing } = p.state.journals.of(jobKey);
+  const [size, bytes] = [settledCount + openCount, allBytes - keptChildBytes];
   if (
     undoing !== undefined &&
     size <= ENTRIES_MAX + UNDO_ROOM.entries &&

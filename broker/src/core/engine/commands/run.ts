@@ -11,7 +11,7 @@ import type { RunView } from '../../protocol/values/run.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
 import { dropFailedRun, linkFailedRun, sealFailedRun, unsealFailedRun } from '../enqueue/failed-runs.ts';
 import { creationWith, freeId, holderOf, isShared, markOver } from '../enqueue/held-ids.ts';
-import { keptEntries } from '../enqueue/kept-entries.ts';
+import { retriedJournal } from '../enqueue/kept-children.ts';
 import { advanceLine, frozenOfLine } from '../enqueue/lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../enqueue/open-run.ts';
 import { endReferral, hasStayed, refer, referralOf } from '../enqueue/referrals.ts';
@@ -23,7 +23,7 @@ import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
 import { withdrawEntries } from '../lifecycle/journal.ts';
 import { editionOf, journalHeader, openEntriesOf } from '../lifecycle/journal-header.ts';
-import { dropMarks } from '../lifecycle/journal-marks.ts';
+import { addMark, dropMarks } from '../lifecycle/journal-marks.ts';
 import { putBack } from '../lifecycle/mailbox.ts';
 import { redirectMessage } from '../lifecycle/routing.ts';
 import { endRun } from '../lifecycle/run-end.ts';
@@ -246,14 +246,15 @@ function resolve(p: Processing, jobKey: number, job: Value<'JOB'>): void {
 /** Takes the entries out of the journal that run again. */
 function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: string): Rejection | undefined {
   const { journals } = p.state;
-  const journal = journals.of(jobKey);
-  const [settled, hasEdition] = [journal.settledAfter(0), journal.edition > 0];
-  const unsettled = [...journal.open(), ...journal.marks('STARTED')].map(([, entry]) => entry);
-  const kept = keptEntries({ hasEdition, settled, unsettled, causes: journal.marks('FAILED').map(([, mark]) => mark) }, fromStep);
-  if (isProblem(kept)) return rejection('INVALID_STATE', kept.problem);
+  const [settled, hasEdition] = [journals.of(jobKey).settledAfter(0), journals.of(jobKey).edition > 0];
+  const retried = retriedJournal(p, jobKey, fromStep);
+  if (isProblem(retried)) return rejection('INVALID_STATE', retried.problem);
+  const { kept, childMarks } = retried;
+  for (const mark of childMarks) addMark(p, jobKey, { ...mark, form: 'KEPT_CHILD' });
   dropMarks(p, jobKey, 'FAILED');
   if (fromStep !== '') {
     withdrawEntries(p, jobKey);
+    dropMarks(p, jobKey, 'KEPT_CHILD');
     // A checkpoint may be from behind that step.
     replaceLocal(p, job, job.elementInstanceKey, '{}');
   }

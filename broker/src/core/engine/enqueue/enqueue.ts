@@ -6,19 +6,16 @@ import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { journalEntry, RETRIED } from '../../protocol/values/journal.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
 import { refuseCreate } from '../fleet/membership.ts';
 import { answerRepeat } from '../lifecycle/answers.ts';
 import { refuseEra } from '../lifecycle/claims.ts';
-import { unpackOutcomes } from '../lifecycle/fan-out.ts';
-import { addMark } from '../lifecycle/journal-marks.ts';
-import { storeMessage } from '../lifecycle/mailbox.ts';
 import { decides, redirectMessage, redirectRequest } from '../lifecycle/routing.ts';
 import { endRun } from '../lifecycle/run-end.ts';
 import { setLocal } from '../lifecycle/variables.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
+import { continueJournal } from './continued-journal.ts';
 import { refuseWhileFull } from './failed-runs.ts';
 import { HELD_IDS, holderOf, holdId, holdIdInSequence, shareHold } from './held-ids.ts';
 import { enqueueOnce } from './lasting-requests.ts';
@@ -156,31 +153,4 @@ function answerPart(p: Processing, value: Creation): boolean {
   const processInstanceKey = p.state.enqueueRequests.find(value);
   if (processInstanceKey >= 0) p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'CREATED', -1, { processInstanceKey }));
   return processInstanceKey >= 0;
-}
-
-/** Gives the job of a retry the steps, the messages and the checkpoint of the run that it continues. */
-function continueJournal(p: Processing, processInstanceKey: number, { journal, checkpoint, tenantId }: Creation): void {
-  const run = openRun(p, processInstanceKey);
-  if (run?.job === undefined) return;
-  const { elementInstanceKey } = run.job.value;
-  if (checkpoint !== '') setLocal(p, run.instance, elementInstanceKey, checkpoint);
-  const place = { jobKey: run.jobKey, processInstanceKey, elementInstanceKey, tenantId, startTime: p.nowMs };
-  const edition = journal.find(({ form }) => form === 'EDITION');
-  if (edition !== undefined) addMark(p, run.jobKey, edition);
-  for (const [index, kept] of journal.filter((one) => one.form !== 'MESSAGE' && one !== edition).entries()) {
-    const placed = journalEntry.codec.complete({
-      ...kept,
-      ...place,
-      // What was kept is not reopened by a later retry.
-      openedAfter: edition === undefined || kept.value === RETRIED ? 0 : index,
-      takenKey: kept.form === 'RECEIVE' && kept.value !== '' ? p.nextKey() : -1,
-    });
-    const entry = kept.form === 'FAN_OUT' ? unpackOutcomes(p, placed, index + 1) : placed;
-    const key = p.nextKey();
-    // Readers of the log expect a wait and a call to open before they settle.
-    if (entry.kind !== 'STEP' && (entry.kind !== 'SLEEP' || entry.isFailed))
-      p.emit('JOURNAL_ENTRY', 'OPENED', key, { ...entry, value: '' });
-    p.emit('JOURNAL_ENTRY', 'SETTLED', key, { ...entry, order: index + 1, endTime: p.nowMs });
-  }
-  for (const { form, value } of journal) if (form === 'MESSAGE') storeMessage(p, p.nextKey(), { ...place, value });
 }

@@ -9,16 +9,38 @@ type Settled = Pick<Entry, 'kind' | 'name' | 'isFailed' | 'startTime' | 'endTime
 type Row = Settled & Pick<Entry, 'occurrence' | 'order' | 'openedAfter'> & { readonly value: string | null };
 
 /** The rows of a journal. `unsettled` are its open entries and the marks of started steps. */
-export interface RetriedJournal<E> {
+interface RetriedJournal<E> {
   readonly hasEdition: boolean;
   readonly settled: readonly E[];
   readonly unsettled: readonly Pick<Entry, 'openedAfter'>[];
   /** The marks of the failures that have ended the run. */
   readonly causes: readonly Pick<Entry, 'name' | 'occurrence'>[];
+  /** Returns a result of `outcomeMarks`. A fan-out that has one counts as a failure. */
+  outcomeMarksOf(entry: E): readonly Mark[] | undefined;
 }
 
-/** The settled entries that stay. */
-export function keptEntries<E extends Row>(journal: RetriedJournal<E>, fromStep: string): readonly E[] | Problem {
+type Mark = Pick<Entry, 'name' | 'value'>;
+
+export interface Retried<E> {
+  /** The settled entries that stay. */
+  readonly kept: readonly E[];
+  /** New marks KEPT_CHILD. */
+  readonly childMarks: readonly Mark[];
+}
+
+export function keptEntries<E extends Row>(journal: RetriedJournal<E>, fromStep: string): Retried<E> | Problem {
+  const marks = journal.settled.map((entry) => (fromStep === '' ? journal.outcomeMarksOf(entry) : undefined));
+  const settled = journal.settled.map((entry, at) => (marks[at] === undefined ? entry : { ...entry, isFailed: true }));
+  const found = stayingEntries({ ...journal, settled }, fromStep);
+  if (isProblem(found)) return found;
+  const staying = new Set(found);
+  return {
+    kept: journal.settled.filter((_, at) => staying.has(settled[at] as E)),
+    childMarks: settled.flatMap((entry, at) => (staying.has(entry) ? [] : (marks[at] ?? []))),
+  };
+}
+
+function stayingEntries<E extends Row>(journal: RetriedJournal<E>, fromStep: string): readonly E[] | Problem {
   const { hasEdition, settled } = journal;
   if (!hasEdition) return fromStep === '' ? withoutFinalFailures(settled) : entriesBefore(settled, fromStep);
   if (fromStep === '') return withoutUnhandledFailures(journal);

@@ -37,8 +37,8 @@ export function journalBytesMax(p: Processing): number {
 export function overflowOf(p: Processing, entry: Entry, settlement: Settlement): Settlement | undefined {
   const more = entryBytes({ ...entry, ...settlement }) - entryBytes(entry);
   const max = journalBytesMax(p);
-  if (more === 0 || (settlement.failureType === LOST && entry.races.length > 0) || p.state.journals.of(entry.jobKey).bytes + more <= max)
-    return undefined;
+  const { bytes, keptChildBytes } = p.state.journals.of(entry.jobKey);
+  if (more === 0 || (settlement.failureType === LOST && entry.races.length > 0) || bytes - keptChildBytes + more <= max) return undefined;
   const what = entry.kind === 'WAIT' ? 'message' : 'result';
   const failureMessage = `Expected a journal of at most ${max} bytes, but it has no room for a ${what} of ${more} bytes. Keep large data outside of it.`;
   return { isFailed: true, failureType: 'JournalFull', failureMessage };

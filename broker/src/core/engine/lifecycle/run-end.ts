@@ -4,6 +4,7 @@ import { isJobDefinition } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { ENTRY_TEXT_LENGTH_MAX } from '../../protocol/values/journal.ts';
 import { keepFailedRun } from '../enqueue/failed-runs.ts';
+import { keepChild } from '../enqueue/kept-children.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { packOutcomes } from '../state/fan-out-outcomes.ts';
@@ -53,6 +54,7 @@ export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number,
   p.emit('RUN', 'FAILED', processInstanceKey, { processInstanceKey, bpmnProcessId, tenantId, businessId: run.id, ...failed });
   keepFailedRun(p, processInstanceKey, errorMessage);
   p.effects.push({ kind: 'runFailed', type, tenantId });
+  keepChild(p, root, jobKey);
   settleCall(p, root, () => ({ isFailed: true, failureType: 'Failed', failureMessage: errorMessage }));
   terminateRun(p, processInstanceKey);
 }
@@ -66,6 +68,7 @@ function longEntriesOf(p: Processing, jobKey: number, instanceKey: number): Valu
   return [...journals.of(jobKey).keys(), ...messages].flatMap((entryKey) => {
     const entry = journals.entries.get(entryKey)?.value as Entry;
     const { value, failureMessage } = entry;
+    if (entry.form === 'KEPT_CHILD') return [];
     const outcomes = entry.form === 'FAN_OUT' && entry.order > 0 ? packOutcomes(journals, entry) : undefined;
     if (outcomes !== undefined) return [{ entryKey, value: outcomes, failureMessage }];
     return Math.max(value.length, failureMessage.length) > ENTRY_TEXT_LENGTH_MAX ? [{ entryKey, value, failureMessage }] : [];

@@ -53,6 +53,7 @@ export class Journal {
   #undoableCount = 0;
   #receiveCount = 0;
   #edition = 0;
+  #keptChildBytes = 0;
   #marks: Map<number, Entry> | undefined;
   /** By the name of a race, the number of settled entries that decide it. */
   #decided: Map<string, number> | undefined;
@@ -100,6 +101,11 @@ export class Journal {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** The part of {@link bytes} that is kept of children for a retry. It has a limit of its own. */
+  get keptChildBytes(): number {
+    return this.#keptChildBytes;
   }
 
   /** When the next sleep or wait is over; Infinity if none will be. */
@@ -206,6 +212,7 @@ export class Journal {
     if (entry.fanOutNumber > 0) (this.#fanOuts ??= new FanOuts()).count(key, entry, entryBytes(entry), sign);
     else if (form === 'UNDOING') this.#undoing = sign > 0 ? entry : undefined;
     else if (form === 'EDITION') this.#edition = sign > 0 ? Number(entry.value) : 0;
+    else if (form === 'KEPT_CHILD') this.#keptChildBytes += sign * entryBytes(entry);
     else if (form === 'UNDO') this.#undoMarks += sign;
     else if (form === 'UNDOABLE') this.#undoableCount += sign;
     else if (form === 'RECEIVE' && entry.order === 0) this.#receiveCount += sign;

@@ -29,9 +29,10 @@ const ENTRY_FORMS = [
   'EDITION',
   'STARTED',
   'FAILED',
+  'KEPT_CHILD',
 ] as const;
 export type EntryForm = (typeof ENTRY_FORMS)[number];
-export const form = since(4, word(ENTRY_FORMS, 'PLAIN', { EDITION: 5, STARTED: 5, FAILED: 5 }));
+export const form = since(4, word(ENTRY_FORMS, 'PLAIN', { EDITION: 5, STARTED: 5, FAILED: 5, KEPT_CHILD: 5 }));
 
 /** The failure of an entry that has lost a race. */
 export const LOST = 'Lost';

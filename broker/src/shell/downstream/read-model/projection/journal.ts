@@ -26,7 +26,7 @@ const create: Project<'JOURNAL_ENTRY'> = (tables, { key, value: entry }) => {
   // An earlier build may have projected the record that raised the level, without this table.
   if (!tables.marks.has(HAS_JOURNALS)) tables.level = Math.max(tables.level ?? 0, JOURNAL_LEVEL);
   tables.marks.add(HAS_JOURNALS);
-  if (isStepMark(entry)) return;
+  if (isEngineMark(entry)) return;
   if (entry.form === 'INPUTS' || entry.form === 'CHILD') {
     if (entry.value.length > '{}'.length)
       tables.add(change(ADD_OUTLINE, [key, entry.processInstanceKey, -entry.jobKey, outlineOf(entry.value)]));
@@ -60,7 +60,7 @@ export const journalEntries: Projection<'JOURNAL_ENTRY'> = {
     noteOutline(tables, record.key, record.value);
   },
   WITHDRAWN(tables, { key, value }) {
-    if (isStepMark(value)) return;
+    if (isEngineMark(value)) return;
     if (value.form === 'INPUTS') tables.add(change(DELETE, [key]));
     // A message that is put back in this transaction gets its key again.
     else if (value.form === 'MESSAGE' && tables.journalEntries.created(key) === undefined) tables.addFirst(change(DELETE, [key]));
@@ -73,8 +73,8 @@ export const journalEntries: Projection<'JOURNAL_ENTRY'> = {
 export const foundEntries: Projection<'JOURNAL_ENTRY'> = { SETTLED: create };
 
 /** Only the engine needs these. */
-function isStepMark({ form }: Entry): boolean {
-  return form === 'STARTED' || form === 'FAILED';
+function isEngineMark({ form }: Entry): boolean {
+  return form === 'STARTED' || form === 'FAILED' || form === 'KEPT_CHILD';
 }
 
 /** An erasure must find an id behind the cut, too. */

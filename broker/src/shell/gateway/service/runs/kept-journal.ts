@@ -1,7 +1,8 @@
 /** What the retry of a run that has ended takes over: entries, outcomes and messages. */
 import { EntryKind, FanOut, type JournalEntry } from '@millrace/proto/v1/journal';
-import { isNamed, keptEntries } from '../../../../core/engine/enqueue/kept-entries.ts';
+import { isNamed, keptEntries, type Retried } from '../../../../core/engine/enqueue/kept-entries.ts';
 import { hasForm, markOf } from '../../../../core/protocol/entry-values.ts';
+import { outcomeMarks } from '../../../../core/protocol/kept-child.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { ENTRY_KINDS, type EntryForm, keptEntry } from '../../../../core/protocol/values/journal.ts';
@@ -43,25 +44,41 @@ export function journalOf(run: Pick<Item<'runs'>, 'jobKey'>, entries: readonly S
   const settled = own
     .filter(({ state, order }) => order !== null && state !== 'WITHDRAWN')
     .sort((one, other) => (one.order ?? 0) - (other.order ?? 0));
-  const kept = keptOf(own, settled, fromStep);
-  if (isProblem<Refusal>(kept)) return kept;
+  const children = fromStep === '' && !wasUndone(own) ? own.filter((entry) => hasForm(entry, 'KEPT_CHILD')) : [];
+  const retried = keptOf(own, settled, fromStep, new Set(children.map(({ name }) => name)));
+  if (isProblem<Refusal>(retried)) return retried;
+  const { kept, childMarks } = retried;
   const staying = new Set(kept.map(({ entryKey }) => entryKey));
   const messages = [
     ...settled.filter((entry) => hasForm(entry, 'RECEIVE') && entry.state === 'COMPLETED' && !staying.has(entry.entryKey)),
     ...entries.filter((entry) => hasForm(entry, 'MESSAGE')).sort((one, other) => Number(BigInt(one.entryKey) - BigInt(other.entryKey))),
   ];
+  const childRows = [...children, ...childMarks].map(({ name, value }) => ({
+    kind: EntryKind.ENTRY_KIND_CALL,
+    name,
+    occurrence: 0,
+    value: value ?? '',
+  }));
   const marks = kept.length === 0 ? [] : own.filter((entry) => hasForm(entry, 'EDITION'));
   return (
     refuseIncomplete(kept, messages) ?? [
       ...kept.map(wireEntry),
+      ...childRows,
       ...[...marks, ...messages].map((entry) => ({ ...wireEntry(entry), occurrence: 0 })),
     ]
   );
 }
 
-function keptOf(own: readonly Stored[], settled: readonly Stored[], fromStep: string): readonly Timeless[] | Refusal {
+function keptOf(
+  own: readonly Stored[],
+  settled: readonly Stored[],
+  fromStep: string,
+  children: ReadonlySet<string>,
+): Retried<Timeless> | Refusal {
   if (wasUndone(own))
-    return fromStep === '' ? [] : cannot('Expected steps to go on from, but those of the run were undone: retry it without a step');
+    return fromStep === ''
+      ? { kept: [], childMarks: [] }
+      : cannot('Expected steps to go on from, but those of the run were undone: retry it without a step');
   const isSettled = ({ name, occurrence }: Stored): boolean => settled.some((one) => one.name === name && one.occurrence === occurrence);
   const stopped = own.find((entry) => hasForm(entry, 'FAN_OUT') && entry.order === null && !isSettled(entry));
   if (stopped !== undefined && fromStep === '')
@@ -83,6 +100,8 @@ function keptOf(own: readonly Stored[], settled: readonly Stored[], fromStep: st
     settled: timed,
     unsettled: own.flatMap(({ order, openedAfter = 0 }) => (order === null ? { openedAfter } : [])),
     causes: own.filter((entry) => hasForm(entry, 'FAILED')),
+    outcomeMarksOf: (entry: (typeof timed)[number]) =>
+      hasForm(entry, 'FAN_OUT') ? outcomeMarks(entry, entry.value ?? '', children) : undefined,
   };
   const kept = keptEntries(journal, isFromEnd ? '' : fromStep);
   return isProblem(kept) ? cannot(kept.problem) : kept;
@@ -138,6 +157,7 @@ export function keptEntryOf(entry: JournalEntry): typeof keptEntry.initial {
 }
 
 function formOf({ kind, occurrence, hasUndo, fanOut }: JournalEntry): EntryForm {
+  if (occurrence === 0 && kind === EntryKind.ENTRY_KIND_CALL) return 'KEPT_CHILD';
   if (occurrence === 0) return kind === EntryKind.ENTRY_KIND_STEP ? 'EDITION' : 'MESSAGE';
   if (fanOut !== undefined) return 'FAN_OUT';
   if (hasUndo !== false) return hasUndo ? 'UNDOABLE' : 'PLAIN';

@@ -1,0 +1,119 @@
+/**
+ * A child that has failed cannot be retried, but its caller can. So the caller keeps the child's journal and idempotency key in a mark
+ * KEPT_CHILD until its handler moves on, and the call that runs again takes them over.
+ */
+import { documentOfVariables } from '../../protocol/document.ts';
+import { callOfKeptChild, keptChildName, outcomeMarks } from '../../protocol/kept-child.ts';
+import { wireKey } from '../../protocol/key.ts';
+import { isProblem, type Problem } from '../../protocol/problem.ts';
+import { utf8Length } from '../../protocol/text-encoding.ts';
+import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
+import { type keptEntry, STEP_RULES_LEVEL } from '../../protocol/values/journal.ts';
+import type { Settlement } from '../lifecycle/journal.ts';
+import { awaitingEntry } from '../lifecycle/journal-calls.ts';
+import { addMark, dropMark } from '../lifecycle/journal-marks.ts';
+import type { Processing } from '../processing.ts';
+import type { ElementInstanceRow } from '../state/element-instances.ts';
+import { packOutcomes } from '../state/fan-out-outcomes.ts';
+import type { JobRow } from '../state/jobs.ts';
+import type { Entry } from '../state/journals.ts';
+import { keptEntries, type Retried } from './kept-entries.ts';
+
+/** Of one caller. Past the first, a child keeps only its idempotency key; past the second, nothing. */
+const JOURNAL_BYTES_MAX = 512 * 1024;
+const KEPT_BYTES_MAX = 1024 * 1024;
+
+/** The value of a mark. That of a child which was undone has only its target. */
+export interface KeptChild {
+  readonly target?: string;
+  readonly jobId?: string;
+  /** After a restart, the journal does not belong to the input of the call. */
+  readonly input?: string;
+  readonly checkpoint?: string;
+  readonly journal?: readonly Partial<typeof keptEntry.initial>[];
+  /** These two are of a child of a fan-out that does not run again. `result` is JSON text, and `null` if there is none. */
+  readonly failure?: Settlement;
+  readonly result?: string;
+}
+
+/** What a retry keeps of the journal of an open job. */
+export function retriedJournal(p: Processing, jobKey: number, fromStep: string): Retried<Entry> | Problem {
+  const { journals } = p.state;
+  const journal = journals.of(jobKey);
+  const rowsOf = (rows: readonly (readonly [number, Entry])[]): Entry[] => rows.map(([, row]) => row);
+  const children = new Set(rowsOf(journal.marks('KEPT_CHILD')).map(({ name }) => name));
+  const parts = {
+    hasEdition: journal.edition > 0,
+    settled: journal.settledAfter(0),
+    unsettled: rowsOf([...journal.open(), ...journal.marks('STARTED')]),
+    causes: rowsOf(journal.marks('FAILED')),
+    outcomeMarksOf: (entry: Entry) =>
+      entry.form === 'FAN_OUT' && children.size > 0 ? outcomeMarks(entry, packOutcomes(journals, entry) ?? '', children) : undefined,
+  };
+  return keptEntries(parts, fromStep);
+}
+
+/** Must be called before the call of a run that ends as failed is settled. */
+export function keepChild(p: Processing, child: ElementInstanceRow, jobKey: number): void {
+  const call = p.state.partition.level < STEP_RULES_LEVEL ? undefined : awaitingEntry(p, child.key, child.parentElementInstanceKey)?.entry;
+  if (call === undefined) return;
+  const { keptChildBytes } = p.state.journals.of(call.jobKey);
+  if (keptChildBytes > KEPT_BYTES_MAX) return;
+  const { value: job } = p.state.jobs.get(jobKey) as JobRow;
+  const isUndone = p.state.journals.of(jobKey).undoing !== undefined;
+  const jobId = job.customHeaders[JOB_ID_HEADER] ?? String(wireKey(p.config.partition, jobKey));
+  const least: KeptChild = { target: job.bpmnProcessId, ...(!isUndone && { jobId }) };
+  const whole = JSON.stringify(isUndone ? least : { ...least, ...progressOf(p, jobKey, job) });
+  const value = keptChildBytes + utf8Length(whole) <= JOURNAL_BYTES_MAX ? whole : JSON.stringify(least);
+  addMark(p, call.jobKey, { form: 'KEPT_CHILD', name: nameOfChild(p, call), value });
+}
+
+function progressOf(p: Processing, jobKey: number, job: JobRow['value']): KeptChild {
+  const { journals, variables } = p.state;
+  const journal = journals.of(jobKey);
+  const retried = retriedJournal(p, jobKey, '');
+  // Nobody can name a step of a child, so one that has acted on its failure fails with it again.
+  const { kept, childMarks } = isProblem(retried) ? { kept: journal.settledAfter(0), childMarks: [] } : retried;
+  const marks = [...journal.marks('EDITION'), ...journal.marks('KEPT_CHILD')].map(([, mark]) => mark);
+  const rows = [...kept, ...marks].map((row) => {
+    const { kind, form, name, occurrence, isFailed, failureType, failureMessage, failureCode } = row;
+    const value = form === 'FAN_OUT' ? packOutcomes(journals, row) : row.value;
+    return { kind, form, name, occurrence, value: value ?? '', ...(isFailed && { isFailed, failureType, failureMessage, failureCode }) };
+  });
+  if (rows.some(({ form, value }) => form === 'FAN_OUT' && value === '')) return {};
+  return {
+    ...(job.run.hasRestarted && { input: documentOfVariables(variables.of(job.processInstanceKey).values()) }),
+    checkpoint: documentOfVariables(variables.of(job.elementInstanceKey).values()),
+    journal: [...rows, ...childMarks.map((mark) => ({ ...mark, form: 'KEPT_CHILD' }) as const)],
+  };
+}
+
+/** `row` is a call, or a child of a fan-out. */
+function nameOfChild({ state: { journals } }: Processing, row: Entry): string {
+  if (row.form !== 'CHILD') return keptChildName(row);
+  const call = journals.entries.get(journals.of(row.jobKey).fanOuts.get(row.fanOutNumber)?.key ?? -1)?.value as Entry;
+  return keptChildName(call, { ...call.fanOut, index: row.occurrence });
+}
+
+/** Removes and returns what is kept for a child that is about to start. */
+export function takeKeptChild(p: Processing, row: Entry): KeptChild | undefined {
+  const journal = p.state.journals.of(row.jobKey);
+  const key =
+    journal.keptChildBytes === 0 ? undefined : journal.markKeyOf('KEPT_CHILD', { kind: 'STEP', name: nameOfChild(p, row), occurrence: 1 });
+  const mark = key === undefined ? undefined : p.state.journals.entries.get(key)?.value;
+  dropMark(p, key);
+  return mark && (JSON.parse(mark.value) as KeptChild);
+}
+
+/** Drops the children of the calls after which the handler has begun this entry. A retry does not reopen those. */
+export function forgetPassedChildren(p: Processing, next: Entry): void {
+  const { journals } = p.state;
+  const journal = journals.of(next.jobKey);
+  if (journal.keptChildBytes === 0 || (next.isFailed && journal.edition === 0)) return;
+  for (const [key, mark] of journal.marks('KEPT_CHILD')) {
+    const call = journals.entries.get(journal.keyOf({ ...callOfKeptChild(mark.name), kind: 'CALL' }) ?? -1)?.value;
+    if (call === undefined || call.order === 0) continue;
+    // Without an edition, a retry also reopens a call that only another failure follows. So only a step is sure to stay.
+    if (journal.edition > 0 ? call.order <= next.openedAfter : next.kind === 'STEP' && call.endTime <= next.startTime) dropMark(p, key);
+  }
+}
