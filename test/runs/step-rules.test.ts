@@ -206,7 +206,9 @@ describe.each(MODES)('a run that is %s', (mode) => {
       for (const child of children.reverse())
         run.end(child, child.variables.includes('4') ? 'FAIL' : 'COMPLETE', { variables: child.variables });
     }
-    run.end(run.attempt(), 'FAIL');
+    const reporting = run.attempt();
+    run.write(reporting, [], { failedSteps: [{ name: 'report', occurrence: 1 }] });
+    run.end(reporting, 'FAIL');
     run.move();
     run.toRun('RETRY');
     const last = run.attempt();

@@ -29,7 +29,14 @@ export interface Retried<E> {
 }
 
 export function keptEntries<E extends Row>(journal: RetriedJournal<E>, fromStep: string): Retried<E> | Problem {
-  const marks = journal.settled.map((entry) => (fromStep === '' ? journal.outcomeMarksOf(entry) : undefined));
+  // A handler that has failed at something later has accepted the outcomes. Under an edition, the journal says that exactly.
+  const mayReopen = (fanOut: E): boolean =>
+    journal.hasEdition ||
+    (journal.causes.length === 0 && !journal.settled.some(({ order, startTime }) => order > fanOut.order && startTime >= fanOut.endTime));
+  const marks = journal.settled.map((entry) => {
+    const outcomes = fromStep === '' ? journal.outcomeMarksOf(entry) : undefined;
+    return outcomes !== undefined && mayReopen(entry) ? outcomes : undefined;
+  });
   const settled = journal.settled.map((entry, at) => (marks[at] === undefined ? entry : { ...entry, isFailed: true }));
   const found = stayingEntries({ ...journal, settled }, fromStep);
   if (isProblem(found)) return found;
