@@ -87,7 +87,9 @@ export class PendingOperations {
     this.#waits.delete(operation);
   }
 
-  deleteLosers(): void {
+  /** `unwithdrawn` had begun before the code put them into a race, so they may still take a message. */
+  deleteLosers(unwithdrawn: readonly Operation[]): void {
+    for (const operation of unwithdrawn) this.#doubt(operation);
     for (const operation of this.#all) if (hasLost(operation)) this.delete(operation);
   }
 

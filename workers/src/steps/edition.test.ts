@@ -221,20 +221,26 @@ describe('side by side,', () => {
     expect(taken).toEqual([{ winners: ['a', 'b', 'late'] }, '']);
   });
 
-  test('a function wins when it ends, and one that has lost never goes on', async () => {
-    const raced = await run(async (ctx, { effect }) => {
-      const work = (name: string, time: '1h' | '2h') => async () => {
-        await ctx.sleep(name, time);
-        await ctx.step(name, effect);
-        return name.length;
-      };
-      const won = await ctx.race({ slow: work('slow', '2h'), quick: work('quick', '1h'), stop: ctx.receive('stop') });
-      await ctx.sleep('rest', '1d');
-      await ctx.receive('stop', { timeout: 0 });
-      return won;
-    });
-    expect(raced).toEqual([{ winner: 'quick', value: 5 }, 'quick']);
-  });
+  test.each([2027, undefined] as const)(
+    'a function wins when it ends, and one that has lost never goes on (edition %s)',
+    async (edition) => {
+      const raced = await run(
+        async (ctx, { effect }) => {
+          const work = (name: string, time: '1h' | '2h') => async () => {
+            await ctx.sleep(name, time);
+            await ctx.step(name, effect);
+            return name.length;
+          };
+          const won = await ctx.race({ slow: work('slow', '2h'), quick: work('quick', '1h'), stop: ctx.receive('stop') });
+          await ctx.sleep('rest', '1d');
+          await ctx.receive('stop', { timeout: 0 });
+          return won;
+        },
+        { edition },
+      );
+      expect(raced).toEqual([{ winner: 'quick', value: 5 }, 'quick']);
+    },
+  );
 
   test('a losing step is aborted, unless it has an undo', async () => {
     const aborted: boolean[] = [];
@@ -250,6 +256,26 @@ describe('side by side,', () => {
       { strict: false },
     );
     expect([ended[1], aborted.sort()]).toEqual(['hold hold:undo', [false, true]]);
+  });
+
+  test('a wait that had begun outside ctx.race stays abandoned', async () => {
+    const [end] = await run(async (ctx, { isNew }) => {
+      const operands = { ok: ctx.receive('ok'), late: ctx.sleep('late', '1h') };
+      await (isNew ? ctx.race(operands) : Promise.race(Object.values(operands)));
+      await ctx.sleep('deploy', '1d');
+      await ctx.receive('ok', { timeout: 0 });
+    });
+    expect(end).toMatch(/The message 'ok' was awaited beside/);
+  });
+
+  test.each([2027, undefined] as const)('the names of losers are free again (edition %s)', async (edition) => {
+    const raced = await run(
+      async (ctx) => {
+        for (const key of [1, 2]) await ctx.race({ late: ctx.sleep('late', '1h'), work: ctx.step('work', () => {}, { key }) });
+      },
+      { edition },
+    );
+    expect(raced).toEqual(['complete', '']);
   });
 
   test('a promise that has begun elsewhere is no operand', async () => {

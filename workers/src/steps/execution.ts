@@ -134,12 +134,15 @@ export class Execution {
     return true;
   }
 
-  /** Forgets what the losers of a race wait for. Their steps are aborted, unless they have an undo. */
-  dropLosers(): void {
-    for (const [id, { operation }] of this.#waiting) if (hasLost(operation)) this.#waiting.delete(id);
-    this.#new = this.#new.filter(({ operation }) => !hasLost(operation));
+  /** Forgets what the losers of a race wait for, and aborts their steps without an undo. Returns those that the broker has not withdrawn. */
+  dropLosers(): Operation[] {
+    for (const { entry, operation } of this.#new) if (hasLost(operation)) this.#waiting.delete(idOf(entry));
+    const answered = this.#ready.filter(({ position }) => this.#journal.settled[position]?.failure?.type !== 'Lost');
+    const losers = [...this.#waiting.values(), ...answered.map(({ request }) => request)].filter(({ operation }) => hasLost(operation));
+    for (const { entry } of losers) this.#waiting.delete(idOf(entry));
     this.#abortSteps((step) => hasLost(step.operation) && !step.hasUndo);
     for (const [step, { signal }] of this.#running) if (signal.aborted && hasLost(step.operation)) this.#running.delete(step);
+    return losers.map(({ operation }) => operation);
   }
 
   /** The handler must not go on. While entries are unread, or if `isUnfit`, the fault may be this worker's alone. */
@@ -286,7 +289,7 @@ export class Execution {
 
   /** Opens what is new, and then starts the steps: they may cause a message, or depend on a patch. */
   #begin(): void {
-    // Another worker may have written one of them meanwhile.
+    // One of them may have lost a race, or another worker may have written it meanwhile.
     const fresh = this.#new.splice(0).filter(({ entry }) => this.#waiting.has(idOf(entry)));
     const steps = fresh.filter((request): request is Step => request.run !== undefined);
     const openings = fresh.flatMap((request) => (request.run ? [] : this.#stamped(request.entry, request.operation)));

@@ -2,6 +2,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import type { JournalEntry } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
+import { sdkFields } from '../execution/job-reporter.ts';
 import type { JobContext } from '../job/context.ts';
 import { BpmnError, failureOf, isError } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
@@ -26,6 +27,8 @@ type OnSettled = (entry: JournalEntry) => void;
 
 /** As many as the broker takes. */
 const RACE_DEPTH_MAX = 16;
+/** Causes can form a cycle. */
+const CAUSES_MAX = 16;
 
 export class Operations implements StepMachine {
   readonly #execution: Execution;
@@ -44,7 +47,6 @@ export class Operations implements StepMachine {
   readonly #thrown = new Map<Operation, unknown>();
   /** The entries of the errors that the handler has got. */
   readonly #failures = new Map<unknown, Identity>();
-  #races = 0;
 
   constructor(journal: Journal, job: Job, scope: AttemptScope, ctx: JobContext, onEnd: (end: Outcome) => void) {
     this.#execution = new Execution(journal, scope, ctx, () => this.#onIdle(), onEnd);
@@ -99,7 +101,10 @@ export class Operations implements StepMachine {
       const outer = currentBranches(this);
       if (outer.filter(({ group }) => group.race).length >= RACE_DEPTH_MAX)
         throw new RangeError(`Expected at most ${RACE_DEPTH_MAX} races inside one another`);
-      const [race, beganAfter] = [`millrace:race:${++this.#races}`, this.#execution.given];
+      const beganAfter = this.#execution.given;
+      // Unlike a count of all races, its place stays when the code before it changes.
+      const place = `millrace:race:${beganAfter}`;
+      const race = `${place}.${this.#next('step', place).occurrence}`;
       const forks = this.#fork(operandsOf('race', given), { race });
       return new Promise((resolve, reject) => {
         for (const { label, branch, ended } of forks) {
@@ -107,8 +112,7 @@ export class Operations implements StepMachine {
           const decide = async (failure?: unknown): Promise<void> => {
             if (!branch.isPlain) await this.#endBranch(end, `${race}[${label}]`, failure);
             for (const other of forks) other.branch.isLost = other.branch !== branch;
-            this.#execution.dropLosers();
-            this.#pending.deleteLosers();
+            this.#pending.deleteLosers(this.#execution.dropLosers());
           };
           ended.then(
             (value) => decide().then(() => resolve({ winner: label, value })),
@@ -142,11 +146,16 @@ export class Operations implements StepMachine {
 
   handlerEnded(end: Outcome): void {
     if (end.kind === 'fail' && isUnopened(end.cause)) this.#execution.refuse(end, true);
-    this.#execution.handlerEnded(end, end.kind === 'fail' ? this.#failures.get(end.cause) : undefined);
+    this.#execution.handlerEnded(end, end.kind === 'fail' ? this.#failureIn(end.cause) : undefined);
   }
 
   supersede(): void {
     this.#execution.supersede();
+  }
+
+  /** The entry whose error this is, or wraps as its cause. */
+  #failureIn(error: unknown, depth = 0): Identity | undefined {
+    return this.#failures.get(error) ?? (isError(error) && depth < CAUSES_MAX ? this.#failureIn(error.cause, depth + 1) : undefined);
   }
 
   /** By now each new operation is in its `ctx.all` or `ctx.race`. */
@@ -242,8 +251,8 @@ export class Operations implements StepMachine {
   #pause(operation: Operation, { name, occurrence, failure }: JournalEntry, tries: Tries): Promise<JournalEntry> {
     const durationMs = Math.max(tries.pauseMs(occurrence), askedPauseMs(this.#thrown.get(operation)));
     if (this.#thrown.delete(operation)) {
-      const [step, error] = [name, failure?.message ?? ''].map((text) => this.#scope.codec?.redact(text) ?? text);
-      this.#ctx.log.warn('step failed, and is tried again', { code: 'worker-step-retried', step, attempt: occurrence, durationMs, error });
+      const text = `step '${name}' failed in attempt ${occurrence}, and is tried again in ${durationMs} ms: ${failure?.message}`;
+      this.#ctx.log.warn(this.#scope.codec?.redact(text) ?? text, sdkFields({ code: 'worker-step-retried' }));
     }
     const entry = { ...this.#next('sleep', name), kind: 'sleep', durationMs } as const;
     return new Promise((onSettled) => this.#execution.request({ operation, entry, onSettled }));

@@ -1,5 +1,6 @@
 /** How the handler of one task is held to its journal. */
 import type { Edition } from '@millrace/client';
+import { sdkFields } from '../execution/job-reporter.ts';
 import type { Job } from '../job/job.ts';
 import type { Logger } from '../telemetry/log.ts';
 import type { StepOptions } from './steps.ts';
@@ -50,6 +51,6 @@ export class StepRules {
   warnOnce(log: Logger, fields: { readonly code: string }, message: string): void {
     if (this.#warned.has(fields.code)) return;
     this.#warned.add(fields.code);
-    log.warn(message, fields);
+    log.warn(message, sdkFields(fields));
   }
 }

@@ -217,7 +217,7 @@ export type WithDurableCalls<C extends object> = WithSteps<C> & Omit<DurableCall
 type Operand = Promise<unknown> | (() => unknown);
 type ResultOf<O> = O extends () => infer Result ? Awaited<Result> : Awaited<O>;
 
-/** Operations side by side. In a journal without the edition, these calls work as their namesakes of `Promise` do. */
+/** Operations side by side. In a journal without the edition, the losers of a race stand still, but what they have begun goes on. */
 export interface Branches {
   /**
    * Resolves with the results of all operands in their order, or rejects with the first error. Unlike after `Promise.all`, the handler

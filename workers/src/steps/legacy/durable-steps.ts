@@ -5,6 +5,7 @@ import { failureOf, isError, NonRetryable } from '../../job/errors.ts';
 import { type Outcome, outcome, outcomeOfError } from '../../job/outcome.ts';
 import { isUnopened } from '../../job/unopened.ts';
 import type { Logger } from '../../telemetry/log.ts';
+import { type Branch, currentBranches, hasLost, runAsBranch } from '../branches.ts';
 import { askedPauseMs, type Opening, operandsOf, patchOf, receiveOf, type Tries, triesOf } from '../entries.ts';
 import { isInsideStep, NESTED } from '../inside-step.ts';
 import { idOf } from '../journal.ts';
@@ -15,7 +16,7 @@ import { checkInputs, resultOf } from '../results.ts';
 import { type EndedTry, entryOfTry, runTry, StepArgument, type StepCode } from '../step-code.ts';
 import { endsTries, errorOf, retryMark, StepFailed } from '../step-failed.ts';
 import type { KeyOption, PatchOptions, ReceiveOptions, StepOptions } from '../steps.ts';
-import { FORGOTTEN, Use } from '../use.ts';
+import { FORGOTTEN, never, Use } from '../use.ts';
 import type { CheckpointWatch } from './checkpoint-watch.ts';
 import { Departure } from './departure.ts';
 import type { Replay } from './replay.ts';
@@ -32,6 +33,12 @@ interface Counter {
   isInUse: boolean;
   /** The wait that the latest try has asked for, in milliseconds. A replay has it in the sleep that follows. */
   askedPauseMs: number;
+}
+
+/** A use that has no result yet. */
+interface Pending {
+  branches: readonly Branch[];
+  counter?: Counter;
 }
 
 const nextOf = ({ kind, name, count }: Counter): Identity => ({ kind, name, occurrence: count + 1 });
@@ -52,6 +59,7 @@ export class DurableSteps implements StepMachine {
   readonly #checks: ReplayChecks;
   readonly #counters = new Map<string, Counter>();
   readonly #patches = new Map<string | undefined, Promise<unknown>>();
+  readonly #pending = new Map<unknown, Pending>();
   /** Uses that the handler may not have awaited. */
   #unawaited: Use[] = [];
   #last: Use | undefined;
@@ -71,19 +79,19 @@ export class DurableSteps implements StepMachine {
   }
 
   step(name: string, code: StepCode, options: StepOptions | undefined): Promise<unknown> {
-    return this.#use('step', name, (onEntry) => {
+    return this.#use('step', name, (onEntry, pending) => {
       const counter = this.#begin('step', name, options);
       const tries = triesOf(code, options);
       if (this.#replay.past.isUnmarkedTry(nextOf(counter), this.#nextPause(counter)))
         throw new Departure('Its last round had more tries than its attempts allow now. Restore them until this run has ended');
-      void this.#tryAll(counter, code, tries).then(freeing(counter, onEntry));
+      void this.#tryAll(counter, code, tries, pending).then(freeing(counter, onEntry));
     });
   }
 
   /** `describe` throws for bad arguments. */
   open(kind: Kind, name: string, options: KeyOption | undefined, describe: () => Opening): Promise<unknown> {
-    return this.#use(kind, name, (onEntry) => {
-      const counter = this.#begin(kind, name, options);
+    return this.#use(kind, name, (onEntry, pending) => {
+      const counter = (pending.counter = this.#begin(kind, name, options));
       const opening = describe();
       this.#open(counter, opening, (entry) => {
         try {
@@ -133,8 +141,23 @@ export class DurableSteps implements StepMachine {
     return Promise.all(operandsOf('all', branches).map(([, operand]) => begun(operand)));
   }
 
+  /** The losers never go on. The broker is not told, so it treats their waits as those of any race. */
   async race(branches: Readonly<Record<string, unknown>>): Promise<unknown> {
-    return Promise.race(operandsOf('race', branches).map(async ([winner, operand]) => ({ winner, value: await begun(operand) })));
+    const [outer, group] = [currentBranches(this), {}];
+    const forks = operandsOf('race', branches).map(([winner, operand]) => {
+      const branch = { group, isPlain: false, isLost: false };
+      const pending = this.#pending.get(operand);
+      if (pending) pending.branches = [...outer, branch];
+      return { winner, branch, ended: runAsBranch(this, [...outer, branch], () => begun(operand)) };
+    });
+    const first = await Promise.race(forks.map((fork) => Promise.allSettled([fork.ended]).then(() => fork)));
+    for (const { branch } of forks) branch.isLost = branch !== first.branch;
+    for (const [use, pending] of this.#pending) {
+      if (!hasLost(pending)) continue;
+      this.#pending.delete(use);
+      if (pending.counter) pending.counter.isInUse = false;
+    }
+    return { winner: first.winner, value: await first.ended };
   }
 
   get isPastJournal(): boolean {
@@ -193,8 +216,11 @@ export class DurableSteps implements StepMachine {
     return entry !== undefined && (this.#replay.isUnwritten(entry) || (this.#repeatable.has(entry) && this.#replay.markForRerun(entry)));
   }
 
-  #use(kind: Kind | 'patch', name: string, begin: (onEntry: HandOver) => void): Promise<unknown> {
+  #use(kind: Kind | 'patch', name: string, begin: (onEntry: HandOver, pending: Pending) => void): Promise<unknown> {
+    const pending: Pending = { branches: currentBranches(this) };
+    if (hasLost(pending)) return never();
     const use = Use.of(kind, name);
+    this.#pending.set(use, pending);
     // Sequential steps leave nothing behind.
     if (this.#unawaited.at(-1)?.isAwaited) void this.#unawaited.pop();
     this.#unawaited.push(use);
@@ -207,6 +233,7 @@ export class DurableSteps implements StepMachine {
         throw new Error(NESTED);
       }
       begin((entry) => {
+        if (!this.#pending.delete(use)) return;
         if (kind !== 'step' && entry.failure?.type === 'JournalFull') return this.#refuse(use.label, entry.failure.message);
         try {
           const value = resultOf(name, entry, this.#replay.outcomesOf(entry), this.#scope.codec);
@@ -215,7 +242,7 @@ export class DurableSteps implements StepMachine {
         } catch (error) {
           this.#refuse(`the result of ${use.label}`, error);
         }
-      });
+      }, pending);
     } catch (error) {
       const refusal = refusalOf(use.label, error);
       const isIncident = error instanceof Departure || isUnopened(error);
@@ -282,7 +309,7 @@ export class DurableSteps implements StepMachine {
     });
   }
 
-  async #tryAll(counter: Counter, code: StepCode, tries: Tries): Promise<JournalEntry> {
+  async #tryAll(counter: Counter, code: StepCode, tries: Tries, pending: Pending): Promise<JournalEntry> {
     const { attempts, pauseMs, undo } = tries;
     const { past } = this.#replay;
     const argument = new StepArgument(`${this.#jobId}:${counter.name}:${counter.count + 1}`, () =>
@@ -302,7 +329,7 @@ export class DurableSteps implements StepMachine {
       if (undo) past.noteUndoable(step);
       this.#replay.undoing?.note(step, { name: counter.name, id: argument.id, tries });
       const entry = await new Promise<JournalEntry>((resolve) => this.#request(step, count === 1 && step === own, resolve, begin));
-      if (!entry.failure) return entry;
+      if (!entry.failure || hasLost(pending)) return entry;
       if (attempts === 1 && !endsTries(entry.failure)) this.#repeatable.add(entry);
       if (!past.isTriedAgain(entry, this.#nextPause(counter), !isLast)) return entry;
       await new Promise((resolve) => this.#pause(entry, Math.max(pauseMs(count), counter.askedPauseMs), resolve));
