@@ -19,7 +19,7 @@ async function get(url, signal) {
   throw response.status === 410 ? new NonRetryable(text) : new Error(text);
 }
 
-function stepOptionsOf({ key, attempts = 1, timeoutMs, backoffMs, undoUrl }) {
+function stepOptionsOf({ key, attempts, timeoutMs, backoffMs, undoUrl }) {
   const undo = undoUrl && ((value, { id, signal }) => get(`${undoUrl}${hex(id)}/${hex(value)}`, signal));
   return { key, attempts, timeout: timeoutMs, backoff: { from: backoffMs, to: backoffMs }, undo };
 }
@@ -57,7 +57,7 @@ function act(action, job, ctx) {
   if (op === 'receive') return ctx.receive(action.names, { timeout: ms });
   if (op === 'restart') return ctx.restart(action.variables);
   if (op === 'probe') return get(action.url).then(() => null);
-  if (op === 'patched') return ctx.patched(name).then((isPatched) => branch(isPatched ? 0 : 1));
+  if (op === 'patched') return ctx.patched(name, { key, deprecated: action.deprecated }).then((isPatched) => branch(isPatched ? 0 : 1));
   if (op === 'catch')
     return branch(0).catch((error) => {
       if (isOfStep(error)) return branch(1);
@@ -67,6 +67,9 @@ function act(action, job, ctx) {
   if (op === 'loop') return loop(action, job, ctx);
   if (op === 'all') return Promise.all(branches.map((_, index) => branch(index)));
   if (op === 'race') return Promise.race(branches.map((_, index) => branch(index).then(() => index)));
+  if (op === 'ctxAll') return ctx.all(branches.map((_, index) => () => branch(index)));
+  if (op === 'ctxRace') return ctx.race({ ...branches.map(([first]) => act(first, job, ctx)) }).then(({ winner }) => Number(winner));
+  if (op === 'throw') throw new Error(name);
   if (op === 'attempt') return job.attempt;
   if (op === 'log') return ctx.log.info(name);
   if (op === 'report') return ctx.report({ done: 1, of: 2, message: name });

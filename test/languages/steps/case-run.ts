@@ -1,5 +1,5 @@
 /** Runs cases of transitions against a conformance worker. */
-import { ok } from 'node:assert';
+import { ok, rejects } from 'node:assert';
 import { isDeepStrictEqual } from 'node:util';
 import type { Job, Run } from '@millrace/client';
 import { CaseEffects } from './case-effects.ts';
@@ -40,7 +40,8 @@ class CaseRun {
   #job: Job | undefined;
 
   constructor(stage: Stage, command: string, one: Case) {
-    const worker = stage.workerOf(command, { isStrict: one.isStrict, ...one.worker }, one.events.includes('kill') ? one.title : '');
+    const settings = { isStrict: one.isStrict, ...(one.hasEdition && { hasEdition: true }), ...one.worker };
+    const worker = stage.workerOf(command, settings, one.events.includes('kill') ? one.title : '');
     this.#client = stage.client;
     this.#case = one;
     this.#effects = new CaseEffects(stage.effects, one.answers);
@@ -78,6 +79,9 @@ class CaseRun {
     if (event === 'kill') return this.#replaceWorker();
     if (typeof event === 'string') return runs[event](this.#run.ref);
     if ('passTo' in event) return this.#replaceWorker(event.passTo);
+    if ('retryFrom' in event) return runs.retry(this.#run.ref, { fromStep: event.retryFrom });
+    if ('retryIsRefused' in event)
+      return rejects(runs.retry(this.#run.ref), ({ message }: Error) => mentions(message, event.retryIsRefused));
     if ('deploy' in event) return this.#deploy(event.deploy);
     if ('send' in event) return runs.send(this.#run.ref, event.send, event.data ?? {});
     if ('expect' in event) return this.#check(event.expect);

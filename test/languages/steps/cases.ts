@@ -8,7 +8,7 @@ import { z } from 'zod';
 const shortPlan = z.array(z.record(z.string(), z.unknown()));
 
 const expectation = z.strictObject({
-  state: z.enum(['sleeping', 'completed', 'canceled', 'failed', 'incident']),
+  state: z.enum(['sleeping', 'completed', 'canceled', 'failed', 'incident', 'handed back']),
   effects: z.string().optional(),
   effectsInAnyOrder: z.string().optional(),
   journal: z.string().optional(),
@@ -23,6 +23,8 @@ const event = z.union([
   z.enum(['cancel', 'retry', 'kill']),
   z.strictObject({ deploy: shortPlan }),
   z.strictObject({ send: z.string(), data: z.record(z.string(), z.unknown()).optional() }),
+  z.strictObject({ retryFrom: z.string() }),
+  z.strictObject({ retryIsRefused: z.string() }),
   z.strictObject({ await: z.string() }),
   z.strictObject({ release: z.string() }),
   z.strictObject({ expect: expectation }),
@@ -32,7 +34,7 @@ const storedCase = z.strictObject({
   case: z.string(),
   event: z.string(),
   next: z.string(),
-  steps: z.enum(['strict', 'default', 'both']).default('strict'),
+  steps: z.enum(['strict', 'default', 'both', 'edition']).default('strict'),
   worker: z.strictObject({ slots: z.number().exactOptional(), timeoutMs: z.number().exactOptional() }).optional(),
   run: z.strictObject({ attempts: z.number().exactOptional(), onExhausted: z.literal('fail').exactOptional() }).optional(),
   stored: z.string().optional(),
@@ -50,6 +52,7 @@ export type CaseEvent = z.infer<typeof event> | { readonly passTo: string };
 export interface Case extends Omit<z.infer<typeof storedCase>, 'case' | 'event' | 'next' | 'steps' | 'events'> {
   readonly title: string;
   readonly isStrict: boolean;
+  readonly hasEdition?: boolean;
   readonly events: readonly CaseEvent[];
 }
 
@@ -68,7 +71,13 @@ export function readCases(): (Case & { readonly transition: string })[] {
     return data.flatMap((one) => {
       const transition = transitionOf(basename(file, '.yaml'), one.event, one.next);
       const modes = one.steps === 'both' ? ['strict', 'default'] : [one.steps];
-      return modes.map((mode) => ({ ...one, transition, title: `${transition}: ${one.case} (${mode})`, isStrict: mode === 'strict' }));
+      return modes.map((mode) => ({
+        ...one,
+        transition,
+        title: `${transition}: ${one.case} (${mode})`,
+        isStrict: mode === 'strict',
+        hasEdition: mode === 'edition',
+      }));
     });
   });
 }

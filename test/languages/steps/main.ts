@@ -20,6 +20,8 @@ const { values, positionals } = parseArgs({
   },
 });
 const PARTS = ['transitions', 'edits', 'relay'];
+/** The others skip the cases of the edition. */
+const LANGUAGES_WITH_EDITION = ['typescript'];
 const only = values.only ?? (values.case === undefined ? undefined : 'transitions');
 const parts = PARTS.filter((part) => part === (only ?? part));
 const seeds = Number(values.seeds);
@@ -51,7 +53,8 @@ try {
 }
 
 async function testLanguage(language: string, command: string): Promise<void> {
-  if (parts.includes('transitions')) report(language, `${cases.length} cases`, await runCases(stage, command, cases));
+  const own = cases.filter(({ hasEdition }) => !hasEdition || LANGUAGES_WITH_EDITION.includes(language));
+  if (parts.includes('transitions')) report(language, `${own.length} cases`, await runCases(stage, command, own));
   if (parts.includes('edits')) {
     const chosen = Array.from({ length: seeds }, (_, index) => from + index);
     const ends = await runSeeds(stage, command, chosen);

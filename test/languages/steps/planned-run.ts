@@ -10,7 +10,7 @@ import type { WorkerProcess } from './worker-process.ts';
 /** Actions as in docs/conformance.md. */
 export type Plan = readonly object[];
 /** `failed` is only a run that has ended. */
-export type Standing = RunState | 'incident';
+export type Standing = RunState | 'incident' | 'handed back';
 
 export interface RunSettings {
   readonly attempts?: number;
@@ -22,7 +22,11 @@ const SILENCE_MS_MAX = 120_000;
 const WAIT_MS_MAX = 600_000;
 const FINAL: readonly Standing[] = ['completed', 'canceled', 'failed', 'incident'];
 
-export const standingOf = ({ state, hasIncident }: Run): Standing => (hasIncident ? 'incident' : state);
+export function standingOf({ state, hasIncident, waitingFor }: Run): Standing {
+  if (hasIncident) return 'incident';
+  return waitingFor === 'no fitting worker' ? 'handed back' : state;
+}
+
 export const isFinal = (run: Run): boolean => FINAL.includes(standingOf(run));
 
 export class PlannedRun {

@@ -10,6 +10,7 @@ const OUTPUT_LENGTH_MAX = 2_000;
 
 export interface WorkerSettings {
   readonly isStrict: boolean;
+  readonly hasEdition?: boolean;
   readonly slots?: number;
   /** The time-out of its task. */
   readonly timeoutMs?: number;
@@ -22,7 +23,7 @@ export class WorkerProcess {
   #child: ChildProcess | undefined;
   #output = '';
 
-  constructor(command: string, address: string, { isStrict, slots = SLOTS_DEFAULT, timeoutMs }: WorkerSettings) {
+  constructor(command: string, address: string, { isStrict, hasEdition, slots = SLOTS_DEFAULT, timeoutMs }: WorkerSettings) {
     this.#command = command;
     this.#env = {
       ...process.env,
@@ -38,6 +39,7 @@ export class WorkerProcess {
       MILLRACE_CONFORMANCE_POLL_MS: '10000',
       MILLRACE_CONFORMANCE_TIMEOUT_MS: String(timeoutMs ?? ''),
       MILLRACE_CONFORMANCE_STEPS: isStrict ? 'strict' : '',
+      MILLRACE_EDITION: hasEdition ? '2027' : undefined,
     };
   }
 

@@ -1,9 +1,9 @@
 /** Faults of a replay that the simulation must find. */
 import { JournalState } from '@millrace/proto/v1/journal';
 import { JOURNAL_HEADER, Journal } from '../../../workers/src/steps/journal.ts';
-import { Replay } from '../../../workers/src/steps/replay.ts';
-import { ReplayChecks } from '../../../workers/src/steps/replay-checks.ts';
-import { ReplayedPast } from '../../../workers/src/steps/replayed-past.ts';
+import { Replay } from '../../../workers/src/steps/legacy/replay.ts';
+import { ReplayChecks } from '../../../workers/src/steps/legacy/replay-checks.ts';
+import { ReplayedPast } from '../../../workers/src/steps/legacy/replayed-past.ts';
 import { method, type PlantedMember, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';
 import { runSeed } from './world.ts';

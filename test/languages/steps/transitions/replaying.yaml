@@ -263,3 +263,85 @@
   plan: [{ step: hold, undo: true }, { step: pay, undo: true }, receive: [go]]
   events: [expect: { state: sleeping }, cancel]
   expect: { state: canceled, effects: 'pay:1, pay:1:undo' }
+
+- case: a patch has one answer, also after a wait
+  event: new use
+  next: running
+  steps: edition
+  plan: [step: prepay, receive: [go]]
+  events:
+    - expect: { state: sleeping }
+    - deploy: [{ patched: move, branches: [[], [step: prepay]] }, receive: [go], { patched: move, branches: [[step: charge], []] }]
+    - send: go
+  expect: { state: completed, effects: prepay:1 }
+
+- case: a patch has an answer for each key
+  event: new use
+  next: running
+  steps: edition
+  plan: [step: first, receive: [go]]
+  events:
+    - expect: { state: sleeping }
+    - deploy:
+        - { patched: fee, key: a, branches: [[{ step: fee, key: a }], []] }
+        - step: first
+        - receive: [go]
+        - { patched: fee, key: b, branches: [[{ step: fee, key: b }], []] }
+    - send: go
+  expect: { state: completed, effects: 'first:1, fee[b]:1' }
+
+- case: code that lacks a patch of the run hands it back, without an effect or a used attempt
+  event: check refuses
+  next: ending
+  steps: edition
+  run: { attempts: 1, onExhausted: fail }
+  plan: &prepaid [{ patched: prepay, branches: [[step: prepay, receive: [go]], [receive: [go], step: charge]] }]
+  events:
+    - expect: { state: sleeping }
+    - deploy: [receive: [go], step: charge]
+    - send: go
+    - expect: { state: handed back, effects: prepay:1 }
+    - deploy: *prepaid
+  expect: { state: completed, effects: prepay:1 }
+
+- case: a deprecated patch accepts an old marker
+  event: settled use
+  next: replaying
+  steps: edition
+  plan: [{ patched: fee, branches: [[step: fee], []] }, receive: [go], step: pay]
+  events:
+    - expect: { state: sleeping }
+    - deploy: &deprecated [{ patched: fee, deprecated: true, branches: [[step: fee], []] }, receive: [go], step: pay]
+    - send: go
+  expect: { state: completed, effects: 'fee:1, pay:1' }
+
+- case: code without the patch serves a run that began with it deprecated
+  event: settled use
+  next: replaying
+  steps: edition
+  plan: *deprecated
+  events: [expect: { state: sleeping }, deploy: [step: fee, receive: [go], step: pay], send: go]
+  expect: { state: completed, effects: 'fee:1, pay:1' }
+
+- case: a patch that is no longer deprecated after a rollback keeps its answer
+  event: settled use
+  next: replaying
+  steps: edition
+  plan: *deprecated
+  events: [expect: { state: sleeping }, deploy: [{ patched: fee, branches: [[step: fee], [step: other]] }, receive: [go], step: pay], send: go]
+  expect: { state: completed, effects: 'fee:1, pay:1' }
+
+- case: a release that throws before it has read the journal causes an incident
+  event: handler ends
+  next: ending
+  steps: edition
+  run: { attempts: 2, onExhausted: fail }
+  plan: &sound [step: hold, receive: [go], step: pay]
+  events:
+    - expect: { state: sleeping }
+    - deploy: [throw: a bug]
+    - send: go
+    - expect: { state: incident, error: a bug }
+    - deploy: *sound
+    - retry
+  expect: { state: completed, effects: 'hold:1, pay:1' }

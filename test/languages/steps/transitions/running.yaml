@@ -131,3 +131,80 @@
   plan: [step: hold, step: pay]
   events: [await: pay:1, kill]
   expect: { state: completed, effects: 'hold:1, pay:1, pay:1', journal: 'step hold:1, step pay:1' }
+
+- case: a step has the attempts of its run, each step its own, and the handler sees no failure that is tried again
+  event: step ends
+  next: running
+  steps: edition
+  run: { attempts: 2 }
+  answers: { 'debit:1': [503], 'credit:1': [503] }
+  plan: [step: debit, catch: [[step: credit], [step: refund]]]
+  expect:
+    state: completed
+    effects: debit:1, debit:1, credit:1, credit:1
+    journal: step debit:1 failed retried, sleep debit:1, step debit:2, step credit:1 failed retried, sleep credit:1, step credit:2
+
+- case: a failure that a clean-up has followed is final, also for a plain retry
+  event: handler goes on after a failure
+  next: committing
+  steps: edition
+  run: { attempts: 2, onExhausted: fail }
+  answers: { 'work:1': [503, 503] }
+  plan: [step: lock, finally: [[step: work], [step: unlock]]]
+  events:
+    - expect: { state: failed, effects: 'lock:1, work:1, work:1, unlock:1' }
+    - retryIsRefused: step
+    - retryFrom: lock
+  expect: { state: completed, effects: 'lock:1, work:1, work:1, unlock:1, lock:1, work:1, unlock:1' }
+
+- case: a retry gives its tries back to a step after which nothing began
+  event: handler ends
+  next: ending
+  steps: edition
+  run: { attempts: 2, onExhausted: fail }
+  answers: { 'pay:1': [503, 503, 503] }
+  plan: [step: look, step: pay]
+  events: [expect: { state: failed, effects: 'look:1, pay:1, pay:1' }, retry]
+  expect: { state: completed, effects: 'look:1, pay:1, pay:1, pay:1, pay:1' }
+
+- case: a name and a key are unique
+  event: check refuses
+  next: ending
+  steps: edition
+  run: { onExhausted: fail }
+  plan: [{ step: pay, key: a }, { step: pay, key: a }]
+  expect: { state: incident, effects: 'pay[a]:1' }
+
+- case: two messages are awaited at once, and the second is not lost
+  event: only open uses
+  next: waiting
+  steps: edition
+  plan: [ctxAll: [[receive: [manager], step: first], [receive: [finance], step: second]]]
+  events: [expect: { state: sleeping }, send: manager, await: first:1, expect: { state: sleeping }, send: finance]
+  expect: { state: completed, effects: 'first:1, second:1' }
+
+- case: a receive that loses a race takes no message
+  event: only open uses
+  next: waiting
+  steps: edition
+  answers: { 'between:1': [hold] }
+  plan: [ctxRace: [[receive: [stop]], [{ sleep: tick, ms: 10 }]], step: between, receive: [stop]]
+  events: [await: between:1, { send: stop, data: { n: 1 } }, release: between:1]
+  expect: { state: completed, value: [1, 'between:1', { name: stop, data: { n: 1 } }] }
+
+- case: a wait that a native race has abandoned would swallow the message of a second one
+  event: check refuses
+  next: ending
+  steps: edition
+  run: { onExhausted: fail }
+  plan: [race: [[receive: [stop]], [{ sleep: tick, ms: 10 }]], receive: [stop]]
+  expect: { state: incident, error: race }
+
+- case: an error that is no failure of a step undoes nothing
+  event: handler ends
+  next: ending
+  steps: edition
+  run: { attempts: 2, onExhausted: fail }
+  plan: [{ step: hold, undo: true }, throw: a bug]
+  events: [expect: { state: incident, error: a bug, effects: hold:1 }, deploy: [{ step: hold, undo: true }, step: pay], retry]
+  expect: { state: completed, effects: 'hold:1, pay:1' }

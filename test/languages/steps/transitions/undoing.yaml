@@ -74,3 +74,31 @@
   plan: *two
   events: [expect: { state: sleeping }, cancel, await: hold:1:undo, kill]
   expect: { state: canceled, effects: 'hold:1, pay:1, pay:1:undo, hold:1:undo, hold:1:undo' }
+
+- case: an undo has the attempts of its step
+  event: undo fails
+  next: ending
+  steps: edition
+  run: { attempts: 1 }
+  answers: { 'hold:1:undo': [503, 503] }
+  plan: [{ step: hold, attempts: 3, undo: true }, receive: [go]]
+  events: [expect: { state: sleeping }, cancel]
+  expect: { state: canceled, effects: 'hold:1, hold:1:undo, hold:1:undo, hold:1:undo' }
+
+- case: the final failure of a step starts the undo
+  event: all undone
+  next: ended
+  steps: edition
+  run: { attempts: 2, onExhausted: fail }
+  answers: { 'pay:1': [503, 503] }
+  plan: [{ step: hold, undo: true }, step: pay]
+  expect: { state: failed, effects: 'hold:1, pay:1, pay:1, hold:1:undo' }
+
+- case: an incident follows the other undos if the outcome of a step is lost
+  event: all undone
+  next: ended
+  steps: edition
+  answers: { 'pay:1': [hold] }
+  plan: [{ step: hold, undo: true }, { step: pay, undo: true }]
+  events: [await: pay:1, cancel, kill, expect: { state: incident, error: pay, effects: 'hold:1, pay:1, hold:1:undo' }, retry]
+  expect: { state: canceled, effects: 'hold:1, pay:1, hold:1:undo' }
