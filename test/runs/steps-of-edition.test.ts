@@ -1,8 +1,10 @@
 /** The rules of steps that need both a worker and a broker: rollouts, races, cancellations and attempts. */
 import { once } from 'node:events';
+import { createCodec } from '@millrace/codec';
 import { type Branches, type DurableContext, type Job, silentLogger, type WorkerOptions } from '@millrace/worker';
 import { checkReplay, createTestBroker, type TestBroker } from '@millrace/worker/testing';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 
 type Handler = (job: Job, ctx: DurableContext & Branches) => Promise<object | void>;
 
@@ -128,6 +130,28 @@ test.each([EDITION, {}])('a step with an undo that has failed is no lost outcome
   };
   serve(type, handler, options);
   expect([await (await begin(type)).after('1h'), effects]).toMatchObject([{ state: 'failed', hasIncident: false }, ['release']]);
+});
+
+test('a worker without the codec leaves a sealed run to one that has it, which undoes it', async () => {
+  const codec = createCodec({ encrypt: { keys: temporaryCodec().keys, variables: ['iban'], subject: 'customerId', texts: true } });
+  const effects: string[] = [];
+  const handler: Handler = async (_job, ctx) => {
+    await ctx.step('hold', () => 'held', { undo: (result) => effects.push(result) });
+    await ctx.receive('go');
+    await ctx.step('charge', () => Promise.reject(new Error('declined')), { attempts: 1, undo: () => effects.push('refund') });
+  };
+  const stopFirst = serve('sealed', handler, { ...EDITION, codec });
+  const { key } = await broker.client.enqueue('sealed', { customerId: 1 }, { onExhausted: 'fail' });
+  await broker.untilIdle();
+  await stopFirst();
+  const stopBare = serve('sealed', handler);
+  await broker.client.runs.send(key, 'go');
+  await broker.untilIdle();
+  expect(await broker.client.runs.get(key)).toMatchObject({ state: 'waiting', error: expect.stringContaining("option 'codec'") });
+  await stopBare();
+  serve('sealed', handler, { ...EDITION, codec });
+  await broker.advance('1s');
+  expect([await broker.client.runs.get(key), effects]).toMatchObject([{ state: 'failed', hasIncident: false }, ['held']]);
 });
 
 test('a step that keeps failing is bounded by the attempts, although others succeed', async () => {

@@ -4,7 +4,7 @@ import type { JournalEntry } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { sdkFields } from '../execution/job-reporter.ts';
 import type { JobContext } from '../job/context.ts';
-import { BpmnError, failureOf, isError } from '../job/errors.ts';
+import { BpmnError, failureOf, isError, NonRetryable } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
 import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { isUnopened } from '../job/unopened.ts';
@@ -15,7 +15,7 @@ import { isInsideStep, NESTED } from './inside-step.ts';
 import type { Journal } from './journal.ts';
 import type { StepMachine } from './machine.ts';
 import { DEPRECATED_PATCH, entryName, type Identity } from './names.ts';
-import { refusalOf } from './refusal.ts';
+import { asFinal, refusalOf } from './refusal.ts';
 import { checkInputs, resultOf } from './results.ts';
 import { entryOfTry, runTry, StepArgument, type StepCode, type StepEntry } from './step-code.ts';
 import { errorOf, journalFailureOf, retryMarkOf, StepFailed } from './step-failed.ts';
@@ -140,8 +140,10 @@ export class Operations implements StepMachine {
   }
 
   outcomeOfThrow(error: unknown): Outcome {
-    if (!StepFailed.is(error)) return outcomeOfError(error);
-    return outcome.fail(`The step or call '${error.step}' failed: ${failureOf(error)}`, { retries: 0, cause: error });
+    if (!StepFailed.is(error)) return NonRetryable.is(error) ? asFinal(outcomeOfError(error)) : outcomeOfError(error);
+    const cure = 'That is final: its attempts do not repeat earlier steps. Catch the failure, or retry the run';
+    const message = `The step or call '${error.step}' failed: ${failureOf(error).replace(/\.$/, '')}. ${cure}`;
+    return asFinal(outcome.fail(message, { retries: 0, cause: error }));
   }
 
   handlerEnded(end: Outcome): void {

@@ -4,7 +4,6 @@ import { messageOf, NonRetryable } from '../job/errors.ts';
 import { concealed } from '../job/job-codec.ts';
 import { asDeparture, type FailOutcome, type Outcome, outcome, parkedOutcome } from '../job/outcome.ts';
 import type { Journal } from './journal.ts';
-import { StepFailed } from './step-failed.ts';
 
 /** An incident, which undoes nothing. */
 export function refusalOf(label: string, error: unknown): FailOutcome {
@@ -18,8 +17,14 @@ export async function handBack({ codec }: AttemptScope, journal: Journal, failur
   return journal.isParked ? parkedOutcome() : asDeparture(failure);
 }
 
-/** Under the edition, only a step's or call's final failure and `NonRetryable` may start an undo. */
+/** It survives interceptors that copy an outcome, unlike the cause, which a codec replaces. */
+const finalMark = Symbol.for('millrace.final');
+
+/** Marks an uncaught `NonRetryable`, or final failure of a step or call. */
+export const asFinal = (end: Outcome): Outcome => Object.assign(end, { [finalMark]: true });
+
+/** Under the edition, no other failure may start an undo. */
 export function guardingUndo(end: Outcome, journal: Journal | undefined): Outcome {
-  if (end.kind !== 'fail' || !journal?.edition || StepFailed.is(end.cause) || NonRetryable.is(end.cause)) return end;
+  if (end.kind !== 'fail' || !journal?.edition || finalMark in end || NonRetryable.is(end.cause)) return end;
   return journal.settled.some(({ hasUndo }) => hasUndo) ? asDeparture({ ...end }) : end;
 }

@@ -41,8 +41,10 @@ export class UnreadEntries {
   describe(): string {
     const entries = [...this.#entries.values()];
     const { kind, name = '' } = entries.find(isPatch) ?? entries[0] ?? {};
-    const missing = name.startsWith(PATCH_PREFIX) ? `the patch '${name.slice(PATCH_PREFIX.length)}'` : `the ${kind} '${name}'`;
-    const cure = 'Run a worker with the code that wrote it, or guard the change with ctx.patched';
-    return `Its journal has ${missing}, which the handler does not ask for. ${cure}`;
+    if (name.startsWith('<sealed>')) return "Its journal is sealed, and only a codec can read it. Give the worker the option 'codec'";
+    const [missing, cure] = name.startsWith(PATCH_PREFIX)
+      ? [`the patch '${name.slice(PATCH_PREFIX.length)}'`, 'keep the call with { deprecated: true }']
+      : [`the ${kind} '${name}'`, 'guard the change with ctx.patched'];
+    return `Its journal has ${missing}, which the handler does not ask for. Run a worker with the code that wrote it, or ${cure}`;
   }
 }
