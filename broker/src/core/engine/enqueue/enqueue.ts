@@ -20,7 +20,7 @@ import { refuseWhileFull } from './failed-runs.ts';
 import { HELD_IDS, holderOf, holdId, holdIdInSequence, shareHold } from './held-ids.ts';
 import { enqueueOnce } from './lasting-requests.ts';
 import { frozenOfLine, isAway, joinsAway, sharedKeyOf } from './lines.ts';
-import { openRun, openRunsWith } from './open-run.ts';
+import { openRunsWith } from './open-run.ts';
 import { plainInput, startPlainRun } from './plain-run.ts';
 import { referralOf } from './referrals.ts';
 import { admitId } from './sequence-ids.ts';

@@ -207,10 +207,11 @@ export class JobDispatch {
   }
 
   /** Remembers whose turn is over. A group that has got nothing keeps its turn, or it could ask for the permits that others use. */
-  #endTurn(waiter: Waiter, { jobs }: JobBatch): void {
+  #endTurn(waiter: Waiter, { jobs, unfitCount }: JobBatch): void {
     const { type } = waiter.subscription;
     const last = jobs.at(-1);
     const { group } = waiter;
+    if (unfitCount > 0) group.unfitCount += unfitCount;
     const groups = last === undefined && group.size > 0 ? this.#groups.get(type) : undefined;
     if (groups !== undefined && groups.size > 1) this.#groups.set(type, new Map([[group.name, group], ...groups]));
     if (last === undefined || waiter.tenantIds.length === 1) return;
@@ -233,7 +234,6 @@ export class JobDispatch {
       waiter.credits += count - (batch?.jobs.length ?? 0);
     this.#keepReady(waiter);
     if (batch !== undefined) this.#endTurn(waiter, batch);
-    waiter.group.unfitCount += batch?.unfitCount ?? 0;
     if (batch?.truncated === true && batch.jobs.length === 0 && waiter.probes.length > 0)
       this.#parts.timers.schedule(PERMIT_WAIT_MS, () => waiter.requested === 0 && endProbes(waiter, false));
     else endProbes(waiter, delivered);

@@ -58,6 +58,33 @@ pub struct WriteJournalRequest {
     /// the call meanwhile, and the lease goes on. It answers when an entry settles, or else parks the job.
     #[prost(uint32, optional, tag="7")]
     pub stay_ms: ::core::option::Option<u32>,
+    /// Applied after the entries. Ignored below feature level 5.
+    #[prost(message, optional, tag="8")]
+    pub marks: ::core::option::Option<StepMarks>,
+    /// Why the handler cannot account for the journal. The answer is `parked`, and the job is offered again
+    /// after a growing pause, which uses no attempt. Cut after 10,000 characters. From feature level 5.
+    #[prost(string, optional, tag="9")]
+    pub hand_back: ::core::option::Option<::prost::alloc::string::String>,
+}
+/// What the broker must know of steps that have no entry. The entry of a step removes its mark.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct StepMarks {
+    /// Steps with an undo that are about to run. If one is left when the run is undone, an incident follows.
+    #[prost(message, repeated, tag="1")]
+    pub started: ::prost::alloc::vec::Vec<StepRef>,
+    /// Steps that have failed. Attempts are not renewed until they have an entry, or others have failed.
+    #[prost(message, repeated, tag="2")]
+    pub failed: ::prost::alloc::vec::Vec<StepRef>,
+}
+/// Names a step as its entry would.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StepRef {
+    /// As in NewEntry.
+    #[prost(string, tag="1")]
+    pub name: ::prost::alloc::string::String,
+    /// As in NewEntry.
+    #[prost(uint32, tag="2")]
+    pub occurrence: u32,
 }
 /// The state of the journal after the call.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -71,6 +98,9 @@ pub struct WriteJournalResponse {
     /// Time until the next open sleep or time-out is due, ms. Absent if there is none.
     #[prost(int64, optional, tag="3")]
     pub next_due_in_ms: ::core::option::Option<i64>,
+    /// The edition of the journal, if it has one.
+    #[prost(uint32, optional, tag="4")]
+    pub edition: ::core::option::Option<u32>,
 }
 /// The journal as a worker gets it with the job.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -81,13 +111,16 @@ pub struct JournalState {
     /// How long the handler must have been idle before the worker parks the job, ms. Default: 0.
     #[prost(uint32, tag="2")]
     pub park_delay_ms: u32,
-    /// Present when calls are open. From feature level 4, as is the following field.
+    /// The open calls; under an edition, all open entries. From feature level 4, as is the following field.
     #[prost(message, optional, tag="3")]
     pub open: ::core::option::Option<OpenEntries>,
     /// true: the run was canceled or has failed for good. Its handler must begin nothing, and the worker
     /// undoes the steps with `has_undo`.
     #[prost(bool, optional, tag="4")]
     pub undoing: ::core::option::Option<bool>,
+    /// The edition whose rules the journal keeps; 0: none. Absent if it has no entry, and below feature level 5.
+    #[prost(uint32, optional, tag="5")]
+    pub edition: ::core::option::Option<u32>,
 }
 /// Entries that have not settled.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -171,6 +204,16 @@ pub struct NewEntry {
     /// It announces or ends the undoing of steps.
     #[prost(message, optional, tag="10")]
     pub undo: ::core::option::Option<UndoEntry>,
+    /// The edition whose rules the worker follows. That of the first entry stays with the journal. From
+    /// feature level 5, as are the following fields, which count only under an edition.
+    #[prost(uint32, optional, tag="11")]
+    pub edition: ::core::option::Option<u32>,
+    /// Default: it is in no race.
+    #[prost(message, optional, tag="12")]
+    pub race: ::core::option::Option<Race>,
+    /// How many settled entries the handler had been given when it began this. Default: `known`.
+    #[prost(uint32, optional, tag="13")]
+    pub began_after: ::core::option::Option<u32>,
     /// INVALID_ARGUMENT unless exactly one of these and the following fields is set.
     #[prost(oneof="new_entry::Kind", tags="3, 4, 5, 6")]
     pub kind: ::core::option::Option<new_entry::Kind>,
@@ -193,6 +236,17 @@ pub mod new_entry {
         #[prost(message, tag="6")]
         Call(super::CallEntry),
     }
+}
+/// Puts an entry into races. When a race is decided, its open and later sleeps, waits and calls fail with
+/// the type `Lost`. They take no message, and what they have called is canceled.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Race {
+    /// The races that it is inside, the outermost first: 1 to 16 names of 1 to 256 characters.
+    #[prost(string, repeated, tag="1")]
+    pub names: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// true: when it settles, it decides the last of them.
+    #[prost(bool, tag="2")]
+    pub decides: bool,
 }
 /// A step that has ended.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -314,8 +368,8 @@ pub struct CallTags {
     pub values: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// Takes the oldest message with one of these names out of the mailbox of a run. The value of the entry is
-/// `{"name":NAME,"data":OBJECT}`, or empty after the time-out. If another entry settles first, and the handler
-/// then adds one, the receive has lost a race: it fails with the type `Lost`, and has taken nothing.
+/// `{"name":NAME,"data":OBJECT}`, or empty after the time-out. Without an edition, if another entry settles first
+/// and the handler then adds one, the receive has lost a race: it fails with the type `Lost`, and has taken nothing.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReceiveEntry {
     /// 1 to 100 names.
@@ -546,13 +600,16 @@ pub struct Subscribe {
 /// the token of an earlier attempt is answered with NOT_FOUND, and one without a token is accepted.
 /// The result of the job is not held back by checkpoints of the same name.
 ///
-/// ActivateJobs and StreamActivatedJobs take the same rules as the header
-/// `millrace-lost-leases-max: N`, which other servers ignore.
+/// ActivateJobs and StreamActivatedJobs take the same rules as the headers
+/// `millrace-lost-leases-max: N`, and beside it `millrace-journal-edition: N`. Other servers ignore both.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AttemptRules {
     /// A job whose lease ends this often in a row without an outcome gets an incident. 0: never.
     #[prost(uint32, tag="1")]
     pub lost_leases_max: u32,
+    /// The latest edition whose journals the worker can serve. It gets none of a later one. Default: none.
+    #[prost(uint32, optional, tag="2")]
+    pub edition: ::core::option::Option<u32>,
 }
 /// How a subscription uses the pool of its stream.
 #[derive(Clone, Copy, PartialEq, ::prost::Message)]
@@ -669,6 +726,9 @@ pub struct WriteJournalOutcome {
     /// As in WriteJournalRequest.
     #[prost(bool, tag="3")]
     pub park: bool,
+    /// As in WriteJournalRequest.
+    #[prost(message, optional, tag="4")]
+    pub marks: ::core::option::Option<StepMarks>,
 }
 /// Completes the job.
 #[derive(Clone, PartialEq, ::prost::Message)]
