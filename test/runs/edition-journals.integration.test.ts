@@ -113,3 +113,11 @@ test('the retry of a caller that has ended continues its failed children, and re
   await client.completeJob({ jobKey: String(again.job.key) });
   expect((await attempt()).names).toEqual(['all']);
 });
+
+test('a run that has ended as failed shows its unread messages beside its history', { timeout: 120_000 }, async () => {
+  const { client, attempt } = await open();
+  const { key } = await client.enqueue('order', {}, { onExhausted: 'fail' });
+  await client.runs.send(key, 'add');
+  await (await attempt()).fail();
+  expect(await client.runs.get(key)).toMatchObject({ state: 'failed', unreadMessages: 1 });
+});

@@ -60,7 +60,7 @@ export async function getRun(
   const { open, ended, kept } = reached;
   if (kept !== undefined) return { run: runOfKept(kept) };
   const history = new RunHistory(context, operations.getRun, requester);
-  if (ended !== undefined) return await withInputAndResult(ended, history);
+  if (ended !== undefined) return await withUnreadMessages(await withInputAndResult(ended, history), context, requester);
   // The engine also tells of a run that the caller may only operate.
   if (open?.input === undefined) return {};
   const item = open.state === wire.RunState.RUN_STATE_DELAYED ? undefined : await history.byKey(open.key, PROGRESS_WAIT_MS);
@@ -75,6 +75,18 @@ async function withInputAndResult(ended: Item<'runs'>, history: RunHistory): Pro
   return jobs.length === 0
     ? {}
     : { run: { ...runOfItem(ended), input: data.input, result: ended.state === 'COMPLETED' ? data.result : undefined } };
+}
+
+/** Only the state knows the mailbox that a failed run keeps for its retry. */
+async function withUnreadMessages(
+  answer: wire.GetRunResponse | Refusal,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<wire.GetRunResponse | Refusal> {
+  if (isProblem(answer) || answer.run?.state !== wire.RunState.RUN_STATE_FAILED) return answer;
+  const kept = await new FailedRuns(context, operations.getRun, requester).find({ processInstanceKey: answer.run.key });
+  if (kept === undefined || isProblem<Refusal>(kept)) return answer;
+  return { run: { ...answer.run, unreadMessages: kept.view.unreadMessages || undefined } };
 }
 
 export async function cancelRun(
