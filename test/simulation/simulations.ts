@@ -38,6 +38,7 @@ const simulations: Readonly<Record<string, () => Promise<Simulation>>> = {
   workers: async () => compose(await import('./workers/world.ts'), await import('./workers/planted-bugs.ts')),
   progress: async () => compose(await import('./progress/world.ts'), await import('./progress/planted-bugs.ts')),
   steps: async () => compose(await import('./steps/world.ts'), await import('./steps/planted-bugs.ts')),
+  rollouts: async () => compose(await import('./steps/rollout-world.ts'), await import('./steps/rollout-bugs.ts')),
   replicas: async () => compose(await import('./replicas/world.ts'), await import('./replicas/planted-bugs.ts')),
   limits: async () => compose(await import('./limits/world.ts'), await import('./limits/planted-bugs.ts')),
   brokers: async () => compose(await import('./brokers/world.ts'), await import('./brokers/planted-bugs.ts')),

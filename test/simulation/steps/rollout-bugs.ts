@@ -1,0 +1,53 @@
+/** Faults that the simulation of rollouts must find. Those without a member are strict steps as released, which the edition cures. */
+import { Journal as StoredJournal } from '../../../broker/src/core/engine/state/journals.ts';
+import { NonRetryable } from '../../../workers/src/job/errors.ts';
+import { outcomeOfError } from '../../../workers/src/job/outcome.ts';
+import { Execution } from '../../../workers/src/steps/execution.ts';
+import { Journal } from '../../../workers/src/steps/journal.ts';
+import { method, type PlantedMember, withMember } from '../planted-member.ts';
+import type { Bug, Outcome } from '../simulation.ts';
+import type { Feature } from './order-program.ts';
+import { runSeed } from './rollout-world.ts';
+
+interface RolloutBug extends Bug {
+  readonly features: readonly Feature[];
+  readonly member?: PlantedMember;
+}
+
+export const plantedBugs: readonly RolloutBug[] = [
+  { name: 'a refunded saga goes on', features: ['catch', 'flaky'], seed: 13, breaks: /but not in ordinary code/ },
+  { name: 'work follows its clean-up', features: ['finally', 'flaky'], seed: 2, breaks: /at another point/ },
+  { name: 'an old worker ignores a patch', features: ['patch', 'rollback'], seed: 2, breaks: /but not in ordinary code/ },
+  { name: 'a rollback needs an operator', features: ['patch', 'rollback'], seed: 4, breaks: /somebody has to retry/ },
+  { name: 'one patch gives two answers', features: ['patch asked twice'], seed: 2, breaks: /but not in ordinary code/ },
+  { name: 'a second message is lost', features: ['all', 'receive'], seed: 4, breaks: /ends with "threw".*loser of a race/ },
+  {
+    name: 'a retried caller pays again',
+    features: ['call', 'outage'],
+    breaks: /happens twice/,
+    member: method(StoredJournal.prototype, 'markKeyOf', (sound, form, named) => (form === 'KEPT_CHILD' ? undefined : sound(form, named))),
+  },
+  {
+    name: 'a bad release undoes healthy orders',
+    features: ['bad release', 'undo'],
+    breaks: /is undone, but no step has failed/,
+    member: method(Execution.prototype, 'handlerEnded', (sound, end, failed) =>
+      sound(end.kind === 'fail' ? outcomeOfError(new NonRetryable(end.message)) : end, failed),
+    ),
+  },
+  {
+    name: 'a cancellation after a crash skips an undo',
+    features: ['undo', 'crash', 'cancel'],
+    seed: 2,
+    breaks: /left without an undo or an incident/,
+    member: method(Journal.prototype, 'write', (sound, entries, park, marks) => sound(entries, park, { ...marks, started: [] })),
+  },
+];
+
+export function runPlanted({ features, member }: RolloutBug, seed: number): Promise<Outcome> {
+  return withMember(member, () => runSeed(seed, { features, hasEdition: member !== undefined }));
+}
+
+export function runSound({ features }: RolloutBug, seed: number): Promise<Outcome> {
+  return runSeed(seed, { features });
+}
