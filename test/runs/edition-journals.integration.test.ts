@@ -9,10 +9,9 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { all } from './calls.ts';
 
 const EDITION = 2027;
-type Write = Parameters<typeof WriteJournalRequest.fromPartial>[0];
-type Entry = NonNullable<Write['entries']>[number];
+type Write = Partial<Pick<WriteJournalRequest, 'park' | 'handBack'>> & { readonly entries?: readonly object[]; readonly marks?: object };
 
-const step = (name: string, beganAfter: number, isFailed = false): Entry => ({
+const step = (name: string, beganAfter: number, isFailed = false): object => ({
   name,
   occurrence: 1,
   edition: EDITION,
@@ -42,7 +41,11 @@ async function open() {
     const headers = JSON.parse(job.customHeaders) as Record<string, string>;
     const journal = JournalState.decode(Buffer.from(headers['millrace:journal'] ?? '', 'base64'));
     const write = (members: Write) => {
-      const request = WriteJournalRequest.fromPartial({ ...members, jobKey: job.key, leaseToken: job.jobLeaseToken ?? '' });
+      const request = WriteJournalRequest.fromPartial({
+        ...members,
+        jobKey: job.key,
+        leaseToken: job.jobLeaseToken,
+      } as WriteJournalRequest);
       return new Promise<WriteJournalResponse>((resolve, reject) => {
         journals.writeJournal(request, (error, response) => (error ? reject(error) : resolve(response)));
       });

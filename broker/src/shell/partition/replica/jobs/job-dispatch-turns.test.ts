@@ -7,6 +7,7 @@ import { createSimScheduler } from '../../../platform/simulated/sim-scheduler.ts
 import { createSimTimers } from '../../../platform/simulated/sim-timers.ts';
 import type { Answer } from '../partition.ts';
 import { JobDispatch } from './job-dispatch.ts';
+import type { WorkerSlots } from './worker-slots.ts';
 
 /** `activate` returns the tenant of the one job that an activation gets; undefined if it has only asked for permits. */
 function openDispatch(countWaiting: (tenantId: string) => number, activate: (tenantIds: readonly string[]) => string | undefined) {
@@ -111,7 +112,7 @@ test.each([
   const dispatch = new JobDispatch({ countWaiting: () => waiting, level: () => 5, submit, timers: createSimTimers(scheduler) });
   const subscription = { type: 'work', timeoutMs: 1000, fetchVariables: [], tenantIds: [], deliver: () => true };
   dispatch.open({ ...subscription, worker: 'old' }).request(9);
-  const slots = { held: 8, free: 1, underWay: 0, turn: 0 };
+  const slots = { held: 8, free: 1, underWay: 0, turn: 0 } as WorkerSlots;
   dispatch.open({ ...subscription, worker: 'new', servesEdition: true, slots }).request(credits);
   waiting = 1;
   dispatch.available('work');
