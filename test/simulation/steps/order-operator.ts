@@ -120,6 +120,9 @@ export class OrderOperator {
   #onFailure(): void {
     const last = this.ledger.throws.at(-1);
     if (last?.cause === 'bad release' && last.isAhead) this.#desk.fail('a bad release ends a run whose results it has not read');
+    // A cancellation that came too late does not apply to the retried run.
+    this.ledger.isCanceled = false;
+    this.canceledAtMs = Infinity;
     this.#retry();
   }
 
