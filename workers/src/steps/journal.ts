@@ -207,14 +207,16 @@ export class Journal {
     this.#occupy(park ? written.then(() => this.#endStay()) : written);
   }
 
-  /** Parks the job until the broker offers it to a worker again. Never rejects. */
-  async handBack(problem: string): Promise<void> {
+  /** Resolves with whether the broker has taken the job back. It may have offered it again by then. Never rejects. */
+  async handBack(problem: string): Promise<boolean> {
     const { job, log } = this.#parts;
-    await this.#persist(async (leaseToken, limitMs) => {
-      const request = { jobKey: job.key, leaseToken, known: this.settled.length, handBack: problem };
-      this.#accept({ ...(await this.#call(request, limitMs)), settled: [] }, leaseToken);
+    const isTaken = await this.#persist(async (leaseToken, limitMs) => {
+      const written = await this.#call({ jobKey: job.key, leaseToken, known: this.settled.length, handBack: problem }, limitMs);
+      this.#accept({ ...written, settled: [] }, leaseToken);
+      return written.parked;
     });
-    if (this.isParked) log.warn('run handed back', { code: 'worker-run-handed-back', type: job.type, jobKey: job.key, problem });
+    if (isTaken) log.warn('run handed back', { code: 'worker-run-handed-back', type: job.type, jobKey: job.key, problem });
+    return isTaken === true;
   }
 
   /** The handler sees nothing before it has a slot. Without one, its job is given back. */

@@ -13,8 +13,9 @@ export function refusalOf(label: string, error: unknown): FailOutcome {
 
 /** Leaves a run to a worker that fits its journal. Only the edition can; otherwise the failure becomes an incident. */
 export async function handBack({ codec }: AttemptScope, journal: Journal, failure: FailOutcome): Promise<Outcome> {
-  if (journal.edition && journal.hasEntries) await journal.handBack(codec ? concealed(failure.message, codec) : failure.message);
-  return journal.isParked ? parkedOutcome() : asDeparture(failure);
+  const problem = codec ? concealed(failure.message, codec) : failure.message;
+  if (!(journal.edition && journal.hasEntries && (await journal.handBack(problem)))) return asDeparture(failure);
+  return journal.isParked ? parkedOutcome() : outcome.giveBack();
 }
 
 /** It survives interceptors that copy an outcome, unlike the cause, which a codec replaces. */

@@ -171,7 +171,8 @@ export function journalOutcome(request: WriteJournalRequest): Outcome {
 }
 
 function marksToWire({ marks }: WriteJournalRequest): WireRequest['marks'] {
-  return marks && { started: [...marks.started], failed: [...marks.failed] };
+  const refOf = ({ name, occurrence }: Pick<JournalEntry, 'name' | 'occurrence'>) => ({ name, occurrence });
+  return marks && { started: marks.started.map(refOf), failed: marks.failed.map(refOf) };
 }
 
 export function journalFromWire({ settled, parked, nextDueInMs, edition }: WriteJournalResponse): WrittenJournal {
