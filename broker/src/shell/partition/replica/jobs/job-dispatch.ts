@@ -5,6 +5,8 @@
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { ATTEMPTS_LEVEL } from '../../../../core/protocol/values/job.ts';
+import { EDITION } from '../../../../core/protocol/values/job-options.ts';
+import { STEP_RULES_LEVEL } from '../../../../core/protocol/values/journal.ts';
 import type { Timers } from '../../../platform/timers.ts';
 import { TransientMap } from '../../../platform/transient-map.ts';
 import { type ActivatedJob, type Answer, type JobDemand, type JobSubscription, RECEIPT_TIMEOUT_MS } from '../partition.ts';
@@ -44,6 +46,7 @@ export interface JobDispatchParts {
 interface JobBatch {
   readonly jobs: readonly ActivatedJob[];
   readonly truncated: boolean;
+  readonly unfitCount: number;
 }
 
 /** The dispatch of one partition. */
@@ -165,6 +168,7 @@ export class JobDispatch {
     this.#reserved.set(type, this.reserved(type) + count);
     const level = this.#parts.level?.() ?? 0;
     const withLease = waiter.subscription.withLease === true && level >= 2;
+    const { servesEdition = false } = waiter.subscription;
     const value = valueTypes.JOB_BATCH.codec.complete({
       type,
       worker,
@@ -175,6 +179,8 @@ export class JobDispatch {
       withLease,
       isTokenOptional: withLease && waiter.subscription.isTokenOptional === true,
       lostLeasesMax: level >= ATTEMPTS_LEVEL ? (waiter.subscription.lostLeasesMax ?? -1) : -1,
+      journalEdition: level >= STEP_RULES_LEVEL && servesEdition ? EDITION : 0,
+      leavesUnfit: level >= STEP_RULES_LEVEL && !servesEdition && waiter.group.hasFitting,
     });
     const command: AnyCommand = { valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value };
     const answered = this.#parts.submit(command).then((answer) => {
@@ -201,10 +207,11 @@ export class JobDispatch {
   }
 
   /** Remembers whose turn is over. A group that has got nothing keeps its turn, or it could ask for the permits that others use. */
-  #endTurn(waiter: Waiter, { jobs }: JobBatch): void {
+  #endTurn(waiter: Waiter, { jobs, unfitCount }: JobBatch): void {
     const { type } = waiter.subscription;
     const last = jobs.at(-1);
     const { group } = waiter;
+    if (unfitCount > 0) group.unfitCount += unfitCount;
     const groups = last === undefined && group.size > 0 ? this.#groups.get(type) : undefined;
     if (groups !== undefined && groups.size > 1) this.#groups.set(type, new Map([[group.name, group], ...groups]));
     if (last === undefined || waiter.tenantIds.length === 1) return;
@@ -316,6 +323,6 @@ function accepts(subscription: JobSubscription, { jobs, truncated }: JobBatch): 
 
 function jobsOf(record: AnyRecord): JobBatch | undefined {
   if (record.valueType !== 'JOB_BATCH' || record.recordType !== 'EVENT') return undefined;
-  const { jobs, jobKeys, truncated } = record.value;
-  return { jobs: jobs.map((value, index) => ({ key: jobKeys[index] ?? -1, value })), truncated };
+  const { jobs, jobKeys, truncated, unfitCount } = record.value;
+  return { jobs: jobs.map((value, index) => ({ key: jobKeys[index] ?? -1, value })), truncated, unfitCount };
 }
