@@ -78,7 +78,9 @@ export class SimGateway implements JobGateway {
 
   writeJournal(request: WriteJournalRequest): Promise<WrittenJournal> {
     const unary = async (_method: unknown, message: never) => {
-      const command = Reflect.apply(journalCommand.prepare, journalCommand, [message]) as AnyCommand | { readonly problem: string };
+      const command = Reflect.apply(journalCommand.prepare, journalCommand, [message, { cluster: {} }]) as
+        | AnyCommand
+        | { readonly problem: string };
       if (isProblem(command)) throw new GatewayError('INVALID_ARGUMENT', command.problem);
       const answer = await this.#toJob(String(request.jobKey), 'JOURNAL', 'WRITE', command.value);
       return (Reflect.apply(journalCommand.respond, journalCommand, [answer]) as { readonly response: unknown }).response;

@@ -90,7 +90,7 @@ class World {
     if (event.valueType === 'JOB' && event.intent === 'PARKED') this.#count('parked');
     if (event.valueType === 'JOB' && event.intent === 'COMPLETED' && event.value.type === 'main')
       this.#result = JSON.parse(event.value.variables);
-    if (event.valueType !== 'JOURNAL_ENTRY' || event.intent !== 'SETTLED') return;
+    if (event.valueType !== 'JOURNAL_ENTRY' || event.intent !== 'SETTLED' || event.value.order < 0) return;
     const { kind, value, isFailed, failureCode } = event.value;
     this.#count(isFailed ? 'journalled failures' : `${kind.toLowerCase()}s`);
     if (kind === 'STEP') this.#leaves.confirm(isFailed ? failureCode : (JSON.parse(value) as { path: string }).path);
