@@ -35,7 +35,7 @@ conformance() { node "$top/packages/conformance/bin/millrace-conformance.js" run
 
 # quick_conformance WORKER FLAG...: runs the scenarios of the quick tests, and those that the flags name.
 quick_conformance() {
-  for scenario in each-once outcome-error drain idle-types bad-text canceled canceled-on-arrival handler-crash handler-future \
+  for scenario in 'handle-*' each-once outcome-error drain idle-types bad-text canceled canceled-on-arrival handler-crash handler-future \
     decimal-numbers job-id token-basic attempt-tokens job-attempt job-progress 'steps-*'; do
     set -- "$@" --scenario "$scenario"
   done

@@ -57,6 +57,8 @@ export interface Call {
   readonly wait: { readonly field: Field; readonly defaultMs: number } | undefined;
   /** Such a call gets a second method, which iterates over `items` and passes `nextToken` as `token` until it is empty. */
   readonly pages: { readonly items: Field; readonly token: Field; readonly nextToken: Field } | undefined;
+  /** A bulk call, which changes one page of things. It gets a second method, which goes through all pages and adds up `counts`. */
+  readonly bulk: { readonly counts: readonly Field[]; readonly token: Field; readonly nextToken: Field } | undefined;
 }
 
 export interface Message {

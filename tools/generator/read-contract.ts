@@ -71,7 +71,16 @@ function callOf(method: DescMethod, types: Types, options: Options): Call {
           nextToken: find(response, 'next_page_token', 'field'),
         }
       : undefined,
+    bulk: bulkOf(request, response),
   };
+}
+
+function bulkOf(request: Message, response: Message): Call['bulk'] {
+  const token = request.fields.find(({ name }) => name === 'page_token');
+  const nextToken = response.fields.find(({ name }) => name === 'next_page_token');
+  const counts = response.fields.filter((field) => field !== nextToken);
+  const isCount = ({ type, isList, hasPresence }: Field) => type.kind === 'scalar' && type.scalar === 'int32' && !isList && !hasPresence;
+  return token && nextToken && counts.every(isCount) ? { counts, token, nextToken } : undefined;
 }
 
 function requestIdOf({ fields }: Message): Field | undefined {

@@ -3,6 +3,7 @@ package millrace
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -13,12 +14,19 @@ import (
 // resultWait is how long the gateway waits in one call.
 const resultWait = 50 * time.Second
 
+// outagePause is the time until a wait goes on, when the retries of one call have run out.
+const outagePause = time.Second
+
 // A ResultError says why an instance has no result.
 type ResultError struct {
 	// Key is that of the instance.
 	Key int64
-	// Incident stops the instance until it is resolved. It is nil if the instance was canceled.
+	// Incident stops the instance until it is resolved. It is nil if the instance has ended.
 	Incident *Incident
+	// State tells a canceled instance, an incident and, under the edition, a run that has ended as failed apart.
+	State api.ResultState
+	// Failure is the last error of a run that has ended as failed.
+	Failure string
 }
 
 // An Incident is a problem that stops an instance.
@@ -34,19 +42,32 @@ type Incident struct {
 
 // Error names the instance and the cause.
 func (e *ResultError) Error() string {
+	if e.State == api.ResultStateFailed {
+		return fmt.Sprintf("expected a result of instance %d, but it has failed: %s", e.Key, e.Failure)
+	}
 	if e.Incident == nil {
 		return fmt.Sprintf("expected a result of instance %d, but it was canceled", e.Key)
 	}
 	return fmt.Sprintf("expected a result of instance %d, but it has the incident %s: %s", e.Key, e.Incident.Type, e.Incident.Message)
 }
 
-// Result waits until an instance has completed, for as long as the context lasts. It stores what the
+// Result waits until an instance has completed, for as long as the context lasts, also through an outage. It stores what the
 // handler of an enqueued job has returned, or the variables of another instance, in result: a pointer for
 // encoding/json, or nil. It fails with a [*ResultError] at an incident or a cancellation, and with
-// NotFound if the history has no such instance.
+// NotFound if the history has no such instance. A run that has ended as failed gives a [*ResultError] under
+// the edition, and FailedPrecondition without it.
 func (c *Client) Result(ctx context.Context, key int64, result any) error {
+	// Programs without the edition take a ResultError that has no incident for a cancellation.
+	acceptsFailed := api.Ptr(c.Edition() != 0)
 	for {
-		answer, err := c.API().GetResult(ctx, api.GetResultRequest{ProcessInstanceKey: key, Wait: resultWait})
+		answer, err := c.API().GetResult(ctx, api.GetResultRequest{ProcessInstanceKey: key, Wait: resultWait, AcceptsFailed: acceptsFailed})
+		if outage := (*Error)(nil); errors.As(err, &outage) && outage.Retryable && ctx.Err() == nil && c.connection.options.Retry.Attempts != 1 {
+			select {
+			case <-time.After(outagePause + outage.RetryAfter()):
+			case <-ctx.Done(): // The next call returns its error.
+			}
+			continue
+		}
 		if err != nil {
 			return err
 		}
@@ -56,10 +77,12 @@ func (c *Client) Result(ctx context.Context, key int64, result any) error {
 		case api.ResultStateCompleted:
 			return c.decodeResult(ctx, "GetResult", answer.Result.String(), result)
 		case api.ResultStateCanceled:
-			return &ResultError{Key: key}
+			return &ResultError{Key: key, State: answer.State}
+		case api.ResultStateFailed:
+			return &ResultError{Key: key, State: answer.State, Failure: answer.Failure}
 		case api.ResultStateIncident:
 			incident := cmp.Or(answer.Incident, &api.ResultIncident{})
-			return &ResultError{Key: key, Incident: &Incident{
+			return &ResultError{Key: key, State: answer.State, Incident: &Incident{
 				Key: incident.IncidentKey, ProcessInstanceKey: incident.ProcessInstanceKey, ElementID: incident.ElementID,
 				Type: incident.ErrorType, Message: incident.ErrorMessage,
 			}}

@@ -29,6 +29,7 @@ QUICK = (
     "attempt-duplicate",
     "job-attempt",
     "job-progress",
+    "handle-*",
     "steps-*",
 )
 

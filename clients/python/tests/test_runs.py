@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import pickle
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -11,9 +12,9 @@ from test_codec import IBAN, files_of
 from test_step_habits import limited
 from test_steps import DAY, run
 
-from millrace import Client, Job, MillraceError, Result, RunId, Worker
+from millrace import Client, Job, MillraceError, Result, RunId, StepFailedError, Worker
 from millrace._steps import journal, replay
-from millrace.codec import Codec, Encrypt, FolderKeys
+from millrace.codec import Codec, CodecError, Encrypt, FolderKeys
 from millrace.testing import check_replay
 
 if TYPE_CHECKING:
@@ -122,3 +123,25 @@ async def test_a_clean_up_does_not_make_a_time_out_final(broker: TestBroker) -> 
         return {"attempt": job.attempt}
 
     assert await run(broker, handler) == {"attempt": 2}
+
+
+async def test_what_one_call_returns_the_next_accepts(broker: TestBroker) -> None:
+    client, worker = broker.client, Worker(broker.client)
+    first = await client.enqueue("handed-on", {"n": 1}, delay=DAY)
+    sent = await client.runs.send(first, "note")
+    [listed] = [one async for one in client.runs.list("handed-on")]
+    assert await client.runs.get(sent) == await client.runs.get(listed)
+    worker.task("handed-on")(lambda job: job.variables)
+    async with worker:
+        assert await client.result(await client.runs.retry(listed)) == {"n": 1}
+    with pytest.raises(MillraceError, match="finds a run by its RunId"):
+        await client.result(RunId("handed-on", "7"))  # type: ignore[call-overload]
+
+
+async def test_errors_can_be_pickled(broker: TestBroker) -> None:
+    with pytest.raises(MillraceError) as refused:
+        await broker.client.runs.retry(RunId("never-enqueued", "7"))
+    failed = StepFailedError("charge", "ValueError", "declined", "E7")
+    for error in (refused.value, CodecError("unavailable", "no store"), failed):
+        copy = pickle.loads(pickle.dumps(error))
+        assert (type(copy), str(copy), vars(copy)) == (type(error), str(error), vars(error))

@@ -1,8 +1,10 @@
 /** The client program for @millrace/worker. Use it as a model for programs with other clients. */
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createClient } from '@millrace/client';
 import { BpmnError, Retryable, worker } from '@millrace/worker';
 import { follow, planOf } from './millrace-plan.mjs';
+import { reportCall } from './millrace-run.mjs';
 
 const env = (name) => process.env[`MILLRACE_CONFORMANCE_${name}`];
 const source = process.argv[2] ?? 'auto';
@@ -31,7 +33,7 @@ function checkpoint({ page }, ctx) {
 }
 
 function handle(job, ctx) {
-  const { do: wish, ms, value, fail } = job.variables;
+  const { do: wish, ms, value, fail, address } = job.variables;
   if (wish === 'fail') throw new Retryable('asked to');
   if (wish === 'error') throw new BpmnError('REFUSED');
   if (wish === 'echo') return { value };
@@ -45,6 +47,7 @@ function handle(job, ctx) {
   if (wish === 'obey') return obey(fail, ctx);
   if (wish === 'checkpoint') return checkpoint(job.variables, ctx);
   if (wish === 'plan') return follow(planOf(job), job, ctx).then((values) => ({ value: values }));
+  if (wish === 'run') return reportCall(createClient({ address, edition: 2027 }), job.variables).then((report) => ({ value: report }));
   if (wish === 'compute') for (const endMs = Date.now() + ms; Date.now() < endMs; );
   return { done: true };
 }

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from millrace import BpmnError, Job, NonRetryableError, RetryableError, RunningStep, StepFailedError, Worker
+from millrace import BpmnError, Client, Job, MillraceError, NonRetryableError, RetryableError, RunningStep, StepFailedError, Worker, api
 
 
 def env(name: str) -> str:
@@ -187,6 +187,24 @@ async def follow(job: Job, plan: list) -> list:
     return values
 
 
+async def report_call(call: str, address: str, key: int, ms: int, **_: object) -> str:
+    """Make a call of the run handle, and say how it has ended."""
+    async with Client(address, edition=2027) as client:
+        try:
+            if call == "cancel":
+                return json.dumps(await client.runs.cancel(key))
+            if call == "cancel-all":
+                total = await client.api.cancel_runs_all(api.RunFilter(types=["other"]))
+                return f"{total.count} {total.skipped}"
+            run = await client.runs.retry(key) if call == "retry" else key
+            return f"completed {(await client.result(run, timeout=ms / 1_000))['n']}"
+        except MillraceError as error:
+            if error.failure_message is not None:
+                return f"failed {error.failure_message}"
+            ends = {"ABORTED": "canceled", "DEADLINE_EXCEEDED": "timeout", "NOT_FOUND": "not found"}
+            return f"incident {error.incident.key}" if error.incident else ends.get(error.code, str(error))
+
+
 async def work(job: Job) -> object:
     wish = job.variables["do"]
     if wish == "fail":
@@ -220,6 +238,8 @@ async def work(job: Job) -> object:
     if wish == "plan":
         file = job.variables.get("planFile")
         return {"value": await follow(job, json.loads(Path(file).read_bytes()) if file else job.variables["plan"])}
+    if wish == "run":
+        return {"value": await report_call(**job.variables)}
     if wish == "compute":
         time.sleep(job.variables["ms"] / 1_000)
     return {"done": True}

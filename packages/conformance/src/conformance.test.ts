@@ -12,7 +12,7 @@ const here = fileURLToPath(new URL('../clients/', import.meta.url));
 const program = (name: string) => `${process.execPath} ${here}${name}`;
 const isLong = process.env['MILLRACE_TEST_LONG'] === '1';
 const short =
-  /^(outcome-|long-numbers|broken-json|canceled|attempt-|steps-|job-attempt|job-progress|capacity|completion-gone|each-once|idle-types$|bad-text|handler-|decimal-|token-slow|end-idle)/;
+  /^(outcome-|long-numbers|broken-json|canceled|attempt-|steps-|handle-(ends|changes)|job-attempt|job-progress|capacity|completion-gone|each-once|idle-types$|bad-text|handler-|decimal-|token-slow|end-idle)/;
 const chosen = scenarios.filter(({ name }) => isLong || short.test(name));
 
 test('names are unique, and there are at least 25', () => {
@@ -81,6 +81,31 @@ test.concurrent.for(PLANTED)('%s finds its planted bug', { timeout: 120_000 }, a
       return { value: await follow(job.variables.plan, job, own) };
     };
     drainOnSignal(worker().task('work', handle).run());`;
+  const client = { command: `${process.execPath} --input-type=module -e "${code}"`, directory: here };
+  const [row] = await runScenarios(
+    scenarios.filter((scenario) => scenario.name === name),
+    { client, jobStream: true },
+  );
+  context.expect(row?.faults).toContainEqual(expect.stringMatching(fault));
+});
+
+const HANDLE_BUGS = [
+  ['handle-ends', "client.result = () => Promise.reject(new MillraceError('ABORTED', ''))", /as result of the run 'failed'/],
+  ['handle-outage', 'client = createClient({ address, retry: { attempts: 1 } })', /as result of the run 'away'/],
+  ['handle-changes', "client.runs.cancelAll = () => client.api.cancelRuns({ filter: { types: ['other'] } })", /as cancel-all/],
+] as const;
+
+test.concurrent.for(HANDLE_BUGS)('%s finds its planted bug', { timeout: 120_000 }, async ([name, bug, fault], context) => {
+  const code = `import { createClient, MillraceError } from '@millrace/client';
+    import { worker } from '@millrace/worker';
+    import { reportCall } from './millrace-run.mjs';
+    worker().task('work', async ({ variables }) => {
+      const { address } = variables;
+      const real = createClient({ address });
+      let client = { result: real.result, runs: { ...real.runs }, api: real.api, close: real.close };
+      ${bug};
+      return { value: await reportCall(client, variables) };
+    }).run();`;
   const client = { command: `${process.execPath} --input-type=module -e "${code}"`, directory: here };
   const [row] = await runScenarios(
     scenarios.filter((scenario) => scenario.name === name),

@@ -2,6 +2,7 @@
 import { attemptScenarios } from './attempt-scenarios.ts';
 import { cancelScenarios } from './cancel-scenarios.ts';
 import { failureScenarios } from './failure-scenarios.ts';
+import { handleScenarios } from './handle-scenarios.ts';
 import { isolationScenarios } from './isolation-scenarios.ts';
 import { jobScenarios } from './job-scenarios.ts';
 import type { Scenario } from './scenario.ts';
@@ -16,6 +17,7 @@ export const scenarios: readonly Scenario[] = [
   ...cancelScenarios,
   ...attemptScenarios,
   ...stepScenarios,
+  ...handleScenarios,
   ...failureScenarios,
   ...tokenScenarios,
   ...shutdownScenarios,

@@ -15,7 +15,7 @@ export const emitter: Emitter = {
   emit: ({ calls, messages, enums }) => [
     file(
       'api/calls.gen.go',
-      calls.flatMap((call) => [method(call), ...iterator(call)]),
+      calls.flatMap((call) => [method(call), ...iterator(call), ...bulkMethod(call)]),
     ),
     file('api/types.gen.go', [...enums.map(enumType), ...messages.map(struct)]),
     file('api/wire.gen.go', [
@@ -73,6 +73,23 @@ function iterator({ name, request, response, pages }: Call): string[][] {
         `func (client Client) ${single}All(${parameters}) iter.Seq2[${items.slice(2)}, error] {`,
         block(`return allPages(request.${token}, func(token string) (${items}, string, error) {`, fetch, '})'),
       ),
+    ],
+  ];
+}
+
+function bulkMethod({ name, request, response, bulk }: Call): string[][] {
+  if (bulk === undefined) return [];
+  const [single, token] = [exported(name), `request.${exported(bulk.token.name)}`];
+  const page = [
+    `page, err := client.${single}(ctx, request)`,
+    ...bulk.counts.map((count) => `sum.${exported(count.name)} += page.${exported(count.name)}`),
+    ...block(`if ${token} = page.${exported(bulk.nextToken.name)}; err != nil || ${token} == "" {`, ['return sum, err']),
+  ];
+  const head = `func (client Client) ${single}All(ctx context.Context, request ${exported(request.name)})`;
+  return [
+    [
+      `// ${single}All repeats [Client.${single}] for all pages, and adds up the counts. With an error, it returns those so far.`,
+      ...block(`${head} (sum ${exported(response.name)}, err error) {`, block('for {', page)),
     ],
   ];
 }

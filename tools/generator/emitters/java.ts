@@ -1,6 +1,6 @@
 /** Writes the package dev.millrace.api. Its code calls the hand-written class ApiCalls. */
 import type { Call, Emitter } from '../model.ts';
-import { block, javadoc, javaFile, memberName, spaced } from './java/source.ts';
+import { accessor, block, javadoc, javaFile, memberName, spaced, wireClass } from './java/source.ts';
 import { enumClass, messageClass } from './java/types.ts';
 import { javaValue } from './java/values.ts';
 import { wireCallsClass } from './java/wire-calls.ts';
@@ -35,9 +35,13 @@ function apiClass(calls: readonly Call[]): string[] {
 }
 
 function methods(call: Call): string[][] {
-  const { pages, response } = call;
+  const { pages, bulk, response } = call;
   const name = memberName(call.name);
   const single = overloads(call, `${response.name} ${name}`, call.doc, [`return new ${response.name}(wire.${name}(request), calls);`]);
+  if (bulk) {
+    const doc = [`Repeats \`${name}\` for all pages, and adds up the counts.`];
+    return [...single, ...overloads(call, `${response.name} ${name}All`, doc, bulkBody(call, bulk))];
+  }
   if (pages === undefined) return single;
   const doc = [`The items of all pages of \`${name}\`. A page is fetched when the stream reaches it.`];
   return [
@@ -45,6 +49,15 @@ function methods(call: Call): string[][] {
     ...overloads(call, `Stream<${javaValue(pages.items.type).boxed}> ${name}All`, doc, [
       `return wire.${name}Pages(request).flatMap(page -> new ${response.name}(page, calls).${memberName(pages.items.name)}().stream());`,
     ]),
+  ];
+}
+
+function bulkBody({ name, response }: Call, { counts }: NonNullable<Call['bulk']>): string[] {
+  const added = counts.map(accessor).map((count) => `.set${count}(sum.get${count}() + page.get${count}())`);
+  return [
+    `var sum = ${wireClass(response.wire)}.newBuilder();`,
+    `wire.${memberName(name)}Pages(request).forEach(page -> sum${added.join('')});`,
+    `return new ${response.name}(sum.build(), calls);`,
   ];
 }
 

@@ -16,7 +16,7 @@ from collections.abc import AsyncIterator, Sequence
 from datetime import datetime, timedelta
 from typing import Any, Literal
 
-from millrace._caller import Call, Caller, Field, Shape, items_of
+from millrace._caller import Call, Caller, Field, Shape, items_of, sum_of
 from millrace._connection import Method
 from millrace._time import Duration
 from millrace._values import Record`;
@@ -39,7 +39,7 @@ export const emitter: Emitter = {
       [HEAD, ...wireImports(model), '', '__all__ = [', ...indented(names.map((name) => `"${name}",`)), ']'],
       ...model.enums.map(literal),
       ...classes.map(dataclass),
-      [API_HEAD, ...indented(model.calls.flatMap((call) => [...method(call), ...iterator(call)]))],
+      [API_HEAD, ...indented(model.calls.flatMap((call) => [...method(call), ...iterator(call), ...bulkMethod(call)]))],
       [...model.enums.flatMap(enumTable), ...classes.flatMap(messageTable), ...model.calls.flatMap(callTable)],
     ];
     const content = `${blocks.map((lines) => lines.join('\n')).join('\n\n\n')}\n`;
@@ -84,14 +84,32 @@ function iterator(call: Call): string[] {
   if (call.pages === undefined) return [];
   const { items, token, nextToken } = call.pages;
   const name = methodName(call);
-  const fields = call.request.fields.filter((field) => field.name !== token.name);
-  const passed = [`self.${name}`, ...fields.map((field) => `${identifier(field.name)}=${identifier(field.name)}`)].join(', ');
+  const { fields, fetch } = pageFetch(call, token);
   const body = [
     ...docstring([`Iterates over the \`${items.name}\` of all pages of \`${name}\`. Each page is fetched when it is needed.`]),
-    `return items_of(functools.partial(${passed}), "${identifier(items.name)}", "${token.name}", "${nextToken.name}")`,
+    `return items_of(${fetch}, "${identifier(items.name)}", "${token.name}", "${nextToken.name}")`,
   ];
   const head = `def iter_${name.replace(/^list_/, '')}`;
   return ['', ...signature(head, fields, `AsyncIterator[${itemType(items.type, true)}]`), ...indented(body)];
+}
+
+function bulkMethod(call: Call): string[] {
+  if (call.bulk === undefined) return [];
+  const { counts, token, nextToken } = call.bulk;
+  const { fields, fetch } = pageFetch(call, token);
+  const names = [token, nextToken, ...counts].map(({ name }) => `"${identifier(name)}"`).join(', ');
+  const body = [
+    ...docstring([`Repeats \`${methodName(call)}\` for all pages, and adds up the counts.`]),
+    `return await sum_of(${fetch}, ${names})`,
+  ];
+  return ['', ...signature(`async def ${methodName(call)}_all`, fields, resultOf(call)), ...indented(body)];
+}
+
+/** The parameters of a method for all pages, and a function that takes only the token. */
+function pageFetch(call: Call, token: Field): { readonly fields: readonly Field[]; readonly fetch: string } {
+  const fields = call.request.fields.filter((field) => field.name !== token.name);
+  const passed = [`self.${methodName(call)}`, ...fields.map((field) => `${identifier(field.name)}=${identifier(field.name)}`)];
+  return { fields, fetch: `functools.partial(${passed.join(', ')})` };
 }
 
 function signature(head: string, fields: readonly Field[], result: string): string[] {

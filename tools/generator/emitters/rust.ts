@@ -9,7 +9,7 @@ import { enumOf, structOf } from './rust/types.ts';
 export const emitter: Emitter = {
   methodName: (call) => snake(call.name),
   emit(model) {
-    const methods = model.calls.flatMap((call) => [...methodOf(call), ...pagerOf(call)]);
+    const methods = model.calls.flatMap((call) => [...methodOf(call), ...pagerOf(call), ...bulkMethodOf(call)]);
     return [
       file('types', [
         'use std::time::{Duration, SystemTime};',
@@ -80,6 +80,25 @@ function pagerOf({ name, request, pages }: Call): string[] {
         `async { page.await.map(|page| (page.${identifier(items.name)}, ${text(`page.${nextToken.name}`, nextToken.hasPresence)})) }`,
       ]),
       '})',
+    ]),
+  ];
+}
+
+function bulkMethodOf({ name, request, response, bulk }: Call): string[] {
+  if (bulk === undefined) return [];
+  const single = snake(name);
+  return [
+    '',
+    `/// Repeats [\`${single}\`](Self::${single}) for all pages, and adds up the counts.`,
+    ...block(`pub async fn ${single}_all(self, mut request: ${request.name}) -> Result<${response.name}, Error>`, [
+      `let mut sum = self.${single}(request.clone()).await?;`,
+      ...block(`while !sum.${bulk.nextToken.name}.is_empty()`, [
+        `request.${bulk.token.name} = sum.${bulk.nextToken.name};`,
+        `let page = self.${single}(request.clone()).await?;`,
+        ...bulk.counts.map((count) => `sum.${identifier(count.name)} += page.${identifier(count.name)};`),
+        `sum.${bulk.nextToken.name} = page.${bulk.nextToken.name};`,
+      ]),
+      'Ok(sum)',
     ]),
   ];
 }

@@ -27,6 +27,9 @@ type wish struct {
 	Page     *int     `json:"page"`
 	Plan     []action `json:"plan"`
 	PlanFile string   `json:"planFile"`
+	Call     string   `json:"call"`
+	Address  string   `json:"address"`
+	Key      int64    `json:"key"`
 }
 
 // badText ends inside a letter.
@@ -81,6 +84,9 @@ func handle(ctx context.Context, job *worker.Job, wish wish) (any, error) {
 		}
 		values, err := follow(ctx, job, wish.Plan)
 		return map[string]any{"value": values}, err
+	case "run":
+		report, err := reportCall(ctx, wish)
+		return map[string]any{"value": report}, err
 	case "compute":
 		for endsAt := time.Now().Add(duration); time.Now().Before(endsAt); {
 		}

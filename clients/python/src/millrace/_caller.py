@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import re
 import uuid
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Generic, Literal, NamedTuple, TypeVar
 
@@ -209,6 +209,10 @@ class Caller:
         }
         return await self._connection.call(call.method, wire, **(stated | self._options | options))
 
+    async def pause(self, seconds: float) -> None:
+        """Sleep as the connection does between attempts, which may be without an event loop."""
+        await self._connection._pause(seconds)
+
     async def read(self, call: Call[R], answer: Any) -> R:
         """Convert the message of an answer."""
         result: R = await self._read(call.result, answer)
@@ -246,11 +250,29 @@ async def items_of(
     fetch: Callable[..., Awaitable[Any]], items: str, token: str, next_token: str
 ) -> AsyncIterator[Any]:
     """Give the items of all pages. The three texts are names of fields."""
+    async for page in _pages(fetch, token, next_token):
+        for item in getattr(page, items):
+            yield item
+
+
+async def sum_of(
+    fetch: Callable[..., Awaitable[R]], token: str, next_token: str, *counts: str
+) -> R:
+    """Return the last page of a bulk call, with the counts of all. The texts name fields."""
+    sums = dict.fromkeys(counts, 0)
+    async for page in _pages(fetch, token, next_token):
+        sums = {name: sums[name] + getattr(page, name) for name in counts}
+    total: R = replace(page, **sums)
+    return total
+
+
+async def _pages(
+    fetch: Callable[..., Awaitable[Any]], token: str, next_token: str
+) -> AsyncIterator[Any]:
     place = ""
     while True:
         page = await fetch(**{token: place})
-        for item in getattr(page, items):
-            yield item
+        yield page
         before, place = place, getattr(page, next_token)
         if not place:
             return

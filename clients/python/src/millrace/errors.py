@@ -20,6 +20,15 @@ _RETRYABLE_CODES = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXC
 _reads: WeakKeyDictionary[StepFailedError, set[str]] = WeakKeyDictionary()
 
 
+def _reduce(error: Exception) -> tuple[Any, ...]:
+    """Pickle an error whose constructor takes more than the message."""
+    return _unpickled, (type(error), *error.args), vars(error)
+
+
+def _unpickled(kind: type[Exception], *arguments: object) -> Exception:
+    return kind.__new__(kind, *arguments)
+
+
 @dataclass(frozen=True)
 class Incident:
     """The incident that keeps an instance from its result."""
@@ -76,6 +85,8 @@ class MillraceError(Exception):
         self.retryable = retryable
         self.maybe_written = maybe_written
         self.not_written = not_written
+
+    __reduce__ = _reduce
 
     @property
     def typed_reason(self) -> str:
@@ -195,6 +206,8 @@ class StepFailedError(Exception):
     def __init__(self, step: str, type: str, message: str, code: str | None = None) -> None:
         super().__init__(message)
         self.step, self.type, self.code = step, type, code
+
+    __reduce__ = _reduce
 
     if not TYPE_CHECKING:  # It would make each name an attribute for type checkers.
 

@@ -6,7 +6,18 @@ import time
 import uuid
 from dataclasses import dataclass, field, fields, replace
 from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Any, Generic, Literal, TypedDict, TypeVar, get_args, overload
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    Generic,
+    Literal,
+    SupportsIndex,
+    TypeAlias,
+    TypedDict,
+    TypeVar,
+    get_args,
+    overload,
+)
 
 from millrace._caller import Caller, filled
 from millrace._contract.millrace.v1 import jobs_pb2 as pb
@@ -22,6 +33,7 @@ if TYPE_CHECKING:
 
     from millrace._edition import Edition
     from millrace._values import Record
+    from millrace.runs import SentMessage
 
 In = TypeVar("In")
 Out = TypeVar("Out")
@@ -41,6 +53,8 @@ _VARIABLES_MAX = 256 * 1024
 """Characters of the variables in one call, unless a single job has more."""
 _WAIT_MAX = 50.0
 """Longest wait of a gateway for a result, in seconds."""
+_OUTAGE_PAUSE = 1.0
+"""Seconds until a wait for a result goes on, when the retries of one call have run out."""
 _PASSING = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXCEEDED"})
 
 
@@ -144,6 +158,23 @@ class JobRun(Generic[Out]):
     """Another call with the same `id` has started the run."""
 
 
+_RunHandle: TypeAlias = "JobRun[Any] | api.Run | SentMessage | int"
+"""A run as `enqueue` or a method of `Client.runs` has returned it, or its key."""
+
+
+def key_of(run: _RunHandle) -> int:
+    """Return the key of a run. Raise INVALID_ARGUMENT."""
+    from millrace.runs import SentMessage  # noqa: PLC0415 - it imports this module
+
+    if isinstance(run, SupportsIndex):
+        return int(run)
+    if isinstance(run, JobRun | SentMessage | api.Run):
+        return run.key
+    raise invalid_argument(
+        f"Expected a run or its key, but got {run!r}. `runs.get` finds a run by its RunId"
+    )
+
+
 class JobCommands:
     """The part of `Client` for enqueued jobs. Only Millrace has them, from feature level 3."""
 
@@ -198,16 +229,17 @@ class JobCommands:
     async def result(self, run: JobRun[Out], *, timeout: Duration = 60.0) -> Out: ...
 
     @overload
-    async def result(self, run: int, *, timeout: Duration = 60.0) -> dict[str, Any]: ...
+    async def result(self, run: _RunHandle, *, timeout: Duration = 60.0) -> dict[str, Any]: ...
 
-    async def result(self, run: JobRun[Any] | int, *, timeout: Duration = 60.0) -> Any:
+    async def result(self, run: _RunHandle, *, timeout: Duration = 60.0) -> Any:
         """Wait for what the handler of a job returns, or for the last variables of an instance.
 
-        `run` is a run, or the key of any instance. Raises FAILED_PRECONDITION with `incident` or
-        `failure_message`, ABORTED after a cancellation, DEADLINE_EXCEEDED with the cause after
-        `timeout`, and NOT_FOUND if the history does not have it.
+        `run` is a run as any call has returned it, or the key of any instance. The wait outlasts
+        an outage. Raises FAILED_PRECONDITION with `incident` or `failure_message`, ABORTED after a
+        cancellation, DEADLINE_EXCEEDED with the cause after `timeout`, and NOT_FOUND if the history
+        does not have it.
         """
-        key = run.key if isinstance(run, JobRun) else run
+        key = key_of(run)
         limit = checked_ms("timeout", timeout) / 1_000
         until = time.monotonic() + limit
         caller, call = self._caller, api._CALL_GET_RESULT
@@ -221,7 +253,15 @@ class JobCommands:
 
         renew()
         while True:
-            answer = await caller.read(call, await caller.send(call, request, failed=renew))
+            try:
+                wire = await caller.send(call, request, failed=renew)
+            except MillraceError as outage:
+                if not outage.retryable or request.wait_ms == 0:
+                    raise
+                await caller.pause(min(request.wait_ms / 1_000, _OUTAGE_PAUSE + outage.retry_after))
+                renew()
+                continue
+            answer = await caller.read(call, wire)
             if answer.state == "completed":
                 return as_declared(run, answer.result)
             expected = f"Expected a result of instance {key}"

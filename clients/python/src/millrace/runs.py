@@ -7,14 +7,14 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._lazy import api
 from millrace.errors import invalid_argument
-from millrace.jobs import JobOptions, JobRun, NewJob, definition_of, request_of
+from millrace.jobs import JobOptions, NewJob, definition_of, key_of, request_of
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Sequence
 
     from millrace._values import Record
     from millrace.client import Client
-    from millrace.jobs import JobDefinition
+    from millrace.jobs import JobDefinition, _RunHandle
 
 
 @dataclass(frozen=True)
@@ -38,12 +38,12 @@ class SentMessage:
 
 
 class Runs:
-    """`Client.runs`. A run is given as what `enqueue` has returned, a key, or a `RunId`."""
+    """`Client.runs`. A run is given as any call has returned it, as a key, or as a `RunId`."""
 
     def __init__(self, client: Client) -> None:
         self._client = client
 
-    async def get(self, run: JobRun[Any] | RunId | int) -> api.Run | None:
+    async def get(self, run: _RunHandle | RunId) -> api.Run | None:
         """Return a run with its state, input and result, or None if there is none."""
         return (await self._client._caller.api.get_run(_ref_of(run))).run
 
@@ -67,7 +67,7 @@ class Runs:
         )
         return self._client._caller.api.iter_runs(filter=wanted)
 
-    async def retry(self, run: JobRun[Any] | RunId | int, *, from_step: str = "") -> api.Run:
+    async def retry(self, run: _RunHandle | RunId, *, from_step: str = "") -> api.Run:
         """Start a failed or ended run again, or a delayed one now. See `Api.retry_run`.
 
         A failed one goes on behind its finished steps, or at `from_step`. Raises NOT_FOUND.
@@ -76,7 +76,7 @@ class Runs:
 
     async def send(
         self,
-        run: JobRun[Any] | RunId | int,
+        run: _RunHandle | RunId,
         name: str,
         data: Record | None = None,
         *,
@@ -107,7 +107,7 @@ class Runs:
         )
         return SentMessage(answer.key, answer.enqueued)
 
-    async def cancel(self, run: JobRun[Any] | RunId | int) -> bool:
+    async def cancel(self, run: _RunHandle | RunId) -> bool:
         """Cancel a run, whose steps are then undone. Return False if none was open."""
         caller, call = self._client._caller, api._CALL_CANCEL_RUN
         # The answer is not decoded, since the keys of the run may be deleted.
@@ -115,10 +115,8 @@ class Runs:
         return bool(answer.HasField("run"))
 
 
-def _ref_of(run: JobRun[Any] | RunId | int) -> api.RunRef:
+def _ref_of(run: _RunHandle | RunId) -> api.RunRef:
     if isinstance(run, RunId):
         job = definition_of(run.job, JobOptions(tenant_id=run.tenant_id))
         return api.RunRef(type=job.type, id=run.id, tenant_id=job.tenant_id)
-    if not isinstance(run, JobRun | int):
-        raise invalid_argument(f"Expected a run, its key, or a RunId with texts, but got {run!r}")
-    return api.RunRef(key=run.key if isinstance(run, JobRun) else run)
+    return api.RunRef(key=key_of(run))

@@ -3,6 +3,7 @@
 
 mod effects;
 mod plan;
+mod run;
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
@@ -29,6 +30,9 @@ struct Wish {
     fail: bool,
     plan: Vec<plan::Action>,
     plan_file: Option<String>,
+    call: String,
+    address: String,
+    key: i64,
     value: Option<Box<RawValue>>,
     #[serde(flatten)]
     checkpoints: HashMap<String, serde_json::Value>,
@@ -82,6 +86,7 @@ async fn work(job: Job<Wish>) -> Result<Box<RawValue>, JobError> {
             let plan: Option<Vec<_>> = file.map(|text| serde_json::from_slice(&text)).transpose()?;
             return Ok(to_raw_value(&json!({ "value": plan::follow(&job, plan.as_ref().unwrap_or(&wish.plan)).await? }))?);
         }
+        "run" => return Ok(to_raw_value(&json!({ "value": run::report_call(wish).await? }))?),
         "compute" => {
             let compute = move || {
                 let began_at = Instant::now();

@@ -14,7 +14,8 @@ export function wireCallsClass(calls: readonly Call[]): string[] {
 }
 
 function methods(call: Call): string[][] {
-  const { request, requestId, batch, wait, pages } = call;
+  const { request, requestId, batch, wait } = call;
+  const pages = call.pages ?? call.bulk;
   const name = memberName(call.name);
   const response = wireClass(call.response.wire);
   return [

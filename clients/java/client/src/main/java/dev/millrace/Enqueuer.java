@@ -6,6 +6,7 @@ import dev.millrace.contract.v1.EnqueueJobResponse;
 import dev.millrace.contract.v1.EnqueueJobsRequest;
 import dev.millrace.contract.v1.EnqueueJobsResult;
 import dev.millrace.contract.v1.GetResultRequest;
+import dev.millrace.contract.v1.GetResultResponse;
 import dev.millrace.contract.v1.ResultState;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +18,7 @@ import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /** Enqueues jobs, and waits for results. */
@@ -34,6 +36,9 @@ final class Enqueuer {
   private static final int ROUNDS_MAX = 5;
 
   private static final long WAIT_MAX_MS = 50_000;
+
+  /** The time until a wait goes on, when the retries of one call have run out. */
+  private static final long OUTAGE_PAUSE_MS = 1_000;
 
   private final MillraceClient client;
 
@@ -187,13 +192,10 @@ final class Enqueuer {
   <T> T result(long key, Type type, Duration wait) {
     var beganAt = System.nanoTime();
     var request = GetResultRequest.newBuilder().setProcessInstanceKey(key).setAcceptsFailed(true);
-    var left = wait;
+    LongSupplier leftMs = () -> wait.minusNanos(System.nanoTime() - beganAt).toMillis();
     String cause;
     do {
-      var waitMs = Math.max(0, Math.min(WAIT_MAX_MS, left.toMillis()));
-      // Only the last call of a wait pays for the queries.
-      request.setExplain(waitMs > 0 && left.toMillis() <= WAIT_MAX_MS);
-      var answer = client.wire().getResult(request.setWaitMs(waitMs));
+      var answer = poll(request, leftMs);
       if (answer.getState() == ResultState.RESULT_STATE_COMPLETED) {
         return Void.class.equals(type)
             ? null
@@ -205,12 +207,29 @@ final class Enqueuer {
       }
       request.setProcessInstanceKey(answer.getProcessInstanceKey());
       cause = answer.hasExplanation() ? answer.getExplanation() : "it has not ended";
-      left = wait.minusNanos(System.nanoTime() - beganAt);
-    } while (left.toMillis() > 0);
+    } while (leftMs.getAsLong() > 0);
     throw new MillraceException(
         ErrorCode.DEADLINE_EXCEEDED,
         "GetResult",
         "expected a result of instance " + key + " within " + wait + ", but " + cause,
         null);
+  }
+
+  /** Asks until the gateway answers. If the time is over first, it throws the last error. */
+  private GetResultResponse poll(GetResultRequest.Builder request, LongSupplier leftMs) {
+    while (true) {
+      var ms = Math.max(0, leftMs.getAsLong());
+      // Only the last call of a wait pays for the queries.
+      request.setExplain(ms > 0 && ms <= WAIT_MAX_MS).setWaitMs(Math.min(WAIT_MAX_MS, ms));
+      try {
+        return client.wire().getResult(request);
+      } catch (MillraceException e) {
+        var pauseMs = Math.min(leftMs.getAsLong(), OUTAGE_PAUSE_MS + e.getRetryAfter().toMillis());
+        if (!e.isRetryable() || pauseMs <= 0 || Thread.currentThread().isInterrupted()) {
+          throw e;
+        }
+        new Stop().pause(pauseMs);
+      }
+    }
   }
 }

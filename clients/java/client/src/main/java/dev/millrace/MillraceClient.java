@@ -436,9 +436,10 @@ public final class MillraceClient implements AutoCloseable {
   }
 
   /**
-   * Returns the result of a job or the variables of another instance, before or after its end.
+   * Returns the result of a job or the variables of another instance, before or after its end. The
+   * wait outlasts an outage.
    *
-   * @throws NoResult if it was cancelled or has an incident
+   * @throws NoResult if it was cancelled, has ended as failed or has an incident
    * @throws MillraceException with {@link ErrorCode#DEADLINE_EXCEEDED} if it runs after the wait
    */
   public <T> T result(long instanceKey, Class<T> resultType, Duration wait) {

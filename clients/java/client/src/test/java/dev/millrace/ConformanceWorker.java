@@ -64,6 +64,10 @@ public final class ConformanceWorker {
         ConformancePlan given = job.variables(ConformancePlan.class);
         return Map.of("value", ConformancePlan.follow(job, given.actions()));
       }
+      case "run" -> {
+        ConformanceRun run = job.variables(ConformanceRun.class);
+        return Map.of("value", run.report());
+      }
       case "compute" -> {
         var endsAt = System.nanoTime() + wish.ms * 1_000_000;
         while (System.nanoTime() < endsAt) {
