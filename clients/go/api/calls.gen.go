@@ -892,6 +892,18 @@ func (client Client) CancelRuns(ctx context.Context, request CancelRunsRequest) 
 	return cancelRunsResponseFrom(c, answer), nil
 }
 
+// CancelRunsAll repeats [Client.CancelRuns] for all pages, and adds up the counts. With an error, it returns those so far.
+func (client Client) CancelRunsAll(ctx context.Context, request CancelRunsRequest) (sum CancelRunsResponse, err error) {
+	for {
+		page, err := client.CancelRuns(ctx, request)
+		sum.Count += page.Count
+		sum.Skipped += page.Skipped
+		if request.PageToken = page.NextPageToken; err != nil || request.PageToken == "" {
+			return sum, err
+		}
+	}
+}
+
 // RetryRuns retries one page of the runs that match, the oldest first. Repeat it until there is no next page.
 func (client Client) RetryRuns(ctx context.Context, request RetryRunsRequest) (RetryRunsResponse, error) {
 	c := client.converter(ctx)
@@ -900,6 +912,18 @@ func (client Client) RetryRuns(ctx context.Context, request RetryRunsRequest) (R
 		return RetryRunsResponse{}, err
 	}
 	return retryRunsResponseFrom(c, answer), nil
+}
+
+// RetryRunsAll repeats [Client.RetryRuns] for all pages, and adds up the counts. With an error, it returns those so far.
+func (client Client) RetryRunsAll(ctx context.Context, request RetryRunsRequest) (sum RetryRunsResponse, err error) {
+	for {
+		page, err := client.RetryRuns(ctx, request)
+		sum.Count += page.Count
+		sum.Skipped += page.Skipped
+		if request.PageToken = page.NextPageToken; err != nil || request.PageToken == "" {
+			return sum, err
+		}
+	}
 }
 
 // DeleteRuns deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
@@ -913,6 +937,18 @@ func (client Client) DeleteRuns(ctx context.Context, request DeleteRunsRequest) 
 		return DeleteRunsResponse{}, err
 	}
 	return deleteRunsResponseFrom(c, answer), nil
+}
+
+// DeleteRunsAll repeats [Client.DeleteRuns] for all pages, and adds up the counts. With an error, it returns those so far.
+func (client Client) DeleteRunsAll(ctx context.Context, request DeleteRunsRequest) (sum DeleteRunsResponse, err error) {
+	for {
+		page, err := client.DeleteRuns(ctx, request)
+		sum.Count += page.Count
+		sum.Skipped += page.Skipped
+		if request.PageToken = page.NextPageToken; err != nil || request.PageToken == "" {
+			return sum, err
+		}
+	}
 }
 
 // SendToRun adds a message to the mailbox of a run, where it stays until the handler receives it. It needs the

@@ -9,7 +9,7 @@ from collections.abc import AsyncIterator, Sequence
 from datetime import datetime, timedelta
 from typing import Any, Literal
 
-from millrace._caller import Call, Caller, Field, Shape, items_of
+from millrace._caller import Call, Caller, Field, Shape, items_of, sum_of
 from millrace._connection import Method
 from millrace._time import Duration
 from millrace._values import Record
@@ -5131,6 +5131,15 @@ class Api:
         """
         return await self._caller.call(_CALL_CANCEL_RUNS, filter, page_token, page_size)
 
+    async def cancel_runs_all(
+        self,
+        filter: RunFilter,
+        *,
+        page_size: int | None = None,
+    ) -> CancelRunsResponse:
+        """Repeats `cancel_runs` for all pages, and adds up the counts."""
+        return await sum_of(functools.partial(self.cancel_runs, filter=filter, page_size=page_size), "page_token", "next_page_token", "count", "skipped")
+
     async def retry_runs(
         self,
         *,
@@ -5146,6 +5155,15 @@ class Api:
             page_size: The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
         """
         return await self._caller.call(_CALL_RETRY_RUNS, filter, page_token, page_size)
+
+    async def retry_runs_all(
+        self,
+        *,
+        filter: RunFilter | None = None,
+        page_size: int | None = None,
+    ) -> RetryRunsResponse:
+        """Repeats `retry_runs` for all pages, and adds up the counts."""
+        return await sum_of(functools.partial(self.retry_runs, filter=filter, page_size=page_size), "page_token", "next_page_token", "count", "skipped")
 
     async def delete_runs(
         self,
@@ -5165,6 +5183,15 @@ class Api:
             page_size: The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
         """
         return await self._caller.call(_CALL_DELETE_RUNS, filter, page_token, page_size)
+
+    async def delete_runs_all(
+        self,
+        filter: RunFilter,
+        *,
+        page_size: int | None = None,
+    ) -> DeleteRunsResponse:
+        """Repeats `delete_runs` for all pages, and adds up the counts."""
+        return await sum_of(functools.partial(self.delete_runs, filter=filter, page_size=page_size), "page_token", "next_page_token", "count", "skipped")
 
     async def send_to_run(
         self,

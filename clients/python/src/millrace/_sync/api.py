@@ -1294,6 +1294,15 @@ class SyncApi:
         """
         return _run(self._inner.cancel_runs(filter, page_token=page_token, page_size=page_size))
 
+    def cancel_runs_all(
+        self,
+        filter: RunFilter,
+        *,
+        page_size: int | None = None,
+    ) -> CancelRunsResponse:
+        """Repeats `cancel_runs` for all pages, and adds up the counts."""
+        return _run(self._inner.cancel_runs_all(filter, page_size=page_size))
+
     def retry_runs(
         self,
         *,
@@ -1309,6 +1318,15 @@ class SyncApi:
             page_size: The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
         """
         return _run(self._inner.retry_runs(filter=filter, page_token=page_token, page_size=page_size))
+
+    def retry_runs_all(
+        self,
+        *,
+        filter: RunFilter | None = None,
+        page_size: int | None = None,
+    ) -> RetryRunsResponse:
+        """Repeats `retry_runs` for all pages, and adds up the counts."""
+        return _run(self._inner.retry_runs_all(filter=filter, page_size=page_size))
 
     def delete_runs(
         self,
@@ -1328,6 +1346,15 @@ class SyncApi:
             page_size: The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
         """
         return _run(self._inner.delete_runs(filter, page_token=page_token, page_size=page_size))
+
+    def delete_runs_all(
+        self,
+        filter: RunFilter,
+        *,
+        page_size: int | None = None,
+    ) -> DeleteRunsResponse:
+        """Repeats `delete_runs` for all pages, and adds up the counts."""
+        return _run(self._inner.delete_runs_all(filter, page_size=page_size))
 
     def send_to_run(
         self,

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from millrace import api
     from millrace._time import Duration
     from millrace._values import Record
-    from millrace.jobs import In, Out
+    from millrace.jobs import In, Out, _RunHandle
     from millrace.schedules import Missed, Overlap
 
 
@@ -194,14 +194,15 @@ class SyncCommands:
     def result(self, run: JobRun[Out], *, timeout: Duration = 60.0) -> Out: ...
 
     @overload
-    def result(self, run: int, *, timeout: Duration = 60.0) -> dict[str, Any]: ...
+    def result(self, run: _RunHandle, *, timeout: Duration = 60.0) -> dict[str, Any]: ...
 
-    def result(self, run: JobRun[Any] | int, *, timeout: Duration = 60.0) -> Any:
+    def result(self, run: _RunHandle, *, timeout: Duration = 60.0) -> Any:
         """Wait for what the handler of a job returns, or for the last variables of an instance.
 
-        `run` is a run, or the key of any instance. Raises FAILED_PRECONDITION with `incident` or
-        `failure_message`, ABORTED after a cancellation, DEADLINE_EXCEEDED with the cause after
-        `timeout`, and NOT_FOUND if the history does not have it.
+        `run` is a run as any call has returned it, or the key of any instance. The wait outlasts
+        an outage. Raises FAILED_PRECONDITION with `incident` or `failure_message`, ABORTED after a
+        cancellation, DEADLINE_EXCEEDED with the cause after `timeout`, and NOT_FOUND if the history
+        does not have it.
         """
         return _run(self._inner.result(run, timeout=timeout))
 
@@ -280,7 +281,7 @@ class SyncRuns:
     def __init__(self, inner: Runs) -> None:
         self._inner = inner
 
-    def get(self, run: JobRun[Any] | RunId | int) -> api.Run | None:
+    def get(self, run: _RunHandle | RunId) -> api.Run | None:
         """Return a run with its state, input and result, or None if there is none."""
         return _run(self._inner.get(run))
 
@@ -297,7 +298,7 @@ class SyncRuns:
         """
         return _iterate(self._inner.list(job, state=state, tags=tags))
 
-    def retry(self, run: JobRun[Any] | RunId | int, *, from_step: str = "") -> api.Run:
+    def retry(self, run: _RunHandle | RunId, *, from_step: str = "") -> api.Run:
         """Start a failed or ended run again, or a delayed one now. See `Api.retry_run`.
 
         A failed one goes on behind its finished steps, or at `from_step`. Raises NOT_FOUND.
@@ -306,7 +307,7 @@ class SyncRuns:
 
     def send(
         self,
-        run: JobRun[Any] | RunId | int,
+        run: _RunHandle | RunId,
         name: str,
         data: Record | None = None,
         *,
@@ -322,7 +323,7 @@ class SyncRuns:
         """
         return _run(self._inner.send(run, name, data, or_enqueue=or_enqueue, request_id=request_id))
 
-    def cancel(self, run: JobRun[Any] | RunId | int) -> bool:
+    def cancel(self, run: _RunHandle | RunId) -> bool:
         """Cancel a run, whose steps are then undone. Return False if none was open."""
         return _run(self._inner.cancel(run))
 

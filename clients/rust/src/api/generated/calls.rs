@@ -598,10 +598,36 @@ impl<'a> Api<'a> {
         self.send(rpc, request).await
     }
 
+    /// Repeats [`cancel_runs`](Self::cancel_runs) for all pages, and adds up the counts.
+    pub async fn cancel_runs_all(self, mut request: CancelRunsRequest) -> Result<CancelRunsResponse, Error> {
+        let mut sum = self.cancel_runs(request.clone()).await?;
+        while !sum.next_page_token.is_empty() {
+            request.page_token = sum.next_page_token;
+            let page = self.cancel_runs(request.clone()).await?;
+            sum.count += page.count;
+            sum.skipped += page.skipped;
+            sum.next_page_token = page.next_page_token;
+        }
+        Ok(sum)
+    }
+
     /// Retries one page of the runs that match, the oldest first. Repeat it until there is no next page.
     pub async fn retry_runs(self, request: RetryRunsRequest) -> Result<RetryRunsResponse, Error> {
         let rpc = rpcs::RETRY_RUNS;
         self.send(rpc, request).await
+    }
+
+    /// Repeats [`retry_runs`](Self::retry_runs) for all pages, and adds up the counts.
+    pub async fn retry_runs_all(self, mut request: RetryRunsRequest) -> Result<RetryRunsResponse, Error> {
+        let mut sum = self.retry_runs(request.clone()).await?;
+        while !sum.next_page_token.is_empty() {
+            request.page_token = sum.next_page_token;
+            let page = self.retry_runs(request.clone()).await?;
+            sum.count += page.count;
+            sum.skipped += page.skipped;
+            sum.next_page_token = page.next_page_token;
+        }
+        Ok(sum)
     }
 
     /// Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
@@ -611,6 +637,19 @@ impl<'a> Api<'a> {
     pub async fn delete_runs(self, request: DeleteRunsRequest) -> Result<DeleteRunsResponse, Error> {
         let rpc = rpcs::DELETE_RUNS;
         self.send(rpc, request).await
+    }
+
+    /// Repeats [`delete_runs`](Self::delete_runs) for all pages, and adds up the counts.
+    pub async fn delete_runs_all(self, mut request: DeleteRunsRequest) -> Result<DeleteRunsResponse, Error> {
+        let mut sum = self.delete_runs(request.clone()).await?;
+        while !sum.next_page_token.is_empty() {
+            request.page_token = sum.next_page_token;
+            let page = self.delete_runs(request.clone()).await?;
+            sum.count += page.count;
+            sum.skipped += page.skipped;
+            sum.next_page_token = page.next_page_token;
+        }
+        Ok(sum)
     }
 
     /// Adds a message to the mailbox of a run, where it stays until the handler receives it. It needs the

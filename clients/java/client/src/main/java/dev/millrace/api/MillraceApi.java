@@ -1914,6 +1914,28 @@ public final class MillraceApi {
   }
 
   /**
+   * Repeats {@code cancelRuns} for all pages, and adds up the counts.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CancelRunsResponse cancelRunsAll(CancelRunsRequest request) {
+    var sum = dev.millrace.contract.v1.CancelRunsResponse.newBuilder();
+    wire.cancelRunsPages(request).forEach(page -> sum.setCount(sum.getCount() + page.getCount()).setSkipped(sum.getSkipped() + page.getSkipped()));
+    return new CancelRunsResponse(sum.build(), calls);
+  }
+
+  /**
+   * Repeats {@code cancelRuns} for all pages, and adds up the counts.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CancelRunsResponse cancelRunsAll(Consumer<CancelRunsRequest> settings) {
+    var request = new CancelRunsRequest();
+    settings.accept(request);
+    return cancelRunsAll(request);
+  }
+
+  /**
    * Retries one page of the runs that match, the oldest first. Repeat it until there is no next page.
    *
    * @throws MillraceException if the call fails
@@ -1943,6 +1965,37 @@ public final class MillraceApi {
   }
 
   /**
+   * Repeats {@code retryRuns} for all pages, and adds up the counts.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public RetryRunsResponse retryRunsAll(RetryRunsRequest request) {
+    var sum = dev.millrace.contract.v1.RetryRunsResponse.newBuilder();
+    wire.retryRunsPages(request).forEach(page -> sum.setCount(sum.getCount() + page.getCount()).setSkipped(sum.getSkipped() + page.getSkipped()));
+    return new RetryRunsResponse(sum.build(), calls);
+  }
+
+  /**
+   * Repeats {@code retryRuns} for all pages, and adds up the counts.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public RetryRunsResponse retryRunsAll(Consumer<RetryRunsRequest> settings) {
+    var request = new RetryRunsRequest();
+    settings.accept(request);
+    return retryRunsAll(request);
+  }
+
+  /**
+   * Repeats {@code retryRuns} for all pages, and adds up the counts.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public RetryRunsResponse retryRunsAll() {
+    return retryRunsAll(new RetryRunsRequest());
+  }
+
+  /**
    * Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
    * next page. From feature level 5.
    *
@@ -1966,6 +2019,28 @@ public final class MillraceApi {
     var request = new DeleteRunsRequest();
     settings.accept(request);
     return deleteRuns(request);
+  }
+
+  /**
+   * Repeats {@code deleteRuns} for all pages, and adds up the counts.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public DeleteRunsResponse deleteRunsAll(DeleteRunsRequest request) {
+    var sum = dev.millrace.contract.v1.DeleteRunsResponse.newBuilder();
+    wire.deleteRunsPages(request).forEach(page -> sum.setCount(sum.getCount() + page.getCount()).setSkipped(sum.getSkipped() + page.getSkipped()));
+    return new DeleteRunsResponse(sum.build(), calls);
+  }
+
+  /**
+   * Repeats {@code deleteRuns} for all pages, and adds up the counts.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public DeleteRunsResponse deleteRunsAll(Consumer<DeleteRunsRequest> settings) {
+    var request = new DeleteRunsRequest();
+    settings.accept(request);
+    return deleteRunsAll(request);
   }
 
   /**

@@ -665,6 +665,14 @@ public final class WireCalls {
     return calls.send(method, wire.build());
   }
 
+  public Stream<dev.millrace.contract.v1.CancelRunsResponse> cancelRunsPages(CancelRunsRequest request) {
+    var wire = request.toWire(calls);
+    return ApiCalls.pages(
+        wire.getPageToken(),
+        token -> cancelRuns(wire.setPageToken(token)),
+        page -> page.getNextPageToken());
+  }
+
   public dev.millrace.contract.v1.RetryRunsResponse retryRuns(RetryRunsRequest request) {
     return retryRuns(request.toWire(calls));
   }
@@ -674,6 +682,14 @@ public final class WireCalls {
     return calls.send(method, wire.build());
   }
 
+  public Stream<dev.millrace.contract.v1.RetryRunsResponse> retryRunsPages(RetryRunsRequest request) {
+    var wire = request.toWire(calls);
+    return ApiCalls.pages(
+        wire.getPageToken(),
+        token -> retryRuns(wire.setPageToken(token)),
+        page -> page.getNextPageToken());
+  }
+
   public dev.millrace.contract.v1.DeleteRunsResponse deleteRuns(DeleteRunsRequest request) {
     return deleteRuns(request.toWire(calls));
   }
@@ -681,6 +697,14 @@ public final class WireCalls {
   public dev.millrace.contract.v1.DeleteRunsResponse deleteRuns(dev.millrace.contract.v1.DeleteRunsRequest.Builder wire) {
     var method = dev.millrace.contract.v1.RunsGrpc.getDeleteRunsMethod();
     return calls.send(method, wire.build());
+  }
+
+  public Stream<dev.millrace.contract.v1.DeleteRunsResponse> deleteRunsPages(DeleteRunsRequest request) {
+    var wire = request.toWire(calls);
+    return ApiCalls.pages(
+        wire.getPageToken(),
+        token -> deleteRuns(wire.setPageToken(token)),
+        page -> page.getNextPageToken());
   }
 
   public dev.millrace.contract.v1.SendToRunResponse sendToRun(SendToRunRequest request) {
