@@ -100,7 +100,7 @@ func (c *Client) decodeResult(ctx context.Context, method, text string, result a
 	if err != nil {
 		return err
 	}
-	if err := variables.DecodeRunResult(text, result); err != nil {
+	if err := variables.DecodeRunResult(text, c.Edition(), result); err != nil {
 		return &Error{Code: MalformedAnswer, Method: method, Reason: fmt.Sprintf("expected a result that fits %T, but %v", result, err), cause: err}
 	}
 	return nil

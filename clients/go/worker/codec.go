@@ -62,7 +62,7 @@ func (h *heldJob) encodeOutcome(result any, err error) (any, error) {
 	case err == nil && result == hooks.Later{}:
 		return result, nil
 	case err == nil:
-		return encoded(encodeResultOf(h.wire, result, encode))
+		return encoded(h.task.encodeResultOf(h.wire, result, encode))
 	case errors.As(err, &bpmn):
 		if refusal := h.codec.CheckKeys(bpmn.Variables, bpmn.Code); refusal != nil {
 			return nil, valueFailure(refusal)

@@ -19,18 +19,18 @@ import (
 type outcome = millracepb.Outcome
 
 // encodeResultOf takes any value from a run, whose result is not merged with the variables of a process.
-func encodeResultOf(job *gatewaypb.ActivatedJob, result any, encode func(any) (string, error)) (string, error) {
+func (t *task) encodeResultOf(job *gatewaypb.ActivatedJob, result any, encode func(any) (string, error)) (string, error) {
 	if job.ElementId == "job" && strings.HasPrefix(job.BpmnProcessId, "job.") {
-		return variables.EncodeRunResult(result, encode)
+		return variables.EncodeRunResult(result, t.edition, encode)
 	}
 	return encode(result)
 }
 
-func completed(job *gatewaypb.ActivatedJob, result any) (*outcome, error) {
+func (t *task) completed(job *gatewaypb.ActivatedJob, result any) (*outcome, error) {
 	if result == (hooks.Later{}) {
 		return leftForLater(job.Key), nil
 	}
-	text, err := encodeResultOf(job, result, variables.Encode)
+	text, err := t.encodeResultOf(job, result, variables.Encode)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func withoutVariables(end *outcome, err error) *millracepb.FailOutcome {
 // outcomeOf converts what a handler returned.
 func (t *task) outcomeOf(job *gatewaypb.ActivatedJob, result any, err error) *outcome {
 	if err == nil {
-		end, err := completed(job, result)
+		end, err := t.completed(job, result)
 		if err == nil {
 			return end
 		}

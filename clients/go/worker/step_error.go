@@ -158,7 +158,9 @@ func (r *stepRun) decodeValue(key entryKey, text string, target any) error {
 	}
 	decode := variables.Decode
 	if key.kind == callKind {
-		decode = variables.DecodeRunResult
+		decode = func(text string, target any) error {
+			return variables.DecodeRunResult(text, r.journal.held.task.edition, target)
+		}
 	}
 	if text != "" {
 		if err := decode(text, target); err != nil {

@@ -137,6 +137,7 @@ type task struct {
 	backoff      func(retriesLeft int) time.Duration
 	metrics      *taskMetrics
 	definition   *definitionCheck
+	edition      int
 	// hasOwnBackoff: it counts for jobs with a stored backoff, too.
 	hasOwnBackoff bool
 	// hasOwnLifetime: the timeout does not add to it.
@@ -207,7 +208,7 @@ func (w *Worker) Handle(jobType string, handler Handler, options ...TaskOption) 
 	}
 	t := &task{
 		jobType: jobType, max: w.options.Max, lease: w.options.Lease, maxLifetime: time.Hour, renew: true,
-		backoff: defaultBackoff, metrics: new(taskMetrics), isStrict: w.options.StrictSteps,
+		backoff: defaultBackoff, metrics: new(taskMetrics), isStrict: w.options.StrictSteps, edition: w.options.Edition,
 	}
 	WithMaxLostLeases(w.options.MaxLostLeases)(t)
 	for _, option := range options {

@@ -25,30 +25,6 @@ pub(crate) fn read_object<T: DeserializeOwned>(text: &str) -> serde_json::Result
     read.or_else(|error| if size_of::<T>() == 0 { serde_json::from_str("null").or(Err(error)) } else { Err(error) })
 }
 
-/// The result of a run. One that is no object becomes the member `value` of one.
-pub(crate) fn run_result_text(result: &impl Serialize) -> Result<String, String> {
-    let text = text_of(result)?;
-    Ok(match text.as_bytes().first() {
-        Some(b'{') => text,
-        Some(b'n') => String::new(),
-        _ => format!(r#"{{"value":{text}}}"#),
-    })
-}
-
-/// Reads what [`run_result_text`] has written.
-pub(crate) fn read_run_result<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
-    #[derive(serde::Deserialize)]
-    #[serde(deny_unknown_fields)]
-    struct Wrapped {
-        value: Option<Box<serde_json::value::RawValue>>,
-    }
-    read_object(text).or_else(|error| match read_object(text) {
-        Ok(Wrapped { value: None }) => serde_json::from_str("null").or(Err(error)),
-        Ok(Wrapped { value: Some(value) }) if !value.get().starts_with('{') => serde_json::from_str(value.get()),
-        _ => Err(error),
-    })
-}
-
 /// A value, or the serializer that takes it.
 struct Checked<'a, T>(T, &'a Path);
 

@@ -48,6 +48,7 @@ mod no_codec;
 pub mod otel;
 mod random;
 mod refusal;
+mod run_result;
 #[cfg(feature = "testing")]
 pub mod testing;
 mod token_options;

@@ -17,7 +17,7 @@ import {
 } from '@millrace/client';
 import { unlessAborted } from './abort.ts';
 import { MEMBER, type Members } from './envelope.ts';
-import { runsOf } from './run-commands.ts';
+import { opened, runsOf } from './run-commands.ts';
 import type { Session } from './session.ts';
 
 type Job = string | JobDefinition<unknown, unknown, unknown> | undefined;
@@ -180,7 +180,7 @@ function enqueueCommands(client: Commands, open: Open): Pick<Commands, 'enqueue'
       const runs = (await client.enqueueAll(valid, options)).values();
       return encoded.map((item) => (MillraceError.is(item) ? item : runs.next().value)) as never;
     },
-    result: async (key, options) => (await open().open((await client.result(key, options)) as object)) as never,
+    result: async (key, options) => (await opened(await client.result(key, options), open())) as never,
   };
 }
 

@@ -1,6 +1,14 @@
 /** Wraps the calls of `client.runs` that return an input or a result. A retry copies the envelopes inside the broker. */
 import type { Runs } from '@millrace/client';
+import { MEMBER } from './envelope.ts';
 import type { Session } from './session.ts';
+
+/** Opens an input or a result. Under the edition, a result may be nothing, or one value that was written as the variable `value`. */
+export async function opened(given: unknown, session: Session): Promise<unknown> {
+  if (typeof given !== 'object' || given === null) return given;
+  if (!Array.isArray(given) && !(MEMBER in given)) return session.open(given);
+  return ((await session.open({ value: given })) as { readonly value: unknown }).value;
+}
 
 export function runsOf(runs: Runs, open: () => Session): Runs {
   /** A run of a deleted subject can still be canceled: only reading its data throws. */
@@ -9,7 +17,7 @@ export function runsOf(runs: Runs, open: () => Session): Runs {
     const copy = { ...run };
     for (const name of ['input', 'result'] as const) {
       try {
-        if (run[name] !== undefined) Object.assign(copy, { [name]: await open().open(run[name] as object) });
+        if (run[name] !== undefined) Object.assign(copy, { [name]: await opened(run[name], open()) });
       } catch (error) {
         Object.defineProperty(copy, name, {
           get(): never {

@@ -9,7 +9,8 @@ import { sdkFields } from '../execution/job-reporter.ts';
 import { codecFailure } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
 import { withVariables } from '../job/job-codec.ts';
-import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { isSingleValue, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { recorded } from '../job/run-result.ts';
 import { realTiming } from '../time/timing.ts';
 import { builtIn, type Interceptor } from './interceptor.ts';
 
@@ -124,7 +125,7 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
         ctx.log.warn(PARKED, sdkFields({ code: 'worker-idempotency-parked' }));
       }
       if (end.kind !== 'complete') return end;
-      const kept = await converted(end, codec, sealed);
+      const kept = await converted(isSingleValue(end) ? recorded(end, job, scope?.stepRules.edition) : end, codec, sealed);
       if (kept.kind !== 'complete') return kept;
       try {
         await entry.write({ variables: kept.variables, result: kept.result });

@@ -154,6 +154,18 @@ export function comparable(made: Outcome): Outcome {
   return Object.defineProperty(given, outcomeMark, { value: true }) as unknown as Outcome;
 }
 
+const singleMark: unique symbol = Symbol.for('millrace.singleValue');
+
+/** Whether its variable `value` stands for a result that was no object. */
+export function isSingleValue(end: Outcome): boolean {
+  return singleMark in end;
+}
+
+/** Whether it is an enqueued, scheduled or called job, and no task of a deployed process. */
+export function isRun(job: Pick<Job, 'processId' | 'elementId'>): boolean {
+  return job.elementId === 'job' && job.processId.startsWith('job.');
+}
+
 /** The outcome of what a handler returned: an outcome as it is, anything else completes the job. */
 export function outcomeOfValue(value: unknown, job: Pick<Job, 'processId' | 'elementId'>): Outcome {
   const isCoded = isReference(value) || (ArrayBuffer.isView(value) && codecs.has(job));
@@ -161,7 +173,7 @@ export function outcomeOfValue(value: unknown, job: Pick<Job, 'processId' | 'ele
   if (value === undefined || value === null) return outcome.complete();
   if (typeof value !== 'object' || Array.isArray(value) || isCoded) {
     // The result of an enqueued job is not merged with variables, so any name will do.
-    if (job.elementId === 'job' && job.processId.startsWith('job.') && typeof value !== 'function') return outcome.complete({ value });
+    if (isRun(job) && typeof value !== 'function') return Object.assign(outcome.complete({ value }), { [singleMark]: true });
     const shape = Array.isArray(value) ? 'an array' : `a ${isCoded ? 'binary or stored value' : typeof value}`;
     const cure = 'Return an object such as { value }, or nothing';
     return outcome.fail(`Expected the handler to return an object of variables, but it returned ${shape}. ${cure}`, { retries: 0 });

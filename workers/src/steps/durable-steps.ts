@@ -4,6 +4,7 @@ import type { AttemptScope } from '../execution/attempt.ts';
 import { BpmnError, failureOf, isError, NonRetryable } from '../job/errors.ts';
 import { settle } from '../job/handler.ts';
 import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { resultOfCall } from '../job/run-result.ts';
 import { withoutEnvelopes } from '../job/unopened.ts';
 import type { Logger } from '../telemetry/log.ts';
 import type { Call } from './call-entries.ts';
@@ -241,7 +242,7 @@ export class DurableSteps {
 
   /** Throws for an entry that has failed. */
   #resultOf(name: string, entry: JournalEntry, value: unknown): unknown {
-    if (!entry.failure) return value === undefined && entry.kind === 'call' ? {} : value;
+    if (!entry.failure) return entry.kind === 'call' ? resultOfCall(value, this.#scope.stepRules.edition) : value;
     const variables = value as object | undefined;
     // A replay has no original, so a handler that decides by it would go another way.
     const hasCause = this.#originals.has(entry) && !this.#scope.stepRules.isStrict;
@@ -254,7 +255,7 @@ export class DurableSteps {
     const value = this.#valueOf(child) as object | undefined;
     return child.failure
       ? { status: 'rejected', reason: errorOf(name, child.failure, value, {}) }
-      : { status: 'fulfilled', value: value ?? {} };
+      : { status: 'fulfilled', value: resultOfCall(value, this.#scope.stepRules.edition) as object };
   }
 
   #valueOf({ name, value }: Pick<JournalEntry, 'name' | 'value'>): unknown {

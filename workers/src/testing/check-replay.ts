@@ -1,5 +1,5 @@
 /** Replays the journals of open runs against new code, before that is deployed. */
-import { type JobDefinition, MillraceError, parseJson, type RunSummary, type Runs } from '@millrace/client';
+import { type Edition, type JobDefinition, MillraceError, parseJson, type RunSummary, type Runs } from '@millrace/client';
 import { GatewayError } from '../connection/gateway.ts';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { codecInterceptor } from '../interceptors/codec.ts';
@@ -43,7 +43,7 @@ export interface ReplayReport {
  * const { departures } = await checkReplay(client, 'charge-card', chargeCard);
  */
 export async function checkReplay<V = Variables, C extends object = DurableContext>(
-  { runs }: { readonly runs: Omit<Runs, 'delete' | 'deleteAll'> },
+  { runs, edition }: { readonly runs: Omit<Runs, 'delete' | 'deleteAll'>; readonly edition?: Edition | undefined },
   job: string | JobDefinition<V, unknown, unknown>,
   handler: AcceptedHandler<V, object, C>,
   { use = [], codec, timeout = '1m' }: CheckReplayOptions = {},
@@ -58,7 +58,7 @@ export async function checkReplay<V = Variables, C extends object = DurableConte
     // Without a journal, the handler would do its work for the first time.
     if (!stored || stored.isUndoing || stored.settled.length + (stored.open?.length ?? 0) === 0) continue;
     checked += 1;
-    const [given, ctx, scope] = deliveryOf(runs, run, stored, codec !== undefined);
+    const [given, ctx, scope] = deliveryOf(runs, run, stored, codec !== undefined, edition);
     const working = Promise.resolve(work(given, ctx, scope));
     const end = (await within(realTiming, durationMs(timeout), working))
       ? await working
@@ -83,6 +83,7 @@ function deliveryOf(
   run: RunSummary,
   stored: Awaited<ReturnType<Runs['journal']>>,
   hasCodec: boolean,
+  edition: Edition | undefined,
 ): Parameters<ReturnType<typeof compose>> {
   const { tenantId, tags, attempt } = run;
   // A list of runs does not say how many attempts each was given.
@@ -103,7 +104,7 @@ function deliveryOf(
     isWatched: true,
     isDraining: false,
     isReplay: true,
-    stepRules: new StepRules({ isStrict: true, trial: 'dry' }),
+    stepRules: new StepRules({ isStrict: true, trial: 'dry', edition }),
     enqueue: undefined,
     latestRun: undefined,
     openJournal: () =>

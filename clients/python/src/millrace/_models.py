@@ -12,11 +12,11 @@ from decimal import Decimal
 from enum import Enum
 from pathlib import PurePath
 from types import NoneType, UnionType
-from typing import Any, Literal, TypeVar, get_args, get_origin
+from typing import Annotated, Any, Literal, TypeVar, get_args, get_origin
 from uuid import UUID
 
 from millrace._json import dump_value
-from millrace._numbers import digits_of
+from millrace._numbers import is_long, with_text
 from millrace._pydantic_input import as_input, config_of, is_of_pydantic, names_of
 from millrace._time import read_duration_ms
 from millrace._values import LongFloat
@@ -55,7 +55,7 @@ def to_model(kind: Any, variables: abc.Mapping[str, Any]) -> object:
     own = {name: value for name, value in variables.items() if name != "_trace"}
     if not own and NoneType in get_args(kind):
         return None
-    return _read(kind, own, "|".join(one.__name__ for one in model_classes(kind)))
+    return to_type(kind, own, "|".join(one.__name__ for one in model_classes(kind)))
 
 
 def variables_of(kind: Any) -> set[str]:
@@ -67,17 +67,18 @@ def variables_of(kind: Any) -> set[str]:
     }
 
 
-def _read(kind: Any, value: Any, path: str) -> Any:
+def to_type(kind: Any, value: Any, path: str) -> Any:
+    """Check and convert any value. Raise MisfitError, whose places begin with `path`."""
     origin, arguments = get_origin(kind) or kind, get_args(kind)
     if kind is Any or isinstance(kind, TypeVar) or type(value) is kind:
         return value
     # A NewType, or the statement `type`.
     if named := getattr(kind, "__supertype__", None) or getattr(kind, "__value__", None):
-        return _read(named, value, path)
+        return to_type(named, value, path)
     if origin in {typing.Union, UnionType}:
         return _read_union(arguments, value, path)
-    if origin is typing.Final:
-        return _read(arguments[0] if arguments else Any, value, path)
+    if origin in {typing.Final, Annotated}:
+        return to_type(arguments[0] if arguments else Any, value, path)
     if is_of_pydantic(origin):
         return _validate(origin, as_input(origin, value), path)
     if isinstance(value, dict):
@@ -89,7 +90,7 @@ def _read(kind: Any, value: Any, path: str) -> Any:
         is_fixed = origin is tuple and arguments and arguments[-1] is not ...
         kinds = arguments if is_fixed else (arguments[:1] or (Any,)) * len(value)
         if len(kinds) == len(value):
-            items = (_read(kinds[at], item, f"{path}[{at}]") for at, item in enumerate(value))
+            items = (to_type(kinds[at], item, f"{path}[{at}]") for at, item in enumerate(value))
             return _COLLECTIONS[origin](items)
     try:
         return _read_scalar(kind, value)
@@ -109,7 +110,7 @@ def _read_scalar(kind: Any, value: Any) -> object:
     if isinstance(value, kind):
         return value
     if kind is Decimal and isinstance(value, int | float | str):
-        return Decimal(str(_with_digits(value)))
+        return Decimal(str(with_text(value)))
     if kind is float and isinstance(value, int):
         return float(value)
     if kind is int and isinstance(value, float) and int(value) == Decimal(str(_with_digits(value))):
@@ -135,7 +136,7 @@ def _read_union(kinds: tuple[Any, ...], value: object, path: str) -> object:
     problems = []
     for kind in sorted((one for one in kinds if one is not NoneType), key=dropped):
         try:
-            return _read(kind, value, path)
+            return to_type(kind, value, path)
         except MisfitError as error:
             problems.append(str(error))
     raise MisfitError("; ".join(problems))
@@ -145,7 +146,7 @@ def _read_mapping(kind: Any, value: dict[str, Any], path: str) -> dict[Any, Any]
     key_kind, item_kind = get_args(kind) or (Any, Any)
     hints = _hints(kind) if typing.is_typeddict(kind) else {}
     return {
-        _read_key(key_kind, key, path): _read(hints.get(key, item_kind), item, f"{path}[{key!r}]")
+        _read_key(key_kind, key, path): to_type(hints.get(key, item_kind), item, f"{path}[{key!r}]")
         for key, item in value.items()
     }
 
@@ -154,7 +155,7 @@ def _read_key(kind: Any, key: str, path: str) -> object:
     """JSON has only texts as keys, also for numbers."""
     for parse in (str, int, float):
         with contextlib.suppress(MisfitError, ValueError):
-            return _read(kind, parse(key), path)
+            return to_type(kind, parse(key), path)
     raise MisfitError(f"{path}: a key is no {getattr(kind, '__name__', kind)}")
 
 
@@ -188,7 +189,7 @@ def _read_dataclass(
     names = [one.name for one in dataclasses.fields(kind) if one.init]
     names += [name for name, hint in hints.items() if isinstance(hint, dataclasses.InitVar)]
     given = {
-        name: _read(_bound(hints[name], types), value[name], f"{path}.{name}")
+        name: to_type(_bound(hints[name], types), value[name], f"{path}.{name}")
         for name in names
         if name in value
     }
@@ -228,7 +229,7 @@ def _validate(kind: Any, value: object, path: str) -> object:
 def _has_long_number(value: object) -> bool:
     if isinstance(value, dict | list):
         return any(map(_has_long_number, value.values() if isinstance(value, dict) else value))
-    return isinstance(value, float) and digits_of(value) is not None
+    return isinstance(value, LongFloat) or (isinstance(value, float) and is_long(value))
 
 
 def _with_digits(value: Any) -> Any:
@@ -237,4 +238,4 @@ def _with_digits(value: Any) -> Any:
         return {name: _with_digits(item) for name, item in value.items()}
     if type(value) is list:
         return [_with_digits(item) for item in value]
-    return LongFloat(digits) if type(value) is float and (digits := digits_of(value)) else value
+    return with_text(value) if type(value) is float and is_long(value) else value

@@ -1,4 +1,4 @@
-"""Numbers with more digits than a float holds.
+"""Numbers with more digits than a float holds, and amounts such as 19.90, whose scale it loses.
 
 They are plain floats, which every library takes, unless the program reads exact digits. Either
 kind is written with all its digits when it is passed back unchanged.
@@ -9,6 +9,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 from decimal import Decimal
+from typing import Any
 
 from millrace._values import LongFloat
 
@@ -51,16 +52,30 @@ def digits_of(number: float) -> str | None:
     return None if entry is None else entry[1]
 
 
+def is_long(number: float) -> bool:
+    """Return whether that text has another value than the float, and not only further zeros."""
+    digits = digits_of(number)
+    return digits is not None and Decimal(digits) != Decimal(float.__repr__(number))
+
+
+def with_text(value: Any) -> Any:
+    """Give a float that text, which a `Decimal` is made of. Any other value stays as it is."""
+    return LongFloat(digits) if type(value) is float and (digits := digits_of(value)) else value
+
+
 def number_reader(is_exact: Callable[[], bool]) -> ReadNumber:
     """Return a reader. It asks `is_exact` only for numbers with more digits than a float holds."""
 
     def read(text: str) -> float:
         number = float(text)
         shortest = repr(number)
-        if shortest == text or Decimal(shortest) == Decimal(text):
+        if shortest == text:
             return number
-        if is_exact():
+        written, held = Decimal(text), Decimal(shortest)
+        if written != held and is_exact():
             return LongFloat(text)
+        if written == held and "e" in text.lower():
+            return number
         _digits.keep(number, text)
         return number
 

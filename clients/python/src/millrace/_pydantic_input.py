@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import typing
+from decimal import Decimal
 from types import NoneType, UnionType
 from typing import Annotated, Any, get_args, get_origin
 
 from millrace._json import dump_value
+from millrace._numbers import with_text
 
 
 def is_of_pydantic(kind: object) -> bool:
@@ -27,6 +29,8 @@ def names_of(kind: Any) -> set[str]:
 
 def as_input(kind: Any, value: Any) -> Any:
     """Return a copy of a value of this type. What Pydantic reads as it is stays unchanged."""
+    if type(value) is float and _takes_decimal(kind):
+        return with_text(value)
     if type(value) is not dict and type(value) is not list:
         return value
     origin, arguments = get_origin(kind), get_args(kind)
@@ -45,6 +49,12 @@ def as_input(kind: Any, value: Any) -> Any:
     if len(arguments) == 2:
         return {name: as_input(arguments[1], item) for name, item in value.items()}
     return value
+
+
+def _takes_decimal(kind: Any) -> bool:
+    if getattr(kind, "__pydantic_root_model__", False):
+        return _takes_decimal(_fields(kind)["root"].annotation)
+    return kind is Decimal or any(map(_takes_decimal, get_args(kind)))
 
 
 def _member_for(kinds: tuple[Any, ...], value: object) -> object:

@@ -14,9 +14,9 @@ from millrace._contract.gateway import gateway_pb2 as pb
 from millrace._lazy import api
 from millrace._names import names
 from millrace._program import reader_for
+from millrace._results import as_stored
 from millrace._suspensions import SuspensionCommands
 from millrace._time import Duration, milliseconds, seconds
-from millrace._values import as_variables
 from millrace.errors import invalid_argument
 from millrace.jobs import JobCommands
 from millrace.limits import LimitCommands
@@ -363,7 +363,9 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
 
         A result that is no object becomes the variable `value`, as that of an enqueued job does.
         """
-        await self._caller.api.complete_job(job_key, variables=as_variables(variables))
+        # The job may be a task of a process, which must not get the record of nothing.
+        stored = None if variables is None else as_stored(variables, self._edition)
+        await self._caller.api.complete_job(job_key, variables=stored)
 
     async def fail_job(
         self,

@@ -22,7 +22,7 @@ from typing import (
 from millrace._caller import Caller, filled
 from millrace._contract.millrace.v1 import jobs_pb2 as pb
 from millrace._lazy import api
-from millrace._single_results import as_declared, noting_result_type, typed_like
+from millrace._results import as_declared, noting_result_type, typed_like
 from millrace._time import Duration, backoff_ms, checked_delta, checked_ms, epoch_ms
 from millrace.errors import Incident, MillraceError, code_name, from_status, invalid_argument
 
@@ -99,9 +99,9 @@ class JobDefinition(JobOptions, Generic[In, Out]):
 
         send_mail = JobDefinition[Mail, Receipt]("send-mail", attempts=8)
 
-    It has no handler, so producers and workers can share it. The types, usually `TypedDict`s, are
-    for type checkers. With a result type such as `int` or `list[str]`, callers get the value
-    itself in place of `{"value": ...}`.
+    It has no handler, so producers and workers can share it. Under the edition, callers get the
+    result as the type in the brackets, such as a model or a `Decimal`; an annotation alone does not
+    convert it. Without the edition they get a `dict`, or the value of a type such as `int`.
     """
 
     type: str
@@ -189,7 +189,7 @@ class JobCommands:
     @overload
     async def enqueue(
         self, job: str, variables: Record | None = None, **options: Unpack[EnqueueOptions]
-    ) -> JobRun[dict[str, Any]]: ...
+    ) -> JobRun[Any]: ...
 
     async def enqueue(self, job: Any, variables: Any = None, **options: Any) -> JobRun[Any]:
         """Enqueue a job of a type or a definition. The options are those of `NewJob`.
@@ -199,7 +199,7 @@ class JobCommands:
         INVALID_ARGUMENT, or FAILED_PRECONDITION at the limit of types or ids.
         """
         request = await self._message_of(NewJob(job, variables, **options))
-        return typed_like(job, await self._enqueue_one(request))
+        return typed_like(job, await self._enqueue_one(request), self._edition)
 
     async def enqueue_all(self, jobs: Iterable[NewJob]) -> list[JobRun[Any] | MillraceError]:
         """Enqueue any number of jobs. Return a run or an error for each, in their order."""
@@ -223,13 +223,16 @@ class JobCommands:
             if len(errors) == len(runs):  # Each further call would take as long to fail.
                 reason = f"The job was not sent, because those before it failed: {errors[0].reason}"
                 unsent = MillraceError(errors[0].code, reason, retryable=True, not_written=True)
-        return [typed_like(definitions.get(at), results[at]) for at in range(len(results))]
+        return [
+            typed_like(definitions.get(at), run, self._edition)
+            for at, run in sorted(results.items())
+        ]
 
     @overload
     async def result(self, run: JobRun[Out], *, timeout: Duration = 60.0) -> Out: ...
 
     @overload
-    async def result(self, run: _RunHandle, *, timeout: Duration = 60.0) -> dict[str, Any]: ...
+    async def result(self, run: _RunHandle, *, timeout: Duration = 60.0) -> Any: ...
 
     async def result(self, run: _RunHandle, *, timeout: Duration = 60.0) -> Any:
         """Wait for what the handler of a job returns, or for the last variables of an instance.
@@ -237,7 +240,7 @@ class JobCommands:
         `run` is a run as any call has returned it, or the key of any instance. The wait outlasts
         an outage. Raises FAILED_PRECONDITION with `incident` or `failure_message`, ABORTED after a
         cancellation, DEADLINE_EXCEEDED with the cause after `timeout`, and NOT_FOUND if the history
-        does not have it.
+        does not have it. Under the edition, a result that does not fit is MALFORMED_ANSWER.
         """
         key = key_of(run)
         limit = checked_ms("timeout", timeout) / 1_000
@@ -263,7 +266,7 @@ class JobCommands:
                 continue
             answer = await caller.read(call, wire)
             if answer.state == "completed":
-                return as_declared(run, answer.result)
+                return as_declared(run, answer.result, self._edition)
             expected = f"Expected a result of instance {key}"
             if answer.incident is not None:
                 raise _incident_error(expected, answer.incident)

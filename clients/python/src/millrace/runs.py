@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from millrace._lazy import api
+from millrace._results import without_kind
 from millrace.errors import invalid_argument
 from millrace.jobs import JobOptions, NewJob, definition_of, key_of, request_of
 
@@ -45,7 +46,10 @@ class Runs:
 
     async def get(self, run: _RunHandle | RunId) -> api.Run | None:
         """Return a run with its state, input and result, or None if there is none."""
-        return (await self._client._caller.api.get_run(_ref_of(run))).run
+        found = (await self._client._caller.api.get_run(_ref_of(run))).run
+        return (
+            replace(found, result=without_kind(found.result)) if found and found.result else found
+        )
 
     def list(
         self,

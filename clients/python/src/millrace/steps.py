@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from millrace.jobs import EnqueueOptions, JobDefinition
 
     Key = str | int | UUID
-    Outcomes = list[dict[str, Any] | StepFailedError | BpmnError]
+    Outcomes = list[Any | StepFailedError | BpmnError]
 
 _BACKOFF = (1.0, 60.0)
 
@@ -153,7 +153,7 @@ class Steps:
         key: Key | None = None,
         timeout: Duration | None = None,
         **options: Unpack[CallOptions],
-    ) -> Coroutine[Any, Any, dict[str, Any]]:
+    ) -> Coroutine[Any, Any, Any]:
         """Start a job, or the latest version of a process, and return its result.
 
         It is cancelled if the caller ends first. Raises the `BpmnError` that it does not catch, and
@@ -266,11 +266,10 @@ class SyncSteps:
         key: Key | None = None,
         timeout: Duration | None = None,
         **options: Unpack[CallOptions],
-    ) -> dict[str, Any]:
+    ) -> Any:
         """Do what `Job.call` does."""
         given = {**options, "timeout": timeout}
-        result = self._uses.blocking("call", name, key, job, variables, process, given)
-        return cast("dict[str, Any]", result)
+        return self._uses.blocking("call", name, key, job, variables, process, given)
 
     def call_all(
         self,

@@ -125,6 +125,8 @@ async def run_handler(
     The job has one attempt. If that fails, the undos run, and this raises the `BpmnError`, or
     `NonRetryableError` with the message of the failure.
 
+    With `MILLRACE_EDITION`, the results of calls have their declared types.
+
     In Django's `TestCase`, the handler works in the transaction of the test.
     """
     answers = Answers(on_wait, on_call, on_enqueue, list(messages))

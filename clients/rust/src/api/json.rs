@@ -5,7 +5,8 @@ use serde::de::DeserializeOwned;
 use tonic::Code;
 
 use crate::Error;
-use crate::json::{read_run_result, text_of};
+use crate::json::text_of;
+use crate::run_result::run_result_reader;
 
 /// A JSON value. It is kept as text, so no number loses a digit.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
@@ -33,7 +34,7 @@ impl Json {
 
     /// Reads it. Fails as [`text`](Self::text) does, and with `DataLoss` if it does not fit the type.
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, Error> {
-        read_run_result(self.text()?).map_err(|error| {
+        run_result_reader(None)(self.text()?).map_err(|error| {
             let problem = if self.is_secret { format!("it differs at column {}", error.column()) } else { error.to_string() };
             Error::new(Code::DataLoss, "", format!("expected a value that fits the type, but {problem}"))
         })

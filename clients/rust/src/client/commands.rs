@@ -9,7 +9,7 @@ use tonic::Code;
 use super::{Client, JobDefinition, Variables};
 use crate::api::rpcs;
 use crate::contract::gateway_protocol::{self as gateway, latest};
-use crate::json::run_result_text;
+use crate::run_result::run_result_text;
 use crate::{Error, api};
 
 /// A message for process instances.
@@ -101,7 +101,7 @@ impl Client {
         job_key: i64,
         result: &Out,
     ) -> Result<(), Error> {
-        let variables = self.encode_for(&self.tenant_id, run_result_text(result).map_err(Error::invalid)?, &[]).await?;
+        let variables = self.encode_for(&self.tenant_id, run_result_text(result, self.edition).map_err(Error::invalid)?, &[]).await?;
         self.send(rpcs::COMPLETE_JOB, latest::CompleteJobRequest { job_key, variables, ..Default::default() }).await.map(drop)
     }
 

@@ -438,8 +438,8 @@ impl fmt::Display for JobError {
 }
 
 /// What a handler returned, as the text of a JSON object. A run may have any result; a process needs names for its variables.
-pub(super) fn result_text(result: &impl Serialize, is_run: bool) -> Result<String, JobError> {
-    if is_run { crate::json::run_result_text(result) } else { object_text(result) }.map_err(JobError::permanent)
+pub(super) fn result_text(result: &impl Serialize, is_run: bool, edition: Option<crate::Edition>) -> Result<String, JobError> {
+    if is_run { crate::run_result::run_result_text(result, edition) } else { object_text(result) }.map_err(JobError::permanent)
 }
 
 #[cfg(test)]
@@ -474,7 +474,7 @@ mod tests {
         let refused = Kind::ThrowError(ThrowErrorOutcome { code: "REFUSED".to_owned(), ..Default::default() });
         assert_eq!(outcome(JobError::bpmn("REFUSED"), 3), refused);
         assert_eq!(
-            outcome(result_text(&12, false).unwrap_err(), 3),
+            outcome(result_text(&12, false, None).unwrap_err(), 3),
             fail(0, 0, "expected variables that are a JSON object, such as a struct or a map, but got 12")
         );
     }

@@ -144,7 +144,7 @@ impl Claim {
         if !latest.is_empty() {
             let mut all = members(variables).map_err(JobError::permanent)?;
             all.extend(latest);
-            *variables = result_text(&all, false)?;
+            *variables = result_text(&all, false, None)?;
         }
         Ok(())
     }

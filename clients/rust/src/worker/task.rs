@@ -76,8 +76,8 @@ impl Task {
     {
         let handler = Arc::new(handler);
         let work = move |job: Job<String>| -> Work {
-            let (handler, is_run) = (handler.clone(), job.is_run());
-            Box::pin(async move { result_text(&handler(job.read()?).await?, is_run) })
+            let (handler, is_run, edition) = (handler.clone(), job.is_run(), job.edition());
+            Box::pin(async move { result_text(&handler(job.read()?).await?, is_run, edition) })
         };
         Self {
             job_type: job_type.into(),

@@ -5,6 +5,7 @@ import { sendCall, withFastWire } from '../api/send-call.ts';
 import type { Transport } from '../calls/transport.ts';
 import { MillraceError } from '../errors/errors.ts';
 import type { ResultOptions } from '../runs/job-definition.ts';
+import { readRunResult } from '../runs/run-result.ts';
 import { parseDuration } from '../values/duration.ts';
 import { type KeyInput, keyFromWire, keyToWire } from '../values/keys.ts';
 import { checkNames } from '../values/known-names.ts';
@@ -47,7 +48,7 @@ export async function awaitResult<Out>(transport: Transport, key: KeyInput, opti
       },
     );
     if (answer === undefined) continue;
-    if (answer.state === ResultState.RESULT_STATE_COMPLETED) return decodeVariables(answer.result) as Out;
+    if (answer.state === ResultState.RESULT_STATE_COMPLETED) return readRunResult(decodeVariables(answer.result), transport.edition) as Out;
     if (answer.incident !== undefined) throw incidentError(key, answer.incident);
     const { failure } = answer;
     if (failure !== undefined)

@@ -122,7 +122,8 @@ export interface EnqueueCommands {
     options?: CallOptions,
   ): Promise<readonly (JobRun<Out> | MillraceError)[]>;
   /**
-   * Resolves with the JSON of what the handler of a job returned, or with the variables of another instance at its end. Errors:
+   * Resolves with the JSON of what the handler of a job returned, or with the variables of another instance at its end. Under the
+   * edition, nothing is `undefined`; without it, it is `{}`, and any other result that is no object is `{ value }`. Errors:
    * FAILED_PRECONDITION with `details.incident` or `details.failure`; ABORTED after a cancellation; DEADLINE_EXCEEDED after `timeout`,
    * with what it waits for; NOT_FOUND when the history does not have it; UNIMPLEMENTED when the broker keeps no history.
    *

@@ -19,6 +19,7 @@ import { numberOf, textsOf } from '../values/wire-values.ts';
 import { checkInput, requestOf } from './enqueue-calls.ts';
 import type { EnqueueItem } from './job-definition.ts';
 import { checkedQueue } from './queue-names.ts';
+import { readRunResult } from './run-result.ts';
 import { watchRuns } from './run-watch.ts';
 import type { ChangedRuns, ChangeRunsOptions, Run, RunFilter, RunRef, RunState, RunSummary, Runs, SendOptions } from './runs.ts';
 
@@ -61,21 +62,21 @@ export function runCalls(transport: Transport, api: Api): Runs {
       }
     };
   return {
-    get: async (ref, options) => runOf(await api.getRun({ ref: refToWire(ref, transport) }, options)) as never,
-    cancel: async (ref, options) => runOf(await api.cancelRun({ ref: refToWire(ref, transport) }, options)) as never,
+    get: async (ref, options) => runOf(await api.getRun({ ref: refToWire(ref, transport) }, options), transport) as never,
+    cancel: async (ref, options) => runOf(await api.cancelRun({ ref: refToWire(ref, transport) }, options), transport) as never,
     async retry(ref, given = {}) {
       checkNames('options of retry', given, { fromStep: true, input: true, ifState: true, ...CALL_OPTION_NAMES });
       const { fromStep, input, ifState, ...options } = given;
       if (fromStep !== undefined && (typeof fromStep !== 'string' || fromStep === ''))
         throw invalidArgument("Expected the name of a step in 'fromStep'");
       const request = { ref: refToWire(ref, transport), fromStep };
-      if (input === undefined && ifState === undefined) return runOf(await api.retryRun(request, options)) as never;
+      if (input === undefined && ifState === undefined) return runOf(await api.retryRun(request, options), transport) as never;
       const ifStates = ifState === undefined ? [] : statesOf('ifState', ifState);
       if (ifState !== undefined && ifStates.length === 0)
         throw invalidArgument("Expected at least one value in 'ifState', but the list is empty");
       if (input === null) throw invalidArgument("Expected an object in 'input', but got null");
       if (input !== undefined && typeof ref === 'object' && 'job' in ref) await checkInput(ref.job, encodeVariables(input));
-      return runOf(await api.retryRunWith({ ...request, input, ifStates }, options)) as never;
+      return runOf(await api.retryRunWith({ ...request, input, ifStates }, options), transport) as never;
     },
     delete: async (ref, options) => (await api.deleteRun({ ref: refToWire(ref, transport) }, options)).deleted,
     send: (ref, name, data, options) => send(transport, ref, name, data, options),
@@ -120,7 +121,7 @@ async function* list(
         'UNIMPLEMENTED',
         "Expected a gateway that knows 'withData', but it has listed a run without its input: upgrade it",
       );
-    yield withData ? { ...summaryOf(run), input: run.input, result: run.result } : summaryOf(run);
+    yield withData ? { ...summaryOf(run), ...valuesOf(run, transport) } : summaryOf(run);
     if (++count === limit) return;
   }
 }
@@ -216,6 +217,10 @@ function summaryOf(run: Api.Run): RunSummary {
   };
 }
 
-function runOf({ run }: Api.GetRunResponse): Run | undefined {
-  return run && { ...summaryOf(run), input: run.input, result: run.result, isUndoing: run.undoing, unreadMessages: run.unreadMessages };
+function runOf({ run }: Api.GetRunResponse, transport: Transport): Run | undefined {
+  return run && { ...summaryOf(run), ...valuesOf(run, transport), isUndoing: run.undoing, unreadMessages: run.unreadMessages };
+}
+
+function valuesOf({ input, result }: Api.Run, { edition }: Transport): Pick<Run, 'input' | 'result'> {
+  return { input, result: readRunResult(result, edition) as Run['result'] };
 }

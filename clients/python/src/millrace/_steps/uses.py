@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import dump_variables
 from millrace._loops import running_loop
-from millrace._single_results import as_declared
+from millrace._results import as_declared
 from millrace._steps import calls, entries
 from millrace._steps.callers import LoopCaller, ThreadCaller, inside_step
 from millrace._steps.driver import DepartureError, MisuseError, Use, checked
@@ -226,7 +226,7 @@ class Uses:
         entry = await self._open(named, pb.NewEntry(call=call))
         if entry.HasField("fan_out"):
             raise DepartureError("The journal has it as call_all. Guard that with job.patched")
-        return as_declared(job, self._result_of(named, entry))
+        return self._as_declared(job, self._result_of(named, entry))
 
     async def _call_all(
         self, named: _Named, job: Any, inputs: Iterable[Any], most: int, options: Mapping[str, Any]
@@ -246,7 +246,11 @@ class Uses:
                 "outcomes would be mixed up. Make the inputs in a step, or sort them"
             )
         outcomes = self._driver.outcomes(entry)
-        return [as_declared(job, self._outcome_of(named.bare, one)) for one in outcomes]
+        return [self._as_declared(job, self._outcome_of(named.bare, one)) for one in outcomes]
+
+    def _as_declared(self, job: object, outcome: object) -> Any:
+        with checked():
+            return as_declared(job, outcome, self._driver.rules.edition)
 
     async def _restart(self, named: _Named, variables: object) -> None:
         with checked():

@@ -10,8 +10,10 @@ from typing import TYPE_CHECKING, Any, get_args
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._contract.millrace.v1 import attempts_pb2, jobs_pb2
 from millrace._contract.millrace.v1 import journal_pb2 as pb
+from millrace._edition import resolve_edition
 from millrace._json import JOB_ID_HEADER, dump_variables, load_variables
 from millrace._numbers import read_exactly
+from millrace._results import without_kind
 from millrace._steps.names import id_of
 from millrace._steps.rules import StepRules
 from millrace._testing.answers import end_ms, missing_answer, unanswered
@@ -49,7 +51,9 @@ class MemoryRun:
 
     async def result_of(self, handler: Callable[..., Any], *, is_strict: bool) -> dict[str, Any]:
         """Deliver the job until it has ended."""
-        rules = StepRules(handler, is_strict=is_strict, replays_each_step=True)
+        rules = StepRules(
+            handler, is_strict=is_strict, replays_each_step=True, edition=resolve_edition(None)
+        )
         attempt, enqueued_ms = attempts(handler, None), self._now_ms
         for _ in range(_DELIVERIES_MAX):
             wire = ActivatedJob(key=1, type="test", retries=1, jobLeaseToken="test")
@@ -61,7 +65,7 @@ class MemoryRun:
             if self._end is not None:
                 raise self._end
             if isinstance(outcome, Completed | HandedOver):
-                return load_variables(outcome.variables)
+                return without_kind(load_variables(outcome.variables))
             if isinstance(outcome, Failed | ErrorThrown):
                 self._fail(outcome)
         raise NonRetryableError(

@@ -9,9 +9,10 @@ from millrace._connection import Method
 from millrace._contract.gateway import gateway_pb2 as gateway
 from millrace._contract.millrace.v1 import job_stream_pb2 as pb
 from millrace._json import dump_variables
+from millrace._results import as_stored
 from millrace._time import milliseconds
 from millrace._unopened import NeedsCodec
-from millrace._values import as_variables, is_record
+from millrace._values import is_record
 from millrace._worker.failures import deciding, members
 from millrace.client import COMPLETE_JOB
 from millrace.errors import BpmnError, MillraceError, RetryableError
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
 
     from millrace._connection import Connection
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
+    from millrace._edition import Edition
     from millrace._time import Duration
     from millrace.codec._session import Session
 
@@ -263,14 +265,14 @@ def default_backoff(retries_left: int) -> float:
     return {1: 120.0, 2: 10.0}.get(retries_left, 1.0)
 
 
-def named(result: object, job: ActivatedJob) -> object:
+def named(result: object, job: ActivatedJob, edition: Edition | None) -> object:
     """Name a result that is no object. That of a run joins no variables, so any name will do."""
-    if result is None or type(result) is dict or isinstance(result, CompleteLater):
+    if type(result) is dict or isinstance(result, CompleteLater):
         return result
     if isinstance(result, NeedsCodec):  # Only its content says whether it needs a name.
         raise result._refusal()
     is_run = job.elementId == "job" and job.bpmnProcessId.startswith("job.")
-    return as_variables(result) if is_run else result
+    return as_stored(result, edition) if is_run else result
 
 
 def of_result(result: object) -> Outcome:

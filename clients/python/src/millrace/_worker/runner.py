@@ -347,7 +347,7 @@ class Runner:
         held.phase = Phase.WORKING
         try:
             result = await job_type.handler(Job(held.wire, variables, headers, held, attempt))
-            return of_result(named(result, held.wire))
+            return of_result(named(result, held.wire, job_type.steps.edition))
         except asyncio.CancelledError:
             if held.lost is None:
                 # If the event loop ends, `keep_leases` notes that in this turn.

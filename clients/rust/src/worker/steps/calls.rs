@@ -13,7 +13,7 @@ use super::uses::{Use, opening};
 use crate::client::object_text;
 use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::contract::millrace::v1::latest::{CallEntry, EntryKind, call_entry};
-use crate::json::read_run_result;
+use crate::run_result::run_result_reader;
 use crate::worker::coded::failure_of;
 use crate::{Edition, Job, JobError, JobRun, NewJob};
 
@@ -24,7 +24,7 @@ struct Enqueued {
 }
 
 impl<T> Job<T> {
-    fn edition(&self) -> Option<Edition> {
+    pub(in crate::worker) fn edition(&self) -> Option<Edition> {
         self.claim.as_ref()?.session.upgrade()?.client.edition
     }
 
@@ -108,7 +108,7 @@ impl Use {
         }
         match entry.failure {
             Some(_) => Err(JobError::of_entry(&self.name, entry, None, false)),
-            None => Ok(self.decoded(&entry.value, read_run_result).await),
+            None => Ok(self.decoded(&entry.value, run_result_reader(self.edition)).await),
         }
     }
 }

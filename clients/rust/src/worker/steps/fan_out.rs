@@ -18,7 +18,7 @@ use super::requests::Check;
 use super::uses::{Use, decode};
 use crate::client::{READ_OUTCOMES, object_text};
 use crate::contract::millrace::v1::latest::{CallAllEntry, EntryKind, FanOut, JournalEntry, NewEntry, ReadOutcomesRequest};
-use crate::json::read_run_result;
+use crate::run_result::run_result_reader;
 use crate::worker::health::backoff_after;
 use crate::worker::held::Claim;
 use crate::worker::report::late;
@@ -76,7 +76,7 @@ impl Use {
         let result_of = |JournalEntry { value, failure, .. }| match failure {
             Some(failure) if failure.r#type == "JournalFull" => Err(failure.message),
             Some(_) => Ok(Err(JobError::of_entry(&self.name, JournalEntry { value, failure, ..entry_of(asked.id.clone()) }, None, false))),
-            None => decode(&self.coding, &value, read_run_result).map(Ok),
+            None => decode(&self.coding, &value, run_result_reader(self.edition)).map(Ok),
         };
         let problem: String = match asked.outcomes().into_iter().map(result_of).collect() {
             Ok(results) => return results,

@@ -20,7 +20,8 @@ use super::turns::PolledHandler;
 use super::waiting::{FAN_OUT_IDLE_TIME, IDLE_TIME, Idle};
 use crate::client::{epoch_millis, object_text};
 use crate::coding::Coding;
-use crate::json::{read_object, read_run_result};
+use crate::json::read_object;
+use crate::run_result::run_result_reader;
 use crate::worker::attempt::Contained;
 use crate::worker::job::result_text;
 use crate::{Job, JobError, RunInfo, Signal, Task};
@@ -89,7 +90,8 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         target: &str,
         mut answer: impl FnMut(In) -> Result<V, JobError> + Send + 'static,
     ) -> &mut Self {
-        let answer = move |input: &str| result_text(&answer(read_object(input).expect("the input of the call fits its answer"))?, true);
+        let answer =
+            move |input: &str| result_text(&answer(read_object(input).expect("the input of the call fits its answer"))?, true, None);
         self.journal.answers.insert(target.to_owned(), Box::new(answer));
         self
     }
@@ -103,7 +105,7 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         for _ in 0..REPLAYS_MAX {
             if let Some(result) = self.replay().await? {
                 (self.job.attempt, self.job.retries) = (Some(self.job.attempt() + 1), (self.job.retries - 1).max(1));
-                return Ok(read_run_result(&result?)?);
+                return Ok(run_result_reader(None)(&result?)?);
             }
         }
         Err(JobError::permanent(format!("expected the handler to end within {REPLAYS_MAX} replays, but it goes on")))

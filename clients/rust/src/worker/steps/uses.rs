@@ -33,6 +33,7 @@ pub(super) struct Use {
     /// `None` for a job that a test has made.
     pub(super) replay: Option<Arc<Replay>>,
     pub(super) coding: Coding,
+    pub(super) edition: Option<crate::Edition>,
     about: (String, i64),
     /// The turn in which it was made, until its first poll.
     unpolled_since: Option<u64>,
@@ -87,7 +88,7 @@ impl Use {
         let unpolled_since = replay.as_ref().map(|replay| replay.lock().turn.number);
         let (bare_name, name) = (name.split_once(BEFORE_KEY).map(|(bare, _)| bare.to_owned()), name.replace(BEFORE_KEY, ""));
         let about = (job.job_type.clone(), job.key);
-        Self { name, bare_name, signal: job.signal.clone(), replay, coding: job.coding(), about, unpolled_since }
+        Self { name, bare_name, signal: job.signal.clone(), replay, coding: job.coding(), edition: job.edition(), about, unpolled_since }
     }
 
     pub(super) fn note_polled(&mut self) {

@@ -48,6 +48,7 @@ final class DryReplays {
       throws InterruptedException {
     var options = new WorkerOptions();
     options.strictSteps = true;
+    options.edition = client.edition;
     options.isDry = true;
     var task =
         new Task(

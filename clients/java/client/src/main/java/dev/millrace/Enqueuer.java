@@ -199,8 +199,11 @@ final class Enqueuer {
       if (answer.getState() == ResultState.RESULT_STATE_COMPLETED) {
         return Void.class.equals(type)
             ? null
-            : Json.runResult(
-                answer.getResult(), type, as -> client.read(answer.getResult(), as, "GetResult"));
+            : RunResults.read(
+                answer.getResult(),
+                type,
+                client.edition,
+                (text, as) -> client.read(text, as, "GetResult"));
       }
       if (answer.getState() != ResultState.RESULT_STATE_RUNNING) {
         throw new NoResult(answer);

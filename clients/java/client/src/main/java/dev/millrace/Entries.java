@@ -199,14 +199,14 @@ final class Entries {
   }
 
   /** The value of an entry; null if it has none. */
-  static <T> T valueOf(Json json, JournalEntry entry, Type type) {
+  static <T> T valueOf(Json json, JournalEntry entry, Type type, Edition edition) {
     var isNothing = entry.getValue().isEmpty() && entry.getKind() != EntryKind.ENTRY_KIND_CALL;
     if (isNothing || Void.class.equals(type)) {
       return null;
     }
     return entry.getKind() == EntryKind.ENTRY_KIND_STEP
         ? json.decode(entry.getValue(), type)
-        : Json.runResult(entry.getValue(), Types.of(type), as -> json.decode(entry.getValue(), as));
+        : RunResults.read(entry.getValue(), Types.of(type), edition, json::decode);
   }
 
   /** What the handler gets for a failure. */

@@ -7,16 +7,11 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Reads and writes variables. */
 final class Json {
-  /** The member that holds a result which is no object. */
-  private static final String VALUE = "value";
-
   private final JsonMapping mapper;
 
   /** Null without a codec. */
@@ -107,33 +102,14 @@ final class Json {
   }
 
   /** Writes the result of a run. It is not merged with variables, so any value can get a name. */
-  String encodeRunResult(Object result) {
+  String encodeRunResult(Object result, Edition edition) {
     if (result == null) {
-      return "";
+      return edition == Edition.NONE ? "" : RunResults.stored("null", edition);
     }
     var binaries = coding == null ? null : new Binaries();
     var text = writeAny(result, binaries, false);
-    var object = text.startsWith("{") ? text : JsonMembers.text(Map.of(VALUE, text));
+    var object = RunResults.stored(text, edition);
     return coding == null ? object : coding.encode(object, binaries);
-  }
-
-  /**
-   * Reads the result of a run with {@code reader}, and undoes the naming of {@link
-   * #encodeRunResult}.
-   */
-  @SuppressWarnings("unchecked")
-  static <T> T runResult(String text, Type type, Function<Type, Object> reader) {
-    if (Types.isValue(type)) {
-      var names = JsonMembers.of(text).keySet();
-      if (names.isEmpty()) {
-        return null;
-      }
-      if (names.equals(Set.of(VALUE))) {
-        return ((Map<String, T>) reader.apply(Types.generic(Map.class, String.class, type)))
-            .get(VALUE);
-      }
-    }
-    return (T) reader.apply(type);
   }
 
   /** Writes the variables of a BPMN error for the journal. */

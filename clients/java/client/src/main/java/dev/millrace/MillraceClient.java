@@ -360,7 +360,7 @@ public final class MillraceClient implements AutoCloseable {
    * Completes a job of a definition with what its handler could return, such as a list or a number.
    */
   public <O> void completeJob(JobDefinition<?, O> definition, long jobKey, O result) {
-    var text = Json.forCall(() -> json.encodeRunResult(result));
+    var text = Json.forCall(() -> json.encodeRunResult(result, edition));
     wire().completeJob(CompleteJobRequest.newBuilder().setJobKey(jobKey).setVariables(text));
   }
 

@@ -53,12 +53,12 @@ final class Outcomes {
     return outcome.setJobKey(job.getKey()).build();
   }
 
-  static Verdict completed(Json json, ActivatedJob job, Object result) {
+  static Verdict completed(Json json, ActivatedJob job, Object result, Edition edition) {
     var isRun = "job".equals(job.getElementId()) && job.getBpmnProcessId().startsWith("job.");
     try {
       var complete =
           CompleteOutcome.newBuilder()
-              .setVariables(isRun ? json.encodeRunResult(result) : json.encode(result));
+              .setVariables(isRun ? json.encodeRunResult(result, edition) : json.encode(result));
       return new Verdict(Outcome.newBuilder().setComplete(complete), null);
     } catch (IllegalArgumentException e) {
       return permanent(e);

@@ -57,7 +57,8 @@ public final class Payload {
       return (T) given;
     }
     if (isVariables) {
-      return Json.runResult(text, type, as -> json.readAnswer(text, as, "", true));
+      return RunResults.read(
+          text, type, Edition.NONE, (plain, as) -> json.readAnswer(plain, as, "", true));
     }
     return text.isEmpty() ? null : json.readAnswer(text, type, "", false);
   }

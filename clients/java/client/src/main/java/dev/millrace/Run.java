@@ -147,7 +147,7 @@ final class Run {
   private Verdict returned(Object result) {
     return isHandedOver()
         ? Outcomes.later(handedOverFor)
-        : Outcomes.completed(json, job.wire, result);
+        : Outcomes.completed(json, job.wire, result, session.options.edition);
   }
 
   /** It counts for the present attempt. Interceptors have none. */

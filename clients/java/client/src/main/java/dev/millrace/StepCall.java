@@ -48,7 +48,7 @@ record StepCall<T>(
   }
 
   void runUndo(Step step, Json json, JournalEntry entry, Type readAs) throws Exception {
-    T result = Entries.valueOf(json, entry, readAs);
+    T result = Entries.valueOf(json, entry, readAs, Edition.NONE);
     if (!DroppedFutures.runAndAwait(undo, step, result)) {
       undo.run(step, result);
     }

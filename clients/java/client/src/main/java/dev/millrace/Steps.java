@@ -224,7 +224,7 @@ final class Steps {
     if (entry.hasFailure()) {
       throw errorOf(name, entry);
     }
-    return replay.orRefuse(name, () -> Entries.<T>valueOf(json, entry, type));
+    return replay.orRefuse(name, () -> Entries.<T>valueOf(json, entry, type, edition()));
   }
 
   RuntimeException errorOf(String name, JournalEntry entry) {

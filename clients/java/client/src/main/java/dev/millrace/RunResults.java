@@ -1,0 +1,59 @@
+package dev.millrace;
+
+import java.lang.reflect.Type;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+
+/** The result of a run, which the broker keeps as an object: see docs/reference/jobs.md. */
+final class RunResults {
+  /** The member that holds a result which is no object. */
+  private static final String VALUE = "value";
+
+  /** The member that records a result as nothing or one value, and its two texts. */
+  private static final String KIND = "millrace:kind";
+
+  private static final String NOTHING = "\"nothing\"";
+  private static final String ONE_VALUE = "\"value\"";
+
+  private RunResults() {}
+
+  /** The object for the JSON text of any result. */
+  static String stored(String result, Edition edition) {
+    if (result.startsWith("{")) {
+      return result;
+    }
+    if (edition == Edition.NONE) {
+      return JsonMembers.text(Map.of(VALUE, result));
+    }
+    var kind = "null".equals(result) ? NOTHING : ONE_VALUE + ",\"" + VALUE + "\":" + result;
+    return "{\"" + KIND + "\":" + kind + "}";
+  }
+
+  /** Undoes that with {@code reader}. Without the edition or the record, the type decides. */
+  @SuppressWarnings("unchecked")
+  static <T> T read(
+      String stored, Type type, Edition edition, BiFunction<String, Type, Object> reader) {
+    if (!Types.isValue(type) && !stored.contains(KIND)) {
+      return (T) reader.apply(stored, type);
+    }
+    var members = JsonMembers.of(stored);
+    var kind = members.get(KIND);
+    var isRecorded = NOTHING.equals(kind) || ONE_VALUE.equals(kind);
+    var text = stored;
+    if (isRecorded) {
+      members.remove(KIND);
+      text = JsonMembers.text(members);
+    }
+    if (Types.isValue(type) || isRecorded && edition != Edition.NONE) {
+      if (members.isEmpty()) {
+        return null;
+      }
+      if (members.keySet().equals(Set.of(VALUE))) {
+        var named = reader.apply(text, Types.generic(Map.class, String.class, type));
+        return ((Map<String, T>) named).get(VALUE);
+      }
+    }
+    return (T) reader.apply(text, type);
+  }
+}

@@ -1,0 +1,87 @@
+"""The result of a run, which the broker keeps as an object: see docs/reference/jobs.md."""
+
+from __future__ import annotations
+
+import typing
+from collections.abc import Sequence
+from types import NoneType, UnionType
+from typing import TYPE_CHECKING, Any, Literal, TypeVar, get_args, get_origin
+
+from millrace._models import MisfitError, to_type
+from millrace._values import as_variables
+from millrace.errors import MillraceError
+
+if TYPE_CHECKING:
+    from millrace._edition import Edition
+
+T = TypeVar("T")
+
+_KIND = "millrace:kind"
+"""The member that records a result as `nothing` or one `value`."""
+_DECLARED = "_result_type"
+_SINGLE = (str, bytes, bool, int, float, list, tuple, Sequence, Literal)
+
+
+def noting_result_type(kind: type[T]) -> type[T]:
+    """Let a frozen dataclass note its last type argument."""
+    refuse: Any = kind.__setattr__
+
+    def set_attribute(self: object, name: str, value: object) -> None:
+        if name != "__orig_class__":  # `typing` sets it after a call such as `Class[int]()`.
+            refuse(self, name, value)
+        elif type(self) is kind:
+            object.__setattr__(self, _DECLARED, get_args(value)[-1])
+
+    kind.__setattr__ = set_attribute  # type: ignore[method-assign]
+    return kind
+
+
+def typed_like(job: object, run: T, edition: Edition | None) -> T:
+    """Pass that note from a definition to its run, if it will be used. A run may be pickled."""
+    declared = getattr(job, _DECLARED, Any)
+    if edition or _is_single(declared):
+        object.__setattr__(run, _DECLARED, declared)
+    return run
+
+
+def as_stored(result: object, edition: Edition | None) -> Any:
+    """Return the variables with which a run is completed."""
+    variables = as_variables(result)
+    if edition and result is None:
+        return {_KIND: "nothing"}
+    return {_KIND: "value", **variables} if edition and variables is not result else variables
+
+
+def without_kind(stored: dict[str, Any]) -> dict[str, Any]:
+    """Return a result as a worker without the edition stores it."""
+    return {name: value for name, value in stored.items() if name != _KIND}
+
+
+def as_declared(job_or_run: object, stored: Any, edition: Edition | None) -> Any:
+    """Return a result for the program, and an error as it is. Raise MALFORMED_ANSWER."""
+    if not isinstance(stored, dict):
+        return stored
+    declared, plain = getattr(job_or_run, _DECLARED, Any), without_kind(stored)
+    may_be_wrapped = plain.keys() <= {"value"}
+    if edition is None:
+        return plain.get("value") if may_be_wrapped and _is_single(declared) else plain
+    if declared is NoneType:
+        return None
+    if stored.get(_KIND) in ("nothing", "value"):
+        readings = [plain.get("value")]
+    else:  # An object, unless a worker without the edition has served a type that takes none.
+        readings = [plain, plain.get("value")] if may_be_wrapped else [plain]
+    problems = []
+    for reading in readings:
+        try:
+            return to_type(declared, reading, "result")
+        except MisfitError as error:
+            problems.append(error)
+    reason = f"Expected a result that fits the type of its definition, but {problems[0]}"
+    raise MillraceError("MALFORMED_ANSWER", reason)
+
+
+def _is_single(kind: object) -> bool:
+    if get_origin(kind) in {typing.Union, UnionType}:
+        return all(one is NoneType or _is_single(one) for one in get_args(kind))
+    return (get_origin(kind) or kind) in _SINGLE

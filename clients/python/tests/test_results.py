@@ -1,0 +1,118 @@
+"""A result has its declared type under the edition, and amounts keep their scale."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass
+from datetime import timedelta
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any
+
+import pytest
+from conftest import ROOT
+from pydantic import BaseModel, ConfigDict
+from runner_setup import until
+
+from millrace import Client, Job, JobDefinition, MillraceError, Worker
+from millrace._json import dump_value, dump_variables, load_variables
+from millrace._models import to_model
+from millrace._results import as_declared, as_stored
+from millrace.testing import check_replay, run_handler
+
+if TYPE_CHECKING:
+    from millrace.testing import TestBroker
+
+CASES = json.loads((ROOT / "proto/result-cases.json").read_text())["cases"]
+
+
+class Receipt(BaseModel):
+    """All fields have defaults, so an empty object fits."""
+
+    total: Decimal | None = None
+    parts: list[Decimal] = []
+    other: Any = None
+
+
+class StrictReceipt(Receipt):
+    """Pydantic reads it from JSON text."""
+
+    model_config = ConfigDict(strict=True)
+
+
+@dataclass
+class Refund:
+    """An amount without Pydantic."""
+
+    total: Decimal
+
+
+@pytest.mark.parametrize("case", CASES, ids=[case["name"] for case in CASES])
+def test_shared_cases(case: dict[str, str]) -> None:
+    result = load_variables(f'{{"":{case["result"]}}}')[""]
+    assert dump_variables(as_stored(result, 2027)) == case["recorded"]
+    assert (dump_variables(as_stored(result, None)) or "{}") == case["plain"]
+    for stored, edition, expected in (
+        ("recorded", 2027, "result"),
+        ("recorded", None, "plain"),
+        ("plain", 2027, "plain"),
+    ):
+        read = as_declared(None, load_variables(case[stored]), edition)
+        assert dump_value(read) == case[expected]
+
+
+@pytest.mark.parametrize("model", [Receipt, StrictReceipt])
+def test_only_amounts_get_the_scale(model: type[Receipt]) -> None:
+    text = '{"total":19.90,"parts":[100.00],"other":0.50}'
+    read: Any = to_model(model, load_variables(text))
+    assert (str(read.total), str(read.parts[0]), type(read.other)) == ("19.90", "100.00", float)
+    assert repr(to_model(Refund, load_variables(text))) == "Refund(total=Decimal('19.90'))"
+
+
+def test_a_worker_without_the_edition_serves_a_declared_type() -> None:
+    amount = JobDefinition[Any, Decimal | None]("amount")
+    assert [as_declared(amount, one, 2027) for one in ({"value": 2}, {})] == [Decimal(2), None]
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_the_test_kit_follows_the_edition(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def refund(job: Job[Any]) -> Decimal:
+        return (await job.call("refund", JobDefinition[Any, Refund]("refund"), {})).total
+
+    monkeypatch.setenv("MILLRACE_EDITION", "2027")
+    assert await run_handler(refund, on_call=lambda *_: Refund(Decimal(2))) == {"value": 2}
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_results_and_calls_have_their_declared_type(broker: TestBroker) -> None:
+    receipt = JobDefinition[Any, Receipt | None]("echo")
+    async with Client(broker.address, tls=False, edition=2027) as client:
+        worker, seen = Worker(client), list[Any]()
+        worker.task("echo")(lambda job: job.variables["result"])
+
+        @worker.task("caller")
+        async def caller(job: Job[Any]) -> None:
+            nothing = await job.call("one", receipt, {"result": None})
+            [empty] = await job.call_all("all", receipt, [{"result": {}}])
+            await job.step(repr((nothing, empty)), lambda: seen.append((nothing, empty)))
+            await job.sleep("rest", timedelta(days=1))
+
+        async with worker:
+            for definition, result in (
+                (receipt, Receipt(total=Decimal("19.90"))),
+                (receipt, None),
+                (JobDefinition[Any, Decimal]("echo"), Decimal("100.00")),
+                (JobDefinition[Any, timedelta]("echo"), timedelta(seconds=90)),
+                (JobDefinition("echo"), False),
+            ):
+                run = await client.enqueue(definition, {"result": result})
+                assert repr(await client.result(run)) == repr(result)
+            assert await client.result(run.key) is False
+            assert await broker.client.result(run.key) == {"value": False}
+            assert getattr(await broker.client.runs.get(run), "result", None) == {"value": False}
+            with pytest.raises(MillraceError, match=r"MALFORMED_ANSWER.*result"):
+                await client.result(await client.enqueue(receipt, {"result": 5}))
+            await client.enqueue("caller")
+            await until(lambda: seen)
+        assert seen == [(None, Receipt())]
+        check = await check_replay(client, "caller", caller)
+        assert (check.checked, check.departures) == (1, ())

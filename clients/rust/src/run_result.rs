@@ -1,0 +1,101 @@
+//! The result of a run, which the broker keeps as an object: see docs/reference/jobs.md.
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+use crate::Edition;
+use crate::json::{read_object, text_of};
+
+/// The member that records a result as nothing or one value.
+const KIND: &str = "millrace:kind";
+
+/// A result that is no object.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Wrapped {
+    #[serde(rename = "millrace:kind")]
+    kind: Option<Kind>,
+    value: Option<Box<RawValue>>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Kind {
+    Nothing,
+    Value,
+}
+
+/// The object for any result. One that is no object becomes its member `value`.
+pub(crate) fn run_result_text(result: &impl Serialize, edition: Option<Edition>) -> Result<String, String> {
+    let text = text_of(result)?;
+    Ok(match (text.as_bytes().first(), edition) {
+        (Some(b'{'), _) => text,
+        (Some(b'n'), None) => String::new(),
+        (Some(b'n'), Some(_)) => format!(r#"{{"{KIND}":"nothing"}}"#),
+        (_, None) => format!(r#"{{"value":{text}}}"#),
+        (_, Some(_)) => format!(r#"{{"{KIND}":"value","value":{text}}}"#),
+    })
+}
+
+/// Reads what [`run_result_text`] has written. Without the edition it ignores the record.
+pub(crate) fn run_result_reader<T: DeserializeOwned>(edition: Option<Edition>) -> fn(&str) -> serde_json::Result<T> {
+    match edition {
+        Some(_) => |text| match recorded(text) {
+            Some(Wrapped { value, .. }) => serde_json::from_str(value.as_deref().map_or("null", RawValue::get)),
+            None => read_by_type(text),
+        },
+        None => |text| match recorded(text) {
+            Some(Wrapped { value: Some(value), .. }) => read_by_type(&format!(r#"{{"value":{value}}}"#)),
+            Some(_) => read_by_type("{}"),
+            None => read_by_type(text),
+        },
+    }
+}
+
+fn recorded(text: &str) -> Option<Wrapped> {
+    text.contains(KIND).then(|| serde_json::from_str::<Wrapped>(text).ok())?.filter(|wrapped| wrapped.kind.is_some())
+}
+
+/// Unwraps a result that has no record, for a type that takes no object.
+fn read_by_type<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
+    read_object(text).or_else(|error| match read_object(text) {
+        Ok(Wrapped { value: None, .. }) => serde_json::from_str("null").or(Err(error)),
+        Ok(Wrapped { value: Some(value), .. }) if !value.get().starts_with('{') => serde_json::from_str(value.get()),
+        _ => Err(error),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const EDITION: Option<Edition> = Some(Edition::E2027);
+
+    #[test]
+    fn results_follow_the_shared_cases() {
+        let file = std::fs::read_to_string("../../proto/result-cases.json").unwrap();
+        let file: serde_json::Value = serde_json::from_str(&file).unwrap();
+        for case in file["cases"].as_array().unwrap() {
+            let [result, recorded, plain] = ["result", "recorded", "plain"].map(|name| case[name].as_str().unwrap());
+            let write = |edition| run_result_text(&RawValue::from_string(result.to_owned()).unwrap(), edition).unwrap();
+            let read = |stored, edition| run_result_reader::<Box<RawValue>>(edition)(stored).unwrap().to_string();
+            assert_eq!(
+                [write(EDITION), write(None), read(recorded, EDITION), read(recorded, None), read(plain, EDITION)],
+                [recorded, if result == "null" { "" } else { plain }, result, plain, plain]
+            );
+        }
+    }
+
+    #[test]
+    fn nothing_is_no_value_with_defaults() {
+        #[derive(Debug, PartialEq, Serialize, Deserialize)]
+        struct User {
+            #[serde(default)]
+            id: i64,
+        }
+        for result in [None, Some(User { id: 0 })] {
+            assert_eq!(run_result_reader::<Option<User>>(EDITION)(&run_result_text(&result, EDITION).unwrap()).unwrap(), result);
+        }
+    }
+}

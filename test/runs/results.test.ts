@@ -1,0 +1,78 @@
+/** Under the edition, a run records whether its result was nothing, one value or an object. */
+// Compiling the broker takes long on a busy machine, and must not count as the test's time.
+import '@millrace/broker/in-process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createClient, parseJson } from '@millrace/client';
+import { createCodec, folderKeys } from '@millrace/codec';
+import { idempotency, type StepContext, worker } from '@millrace/worker';
+import { checkReplay, createTestBroker } from '@millrace/worker/testing';
+import { expect, onTestFinished, test } from 'vitest';
+
+type Case = Readonly<Record<'name' | 'result' | 'recorded' | 'plain', string>>;
+const { cases } = JSON.parse(readFileSync(new URL('../../proto/result-cases.json', import.meta.url), 'utf8')) as { cases: Case[] };
+
+async function start(options: Parameters<typeof createTestBroker>[0] = {}) {
+  const broker = await createTestBroker({ edition: 2027, history: true, ...options });
+  const echo = ({ variables }: { readonly variables: Record<string, unknown> }) => variables['result'] as object;
+  const plain = createClient({ address: broker.address, env: {} });
+  const workers = [
+    broker
+      .worker()
+      .task('echo', echo)
+      .task('once', { use: [idempotency({ keyOf: () => 'same' })] }, echo)
+      .task('caller', caller)
+      .run(),
+    worker({ client: plain }).task('plain', echo).run(),
+  ];
+  onTestFinished(async () => {
+    await Promise.all(workers.map((one) => one.drain()));
+    await plain.close();
+    await broker.close();
+  });
+  return { broker, client: broker.client, plain };
+}
+
+async function caller(_: unknown, ctx: StepContext): Promise<object> {
+  const nothing = await ctx.call('one', { job: 'echo' }, {});
+  const all = await ctx.callAll('all', 'echo', [{ result: false }, { result: {} }]);
+  await ctx.sleep(`after ${typeof nothing}`, '1h');
+  return { nothing: typeof nothing, all };
+}
+
+test('workers and clients follow the shared cases', async () => {
+  const { client, plain } = await start();
+  for (const { name, ...texts } of cases) {
+    const [result, recorded, unrecorded] = [parseJson(texts.result) ?? undefined, parseJson(texts.recorded), parseJson(texts.plain)];
+    const [{ key }, other] = [await client.enqueue('echo', { result }), await client.enqueue('plain', { result })];
+    expect([await client.result(key), (await client.runs.get(key))?.result], name).toEqual([result, result]);
+    expect((await client.api.getResult({ processInstanceKey: key })).result, name).toEqual(recorded);
+    expect([await plain.result(key), await client.result(other.key)], name).toEqual([unrecorded, unrecorded]);
+  }
+});
+
+test('calls get what the handler has returned, also in the replay check', async () => {
+  const { broker, client } = await start();
+  const { key } = await client.enqueue('caller');
+  await broker.untilIdle();
+  expect(await checkReplay(client, 'caller', caller)).toEqual({ checked: 1, departures: [] });
+  await broker.advance('1h');
+  expect(await client.result(key)).toEqual({ nothing: 'undefined', all: [false, {}].map((value) => ({ status: 'fulfilled', value })) });
+});
+
+test('a result that idempotency repeats keeps its record', async () => {
+  const { client } = await start();
+  for (const result of [0, 1]) expect(await client.result((await client.enqueue('once', { result })).key)).toBe(0);
+});
+
+test('a codec opens one value', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'millrace-results-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const codec = createCodec({ encrypt: { keys: folderKeys(folder), variables: ['iban'], subject: 'owner' } });
+  const { client } = await start({ codec });
+  for (const result of [undefined, 0, Buffer.from('scan'), [{ owner: 7, iban: 'DE02' }]]) {
+    const { key } = await client.enqueue('echo', { result });
+    expect([await client.result(key), (await client.runs.get(key))?.result]).toEqual([result, result]);
+  }
+});
