@@ -175,7 +175,7 @@ class SyncCommands:
     @overload
     def enqueue(
         self, job: str, variables: Record | None = None, **options: Unpack[EnqueueOptions]
-    ) -> JobRun[dict[str, Any]]: ...
+    ) -> JobRun[Any]: ...
 
     def enqueue(self, job: Any, variables: Any = None, **options: Any) -> JobRun[Any]:
         """Enqueue a job of a type or a definition. The options are those of `NewJob`.
@@ -194,7 +194,7 @@ class SyncCommands:
     def result(self, run: JobRun[Out], *, timeout: Duration = 60.0) -> Out: ...
 
     @overload
-    def result(self, run: _RunHandle, *, timeout: Duration = 60.0) -> dict[str, Any]: ...
+    def result(self, run: _RunHandle, *, timeout: Duration = 60.0) -> Any: ...
 
     def result(self, run: _RunHandle, *, timeout: Duration = 60.0) -> Any:
         """Wait for what the handler of a job returns, or for the last variables of an instance.
@@ -202,7 +202,7 @@ class SyncCommands:
         `run` is a run as any call has returned it, or the key of any instance. The wait outlasts
         an outage. Raises FAILED_PRECONDITION with `incident` or `failure_message`, ABORTED after a
         cancellation, DEADLINE_EXCEEDED with the cause after `timeout`, and NOT_FOUND if the history
-        does not have it.
+        does not have it. Under the edition, a result that does not fit is MALFORMED_ANSWER.
         """
         return _run(self._inner.result(run, timeout=timeout))
 
