@@ -23,10 +23,21 @@ type ResultError struct {
 	Key int64
 	// Incident stops the instance until it is resolved. It is nil if the instance has ended.
 	Incident *Incident
-	// State tells a canceled instance, an incident and, under the edition, a run that has ended as failed apart.
-	State api.ResultState
 	// Failure is the last error of a run that has ended as failed.
 	Failure string
+
+	hasFailed bool
+}
+
+// State tells a canceled instance, an incident and, under the edition, a run that has ended as failed apart.
+func (e *ResultError) State() api.ResultState {
+	switch {
+	case e.hasFailed:
+		return api.ResultStateFailed
+	case e.Incident != nil:
+		return api.ResultStateIncident
+	}
+	return api.ResultStateCanceled
 }
 
 // An Incident is a problem that stops an instance.
@@ -42,7 +53,7 @@ type Incident struct {
 
 // Error names the instance and the cause.
 func (e *ResultError) Error() string {
-	if e.State == api.ResultStateFailed {
+	if e.hasFailed {
 		return fmt.Sprintf("expected a result of instance %d, but it has failed: %s", e.Key, e.Failure)
 	}
 	if e.Incident == nil {
@@ -77,12 +88,12 @@ func (c *Client) Result(ctx context.Context, key int64, result any) error {
 		case api.ResultStateCompleted:
 			return c.decodeResult(ctx, "GetResult", answer.Result.String(), result)
 		case api.ResultStateCanceled:
-			return &ResultError{Key: key, State: answer.State}
+			return &ResultError{Key: key}
 		case api.ResultStateFailed:
-			return &ResultError{Key: key, State: answer.State, Failure: answer.Failure}
+			return &ResultError{Key: key, Failure: answer.Failure, hasFailed: true}
 		case api.ResultStateIncident:
 			incident := cmp.Or(answer.Incident, &api.ResultIncident{})
-			return &ResultError{Key: key, State: answer.State, Incident: &Incident{
+			return &ResultError{Key: key, Incident: &Incident{
 				Key: incident.IncidentKey, ProcessInstanceKey: incident.ProcessInstanceKey, ElementID: incident.ElementID,
 				Type: incident.ErrorType, Message: incident.ErrorMessage,
 			}}

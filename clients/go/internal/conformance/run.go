@@ -26,12 +26,12 @@ func reportCall(ctx context.Context, wish wish) (string, error) {
 		return "not found", nil
 	case !errors.As(err, &end):
 		return report, err
-	case end.State == api.ResultStateFailed:
+	case end.State() == api.ResultStateFailed:
 		return "failed " + end.Failure, nil
-	case end.State == api.ResultStateIncident:
+	case end.State() == api.ResultStateIncident:
 		return fmt.Sprint("incident ", end.Incident.Key), nil
 	}
-	return string(end.State), nil
+	return string(end.State()), nil
 }
 
 func call(ctx context.Context, client *millrace.Client, wish wish) (string, error) {
