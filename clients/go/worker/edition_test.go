@@ -67,6 +67,16 @@ func testEdition(r *rig) {
 	inheriting.Handle("edition-loop", func(ctx context.Context, _ *worker.Job) (any, error) {
 		return nil, errors.Join(r.step(ctx, "same", nil), r.step(ctx, "same", nil))
 	})
+	find := millrace.JobDefinition[order, *order]{Type: "edition-find"}
+	inheriting.Handle(find.Type, func(context.Context, *worker.Job) (any, error) { return (*order)(nil), nil })
+	inheriting.Handle("edition-ask", func(ctx context.Context, _ *worker.Job) (any, error) { return worker.Call(ctx, "find", find, order{}) })
 	run(r.T, inheriting)
+	key, err = keyOf(client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: "edition-ask"}))
+	r.must(err)
+	for reader, isNil := range map[*millrace.Client]bool{client: true, r.client: false} {
+		found, err := find.Result(r.ctx, reader, key)
+		r.must(err)
+		r.equal(found == nil, isNil)
+	}
 	r.equal(hasIncident(keyOf(client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: "edition-loop"}))), true)
 }

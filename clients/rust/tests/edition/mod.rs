@@ -45,6 +45,10 @@ async fn the_edition_of_the_caller_decides() -> Result<(), Box<dyn std::error::E
     ] {
         assert!(matches!(client.result_of(&run, WAIT_MAX).await, Err(ResultError::Incident { .. })));
     }
+    let ask = |job: Job<()>| async move { job.call("find", NewJob::of("find")).await };
+    start(Worker::new(client.clone()).handle("find", |_: Job<()>| async { Ok(None::<u8>) }).handle("ask", ask));
+    let key = client.enqueue(NewJob::of("ask")).await?.key;
+    assert_eq!([client.result::<Value>(key, WAIT_MAX).await?, plain.result(key, WAIT_MAX).await?], [Value::Null, json!({})]);
     let pending = || NewJob::of("unserved").id("a");
     let key = plain.enqueue(pending()).await?.key;
     assert_eq!(client.enqueue(pending().debounce(WAIT_MAX)).await?.key, key);

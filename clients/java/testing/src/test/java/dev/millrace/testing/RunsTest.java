@@ -1,6 +1,7 @@
 package dev.millrace.testing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -112,6 +113,18 @@ class RunsTest {
       assertEquals(failed, client.runs().send(RunAddress.of(failed), "note", null));
     }
     assertThrows(IllegalArgumentException.class, () -> MillraceClient.builder().edition(2030));
+  }
+
+  @Test
+  void nothingStaysNothingUnderTheEdition() {
+    var find = "find-" + one.type;
+    one.deploy(
+        Worker.builder(BROKER.client()).edition(2027).handle(find, job -> null),
+        job -> job.call("find", NewJob.of(find, null)));
+    assertEquals(Map.of(), one.result());
+    try (var client = MillraceClient.builder().address(BROKER.address()).edition(2027).build()) {
+      assertNull(client.result(one.run.key(), Count.class, OneRun.DAY));
+    }
   }
 
   @Test
