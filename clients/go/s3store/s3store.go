@@ -7,11 +7,16 @@ package s3store
 import (
 	"bytes"
 	"context"
+	"crypto/fips140"
+	"crypto/md5"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"millrace.dev/clients/go/codec"
@@ -26,7 +31,16 @@ func New(client *s3.Client, bucket, prefix string) codec.S3Store {
 type objects struct{ client *s3.Client }
 
 func (o objects) PutObject(ctx context.Context, bucket, key string, content []byte) error {
-	_, err := o.client.PutObject(ctx, &s3.PutObjectInput{Bucket: &bucket, Key: &key, Body: bytes.NewReader(content)})
+	input := &s3.PutObjectInput{Bucket: &bucket, Key: &key, Body: bytes.NewReader(content)}
+	// Object Lock demands a checksum. Compatible stores all take MD5, which FIPS forbids.
+	if fips140.Enabled() {
+		sum := sha256.Sum256(content)
+		input.ChecksumSHA256 = aws.String(base64.StdEncoding.EncodeToString(sum[:]))
+	} else {
+		sum := md5.Sum(content)
+		input.ContentMD5 = aws.String(base64.StdEncoding.EncodeToString(sum[:]))
+	}
+	_, err := o.client.PutObject(ctx, input)
 	return err
 }
 

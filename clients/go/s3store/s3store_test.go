@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/md5"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"io"
 	"net/http"
@@ -19,7 +22,7 @@ import (
 	"millrace.dev/clients/go/s3store"
 )
 
-// oneBucket answers as S3 does with the bucket "documents".
+// oneBucket answers as S3 does with the bucket "documents", which has Object Lock.
 type oneBucket struct{ objects sync.Map }
 
 func (b *oneBucket) ServeHTTP(response http.ResponseWriter, request *http.Request) {
@@ -28,6 +31,12 @@ func (b *oneBucket) ServeHTTP(response http.ResponseWriter, request *http.Reques
 		http.Error(response, "<Error><Code>NoSuchBucket</Code></Error>", http.StatusNotFound)
 	case request.Method == http.MethodPut:
 		body, _ := io.ReadAll(request.Body)
+		md5Sum, shaSum, text := md5.Sum(body), sha256.Sum256(body), base64.StdEncoding.EncodeToString
+		hasChecksum := request.Header.Get("Content-MD5") == text(md5Sum[:]) || request.Header.Get("X-Amz-Checksum-Sha256") == text(shaSum[:])
+		if request.URL.Path != "/documents" && !hasChecksum {
+			http.Error(response, "<Error><Code>InvalidRequest</Code></Error>", http.StatusBadRequest)
+			return
+		}
 		b.objects.Store(request.URL.Path, body)
 	case exists:
 		_, _ = response.Write(content.([]byte))
