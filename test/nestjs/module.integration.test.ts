@@ -131,6 +131,17 @@ test('an application enqueues a job that fails for good, finds it, retries it be
   expect(await broker.client.runs.get(late.key)).toMatchObject({ state: 'waiting' });
 });
 
+test('a provider that a factory returns under a second token is one handler', async () => {
+  class Mailer {
+    send(): object {
+      return { sent: true };
+    }
+  }
+  OnJob('second-token')(...methodOf(Mailer, 'send'));
+  await start([{ provide: 'MAILER', useFactory: (mailer: Mailer) => mailer, inject: [Mailer] }, Mailer]);
+  expect(await resultOf('second-token')).toEqual({ sent: true });
+});
+
 test('a request-scoped provider is made for each job', async () => {
   class Scoped {
     declare readonly request: JobRequest;

@@ -19,7 +19,10 @@ export interface FoundHandler extends Mark {
 /** Throws if a job type has two. */
 export function findHandlers(discovery: DiscoveryService, moduleRef: ModuleRef): readonly FoundHandler[] {
   const places = new Map<string, string>();
-  const wrappers = [...discovery.getProviders(), ...discovery.getControllers()].filter(({ isAlias }) => !isAlias);
+  const instances = new Set<unknown>();
+  // A factory or a value can give an existing provider a second token, as an alias does.
+  const isFirst = ({ instance }: Wrapper): boolean => !instance || (!instances.has(instance) && Boolean(instances.add(instance)));
+  const wrappers = [...discovery.getProviders(), ...discovery.getControllers()].filter((one) => !one.isAlias && isFirst(one));
   return wrappers.flatMap((wrapper) =>
     marksOf(wrapper.instance ? Object.getPrototypeOf(wrapper.instance) : wrapper.metatype?.prototype).map((mark) => {
       const type = typeof mark.job === 'string' ? mark.job : mark.job.type;
