@@ -151,6 +151,13 @@ async def test_the_type_argument_of_a_job_converts_nothing() -> None:
     assert "add a parameter of the type Order" in str(parameters_of(handler).doubt)
 
 
+def test_a_parameter_for_one_variable_is_doubted() -> None:
+    def handler(user_id: int) -> int:
+        return user_id
+
+    assert "user_id is no int" in str(parameters_of(handler).doubt)
+
+
 async def test_the_type_of_the_job_may_exist_only_for_type_checkers() -> None:
     source = "def handler(order: Order, job: Absent[int]): return order.count + job.attempt"
     scope: dict[str, Any] = {"Order": Order}

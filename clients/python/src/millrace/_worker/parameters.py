@@ -103,6 +103,8 @@ def _doubt(parameter: inspect.Parameter, kind: object) -> str | None:
     if get_origin(kind) is Job and _is_input(model := get_args(kind)[0]):
         name = " | ".join(one.__name__ for one in model_classes(model))
         return f"job.variables is a dict. For a model, add a parameter of the type {name}"
+    if isinstance(kind, type) and kind in {int, float, bool, str}:
+        return f"{parameter.name} is no {kind.__name__}. Read job.variables, or take a model"
     if isinstance(kind, str) and "job" not in f"{parameter.name} {kind}".lower():
         return f"its module has no {kind} at run time. Define or import that at the top"
     return None
