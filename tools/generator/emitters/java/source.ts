@@ -10,6 +10,8 @@ const RESERVED = new Set(
   notify notifyAll toString dev`.split(/\s+/),
 );
 const IMPORTS = [
+  'com.fasterxml.jackson.annotation.JsonAutoDetect',
+  'com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility',
   'com.google.protobuf.ByteString',
   'dev.millrace.ApiCalls',
   'dev.millrace.MillraceException',

@@ -6,6 +6,10 @@ import { javaValue } from './values.ts';
 /** The broker matches these in plain, so the codec checks that they show no sealed value. */
 const MATCHED = new Set('id name signal_name correlation_key message_id business_id request_id error_code sequence tags'.split(' '));
 
+/** Jackson 2 and 3 both read it. Unlike the accessors, the fields need no module for `Optional`. */
+const AS_JSON =
+  '@JsonAutoDetect(fieldVisibility = Visibility.ANY, getterVisibility = Visibility.NONE, isGetterVisibility = Visibility.NONE)';
+
 const own = (field: Field): string => `this.${memberName(field.name)}`;
 const isOptional = (field: Field): boolean => (field.hasPresence || field.zeroIsAbsent) && !field.isRequired && !field.isList;
 /** Enums travel as numbers, which may be unknown. */
@@ -51,7 +55,7 @@ export function messageClass(message: Message): string[] {
     isSent ? toWire(message) : [],
     ...valueMethods(message),
   ];
-  return [...javadoc(message.doc), ...block(`public final class ${name}`, spaced(members))];
+  return [...javadoc(message.doc), ...(isReceived ? [AS_JSON] : []), ...block(`public final class ${name}`, spaced(members))];
 }
 
 function reading(field: Field): string {

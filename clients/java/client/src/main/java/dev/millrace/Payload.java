@@ -1,12 +1,14 @@
 package dev.millrace;
 
+import com.fasterxml.jackson.annotation.JsonRawValue;
+import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.core.type.TypeReference;
 import java.lang.reflect.Type;
 import java.util.Objects;
 
 /**
  * A JSON value in a request or a response of {@link MillraceClient#api()}. One that was received
- * can be sent again as it is.
+ * can be sent again as it is, and Jackson writes it as the broker has it.
  */
 public final class Payload {
   /** What the application has given, if {@code text} is null. */
@@ -61,6 +63,13 @@ public final class Payload {
           text, type, Edition.NONE, (plain, as) -> json.readAnswer(plain, as, "", true));
     }
     return text.isEmpty() ? null : json.readAnswer(text, type, "", false);
+  }
+
+  private record Raw(@JsonValue @JsonRawValue String text) {}
+
+  @JsonValue
+  Object forJackson() {
+    return text == null ? given : new Raw(text.isEmpty() ? "null" : text);
   }
 
   @Override
