@@ -1,19 +1,27 @@
 /** Scenarios about the run handle: a job tells its handler to make a call to a second gateway, and to report how that has ended. */
+import { recordedGateway } from '@millrace/worker/testing';
 import { JOB_TYPE } from './harness.ts';
-import { RUN_KEYS, startRunsGateway } from './runs-gateway.ts';
 import type { Scenario } from './scenario.ts';
 import { judgeBy } from './step-plans.ts';
 
-type Case = readonly [call: 'result' | 'retry' | 'cancel' | 'cancel-all', run: keyof typeof RUN_KEYS, report: string];
+const RUNS = ['completed', 'failed', 'canceled', 'incident', 'running', 'moved', 'away'] as const;
+
+type Case = readonly [call: 'result' | 'retry' | 'cancel' | 'cancel-all', run: (typeof RUNS)[number] | 'unknown', report: string];
 
 /** The time-out of a result that will come, and of one that will not, ms. */
 const [LONG_MS, SHORT_MS] = [40_000, 500];
 
 function scenarioOf(name: string, shows: string, cases: readonly Case[]): Scenario {
   const judge = judgeBy(async (harness) => {
-    const { address, close } = await startRunsGateway();
+    const { address, close } = await recordedGateway({ runs: RUNS });
     const jobs = cases.map(([call, run]) =>
-      harness.gateway.jobs.add(JOB_TYPE, { do: 'run', call, address, key: RUN_KEYS[run], ms: run === 'running' ? SHORT_MS : LONG_MS }),
+      harness.gateway.jobs.add(JOB_TYPE, {
+        do: 'run',
+        call,
+        address,
+        key: [...RUNS, 'unknown'].indexOf(run) + 1,
+        ms: run === 'running' ? SHORT_MS : LONG_MS,
+      }),
     );
     const reportOf = (jobKey: bigint | undefined): unknown => {
       const end = harness.calls(['CompleteJob', 'FailJob']).find(({ request }) => request['jobKey'] === String(jobKey))?.request;

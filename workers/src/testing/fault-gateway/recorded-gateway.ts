@@ -3,13 +3,16 @@ import { type Metadata, Server, ServerCredentials, type UntypedServiceImplementa
 import { GatewayService } from '@millrace/proto/gateway';
 import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { JobStreamService } from '@millrace/proto/v1/job_stream';
+import { JobsService } from '@millrace/proto/v1/jobs';
 import { JournalService } from '@millrace/proto/v1/journal';
 import { ProgressService } from '@millrace/proto/v1/progress';
+import { RunsService } from '@millrace/proto/v1/runs';
 import { attemptCalls } from './attempt-calls.ts';
 import { type GatewayState, gatewayCalls, refusal } from './gateway-calls.ts';
 import { JobStore } from './job-store.ts';
 import { jobStreamCalls } from './job-stream-calls.ts';
 import { journalCalls, type RecordedJournal } from './journal-calls.ts';
+import { runCalls } from './run-calls.ts';
 import type { Rpc, Script } from './script.ts';
 import { createWireLog, type WireLog } from './wire-log.ts';
 
@@ -35,7 +38,14 @@ export interface RecordedGateway {
 export async function recordedGateway(script: Script = {}): Promise<RecordedGateway> {
   const state: GatewayState = { script, store: new JobStore(), log: createWireLog() };
   const { calls, journalOf } = journalCalls(state);
-  const gateway = await serveScript(state, { ...gatewayCalls(state), ...jobStreamCalls(state), ...attemptCalls(state), ...calls });
+  const ofRuns = script.runs && runCalls(script.runs);
+  const gateway = await serveScript(state, {
+    ...gatewayCalls(state),
+    ...jobStreamCalls(state),
+    ...attemptCalls(state),
+    ...calls,
+    ...ofRuns,
+  });
   return { ...gateway, journalOf };
 }
 
@@ -73,7 +83,7 @@ async function listen(
   port: number,
 ): Promise<{ readonly server: Server; readonly port: number }> {
   const server = new Server({ 'grpc.max_concurrent_streams': 10_000 });
-  for (const service of [GatewayService, JobStreamService, AttemptsService, JournalService, ProgressService])
+  for (const service of [GatewayService, JobStreamService, AttemptsService, JournalService, ProgressService, JobsService, RunsService])
     server.addService(service, guarded(state, calls));
   const bound = await new Promise<number>((resolve, reject) => {
     server.bindAsync(`127.0.0.1:${port}`, ServerCredentials.createInsecure(), (error, boundPort) =>

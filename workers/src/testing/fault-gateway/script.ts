@@ -76,6 +76,11 @@ export interface Script {
   readonly push?: boolean;
   /** Keeps journals, progress and logs of jobs with lease tokens, and answers their waits and calls so. Default: UNIMPLEMENTED. */
   readonly steps?: StepAnswers;
+  /**
+   * The runs with the keys 1, 2 and so on, for the conformance tests of the run handle. `moved`, and `failed` after a retry, lead to
+   * the one that is `completed`; `away` completes after an outage. Only read at the start. Default: their calls are UNIMPLEMENTED.
+   */
+  readonly runs?: readonly ('completed' | 'failed' | 'canceled' | 'incident' | 'running' | 'moved' | 'away')[];
 }
 
 /** The behaviour of an RPC so many milliseconds after the start. */
