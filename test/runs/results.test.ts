@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createClient, parseJson } from '@millrace/client';
 import { createCodec, folderKeys } from '@millrace/codec';
-import { idempotency, type StepContext, worker } from '@millrace/worker';
+import { type DurableContext, idempotency, worker } from '@millrace/worker';
 import { checkReplay, createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
 
@@ -34,7 +34,7 @@ async function start(options: Parameters<typeof createTestBroker>[0] = {}) {
   return { broker, client: broker.client, plain };
 }
 
-async function caller(_: unknown, ctx: StepContext): Promise<object> {
+async function caller(_: unknown, ctx: DurableContext): Promise<object> {
   const nothing = await ctx.call('one', { job: 'echo' }, {});
   const all = await ctx.callAll('all', 'echo', [{ result: false }, { result: {} }]);
   await ctx.sleep(`after ${typeof nothing}`, '1h');
