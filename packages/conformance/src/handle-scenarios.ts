@@ -27,7 +27,8 @@ function scenarioOf(name: string, shows: string, cases: readonly Case[]): Scenar
       const end = harness.calls(['CompleteJob', 'FailJob']).find(({ request }) => request['jobKey'] === String(jobKey))?.request;
       return end && (end['errorMessage'] ?? (JSON.parse(String(end['variables'])) as { value?: unknown }).value ?? null);
     };
-    await harness.waitUntil(() => jobs.every((jobKey) => reportOf(jobKey) !== undefined), LONG_MS).finally(close);
+    await harness.waitUntil(() => jobs.every((jobKey) => reportOf(jobKey) !== undefined), LONG_MS);
+    await close();
     return cases.map(([call, run, report], index) => [`${call} of the run '${run}'`, reportOf(jobs[index]), report]);
   });
   return { name, shows, script: {}, settings: { leaseMs: LONG_MS }, needsJobStream: true, judge };
