@@ -195,7 +195,7 @@ export class Operations implements StepMachine {
     if (opening && failure?.type === 'JournalFull') return this.#execution.refuse(refusalOf(use.label, failure.message));
     try {
       if (opening) checkInputs(opening, entry);
-      const value = resultOf(name, entry, this.#journal.outcomes.get(entry), this.#scope.codec);
+      const value = resultOf(name, entry, this.#journal.outcomes.get(entry), this.#scope);
       if (!failure) return use.resolve(value);
       const [error, thrown] = [errorOf(name, failure, value as object | undefined, {}), this.#thrown.get(operation)];
       this.#failures.set(error, entry);

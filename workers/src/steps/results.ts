@@ -1,5 +1,7 @@
 /** Reads what a handler gets for a settled entry. */
 import { type JobCodec, type JournalEntry, parseJson } from '@millrace/client';
+import type { AttemptScope } from '../execution/attempt.ts';
+import { resultOfCall } from '../job/run-result.ts';
 import { withoutEnvelopes } from '../job/unopened.ts';
 import type { Opening } from './entries.ts';
 import { errorOf } from './step-failed.ts';
@@ -12,15 +14,21 @@ export function storedValue({ name, value }: Pick<JournalEntry, 'name' | 'value'
 }
 
 /** Like {@link storedValue}. `children` are the outcomes of a fan-out; `name` is the one that the handler gave. */
-export function resultOf(name: string, entry: JournalEntry, children: readonly JournalEntry[] | undefined, codec?: JobCodec): unknown {
+export function resultOf(
+  name: string,
+  entry: JournalEntry,
+  children: readonly JournalEntry[] | undefined,
+  { codec, stepRules: { edition } }: AttemptScope,
+): unknown {
   const outcomeOf = (child: JournalEntry): ChildOutcome<object> => {
     const value = storedValue(child, codec) as object | undefined;
     return child.failure
       ? { status: 'rejected', reason: errorOf(name, child.failure, value, {}) }
-      : { status: 'fulfilled', value: value ?? {} };
+      : { status: 'fulfilled', value: resultOfCall(value, edition) as object };
   };
-  const value = children?.map(outcomeOf) ?? storedValue(entry, codec);
-  return value === undefined && entry.kind === 'call' && !entry.failure ? {} : value;
+  if (children !== undefined) return children.map(outcomeOf);
+  const value = storedValue(entry, codec);
+  return entry.kind === 'call' && !entry.failure ? resultOfCall(value, edition) : value;
 }
 
 /** Throws unless a fan-out has the inputs with which its jobs have run. */

@@ -6,12 +6,23 @@ import time
 import uuid
 from dataclasses import dataclass, field, fields, replace
 from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Any, Generic, Literal, TypedDict, TypeVar, get_args, overload
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    Generic,
+    Literal,
+    SupportsIndex,
+    TypeAlias,
+    TypedDict,
+    TypeVar,
+    get_args,
+    overload,
+)
 
 from millrace._caller import Caller, filled
 from millrace._contract.millrace.v1 import jobs_pb2 as pb
 from millrace._lazy import api
-from millrace._single_results import as_declared, noting_result_type, typed_like
+from millrace._results import as_declared, noting_result_type, typed_like
 from millrace._time import Duration, backoff_ms, checked_delta, checked_ms, epoch_ms
 from millrace.errors import Incident, MillraceError, code_name, from_status, invalid_argument
 
@@ -22,6 +33,7 @@ if TYPE_CHECKING:
 
     from millrace._edition import Edition
     from millrace._values import Record
+    from millrace.runs import SentMessage
 
 In = TypeVar("In")
 Out = TypeVar("Out")
@@ -41,6 +53,8 @@ _VARIABLES_MAX = 256 * 1024
 """Characters of the variables in one call, unless a single job has more."""
 _WAIT_MAX = 50.0
 """Longest wait of a gateway for a result, in seconds."""
+_OUTAGE_PAUSE = 1.0
+"""Seconds until a wait for a result goes on, when the retries of one call have run out."""
 _PASSING = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXCEEDED"})
 
 
@@ -85,9 +99,9 @@ class JobDefinition(JobOptions, Generic[In, Out]):
 
         send_mail = JobDefinition[Mail, Receipt]("send-mail", attempts=8)
 
-    It has no handler, so producers and workers can share it. The types, usually `TypedDict`s, are
-    for type checkers. With a result type such as `int` or `list[str]`, callers get the value
-    itself in place of `{"value": ...}`.
+    It has no handler, so producers and workers can share it. Under the edition, callers get the
+    result as the type in the brackets, such as a model or a `Decimal`; an annotation alone does not
+    convert it. Without the edition they get a `dict`, or the value of a type such as `int`.
     """
 
     type: str
@@ -144,6 +158,23 @@ class JobRun(Generic[Out]):
     """Another call with the same `id` has started the run."""
 
 
+_RunHandle: TypeAlias = "JobRun[Any] | api.Run | SentMessage | int"
+"""A run as `enqueue` or a method of `Client.runs` has returned it, or its key."""
+
+
+def key_of(run: _RunHandle) -> int:
+    """Return the key of a run. Raise INVALID_ARGUMENT."""
+    from millrace.runs import SentMessage  # noqa: PLC0415 - it imports this module
+
+    if isinstance(run, SupportsIndex):
+        return int(run)
+    if isinstance(run, JobRun | SentMessage | api.Run):
+        return run.key
+    raise invalid_argument(
+        f"Expected a run or its key, but got {run!r}. `runs.get` finds a run by its RunId"
+    )
+
+
 class JobCommands:
     """The part of `Client` for enqueued jobs. Only Millrace has them, from feature level 3."""
 
@@ -158,7 +189,7 @@ class JobCommands:
     @overload
     async def enqueue(
         self, job: str, variables: Record | None = None, **options: Unpack[EnqueueOptions]
-    ) -> JobRun[dict[str, Any]]: ...
+    ) -> JobRun[Any]: ...
 
     async def enqueue(self, job: Any, variables: Any = None, **options: Any) -> JobRun[Any]:
         """Enqueue a job of a type or a definition. The options are those of `NewJob`.
@@ -168,7 +199,7 @@ class JobCommands:
         INVALID_ARGUMENT, or FAILED_PRECONDITION at the limit of types or ids.
         """
         request = await self._message_of(NewJob(job, variables, **options))
-        return typed_like(job, await self._enqueue_one(request))
+        return typed_like(job, await self._enqueue_one(request), self._edition)
 
     async def enqueue_all(self, jobs: Iterable[NewJob]) -> list[JobRun[Any] | MillraceError]:
         """Enqueue any number of jobs. Return a run or an error for each, in their order."""
@@ -192,22 +223,26 @@ class JobCommands:
             if len(errors) == len(runs):  # Each further call would take as long to fail.
                 reason = f"The job was not sent, because those before it failed: {errors[0].reason}"
                 unsent = MillraceError(errors[0].code, reason, retryable=True, not_written=True)
-        return [typed_like(definitions.get(at), results[at]) for at in range(len(results))]
+        return [
+            typed_like(definitions.get(at), run, self._edition)
+            for at, run in sorted(results.items())
+        ]
 
     @overload
     async def result(self, run: JobRun[Out], *, timeout: Duration = 60.0) -> Out: ...
 
     @overload
-    async def result(self, run: int, *, timeout: Duration = 60.0) -> dict[str, Any]: ...
+    async def result(self, run: _RunHandle, *, timeout: Duration = 60.0) -> Any: ...
 
-    async def result(self, run: JobRun[Any] | int, *, timeout: Duration = 60.0) -> Any:
+    async def result(self, run: _RunHandle, *, timeout: Duration = 60.0) -> Any:
         """Wait for what the handler of a job returns, or for the last variables of an instance.
 
-        `run` is a run, or the key of any instance. Raises FAILED_PRECONDITION with `incident` or
-        `failure_message`, ABORTED after a cancellation, DEADLINE_EXCEEDED with the cause after
-        `timeout`, and NOT_FOUND if the history does not have it.
+        `run` is a run as any call has returned it, or the key of any instance. The wait outlasts
+        an outage. Raises FAILED_PRECONDITION with `incident` or `failure_message`, ABORTED after a
+        cancellation, DEADLINE_EXCEEDED with the cause after `timeout`, and NOT_FOUND if the history
+        does not have it. Under the edition, a result that does not fit is MALFORMED_ANSWER.
         """
-        key = run.key if isinstance(run, JobRun) else run
+        key = key_of(run)
         limit = checked_ms("timeout", timeout) / 1_000
         until = time.monotonic() + limit
         caller, call = self._caller, api._CALL_GET_RESULT
@@ -221,9 +256,17 @@ class JobCommands:
 
         renew()
         while True:
-            answer = await caller.read(call, await caller.send(call, request, failed=renew))
+            try:
+                wire = await caller.send(call, request, failed=renew)
+            except MillraceError as outage:
+                if not outage.retryable or request.wait_ms == 0:
+                    raise
+                await caller.pause(min(request.wait_ms / 1_000, _OUTAGE_PAUSE + outage.retry_after))
+                renew()
+                continue
+            answer = await caller.read(call, wire)
             if answer.state == "completed":
-                return as_declared(run, answer.result)
+                return as_declared(run, answer.result, self._edition)
             expected = f"Expected a result of instance {key}"
             if answer.incident is not None:
                 raise _incident_error(expected, answer.incident)

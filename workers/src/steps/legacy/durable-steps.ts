@@ -236,7 +236,7 @@ export class DurableSteps implements StepMachine {
         if (!this.#pending.delete(use)) return;
         if (kind !== 'step' && entry.failure?.type === 'JournalFull') return this.#refuse(use.label, entry.failure.message);
         try {
-          const value = resultOf(name, entry, this.#replay.outcomesOf(entry), this.#scope.codec);
+          const value = resultOf(name, entry, this.#replay.outcomesOf(entry), this.#scope);
           if (entry.failure) use.reject(this.#errorOf(name, entry, entry.failure, value as object | undefined));
           else use.resolve(value);
         } catch (error) {

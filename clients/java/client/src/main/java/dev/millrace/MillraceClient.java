@@ -360,7 +360,7 @@ public final class MillraceClient implements AutoCloseable {
    * Completes a job of a definition with what its handler could return, such as a list or a number.
    */
   public <O> void completeJob(JobDefinition<?, O> definition, long jobKey, O result) {
-    var text = Json.forCall(() -> json.encodeRunResult(result));
+    var text = Json.forCall(() -> json.encodeRunResult(result, edition));
     wire().completeJob(CompleteJobRequest.newBuilder().setJobKey(jobKey).setVariables(text));
   }
 
@@ -436,9 +436,10 @@ public final class MillraceClient implements AutoCloseable {
   }
 
   /**
-   * Returns the result of a job or the variables of another instance, before or after its end.
+   * Returns the result of a job or the variables of another instance, before or after its end. The
+   * wait outlasts an outage.
    *
-   * @throws NoResult if it was cancelled or has an incident
+   * @throws NoResult if it was cancelled, has ended as failed or has an incident
    * @throws MillraceException with {@link ErrorCode#DEADLINE_EXCEEDED} if it runs after the wait
    */
   public <T> T result(long instanceKey, Class<T> resultType, Duration wait) {
