@@ -15,8 +15,6 @@ const ADOPTION: readonly Feature[] = ['adoption', 'receive', 'call', 'callAll', 
 const OPEN_FAULTS: readonly (readonly (readonly Feature[])[])[] = [
   // A child that is canceled because its caller fails gets new idempotency keys at the caller's retry.
   [['all', 'race'], ['outage'], ['call', 'callAll']],
-  // A run that is canceled while an unfit worker has it can get an incident.
-  [['patch', 'patch asked twice'], ['rollback', 'bad release'], ['undo'], ['cancel']],
 ];
 
 export interface Step {

@@ -1,2 +1,0 @@
-/** For the planted bugs of the simulation. */
-export { ReplayChecks } from './legacy/replay-checks.ts';

@@ -1,2 +1,0 @@
-/** For the planted bugs of the simulation. */
-export { Replay } from './legacy/replay.ts';

@@ -1,2 +1,0 @@
-/** For the planted bugs of the simulation. */
-export { ReplayedPast } from './legacy/replayed-past.ts';
