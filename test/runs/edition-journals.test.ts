@@ -159,6 +159,11 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
     expect(run.attempt()).toMatchObject({ seen: ['debit', 'sibling'], journal: { edition: EDITION } });
   });
 
+  test('keeps an earlier sleep with the name of the failed step', () => {
+    const [run] = failAndRetry([ruled(sleep('poll', 0), 0), ruled(step('next'), 1), ruled(failed('poll'), 2)], 'poll');
+    expect(run.attempt().seen).toEqual(['poll', 'next']);
+  });
+
   test('reopens the losers of a failure', () => {
     const [run] = failAndRetry([ruled(step('top')), racing(receive('stop')), racing(failed('work'))], 'work');
     expect(run.attempt().seen).toEqual(['top']);

@@ -55,6 +55,43 @@ describe.each(['restarted', 'moved'] as const)('the retry of a caller that is %s
     expect([again.seen, idOf(again)]).toEqual([['charge'], idOf(inner)]);
   });
 
+  test.each([
+    ['continues', [step('charge')], ['charge'], true],
+    ['starts afresh, if it was undone,', [UNDO, undoable('charge')], [], false],
+  ])('%s a child that was canceled because its caller failed', (_, entries, seen, keepsId) => {
+    const run = calling(callJob());
+    const middle = run.attempt('child');
+    run.write(middle, [callJob()]);
+    const inner = run.attempt('child');
+    run.write(inner, entries);
+    run.end(inner, 'YIELD');
+    failChild(run, [], middle);
+    run.pass(1);
+    for (const undoing of run.offered('child')) run.write(undoing, [UNDONE]);
+    retry(run, callJob());
+    run.park(run.attempt('child'), callJob());
+    const again = run.attempt('child');
+    expect([again.seen, again.customHeaders['millrace:jobId']]).toEqual([seen, keepsId ? String(idOf(inner)) : undefined]);
+  });
+
+  test('goes on with a fan-out that was open when its caller failed', () => {
+    const run = calling(callJob());
+    const middle = run.attempt('child');
+    run.write(middle, [part(2, 2)]);
+    const [one, two] = run.offered('child') as [Attempt, Attempt];
+    run.end(one, 'COMPLETE', { variables: '{"n":10}' });
+    run.write(two, [step('charge')]);
+    failChild(run, [], middle);
+    retry(run, callJob());
+    run.park(run.attempt('child'), part(2, 2));
+    const again = run.attempt('child');
+    expect([again.seen, idOf(again)]).toEqual([['charge'], idOf(two)]);
+    run.end(again, 'COMPLETE', { variables: '{"n":20}' });
+    const { key, leaseToken, journal } = run.attempt('child');
+    const fanOutNumber = journal.settled[0]?.fanOut?.number ?? -1;
+    expect(textsOf(run.give('JOURNAL', 'READ', key, { leaseToken, fanOutNumber }))).toEqual(['10', '20']);
+  });
+
   test('gives a child that has restarted its latest input', () => {
     const run = calling(callJob());
     run.write(run.attempt('child'), [restart('{"page":2}')]);

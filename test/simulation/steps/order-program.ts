@@ -11,12 +11,6 @@ export type Feature = (typeof FEATURES)[number] | 'adoption';
 /** In an `adoption`, only the new release has the edition. So the handler must be right by the released rules, too. */
 const ADOPTION: readonly Feature[] = ['adoption', 'receive', 'call', 'callAll', 'undo', 'flaky', 'rollback', 'cancel', 'crash'];
 
-/** The product has a fault where one feature of each group meets the others, so a seed does not draw the last group with them. */
-const OPEN_FAULTS: readonly (readonly (readonly Feature[])[])[] = [
-  // A child that is canceled because its caller fails gets new idempotency keys at the caller's retry.
-  [['all', 'race'], ['outage'], ['call', 'callAll']],
-];
-
 export interface Step {
   readonly kind: 'step';
   readonly name: string;
@@ -184,14 +178,9 @@ class Drawing {
   }
 }
 
-function without(features: Feature[], fault: (typeof OPEN_FAULTS)[number]): Feature[] {
-  const isMet = fault.every((group) => group.some((feature) => features.includes(feature)));
-  return isMet ? features.filter((feature) => !fault.at(-1)?.includes(feature)) : features;
-}
-
 export function drawOrderProgram(random: Random, forced?: readonly Feature[]): OrderProgram {
   const isDrawn = (feature: Feature): boolean => random.integer(feature === 'bad release' ? 4 : 2) === 0;
-  const features = forced ?? (random.integer(12) === 0 ? ADOPTION : OPEN_FAULTS.reduce(without, FEATURES.filter(isDrawn)));
+  const features = forced ?? (random.integer(12) === 0 ? ADOPTION : FEATURES.filter(isDrawn));
   const drawing = new Drawing(random, features);
   const first: Step = { kind: 'step', name: FIRST_STEP, mode: 'works', ms: 0, ...(features.includes('undo') && { undo: 'works' }) };
   // Only a wait lets another release take over.

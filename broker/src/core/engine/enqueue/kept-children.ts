@@ -12,12 +12,15 @@ import { type keptEntry, STEP_RULES_LEVEL } from '../../protocol/values/journal.
 import type { Settlement } from '../lifecycle/journal.ts';
 import { awaitingEntry } from '../lifecycle/journal-calls.ts';
 import { addMark, dropMark } from '../lifecycle/journal-marks.ts';
+import { needsUndo } from '../lifecycle/undo.ts';
+import { requireAll } from '../move/table-rows.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { packOutcomes } from '../state/fan-out-outcomes.ts';
 import type { JobRow } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
 import { keptEntries, type Retried } from './kept-entries.ts';
+import { openRun } from './open-run.ts';
 
 /** Of one caller. Past the first, a child keeps only its idempotency key; past the second, nothing. */
 const JOURNAL_BYTES_MAX = 512 * 1024;
@@ -60,12 +63,47 @@ export function keepChild(p: Processing, child: ElementInstanceRow, jobKey: numb
   const { keptChildBytes } = p.state.journals.of(call.jobKey);
   if (keptChildBytes > KEPT_BYTES_MAX) return;
   const { value: job } = p.state.jobs.get(jobKey) as JobRow;
-  const isUndone = p.state.journals.of(jobKey).undoing !== undefined;
+  const isUndone = needsUndo(p, jobKey);
   const jobId = job.customHeaders[JOB_ID_HEADER] ?? String(wireKey(p.config.partition, jobKey));
   const least: KeptChild = { target: job.bpmnProcessId, ...(!isUndone && { jobId }) };
   const whole = JSON.stringify(isUndone ? least : { ...least, ...progressOf(p, jobKey, job) });
   const value = keptChildBytes + utf8Length(whole) <= JOURNAL_BYTES_MAX ? whole : JSON.stringify(least);
   addMark(p, call.jobKey, { form: 'KEPT_CHILD', name: nameOfChild(p, call), value });
+}
+
+/** Must be called before a run ends as failed, which cancels its open calls. Those continue at its retry, too. */
+export function keepOpenChildren(p: Processing, failedJobKey: number): void {
+  if (p.state.partition.level < STEP_RULES_LEVEL) return;
+  const { journals } = p.state;
+  const children: { readonly instance: ElementInstanceRow; readonly jobKey: number }[] = [];
+  const callers = [failedJobKey];
+  for (const callerKey of callers) {
+    const called = journals.of(callerKey).calledKeys();
+    requireAll(p.state, called);
+    for (const child of called.flatMap((key) => openRun(p, key) ?? []).filter(({ job }) => job !== undefined)) {
+      children.push(child);
+      callers.push(child.jobKey);
+    }
+    for (const [, call] of journals.of(callerKey).open()) if (call.form === 'FAN_OUT') keepOutcomes(p, call);
+  }
+  // The mark of a child includes those of its own children.
+  for (const { instance, jobKey } of children.toReversed()) keepChild(p, instance, jobKey);
+}
+
+/** Keeps the outcomes that an open fan-out has so far, so that those children do not run again. */
+function keepOutcomes(p: Processing, { jobKey, fanOutNumber }: Entry): void {
+  const { journals } = p.state;
+  const keys = [...(journals.of(jobKey).fanOuts.get(fanOutNumber)?.children.values() ?? [])].sort((one, other) => one - other);
+  for (const index of keys.keys()) {
+    if (journals.of(jobKey).keptChildBytes > KEPT_BYTES_MAX) return;
+    journals.paged.requireFrom(keys, index);
+    const child = journals.entries.get(keys[index] ?? -1)?.value as Entry;
+    const { isFailed, failureType, failureMessage, failureCode, value } = child;
+    const name = nameOfChild(p, child);
+    if (child.order === 0 || journals.of(jobKey).markKeyOf('KEPT_CHILD', { kind: 'STEP', name, occurrence: 1 }) !== undefined) continue;
+    const kept: KeptChild = { failure: isFailed ? { isFailed, failureType, failureMessage, failureCode } : {}, result: value || 'null' };
+    addMark(p, jobKey, { form: 'KEPT_CHILD', name, value: JSON.stringify(kept) });
+  }
 }
 
 function progressOf(p: Processing, jobKey: number, job: JobRow['value']): KeptChild {

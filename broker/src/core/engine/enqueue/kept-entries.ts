@@ -80,10 +80,12 @@ function withoutUnhandledFailures<E extends Row>({ settled, unsettled, causes }:
       problem: `Expected a failure that the handler has not acted on, but it has begun more after '${handled.name}' had failed, and may have taken earlier steps back: say with fromStep, or --from-step, from which step the run goes on`,
     };
   const reopened = new Set(failures.filter(({ order }) => order > seen));
-  const steps = new Set([...reopened].flatMap(({ kind, name }) => (kind === 'STEP' ? name : [])));
+  const steps = new Map([...reopened].flatMap(({ kind, name, openedAfter }) => (kind === 'STEP' ? [[name, openedAfter] as const] : [])));
   let isKept = true;
   return settled.filter((entry) => {
-    const isTry = steps.has(entry.name) && (entry.kind === 'SLEEP' || (entry.kind === 'STEP' && entry.value === RETRIED && entry.isFailed));
+    // A sleep of the handler may have the name of the step, too. The pauses between tries begin with the step.
+    const isPause = entry.kind === 'SLEEP' && steps.get(entry.name) === entry.openedAfter;
+    const isTry = isPause || (steps.has(entry.name) && entry.kind === 'STEP' && entry.value === RETRIED && entry.isFailed);
     // Losers settle right behind their winner.
     if (!isLoser(entry)) isKept = !reopened.has(entry) && !isTry;
     return isKept;

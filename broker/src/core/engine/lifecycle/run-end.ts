@@ -4,7 +4,7 @@ import { isJobDefinition } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { ENTRY_TEXT_LENGTH_MAX } from '../../protocol/values/journal.ts';
 import { keepFailedRun } from '../enqueue/failed-runs.ts';
-import { keepChild } from '../enqueue/kept-children.ts';
+import { keepChild, keepOpenChildren } from '../enqueue/kept-children.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { packOutcomes } from '../state/fan-out-outcomes.ts';
@@ -50,6 +50,7 @@ export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number,
   const { run, type, processInstanceKey, bpmnProcessId, tenantId } = (p.state.jobs.get(jobKey) as JobRow).value;
   // A retry would open them anew, and they would take a message.
   loseRaces(p, jobKey, Number.POSITIVE_INFINITY, p.nowMs);
+  keepOpenChildren(p, jobKey);
   const failed = { jobKey, errorMessage, keepMs: run.keepFailedMs, longEntries: longEntriesOf(p, jobKey, processInstanceKey) };
   p.emit('RUN', 'FAILED', processInstanceKey, { processInstanceKey, bpmnProcessId, tenantId, businessId: run.id, ...failed });
   keepFailedRun(p, processInstanceKey, errorMessage);

@@ -28,14 +28,21 @@ export const UNDO_UNKNOWN =
   'Expected the worker to undo the steps of a run that was canceled or has failed, but it went on with the handler. ' +
   'Upgrade the workers and retry the run, or cancel it again to end it without an undo.';
 
+/** Whether the end of a job's run undoes its steps, or has begun to. */
+export function needsUndo({ state: { jobs, journals } }: Processing, jobKey: number): boolean {
+  const journal = journals.of(jobKey);
+  if (!journal.mayUndo) return false;
+  const hasSteps = journal.undoableCount + journal.marks('STARTED').length > 0;
+  return hasSteps || journal.undoing !== undefined || jobs.get(jobKey)?.state === 'ACTIVATED';
+}
+
 /** Returns true if the run goes on for its undo. A leased job stays with its worker, because a step may be running. */
 export function beginUndo(p: Processing, key: number, ending: Ending = {}): boolean {
   const { job, jobKey = -1 } = openRun(p, key) ?? {};
   const journal = p.state.journals.of(jobKey);
-  if (job === undefined || !journal.mayUndo || p.state.partition.isBanned(key)) return false;
+  if (job === undefined || !needsUndo(p, jobKey) || p.state.partition.isBanned(key)) return false;
   if (journal.undoing !== undefined) return true;
-  const { state, value } = job;
-  if (state !== 'ACTIVATED' && journal.undoableCount + journal.marks('STARTED').length === 0) return false;
+  const { value } = job;
   withdrawEntries(p, jobKey);
   const entry = { ...entryOfJob(p, jobKey, value), ...ending, name: 'millrace:undoing', correlationKey: value.leaseToken };
   p.emit('JOURNAL_ENTRY', 'SETTLED', p.nextKey(), { ...entry, form: 'UNDOING', order: journal.settledCount + 1, endTime: p.nowMs });
