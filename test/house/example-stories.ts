@@ -41,7 +41,7 @@ export const stories: Readonly<Record<string, Story>> = {
   "'measure'": { diagram: () => claim.toXml(), jobs: [['measure', { scan: 'abc' }, { bytes: 3 }]] },
   'filterJobs((job) => job.variables.total > 0': { jobs: [['charge-card', { account: 'a', total: 1 }, { charged: true }]] },
   "ctx.call('dunning'": { served: ['send-mail'], jobs: [['onboard', { user: 'ada' }, { account: 'A-1' }]] },
-  "ctx.patched('fee')": { jobs: [['subscription', {}, {}]] },
+  "ctx.patched('fee'": { jobs: [['subscription', {}, {}]] },
   'bank.release(hold)': { served: ['ship'], jobs: [['order', {}, {}]] },
   'ctx.restart(': { jobs: [['cart', { total: 3 }, { total: 3 }]] },
   "'newsletter'": { served: ['send-mail'], jobs: [['newsletter', { users: ['ada', 'bob'] }, { failed: [] }]] },

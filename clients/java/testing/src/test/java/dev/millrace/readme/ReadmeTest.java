@@ -104,7 +104,7 @@ class ReadmeTest {
         Worker.builder(client).handle(sendMail, (job, mail) -> new Sent(smtp.send(mail))).start();
 
     var run = client.enqueue(sendMail.job(new Mail(to)).id("welcome-" + to));
-    // Throws NoResult after an incident or a cancellation.
+    // Throws NoResult after an incident, a failure or a cancellation.
     Sent sent = client.result(run, Duration.ofMinutes(1));
     worker.close();
     assertEquals(new Sent(to), sent);
