@@ -5,6 +5,7 @@ import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { ActivatedJob, Answer, JobDemand } from '../../partition/replica/partition.ts';
 import { completeJob, createInstance, SimCluster, type SimMember } from '../testing/sim-cluster.suite.ts';
 import { REPEAT_MS_MAX, REPEAT_RESULT_MS_MAX } from './command-sender.ts';
+import { PartitionProxy } from './partition-proxy.ts';
 import { CLAIM_MS } from './unclaimed-jobs.ts';
 
 /** Stories of each kind. Set SEEDS to run more. */
@@ -35,6 +36,16 @@ async function settled<T>(cluster: SimCluster, promise: Promise<T>): Promise<{ r
 function intent(answer: Answer): string {
   return answer.kind === 'record' ? `${answer.record.recordType} ${answer.record.intent}` : answer.kind;
 }
+
+it('refuses a command above the stored feature level for good only when it knows a leader', async () => {
+  const { gateway } = await openCluster();
+  const command = { valueType: 'RUN', intent: 'GET', key: 1 } as AnyCommand;
+  const submit = (leader?: string): Promise<Answer> => {
+    const parts = { platform: gateway.platform, leaders: { leaderOf: () => leader }, refusalOf: () => command, knowsLevel: () => true };
+    return new PartitionProxy(1, 0, parts as never).submit(command);
+  };
+  expect([await submit(), await submit('0')]).toMatchObject([{ kind: 'unavailable', written: 'no' }, { kind: 'record' }]);
+});
 
 /** A worker that completes each job after a while. It does not give up before it has an answer. */
 function startWorker(cluster: SimCluster, { partition, platform }: SimMember, credits = 5) {

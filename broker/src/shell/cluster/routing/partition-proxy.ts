@@ -58,10 +58,11 @@ export class PartitionProxy implements Partition {
     const refusal = this.#parts.refusalOf?.(command);
     const plain = refusal && withoutDispensable(command);
     if (plain !== undefined) return this.submit(plain, options);
-    if (refusal !== undefined && this.#parts.knowsLevel?.() === false)
+    // A member that has just started may have stored an earlier level than the leader has.
+    if (refusal !== undefined && (this.#parts.knowsLevel?.() === false || this.#parts.leaders.leaderOf(this.id) === undefined))
       return {
         kind: 'unavailable',
-        reason: 'the cluster is starting, and its feature level is not known yet: repeat the call',
+        reason: 'the cluster is starting or has no leader, and its feature level is not known yet: repeat the call',
         written: 'no',
       };
     if (refusal !== undefined) return { kind: 'record', record: refusal, position: 0 };
