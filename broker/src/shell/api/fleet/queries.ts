@@ -35,7 +35,10 @@ export function addFleetQueries(server: ServiceHost, context: GatewayContext): v
     ask: (call) =>
       void sendJson(call, async (signal) => {
         const found = await answerProxy(call.request, context, callerOf(call), signal);
-        return isProblem(found) ? { refusal: found } : { ...found, answers: found.answers.map(toJson) };
+        if (isProblem(found)) return { refusal: found };
+        // It is read last, so it has each cluster to which an instance had moved by the time of the answer.
+        const clusterIds = (await context.link?.list())?.clusters.map(({ id }) => id);
+        return { ...found, answers: found.answers.map(toJson), clusterIds };
       }),
     watchChanges: (call) => sendChanges(call, context),
   });

@@ -20,15 +20,16 @@ import { ClusterAnswers } from './cluster-answers.ts';
 const FRESH = { behindMs: 0, completeSince: null };
 const REPLIES = {
   up: JSON.stringify({ answers: [{ items: [], count: 1, hasMore: false }], freshness: FRESH }),
+  'aware of cluster 1': JSON.stringify({ answers: [{ items: [], count: 1, hasMore: false }], freshness: FRESH, clusterIds: [0, 1] }),
   'without history': JSON.stringify({ refusal: { kind: 'unavailable', problem: 'there is no history', isLasting: true } }),
   strict: JSON.stringify({ refusal: { kind: 'denied', problem: 'bob may not read' } }),
   'cut off': '{"answers":[',
 };
-type Kind = keyof typeof REPLIES | 'down' | 'foreign' | 'lost';
+type Kind = keyof typeof REPLIES | 'down' | 'foreign' | 'lost' | 'unknown';
 
 /** Each cluster that answers has one match. */
 function fleetOf(...kinds: readonly Kind[]): MergedReadModel {
-  const all = kinds.map((kind, id) => ({
+  const whole = kinds.map((kind, id) => ({
     id,
     entry: { addresses: [`host-${id}:26500`], isForeign: kind === 'foreign', state: kind === 'lost' ? 'lost' : 'active' },
     unavailable: kind === 'down' ? refuse(status.UNAVAILABLE, `cluster ${id} is down`) : undefined,
@@ -36,14 +37,18 @@ function fleetOf(...kinds: readonly Kind[]): MergedReadModel {
     channel: {
       stream(_method: unknown, listener: StreamListener<{ piece: Buffer }>) {
         const end = (): void => {
-          listener.message({ piece: Buffer.from(REPLIES[kind as keyof typeof REPLIES]) });
+          listener.message({ piece: Buffer.from(REPLIES[kind === 'unknown' ? 'up' : (kind as keyof typeof REPLIES)]) });
           listener.ended(undefined);
         };
         return { write() {}, cancel() {}, end: () => queueMicrotask(end) };
       },
     },
   }));
-  const lookUp = async () => refuse(status.NOT_FOUND, 'no such cluster');
+  const all = whole.filter(({ id }) => kinds[id] !== 'unknown');
+  const lookUp = async () => {
+    all.splice(0, all.length, ...whole);
+    return refuse(status.NOT_FOUND, 'no such cluster');
+  };
   return new MergedReadModel(new ClusterAnswers({ all, home: () => all[0], lookUp } as unknown as Clusters, {} as ChangeNotices));
 }
 
@@ -66,6 +71,11 @@ test.each(['down', 'without history', 'cut off'] as const)('a cluster that is %s
     totalItems: 1,
     missingClusters: [{ clusterId: 1, cause: 'unavailable' }],
   });
+});
+
+test('a search covers a cluster of which the proxy learns from an answer, and is answered if that has left', async () => {
+  expect(await fleetOf('aware of cluster 1', 'unknown').search('jobs', {})).toMatchObject({ totalItems: 2 });
+  expect(await fleetOf('aware of cluster 1').search('jobs', {})).toMatchObject({ totalItems: 1 });
 });
 
 test('the caller is told which clusters have answered', async () => {

@@ -11,7 +11,7 @@ import type { Freshness, MissingCluster, QuestionOptions, QuestionProblem } from
 import { fromJson } from '../../../downstream/read-model/remote-queries.ts';
 import { Caller } from '../../service/authorization/caller.ts';
 import type { Refusal } from '../../service/refusal.ts';
-import { answersOf, scatter } from '../../service/scatter.ts';
+import { answersOf, type Replies, scatter } from '../../service/scatter.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { type ChangeNotices, oldestOf } from './change-notices.ts';
 import { clusterOfPartition, lookUpAll, missingNow, naming, onlyClusterOf, uncovered } from './coverage.ts';
@@ -22,7 +22,9 @@ import { patternProblem, questionFor, translateAnswers } from './translated-keys
 const WAIT_MS_DEFAULT = 10_000;
 const ANSWER_MS_MAX = 15_000;
 
-type Sent = { readonly refusal: QuestionProblem } | { readonly answers: readonly unknown[]; readonly freshness: Freshness };
+/** `clusterIds`: those in the list of the cluster that has answered. Earlier releases do not tell. */
+type ClusterAnswer = Gathered & { readonly clusterIds?: readonly number[] | undefined };
+type Sent = { readonly refusal: QuestionProblem } | (Omit<ClusterAnswer, 'answers'> & { readonly answers: readonly unknown[] });
 
 /** Says what each cluster is asked in place of a question. Undefined: it is not asked. */
 export type QuestionOfCluster = (clusterId: number) => Question | undefined;
@@ -46,10 +48,7 @@ export class ClusterAnswers implements AnswerSource {
     const doubt = await lookUpAll(this.#clusters, named ?? awaited);
     // Otherwise the cluster that causes the doubt is asked, and the answer names it.
     if (doubt !== undefined && named !== undefined) return { kind: 'unavailable', problem: doubt.problem };
-    const needed = this.#clusters.all.filter(({ id }) => (named?.includes(id) ?? true) && of(id) !== undefined);
-    const replies = await scatter<ProxiedCluster, Gathered, QuestionProblem>(needed, (cluster) =>
-      this.#askOne(cluster, of(cluster.id) ?? question, options),
-    );
+    const replies = await this.#askAll((id) => ((named?.includes(id) ?? true) ? of(id) : undefined), options);
     const gathered = answersOf(replies);
     const missing: MissingCluster[] = [];
     for (const { target: cluster, failure } of replies.failures) {
@@ -78,6 +77,19 @@ export class ClusterAnswers implements AnswerSource {
     return this.#notices.listen(listener);
   }
 
+  /** An instance may have moved to a cluster that was added a moment ago. So all are asked again if an answer names an unknown one. */
+  async #askAll(of: QuestionOfCluster, options: QuestionOptions): Promise<Replies<ProxiedCluster, ClusterAnswer, QuestionProblem>> {
+    const needed = (): readonly ProxiedCluster[] => this.#clusters.all.filter(({ id }) => of(id) !== undefined);
+    const ask = (cluster: ProxiedCluster): Promise<ClusterAnswer | QuestionProblem> =>
+      this.#askOne(cluster, of(cluster.id) as Question, options);
+    const asked = needed();
+    const replies = await scatter<ProxiedCluster, ClusterAnswer, QuestionProblem>(asked, ask);
+    const listed = answersOf(replies).flatMap(({ clusterIds = [] }) => clusterIds.filter((id) => of(id) !== undefined));
+    await lookUpAll(this.#clusters, listed);
+    const isWhole = needed().every(({ id }) => asked.some((cluster) => cluster.id === id));
+    return isWhole ? replies : await scatter<ProxiedCluster, ClusterAnswer, QuestionProblem>(needed(), ask);
+  }
+
   /** The home has each deployment first, and the others stand in for it. A cursor is valid only where it was made. */
   async #askAny(question: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
     const home = this.#clusters.home();
@@ -95,7 +107,7 @@ export class ClusterAnswers implements AnswerSource {
       : { kind: 'invalid', problem: `the cursor is of cluster ${pinned}, which queries do not cover: begin with the first page` };
   }
 
-  async #askOne(cluster: ProxiedCluster, given: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
+  async #askOne(cluster: ProxiedCluster, given: Question, options: QuestionOptions): Promise<ClusterAnswer | QuestionProblem> {
     const absent = missingNow(cluster);
     if (absent !== undefined) return { kind: 'unavailable', problem: absent.reason, isLasting: absent.cause !== 'unavailable' };
     return await askCluster(cluster, given, options);
@@ -107,7 +119,7 @@ export async function askCluster(
   cluster: Pick<ProxiedCluster, 'id' | 'channel' | 'definitionKeys'>,
   given: Question,
   options: QuestionOptions,
-): Promise<Gathered | QuestionProblem> {
+): Promise<ClusterAnswer | QuestionProblem> {
   const { visible, signal, asker, timeoutMs = WAIT_MS_DEFAULT } = options;
   const isHere = (partition: number): boolean => clusterOfPartition(partition) === cluster.id;
   const question = questionFor(given, cluster);
@@ -122,7 +134,7 @@ export async function askCluster(
     return reply.refusal.kind === 'invalid' ? reply.refusal : { ...reply.refusal, problem: naming(cluster, reply.refusal.problem) };
   const answers = reply.answers.map(fromJson);
   translateAnswers(question.kind, answers, cluster);
-  return { answers, freshness: reply.freshness };
+  return { answers, freshness: reply.freshness, clusterIds: reply.clusterIds };
 }
 
 function clusterOfCursor(question: Question): number | undefined {
