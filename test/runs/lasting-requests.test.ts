@@ -7,13 +7,15 @@ import { answeredRun, LASTING_REQUESTS } from '../../broker/src/core/engine/enqu
 import { searchTextsOfOthers } from '../../broker/src/core/engine/fleet/held-texts.ts';
 import { ROUTING_SETTLE_MS } from '../../broker/src/core/engine/state/routing.ts';
 import { type Delivery, EngineCluster } from '../../broker/src/core/engine/testing/engine-cluster.suite.ts';
-import { jobResource } from '../../broker/src/core/protocol/job-definition.ts';
+import { jobResource, SEQUENCE_PREFIX } from '../../broker/src/core/protocol/job-definition.ts';
+import { counterOfKey } from '../../broker/src/core/protocol/key.ts';
 import { partitionOfMessage } from '../../broker/src/core/protocol/partition-of-message.ts';
 import type { AnyCommand } from '../../broker/src/core/protocol/record.ts';
 import { redirectedTo } from '../../broker/src/core/protocol/redirection.ts';
 import { hashOf, ownerOf, type TextHolders } from '../../broker/src/core/protocol/text-owner.ts';
 import { type ValueTypeName, valueTypes } from '../../broker/src/core/protocol/value-types.ts';
 import { jobOptions } from '../../broker/src/core/protocol/values/job-options.ts';
+import { LASTING_PART } from '../../broker/src/core/protocol/values/lasting-request.ts';
 import { PagedEngine } from '../scenarios/driver/paged-engine.ts';
 
 const HOUR_SECONDS = 3_600;
@@ -113,15 +115,15 @@ class Partitions extends EngineCluster {
     return super.run(partitionId, command, requestId);
   }
 
-  give(partitionId: number, valueType: ValueTypeName, intent: string, value: object, requestId?: number) {
-    const command = { valueType, intent, key: -1, value: valueTypes[valueType].codec.complete(value) };
+  give(partitionId: number, valueType: ValueTypeName, intent: string, value: object, requestId?: number, key = -1) {
+    const command = { valueType, intent, key, value: valueTypes[valueType].codec.complete(value) };
     return this.run(partitionId, command as AnyCommand, requestId);
   }
 
   /** Follows redirections as a gateway does. Every second text is also the id of its job. */
-  enqueue(n: number, at = partitionOfMessage(`text-${n}`, this.engines.length)): object | string {
+  enqueue(n: number, at = partitionOfMessage(`text-${n}`, this.engines.length), more = {}): object | string {
     const named = n % 2 === 0 && { businessId: `text-${n}`, enqueued: jobOptions.complete({ idScope: 'job.mail', ifExists: 'REPLACE' }) };
-    const value = { bpmnProcessId: 'job.mail', requestId: `text-${n}`, lastingDigest: `digest-${n}`, ...named };
+    const value = { bpmnProcessId: 'job.mail', requestId: `text-${n}`, lastingDigest: `digest-${n}`, ...named, ...more };
     const answer = this.give(at, 'PROCESS_INSTANCE_CREATION', 'ENQUEUE', value);
     if (answer?.valueType !== 'PROCESS_INSTANCE_CREATION') throw new Error('Expected an answer');
     const next = redirectedTo(answer);
@@ -178,6 +180,46 @@ describe('partitions', () => {
     );
     const written = cluster.records.length;
     expect([cluster.enqueue(1), cluster.records.length]).toMatchObject([{ isRepeated: false }, written]);
+  });
+
+  test('answer the search of a proxy only for a request that they know, and leave the holder of its id alone', () => {
+    const cluster = new Partitions(1);
+    const first = cluster.enqueue(2);
+    const written = cluster.count('PROCESS_INSTANCE_CREATION', 'CREATED') + cluster.count('PLAIN_RUN', 'STARTED');
+    expect(cluster.enqueue(2, 1, { claim: 'IF_KNOWN' })).toEqual(first);
+    expect(cluster.enqueue(2, 1, { claim: 'IF_KNOWN', lastingDigest: 'other', requestId: 'other' })).toContain('that this cluster holds');
+    expect(cluster.count('PROCESS_INSTANCE_CREATION', 'CREATED') + cluster.count('PLAIN_RUN', 'STARTED')).toBe(written);
+  });
+
+  test('send a repeat on to the runs to which its first try was referred, although its id is taken', () => {
+    const cluster = new Partitions(1);
+    const inSequence = { id: 'a', idScope: 'job.mail\na', ifExists: 'FAIL', runKey: -1n } as const;
+    const businessId = `${SEQUENCE_PREFIX}s`;
+    const enqueued = jobOptions.complete({ idScope: SEQUENCE_PREFIX, ifExists: 'AFTER', inSequence });
+    const requestId = `digest-3${LASTING_PART}`;
+    cluster.enqueue(1, 1, { businessId, enqueued });
+    const { state } = cluster.engines[0]!;
+    const find = state.lastingRequests.find.bind(state.lastingRequests);
+    vi.spyOn(state.lastingRequests, 'find').mockImplementation((digest) => find(digest === requestId ? 'digest-1' : digest));
+    expect(cluster.enqueue(3, 1, { businessId, enqueued, requestId })).toContain('the partitions or clusters have changed');
+  });
+
+  test('repeat the end of a run as soon as its id has reached an added partition', () => {
+    const cluster = new Partitions(1);
+    const n = numbers.find((one) => one % 2 === 0 && partitionOfMessage(`text-${one}`, 2) === 2) ?? 0;
+    const { runKey } = cluster.enqueue(n) as { runKey: bigint };
+    const run = cluster.run.bind(cluster);
+    let hasCanceled = false;
+    cluster.run = (partitionId, command, requestId) => {
+      if (command.intent === 'TAKE' && !hasCanceled) {
+        hasCanceled = true;
+        cluster.give(1, 'RUN', 'CANCEL', { processInstanceKey: counterOfKey(runKey) }, undefined, counterOfKey(runKey));
+      }
+      return run(partitionId, command, requestId);
+    };
+    cluster.addPartitions(2);
+    for (let seconds = 0; seconds < 60 && !hasCanceled; seconds++) cluster.pass(1);
+    expect([hasCanceled, ...cluster.engines.map(({ state }) => state.runIds.use.total)]).toEqual([true, 0, 0]);
   });
 
   test('refuse a new request at their limit, and still answer a repeat', () => {

@@ -18,7 +18,7 @@ import { endReferral, hasStayed, refer, referralOf } from '../enqueue/referrals.
 import { refuseRetry } from '../enqueue/retry-conditions.ts';
 import { enqueueAndSend, failedRecipient, failingRecipient, recipientAmong, sendTo, sendToFailed } from '../enqueue/send.ts';
 import { setInput } from '../enqueue/set-input.ts';
-import { refuseEra } from '../lifecycle/claims.ts';
+import { ownsText, refuseEra } from '../lifecycle/claims.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
 import { withdrawEntries } from '../lifecycle/journal.ts';
@@ -43,8 +43,8 @@ export const runCommands: Processors<'RUN'> = {
   RETRY: withRuns((p, asked, newest, runs) => retry(p, asked, runs.findLast((run) => !waitsForTurn(run)) ?? newest)),
   SEND: send,
   GET_JOURNAL: withRuns((p, _asked, newest) => answerJournal(p, newest)),
-  FREE: (p, { value }) => refuseCaller(value) ?? free(p, value),
-  REFER: (p, { value }) => refuseCaller(value) ?? referToHolder(p, value),
+  FREE: (p, { value }) => refuseCaller(value) ?? refuseUnknown(p, value) ?? free(p, value),
+  REFER: (p, { value }) => refuseCaller(value) ?? refuseUnknown(p, value) ?? referToHolder(p, value),
   LINK(p, { key, value }) {
     const { tenantId, bpmnProcessId, otherKey } = value;
     if (key > p.state.partition.lastKey) return NO_RUN;
@@ -115,10 +115,11 @@ function free(p: Processing, asked: Asked): Rejection | undefined {
   const refused = holder === undefined ? notHere(p, asked) : redirectMessage(p, asked.businessId);
   if (!endReferral(p, asked) && refused !== undefined) return refused;
   const line = lineOf(asked, holder?.latestKey === asked.otherKey ? holder.runKey : asked.otherKey);
+  const isFormerOwner = asked.claim === 'IF_HELD' || (asked.claim === 'IF_KNOWN' && !ownsText(p, asked.businessId));
   // A run may have moved here since the gateway has looked for it.
   if (refused === undefined && !isShared(p, line)) {
     if (!asked.keepsId) freeId(p, line);
-    else if (holder !== undefined) markOver(p, holder, asked.otherKey, asked.claim === 'IF_HELD');
+    else if (holder !== undefined) markOver(p, holder, asked.otherKey, isFormerOwner);
   }
   p.answer(p.compose('RUN', 'ANSWERED', -1, {}));
   return undefined;
@@ -165,8 +166,13 @@ function refuseCaller({ scopes, tenantId, bpmnProcessId }: Asked): Rejection | u
   );
 }
 
+function refuseUnknown(p: Processing, asked: Asked): Rejection | undefined {
+  return asked.claim === 'IF_KNOWN' && referralOf(p, asked) === undefined ? notHere(p, asked) : undefined;
+}
+
 function notHere(p: Processing, asked: Asked): Rejection {
-  return redirectMessage(p, asked.businessId) ?? refuseEra(p, asked) ?? (asked.claim === 'IF_HELD' ? verdict('notHeld') : NO_RUN);
+  const isOneOfSeveral = asked.claim === 'IF_HELD' || asked.claim === 'IF_KNOWN';
+  return redirectMessage(p, asked.businessId) ?? refuseEra(p, asked) ?? (isOneOfSeveral ? verdict('notHeld') : NO_RUN);
 }
 
 function viewFor(p: Processing, { readScopes, states }: Asked, run: OpenRun): RunView {

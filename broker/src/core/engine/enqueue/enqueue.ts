@@ -36,6 +36,8 @@ export function enqueue(p: Processing, command: Command): Rejection | undefined 
   const value: Creation = command.key < 0 ? command.value : { ...command.value, claim: 'IF_HELD' };
   const { businessId: id, enqueued: options } = value;
   if (options.requestPart > 0 ? answerPart(p, value) : answerRepeat(p, command)) return undefined;
+  // Only the partition to which an earlier try was referred knows its answer.
+  if (id !== '' && command.key < 0 && referralOf(p, value) !== undefined) return heldElsewhere(value);
   const admission = id === '' ? 'free' : (admitId(p, value, command.key >= 0) ?? refuseWay(p, value, command.key) ?? admit(p, value));
   if (admission === 'answered') return undefined;
   if (isProblem(admission)) return admission;
@@ -47,10 +49,9 @@ export function enqueue(p: Processing, command: Command): Rejection | undefined 
   return undefined;
 }
 
-/** Refuses a command that must be forwarded once more, or that was forwarded to the run `key` and cannot join its line. */
+/** Refuses a command that was forwarded to the run `key`, and cannot join its line. */
 function refuseWay(p: Processing, value: Creation, key: number): Rejection | undefined {
-  if (key < 0) return referralOf(p, value) === undefined ? undefined : heldElsewhere(value);
-  if (joinsAway(p, value)) return undefined;
+  if (key < 0 || joinsAway(p, value)) return undefined;
   const frozen = frozenOfLine(p, value);
   // The gateway waits for the move of the run whose key it has.
   if (p.state.partition.level < LINES_LEVEL || (frozen !== undefined && frozen !== wireKey(p.config.partition, key)))

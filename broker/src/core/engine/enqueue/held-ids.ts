@@ -1,13 +1,11 @@
 /** When runs take, share, keep and free their ids and sequences. */
 import { counterOfKey } from '../../protocol/key.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
-import { ownerOf } from '../../protocol/text-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { jobOptions } from '../../protocol/values/job-options.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
 import { type Hold, idHold } from '../../protocol/values/run-id.ts';
-import { clusterIdOf } from '../fleet/membership.ts';
-import { sharedList } from '../lifecycle/claims.ts';
+import { ownsText } from '../lifecycle/claims.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import { type BusinessId, isInSequence } from '../state/creations.ts';
@@ -64,8 +62,8 @@ export function holdIdInSequence(p: Processing, created: Creation): void {
 
 function keepIdInSequence(p: Processing, creation: Creation, isFreed: boolean): void {
   const kept = holdOf(idInSequence(creation), isFreed ? 0 : creation.enqueued.keepIdMs);
-  const [list, isDecided] = [sharedList(p), decides(p, creation.businessId)];
-  if (isDecided && (list === undefined || ownerOf(list, creation.businessId) === clusterIdOf(p.config))) return sendToHold(p, kept);
+  const isDecided = decides(p, creation.businessId);
+  if (isDecided && ownsText(p, creation.businessId)) return sendToHold(p, kept);
   changeHold(p, isDecided ? kept : { ...kept, timeToLive: Math.min(kept.timeToLive, REQUEST_KEPT_MS) });
   // A former owner is asked only while it has rows from before the change.
   sendToOwner(p, kept, false);

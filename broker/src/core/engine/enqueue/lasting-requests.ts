@@ -3,6 +3,7 @@
  * id, the sequence or else the request id, and follows that text when partitions are added or removed. The answer to a
  * forwarded command stays where it was given, and its referral lasts as long.
  */
+import { verdict } from '../../protocol/claim.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { messageHash } from '../../protocol/partition-of-message.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -10,6 +11,7 @@ import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import { hashed } from '../../protocol/text-owner.ts';
 import { jobOptions } from '../../protocol/values/job-options.ts';
 import { type FirstAnswer, firstAnswer } from '../../protocol/values/lasting-request.ts';
+import { refuseEra } from '../lifecycle/claims.ts';
 import { redirectMessage } from '../lifecycle/routing.ts';
 import type { Processing, Processor, Processors } from '../processing.ts';
 
@@ -31,6 +33,9 @@ export function enqueueOnce(p: Processing, command: Creation, enqueue: Processor
   const first = p.state.lastingRequests.find(digest);
   if (first !== undefined) return answerAgain(p, first);
   const text = businessId || requestId;
+  // With a referral, the command goes on to be refused as held elsewhere.
+  if (command.value.claim === 'IF_KNOWN' && p.state.lastingRequests.find(requestId) === undefined)
+    return redirectMessage(p, text) ?? refuseEra(p, command.value) ?? verdict('notHeld');
   // Within a line, referrals know a request by its id.
   const value = { ...command.value, lastingDigest: '', requestId: businessId === '' ? '' : requestId };
   const refused =

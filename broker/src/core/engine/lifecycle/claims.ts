@@ -93,10 +93,10 @@ export function startsHere(p: Processing, message: Message): boolean {
   return !isDraining(p) && !mayBeLockedElsewhere(p, message);
 }
 
-/** Whether the next instance for a correlation key may start in this cluster, which had the start lock until now. */
-export function keepsLock(p: Processing, correlationKey: string): boolean {
+/** Whether this cluster is the present owner of a text, or is alone. */
+export function ownsText(p: Processing, text: string): boolean {
   const list = sharedList(p);
-  return list === undefined || ownerOf(list, correlationKey) === clusterIdOf(p.config);
+  return list === undefined || ownerOf(list, text) === clusterIdOf(p.config);
 }
 
 /** Whether a restore or a forced promotion may have brought back a second start lock, which a buffered message was not checked against. */

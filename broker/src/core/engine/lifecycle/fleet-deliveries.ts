@@ -104,6 +104,11 @@ export function sendNextDelivery(p: Processing, partitionId: number): void {
   if (key !== undefined && p.state.fleetDeliveries.underWay(partitionId) < UNDER_WAY_MAX) sendDelivery(p, key);
 }
 
+/** Repeats at once what a partition has ignored while it waited for its correlation keys. */
+export function repeatIgnored(p: Processing, partitionId: number): void {
+  for (const key of p.state.fleetDeliveries.keysUnderWay(partitionId)) if (p.hasRoom) sendDelivery(p, key);
+}
+
 /** Must be called when a pairing begins. Each acknowledgement makes room for a further signal. */
 export function sendKeptSignals(p: Processing, clusterId: number): void {
   const partitionId = signalPartitionOf(p, clusterId);

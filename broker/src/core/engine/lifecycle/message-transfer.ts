@@ -17,6 +17,7 @@ import type { Processing } from '../processing.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
 import { type Place, STAGES } from '../state/message-transfers.ts';
+import { repeatIgnored } from './fleet-deliveries.ts';
 import { holdsOffer, isHeld } from './held-offers.ts';
 import { expireMessage, offerBuffered } from './messages.ts';
 import { isPairingOver } from './pairing.ts';
@@ -59,6 +60,7 @@ export function continueTransfer(p: Processing): void {
 export function sliceTaken(p: Processing, slice: Slice, partitionId: number): void {
   const partitions = slice.partitions.filter((id) => id !== partitionId);
   p.emit('MESSAGE_TRANSFER', 'ACKNOWLEDGED', -1, { ...slice, partitions });
+  if (slice.from.table >= STAGES.others) repeatIgnored(p, partitionId);
   if (partitions.length > 0) return;
   for (const place of [...leavingBetween(p, slice.from, slice.until)]) remove(p, place);
   if (slice.until.table === STAGES.end) completeRouting(p);

@@ -11,7 +11,7 @@ import { type Processing, partitionIdOf } from '../processing.ts';
 import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
 import { isSpentFor, type MessageRow, timeLeft } from '../state/messages.ts';
 import { refuseCorrelation } from './answers.ts';
-import { keepsLock, mayBeLockedElsewhere, mayBeLockedTwice, processesStartedBy, sharedList, startsHere } from './claims.ts';
+import { mayBeLockedElsewhere, mayBeLockedTwice, ownsText, processesStartedBy, sharedList, startsHere } from './claims.ts';
 import type { ElementContext } from './element-context.ts';
 import { dispatchMessage } from './fleet-deliveries.ts';
 import { hasPlaces, nextPlaceOf } from './places.ts';
@@ -178,7 +178,7 @@ export function sendRelease(p: Processing, key: number, lock: Value<'MESSAGE_STA
 
 /** Starts the next instance for a correlation key: the oldest buffered message starts the latest version of the process. */
 export function startNext(p: Processing, taker: MessageReceiver): void {
-  if (!keepsLock(p, taker.correlationKey)) return handOverNext(p, taker);
+  if (!ownsText(p, taker.correlationKey)) return handOverNext(p, taker);
   const next = nextStart(p, taker);
   if (next === undefined) return;
   if (mayBeLockedTwice(p, next.message)) handOverNext(p, taker);

@@ -135,6 +135,10 @@ export class FleetDeliveries {
     return this.#underWay.count(partitionId);
   }
 
+  keysUnderWay(partitionId: number): readonly number[] {
+    return this.#underWay.keys(partitionId);
+  }
+
   /** Whether a message, a start, or a signal that starts instances, is on its way to a cluster. `distance`: the id of the other cluster minus that of this one. */
   owes(distance: number): boolean {
     return this.#owedByCluster.has(distance);

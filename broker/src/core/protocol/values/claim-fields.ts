@@ -8,8 +8,9 @@ import { int, since, word } from '../field.ts';
  * - AS_OWNER: no former owner holds the text.
  * - AS_OWNER_LOCKED: the same, but a former owner has a start lock for the correlation key.
  * - THROWN: the message is that of an element, and nobody was asked about start locks.
+ * - IF_KNOWN: to the owner and the former ones. Only one that has answered or referred this lasting request goes on with it.
  */
-export const CLAIMS = ['NONE', 'IF_HELD', 'IF_FREE', 'AS_OWNER', 'AS_OWNER_LOCKED', 'THROWN'] as const;
+export const CLAIMS = ['NONE', 'IF_HELD', 'IF_FREE', 'AS_OWNER', 'AS_OWNER_LOCKED', 'THROWN', 'IF_KNOWN'] as const;
 
 /** The fields of a value that can have a claim. */
-export const claimFields = { era: since(2, int()), claim: since(2, word(CLAIMS, 'NONE')) };
+export const claimFields = { era: since(2, int()), claim: since(2, word(CLAIMS, 'NONE', { IF_KNOWN: 5 })) };

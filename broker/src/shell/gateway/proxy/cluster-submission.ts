@@ -14,13 +14,13 @@ import { changeEveryCluster } from './cluster-calls.ts';
 import type { Clusters, ProxiedCluster } from './clusters.ts';
 import { isPlainCreate } from './foreign/plain-create.ts';
 import { subjectOf } from './texts/subject.ts';
-import { TextCall } from './texts/text-call.ts';
+import { TextCall, type TextParts } from './texts/text-call.ts';
 
 /** A proxy can learn of a new home before that cluster does. It then waits for up to 5 s, which is below the time-out of a command. */
 const HOME_PAUSE_MS = 200;
 const HOME_PAUSES_MAX = 25;
 
-interface ProxyContext extends ServiceContext {
+interface ProxyContext extends ServiceContext, Pick<TextParts, 'searches'> {
   readonly clusters: Clusters;
 }
 

@@ -30,8 +30,9 @@ import { withForeignClusters } from './foreign/foreign-routing.ts';
 import { FleetJobs } from './jobs/fleet-jobs.ts';
 import { fleetQueries } from './queries/fleet-queries.ts';
 import type { Seed } from './seeds.ts';
+import type { TextParts } from './texts/text-call.ts';
 
-export interface ProxyContext extends ServiceContext {
+export interface ProxyContext extends ServiceContext, Pick<TextParts, 'searches'> {
   readonly clusters: FleetClusters;
   readonly cluster: FleetTopology;
 }
@@ -74,6 +75,7 @@ export function openProxyService(options: ProxyOptions): ProxyService {
   const context: ProxyContext = {
     clusters,
     cluster: topology,
+    searches: new Map(),
     submit: withForeignClusters(submit, { clusters, timers, clock, metrics }),
     jobSources: jobs,
     canceledJobs: new CanceledJobs(fleetCancelFeed(clusters, timers), clock),

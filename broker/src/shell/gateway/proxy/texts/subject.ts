@@ -1,10 +1,16 @@
 /** Reads from a request what decides about its cluster. */
 import type { PublishMessageRequest } from '@millrace/proto/gateway';
 import type * as v1 from '@millrace/proto/v1/commands';
+import type { EnqueueJobRequest } from '@millrace/proto/v1/jobs';
 import { textOfMessage } from '../../../../core/protocol/text-owner.ts';
+import { LASTING_PART } from '../../../../core/protocol/values/lasting-request.ts';
+import type { RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { CommandRpc } from '../../service/command-rpc.ts';
 import { correlate, publish } from '../../service/commands/message-commands.ts';
 import { publishMessage } from '../../service/commands/publish-message.ts';
+import { commandIdOf } from '../../service/enqueue/enqueue-command.ts';
+import { enqueueItem, enqueueOne } from '../../service/enqueue/enqueue-jobs.ts';
+import { runById } from '../../service/runs/run-commands.ts';
 
 export interface Subject {
   /** `creation`: a create or a conditional evaluation. */
@@ -13,6 +19,8 @@ export interface Subject {
   readonly text: string;
   /** A message without an id. Any cluster can take it, unless it starts a process. */
   readonly isFree: boolean;
+  /** The text is an id or a sequence, and the call has a lasting request id. Different clusters may hold the two. */
+  readonly isLasting?: boolean;
 }
 
 /** `routingKey` is that of the command in a cluster. In a fleet, a message also has its ids. */
@@ -27,7 +35,12 @@ export function subjectOf<Request, Response>(rpc: CommandRpc<Request, Response>,
     const correlation = request as v1.CorrelateMessageRequest;
     return { kind: 'correlation', text: textOfMessage(correlation), isFree: correlation.requestId === '' };
   }
-  return { kind: 'creation', text: routingKey, isFree: false };
+  return { kind: 'creation', text: routingKey, isFree: false, isLasting: runRequestIdOf(known, request).endsWith(LASTING_PART) };
+}
+
+function runRequestIdOf(rpc: object, request: unknown): string {
+  if (rpc === enqueueOne || rpc === enqueueItem) return commandIdOf(request as EnqueueJobRequest);
+  return rpc === runById ? (request as RunCommand).requestId : '';
 }
 
 function messageSubject(message: Pick<PublishMessageRequest, 'correlationKey' | 'messageId'>, requestId: string): Subject {

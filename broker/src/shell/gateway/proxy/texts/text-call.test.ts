@@ -2,6 +2,7 @@
 import { CreateProcessInstanceRequest, PublishMessageRequest } from '@millrace/proto/gateway';
 import { CorrelateMessageRequest } from '@millrace/proto/v1/commands';
 import { ClusterReport } from '@millrace/proto/v1/fleet';
+import { EnqueueJobRequest } from '@millrace/proto/v1/jobs';
 import { expect, test } from 'vitest';
 import { type Verdict, verdict } from '../../../../core/protocol/claim.ts';
 import type { FleetEntry, FleetList } from '../../../../core/protocol/fleet-list.ts';
@@ -15,6 +16,7 @@ import type { CommandRpc } from '../../service/command-rpc.ts';
 import { createProcessInstance } from '../../service/commands/create-process-instance.ts';
 import { correlate } from '../../service/commands/message-commands.ts';
 import { publishMessage } from '../../service/commands/publish-message.ts';
+import { enqueueItem } from '../../service/enqueue/enqueue-jobs.ts';
 import { type Refusal, refuse, rejected } from '../../service/refusal.ts';
 import type { ProxiedCluster } from '../clusters.ts';
 import { subjectOf } from './subject.ts';
@@ -37,6 +39,7 @@ class Fleet {
   readonly calls: string[] = [];
   /** By call. Default: the id of the cluster. `never`: no answer. */
   readonly answers = new Map<string, Refusal | 'never'>();
+  readonly searches = new Map<string, Promise<unknown>>();
   readonly silent = new Set<number>();
   readonly reports: Partial<ClusterReport>[] = [];
   /** For how long the reports have named their uninformed clusters. */
@@ -81,9 +84,13 @@ class Fleet {
     const scheduler = createSimScheduler(createSeededRandom(1));
     const { timers, random } = createSimPlatform(scheduler, createSeededRandom(2));
     const results: unknown[] = [];
-    new TextCall({ clusters: this, timers, random }, rpc, request, subjectOf(rpc, request, rpc.textOf?.(request) ?? ''), {}).start(
-      (result) => results.push(result),
-    );
+    new TextCall(
+      { clusters: this, timers, random, searches: this.searches },
+      rpc,
+      request,
+      subjectOf(rpc, request, rpc.textOf?.(request) ?? ''),
+      {},
+    ).start((result) => results.push(result));
     await scheduler.runFor(5_000);
     expect(results).toHaveLength(1);
     return results[0];
@@ -95,6 +102,10 @@ class Fleet {
 
   publish(message: Partial<PublishMessageRequest> = {}): Promise<unknown> {
     return this.run(publishMessage, PublishMessageRequest.fromPartial({ correlationKey: TEXT, ...message }));
+  }
+
+  enqueue(lastingRequest: boolean): Promise<unknown> {
+    return this.run(enqueueItem, EnqueueJobRequest.fromPartial({ id: TEXT, requestId: 'r', lastingRequest }));
   }
 
   correlate(): Promise<unknown> {
@@ -110,6 +121,22 @@ test.each<[Verdict, string]>([
   fleet.answers.set('0 IF_HELD', saying(said));
   expect(await fleet.publish({ messageId: 'm' })).toEqual({ id: 1 });
   expect(fleet.calls).toEqual(['0 IF_HELD', next]);
+});
+
+test('the cluster that knows a lasting request answers it, and the one that holds its id does not act', async () => {
+  const fleet = new Fleet(DRAINED);
+  fleet.answers.set('0 IF_KNOWN', saying('notHeld'));
+  expect(await fleet.enqueue(true)).toEqual({ id: 1 });
+  expect(fleet.calls).toEqual(['0 IF_KNOWN', '1 IF_KNOWN']);
+});
+
+test('a call does not overtake a lasting one with its text', async () => {
+  const fleet = new Fleet(DRAINED);
+  for (const id of [0, 1]) fleet.answers.set(`${id} IF_KNOWN`, saying('notHeld'));
+  const order: string[] = [];
+  await Promise.all([true, false].map((isLasting) => fleet.enqueue(isLasting).then(() => order.push(`${isLasting}`))));
+  expect(fleet.calls).toEqual(['0 IF_KNOWN', '1 IF_KNOWN', '0 IF_HELD', '0 IF_HELD']);
+  expect([order, fleet.searches.size]).toEqual([['true', 'false'], 0]);
 });
 
 test('a former owner answers a repeat while the owner and another former one do not answer', async () => {

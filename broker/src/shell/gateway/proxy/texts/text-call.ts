@@ -24,10 +24,12 @@ import type { Subject } from './subject.ts';
 const REPEATS_MAX = 7;
 const PAUSES = { firstMs: 35, maxMs: 1_100 };
 
-interface TextParts {
+export interface TextParts {
   readonly clusters: Pick<Clusters, 'list' | 'all' | 'ofId' | 'pick' | 'noneAvailable' | 'refresh'>;
   readonly timers: Timers;
   readonly random: Random;
+  /** By text, while calls search for their first answers. Later calls wait for these, so that none overtakes. */
+  readonly searches: Map<string, Promise<unknown>>;
 }
 
 interface Outcome<Response> {
@@ -132,13 +134,28 @@ export class TextCall<Request, Response> {
 
   async #sendBound(list: FleetList): Promise<Outcome<Response>> {
     const formers = formerOwnersOf(list, this.#subject.text);
-    const outcomes = formers.length === 0 ? [] : await this.#askFormerOwners(formers, claimedEra(list));
-    const decisive = outcomes.find(isHeld) ?? outcomes.find(({ verdict }) => verdict !== 'notHeld' && verdict !== 'locked');
-    return decisive ?? (await this.#askOwner(list, outcomes.some(({ verdict }) => verdict === 'locked') ? 'AS_OWNER_LOCKED' : 'AS_OWNER'));
+    if (formers.length === 0) return await this.#askOwner(list, 'AS_OWNER');
+    const known = decisiveOf(await this.#searchFirstAnswer(list, formers));
+    if (known !== undefined) return known;
+    const outcomes = await this.#askAll(formers, { era: claimedEra(list), claim: 'IF_HELD' });
+    const isLocked = outcomes.some(({ verdict }) => verdict === 'locked');
+    return decisiveOf(outcomes) ?? (await this.#askOwner(list, isLocked ? 'AS_OWNER_LOCKED' : 'AS_OWNER'));
+  }
+
+  /** The cluster that holds the id now would take the repeat of a request that another one has answered for a new call. */
+  async #searchFirstAnswer(list: FleetList, formers: readonly number[]): Promise<readonly Outcome<Response>[]> {
+    const { searches } = this.#parts;
+    const { text, isLasting } = this.#subject;
+    const own = isLasting === true ? this.#askAll([...formers, ownerOf(list, text)], { era: claimedEra(list), claim: 'IF_KNOWN' }) : [];
+    const turn = Promise.allSettled([searches.get(text), own]).then(() => undefined);
+    searches.set(text, turn);
+    await turn;
+    if (searches.get(text) === turn) searches.delete(text);
+    return await own;
   }
 
   /** Resolves when all have answered, or one holds the text. */
-  #askFormerOwners(ids: readonly number[], era: number): Promise<readonly Outcome<Response>[]> {
+  #askAll(ids: readonly number[], claim: Claim): Promise<readonly Outcome<Response>[]> {
     return new Promise((resolve, reject) => {
       const outcomes: Outcome<Response>[] = [];
       const note = (id: number, outcome: Outcome<Response>): void => {
@@ -154,7 +171,7 @@ export class TextCall<Request, Response> {
         // It would not know which of its start locks a message needs.
         else if (this.#subject.kind !== 'creation' && cluster.health === 'up' && lacksDeployments(this.#parts.clusters, cluster))
           note(id, early(`cluster ${id} may hold the correlation key of this call, and has not received all deployments yet`));
-        else this.#ask(cluster, { era, claim: 'IF_HELD' }).then((outcome) => note(id, outcome), reject);
+        else this.#ask(cluster, claim).then((outcome) => note(id, outcome), reject);
       }
     });
   }
@@ -197,6 +214,10 @@ export class TextCall<Request, Response> {
       ? { result: refusal, written }
       : { result: unavailable(`no subscription was found, but ${doubt}`), verdict: 'undecided' };
   }
+}
+
+function decisiveOf<Response>(outcomes: readonly Outcome<Response>[]): Outcome<Response> | undefined {
+  return outcomes.find(isHeld) ?? outcomes.find(({ verdict }) => verdict !== 'notHeld' && verdict !== 'locked');
 }
 
 /** Whether a former owner has answered a repeat, or has refused a duplicate. */
