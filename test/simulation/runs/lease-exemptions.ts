@@ -14,6 +14,9 @@ const RECONNECT_MS_MAX = 5_000;
 /** The way of a job from a proxy to its worker, or of its confirmation to the cluster. Virtual milliseconds. */
 const PASSING_MS_MAX = 200;
 
+/** A proxy withdraws its offers at the other clusters 50 to 60 ms after a poll has got a job, and that must reach them. */
+const PROXY_OFFER_MS = 100;
+
 export interface Delivery {
   readonly job: ActivatedJob;
   readonly channel: Channel;
@@ -22,6 +25,8 @@ export interface Delivery {
 
 /** Each counts the case that it covers. */
 export interface LeaseExemptions {
+  /** For so long after a poll, its gateway may take the next job for the same worker. Virtual milliseconds. */
+  readonly offerMs: number;
   /** A job is offered again that the worker has. */
   coversSecondOffer(delivery: Delivery): boolean;
   /** A job of this type is leased, and none of the polls since `fromMs` has got it. */
@@ -33,6 +38,7 @@ const lasting = ({ fromMs, untilMs }: Span): Span => ({ fromMs, untilMs: untilMs
 /** The leader offers the jobs of a gateway again that has died, or that it takes for dead. */
 export function clusterExemptions({ world, faults }: Cluster): LeaseExemptions {
   return {
+    offerMs: 0,
     coversSecondOffer({ job, channel, atMs }) {
       const deaths = faults.deaths.filter(({ member }) => hostOf(member) === hostOfChannel(channel));
       const held = { fromMs: atMs - PASSING_MS_MAX, untilMs: world.nowMs };
@@ -48,6 +54,7 @@ export function clusterExemptions({ world, faults }: Cluster): LeaseExemptions {
 /** A cluster offers a job again if the proxy's confirmation of its delivery does not arrive. */
 export function fleetExemptions({ world, fleet, faults }: Actors): LeaseExemptions {
   return {
+    offerMs: PROXY_OFFER_MS,
     coversSecondOffer({ job, channel, atMs }) {
       const way = [hostOfChannel(channel), ...fleet.cluster(clusterOfKey(job.key)).brokers.map(({ host }) => host)];
       const failures = faults.outages.filter(({ hosts }) => hosts.some((host) => way.includes(host)));

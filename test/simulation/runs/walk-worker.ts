@@ -80,6 +80,7 @@ export class WalkWorker {
     for (const fromMs = client.world.nowMs; ; await client.pause(REPEAT_MS)) {
       const got: Delivery[] = [];
       await client.poll(request, (jobs, channel) => got.push(...jobs.map((job) => ({ job, channel, atMs: client.world.nowMs }))));
+      if (got[0] !== undefined && this.#exemptions?.offerMs) await client.pause(this.#exemptions.offerMs);
       if (got[0] !== undefined) return got[0];
       client.tell(`${id}: gets no job`);
       // The gateway may have given a partition up, which leases a job later.
