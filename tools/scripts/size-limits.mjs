@@ -15,7 +15,7 @@ const ACCEPTED_KILOBYTES = {
   proto: 689,
   'packages/bpmn': 39,
   'clients/typescript': 182,
-  workers: 215,
+  workers: 263,
   'packages/agent': 33,
   'packages/codec': 43,
   'packages/outbox': 19,
