@@ -164,6 +164,25 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
     expect(run.attempt().seen).toEqual(['poll', 'next']);
   });
 
+  test('gives the functions of a race one message at a time, so the loser takes none', () => {
+    const run = new RunEngines(mode);
+    for (const [n, messageName] of ['a', 'b'].entries()) run.send(n, { messageName });
+    const job = run.attempt();
+    const waits = ['a', 'b'].map((name) => racing(receive(name, -1, [name]), ['race'], false));
+    expect(run.write(job, waits)).toEqual(['a 0']);
+    expect(run.write(job, [racing(step('end')), ruled(receive('later', -1, ['b']))])).toEqual(['end', 'b Lost', 'later 1']);
+  });
+
+  test('gives a race its second message when the handler goes on after the first', () => {
+    const run = new RunEngines(mode);
+    run.park(run.attempt(), ...['a', 'b'].map((name) => racing(receive(name, -1, [name]), ['race'], false)));
+    for (const [n, messageName] of ['a', 'b'].entries()) run.send(n, { messageName });
+    run.move();
+    const job = run.attempt();
+    expect(job.seen).toEqual(['a 0']);
+    expect(run.write(job, [racing(step('work'), ['race'], false)])).toEqual(['work', 'b 1']);
+  });
+
   test('reopens the losers of a failure', () => {
     const [run] = failAndRetry([ruled(step('top')), racing(receive('stop')), racing(failed('work'))], 'work');
     expect(run.attempt().seen).toEqual(['top']);
@@ -174,6 +193,11 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
     expect(refusal).toContain('fromStep');
     run.toRun('RETRY', { fromStep: 'debit' });
     expect(run.attempt().seen).toEqual([]);
+  });
+
+  test('asks for a step when the handler has acted on the outcomes of a fan-out, and then thrown one', () => {
+    const [, refusal] = failAndRetry([ruled(part(0, 1), 0), ruled(step('refund'), 1)], 'all');
+    expect(refusal).toContain('fromStep');
   });
 
   test('reopens a clean-up that has failed, but not the failure that it follows', () => {

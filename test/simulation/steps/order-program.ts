@@ -162,9 +162,6 @@ class Drawing {
     const inTurn = (...parts: Part[]): Part => ({ kind: 'sequence', parts });
     const around = (first: Patch, second: Patch): Part => inTurn(first, this.#receive(), second);
     const moved = (wait: Part): Part => patch({ before: inTurn(wait, this.#step(false)), after: inTurn(this.#step(false), wait) });
-    // A step that a crash interrupts has no entry, so a new patch that removes it lets both effects happen. The product lacks a cure.
-    if (oldStage === 0 && this.#features.some((feature) => feature === 'crash' || feature === 'broker crash'))
-      return around(patch(after()), patch(after()));
     if (kind === 'patch asked twice')
       return pick(random, [() => around(patch(after()), patch(before())), () => around(patch(before()), patch(after()))])();
     return pick(random, [

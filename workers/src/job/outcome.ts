@@ -4,7 +4,6 @@ import type { Duration } from '../time/duration.ts';
 import { BpmnError, failureOf, NonRetryable, Retryable } from './errors.ts';
 import type { Job } from './job.ts';
 import { codecs, isReference } from './job-codec.ts';
-import { isUnopened } from './unopened.ts';
 
 /** Marks outcomes, so that a process variable named `kind` is never taken for one. */
 const outcomeMark: unique symbol = Symbol.for('millrace.outcome');
@@ -195,8 +194,7 @@ export function outcomeOfError(error: unknown): Outcome {
     });
   }
   if (NonRetryable.is(error)) {
-    const end = outcome.fail(failureOf(error), { retries: 0, cause: error, ...(error.variables ? { variables: error.variables } : {}) });
-    return isUnopened(error) ? asDeparture(end) : end;
+    return outcome.fail(failureOf(error), { retries: 0, cause: error, ...(error.variables ? { variables: error.variables } : {}) });
   }
   return outcome.fail(failureOf(error), { cause: error });
 }

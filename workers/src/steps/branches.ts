@@ -10,6 +10,7 @@ export interface Branch {
   readonly group: { readonly race?: string };
   /** The operand is one operation, and no function. */
   readonly isPlain: boolean;
+  /** It stands still: another operand has won its race, or has failed its `ctx.all`. */
   isLost: boolean;
 }
 
@@ -40,6 +41,8 @@ export function runAsBranch(owner: object, branches: readonly Branch[], code: ()
 }
 
 export const hasLost = ({ branches }: Pick<Operation, 'branches'>): boolean => branches.some(({ isLost }) => isLost);
+
+export const hasLostRace = ({ branches }: Operation): boolean => branches.some(({ isLost, group }) => isLost && group.race !== undefined);
 
 /** The races of one of an operation's entries. `isFinal`: the operation ends with this entry. */
 export function raceOf({ branches, isEnd }: Operation, isFinal: boolean): NewJournalEntry['race'] {
@@ -87,7 +90,7 @@ export class PendingOperations {
     this.#waits.delete(operation);
   }
 
-  /** `unwithdrawn` had begun before the code put them into a race, so they may still take a message. */
+  /** `unwithdrawn` may still take a message: they had begun before the code put them into a race, or are of a `ctx.all`. */
   deleteLosers(unwithdrawn: readonly Operation[]): void {
     for (const operation of unwithdrawn) this.#doubt(operation);
     for (const operation of this.#all) if (hasLost(operation)) this.delete(operation);

@@ -44,6 +44,12 @@ async function run(handler: (ctx: Context, story: Story) => Promise<object | voi
 const failure = (text: RegExp) => expect.stringMatching(text);
 const mail = (...names: string[]): RunHandlerOptions => ({ steps: { mailbox: names.map((name) => ({ name })) } });
 
+test.each(['patched', 'step'] as const)('ctx.%s inside a step is refused, and does not hang', async (call) => {
+  const inner = (ctx: Context) => (call === 'step' ? ctx.step('inner', () => 1) : ctx.patched('new'));
+  const end = await run(async (ctx) => void (await ctx.step('outer', () => inner(ctx))));
+  expect(end).toEqual([failure(/inside a step/), '']);
+});
+
 describe('a failure', () => {
   test("reaches the handler when the job's number of attempts is used, and is final", async () => {
     const saga = await run(async (ctx, { effect, decline }) => {

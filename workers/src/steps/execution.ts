@@ -8,10 +8,10 @@ import { whenAborted } from '../execution/handler-context.ts';
 import type { JobContext } from '../job/context.ts';
 import { asDeparture, type FailOutcome, type Outcome, outcome, outcomeOfError, parkedOutcome } from '../job/outcome.ts';
 import type { Cancel } from '../time/timing.ts';
-import { hasLost, type Operation, raceOf } from './branches.ts';
+import { hasLost, hasLostRace, type Operation, raceOf } from './branches.ts';
 import { isInsideStep } from './inside-step.ts';
 import { idOf, type Journal } from './journal.ts';
-import { type Identity, PATCH_PREFIX, UNDO_ANNOUNCED } from './names.ts';
+import { DEPRECATED_PATCH, type Identity, PATCH_PREFIX, UNDO_ANNOUNCED } from './names.ts';
 import { handBack, refusalOf } from './refusal.ts';
 import type { StepEntry } from './step-code.ts';
 import { retryMarkOf } from './step-failed.ts';
@@ -130,18 +130,22 @@ export class Execution {
     this.#unread.take(idOf(marker));
     if (this.#journal.positionOf(idOf(marker)) !== undefined) return true;
     if (!this.#unread.isEmpty || this.undoing) return false;
+    // A step of the old way may have run without an entry.
+    if (this.#journal.isInterrupted && this.given <= this.#replayedCount && marker.value !== DEPRECATED_PATCH) return false;
     this.#unsent.push({ ...marker, beganAfter: this.given });
     return true;
   }
 
-  /** Forgets what the losers of a race wait for, and aborts their steps without an undo. Returns those that the broker has not withdrawn. */
+  /**
+   * Drops what losers have not begun. Forgets what those of a race wait for, and aborts their steps without an undo.
+   * Returns the losers that the broker has not withdrawn.
+   */
   dropLosers(): Operation[] {
     for (const { entry, operation } of this.#new) if (hasLost(operation)) this.#waiting.delete(idOf(entry));
     const answered = this.#ready.filter(({ position }) => this.#journal.settled[position]?.failure?.type !== 'Lost');
     const losers = [...this.#waiting.values(), ...answered.map(({ request }) => request)].filter(({ operation }) => hasLost(operation));
-    for (const { entry } of losers) this.#waiting.delete(idOf(entry));
-    this.#abortSteps((step) => hasLost(step.operation) && !step.hasUndo);
-    for (const [step, { signal }] of this.#running) if (signal.aborted && hasLost(step.operation)) this.#running.delete(step);
+    for (const { entry, operation, run } of losers) if (hasLostRace(operation) && !run) this.#waiting.delete(idOf(entry));
+    this.#dropSteps((step) => hasLostRace(step.operation) && !step.hasUndo);
     return losers.map(({ operation }) => operation);
   }
 
@@ -150,7 +154,7 @@ export class Execution {
     // Once all undos are known, only their own code can end the run.
     if (this.undoing?.isReady && !isInsideStep(this)) return this.#noteActivity();
     // A step with another one inside would never end.
-    if (isInsideStep(this)) this.#abortSteps(() => true);
+    if (isInsideStep(this)) this.#dropSteps(() => true);
     this.#end(failure, !this.undoing?.isReady && (isUnfit || !this.#unread.isEmpty));
   }
 
@@ -167,10 +171,10 @@ export class Execution {
     if (failed && !this.#ending && this.#scope.stepRules.trial !== 'dry') this.#failed = [failed];
     // After an error, the next attempt and the undo need the results of the other steps.
     if (!this.#ending && (end.kind === 'complete' || end.kind === 'later')) {
-      this.#unsent = [];
+      // A cancellation may still come, and needs the results of the steps with an undo.
+      this.#unsent = this.#unsent.filter((entry) => entry.kind === 'step' && entry.hasUndo);
       this.#marked = [];
-      this.#abortSteps(() => true);
-      this.#running.clear();
+      this.#dropSteps(({ hasUndo }) => !hasUndo);
     }
     const isAllDone = isFinished(end) && !this.#ending && !this.#parking && this.#state === 'running';
     if (isAllDone && this.#running.size + this.#unsent.length === 0) this.#finish(end);
@@ -193,6 +197,15 @@ export class Execution {
   #abortSteps(isMeant: (step: Step) => boolean, reason?: unknown): void {
     for (const [step, controller] of this.#running)
       if (isMeant(step)) controller.abort(reason ?? new Error('The result of this step is not needed any more'));
+  }
+
+  /** Aborts them, and does not wait for their end. */
+  #dropSteps(isMeant: (step: Step) => boolean): void {
+    this.#abortSteps(isMeant);
+    for (const step of [...this.#running.keys()].filter(isMeant)) {
+      this.#running.delete(step);
+      this.#waiting.delete(idOf(step.entry));
+    }
   }
 
   /** The tick comes when the handler has done all that it can do without input. */
@@ -291,6 +304,11 @@ export class Execution {
   #begin(): void {
     // One of them may have lost a race, or another worker may have written it meanwhile.
     const fresh = this.#new.splice(0).filter(({ entry }) => this.#waiting.has(idOf(entry)));
+    const restarts = fresh.some(({ operation: { opening } }) => opening?.kind === 'call' && opening.restarts);
+    if (restarts && [...this.#running.keys()].some(({ hasUndo }) => hasUndo)) {
+      this.#new = fresh;
+      return this.#writeOrWait();
+    }
     const steps = fresh.filter((request): request is Step => request.run !== undefined);
     const openings = fresh.flatMap((request) => (request.run ? [] : this.#stamped(request.entry, request.operation)));
     if (steps.length > 0 && this.#mustStopBeforeStep()) return this.#end(outcome.giveBack());

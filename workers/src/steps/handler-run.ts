@@ -3,8 +3,8 @@ import type { AttemptScope } from '../execution/attempt.ts';
 import type { JobContext, Reports } from '../job/context.ts';
 import { NonRetryable } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
-import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
-import { passedOn } from '../job/unopened.ts';
+import { asDeparture, type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
+import { isUnopened, passedOn } from '../job/unopened.ts';
 import { callAllOf, callOf, restartOf } from './call-entries.ts';
 import { enqueueStep } from './enqueue-step.ts';
 import { sleepOf, waitOf } from './entries.ts';
@@ -214,7 +214,9 @@ export class HandlerRun {
   }
 
   outcomeOfThrow(error: unknown): Outcome {
-    return this.#steps?.outcomeOfThrow(error) ?? this.#legacy?.outcomeBeforeSteps(error) ?? outcomeOfError(error);
+    const end = this.#steps?.outcomeOfThrow(error) ?? this.#legacy?.outcomeBeforeSteps(error) ?? outcomeOfError(error);
+    // A worker with the codec can go on from the journal, so nothing is undone.
+    return isUnopened(error) && (this.hasSteps || this.#scope.isReplay) ? asDeparture(end) : end;
   }
 
   #packed(value: unknown): object {

@@ -22,6 +22,7 @@ import { type Identity, UNDO_ANNOUNCED, UNDO_WANTED } from './names.ts';
 import { encodeEntries, encodeMarks, requestsOf } from './write-parts.ts';
 
 export const JOURNAL_HEADER = 'millrace:journal';
+const INTERRUPTED_HEADER = '"millrace:interrupted":';
 
 /** Longest that one try of a write may take, in milliseconds. */
 const WRITE_MS_MAX = 10_000;
@@ -106,6 +107,8 @@ export class Journal {
   open: readonly JournalEntry[] = [];
   /** The job has come to have its steps undone. */
   isUndoing = false;
+  /** The last lease was lost, so a step may have run that has no entry. */
+  isInterrupted = false;
   /** The run was canceled or has failed for good, perhaps while the worker had its job. */
   isRunOver = false;
   /** Those of the fan-outs that were read. */
@@ -170,6 +173,7 @@ export class Journal {
 
   /** Takes over what the headers of a delivery know. */
   merge(headersJson: string): void {
+    this.isInterrupted ||= !this.#isMade && headersJson.includes(INTERRUPTED_HEADER);
     if (!hasJournal(headersJson)) return;
     try {
       const header = (parseJson(headersJson) as Readonly<Record<string, string | undefined>>)[JOURNAL_HEADER];

@@ -19,7 +19,7 @@ import { asFinal, refusalOf } from './refusal.ts';
 import { checkInputs, resultOf } from './results.ts';
 import { entryOfTry, runTry, StepArgument, type StepCode, type StepEntry } from './step-code.ts';
 import { errorOf, journalFailureOf, retryMarkOf, StepFailed } from './step-failed.ts';
-import type { KeyOption, PatchOptions, ReceiveOptions, StepOptions } from './steps.ts';
+import type { ChildOutcome, KeyOption, PatchOptions, ReceiveOptions, StepOptions } from './steps.ts';
 import { FORGOTTEN, never, Use } from './use.ts';
 
 type Kind = JournalEntry['kind'];
@@ -47,6 +47,7 @@ export class Operations implements StepMachine {
   readonly #thrown = new Map<Operation, unknown>();
   /** The entries of the errors that the handler has got. */
   readonly #failures = new Map<unknown, Identity>();
+  #hasStepCheckpoint = false;
 
   constructor(journal: Journal, job: Job, scope: AttemptScope, ctx: JobContext, onEnd: (end: Outcome) => void) {
     this.#execution = new Execution(journal, scope, ctx, () => this.#onIdle(), onEnd);
@@ -93,7 +94,14 @@ export class Operations implements StepMachine {
   }
 
   all(given: readonly unknown[]): Promise<unknown> {
-    return this.#guarded('ctx.all', () => Promise.all(this.#fork(operandsOf('all', given), {}).map(({ ended }) => ended)));
+    return this.#guarded('ctx.all', () => {
+      const forks = this.#fork(operandsOf('all', given), {});
+      return Promise.all(forks.map(({ ended }) => ended)).catch((error: unknown) => {
+        for (const { branch } of forks) branch.isLost = true;
+        this.#pending.deleteLosers(this.#execution.dropLosers());
+        throw error;
+      });
+    });
   }
 
   race(given: Readonly<Record<string, unknown>>): Promise<unknown> {
@@ -126,6 +134,7 @@ export class Operations implements StepMachine {
 
   /** One of a running step is that step's own position. */
   admitCheckpoint(): boolean {
+    this.#hasStepCheckpoint ||= this.#execution.isRunningCode;
     if (this.#execution.isRunningCode || this.#counts.size === 0) return true;
     this.#scope.stepRules.warnOfCheckpoint(this.#ctx.log);
     return false;
@@ -141,7 +150,7 @@ export class Operations implements StepMachine {
 
   outcomeOfThrow(error: unknown): Outcome {
     if (!StepFailed.is(error)) return NonRetryable.is(error) ? asFinal(outcomeOfError(error)) : outcomeOfError(error);
-    const cure = 'That is final: its attempts do not repeat earlier steps. Catch the failure, or retry the run';
+    const cure = 'It is not tried again: catch the failure, or retry the run';
     const message = `The step or call '${error.step}' failed: ${failureOf(error).replace(/\.$/, '')}. ${cure}`;
     return asFinal(outcome.fail(message, { retries: 0, cause: error }));
   }
@@ -196,6 +205,8 @@ export class Operations implements StepMachine {
     try {
       if (opening) checkInputs(opening, entry);
       const value = resultOf(name, entry, this.#journal.outcomes.get(entry), this.#scope);
+      if (entry.fanOut && !failure)
+        for (const child of value as ChildOutcome<unknown>[]) if (child.status === 'rejected') this.#failures.set(child.reason, entry);
       if (!failure) return use.resolve(value);
       const [error, thrown] = [errorOf(name, failure, value as object | undefined, {}), this.#thrown.get(operation)];
       this.#failures.set(error, entry);
@@ -246,6 +257,8 @@ export class Operations implements StepMachine {
         execution.request({ operation, entry: step, hasUndo, run: (signal) => context.runInAsyncScope(run, undefined, signal), onSettled }),
       );
       if (!entry.failure || retryMarkOf(entry) !== true) return entry;
+      // Only a delivery brings the last checkpoint.
+      this.#journal.needsReplay ||= this.#hasStepCheckpoint;
       await this.#pause(operation, entry, tries);
     }
   }

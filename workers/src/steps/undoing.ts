@@ -13,6 +13,9 @@ import { endsTries, journalFailureOf, retryMark, retryMarkOf } from './step-fail
 
 const FINISHED: NewJournalEntry = { kind: 'step', name: 'millrace:undone', occurrence: 1, value: '', undo: 'finished' };
 
+/** In the message of a failed undo. */
+const NAMED_UNDOS_MAX = 10;
+
 /** A step as the handler has asked for it. `id` is its idempotency key. */
 type Undoable = { readonly name: string; readonly id: string; readonly tries: Tries };
 
@@ -69,13 +72,20 @@ export class Undoing {
     const { settled } = this.#journal;
     const [end, failure] = [outcomeOfError(result), journalFailureOf(result)];
     const message = `The undo of '${name}' failed: ${failureOf(result)}`;
-    const last = outcome.fail(message, { retries: 0, cause: result });
+    const last = outcome.fail(this.#journal.edition ? this.#withCure(message) : message, { retries: 0, cause: result });
     const count = settled.length - settled.findLastIndex((entry) => retryMarkOf(entry) !== true);
     const isRetried = count < tries.attempts;
     const isCounted = tries.hasOwnAttempts && (isRetried || this.#journal.edition);
-    if (!isCounted || endsTries(failure) || signal.aborted) return end.kind === 'fail' ? { ...end, message } : last;
+    if (!isCounted || endsTries(failure) || signal.aborted) return end.kind === 'fail' ? { ...end, message: last.message } : last;
     await this.#write({ ...sequelOf(name, 'undo failed', settled.length), kind: 'step', value: retryMark(isRetried), failure, durationMs });
     return isRetried ? { ...outcome.giveBack(), backoff: Math.max(tries.pauseMs(count), askedPauseMs(result)) } : last;
+  }
+
+  #withCure(problem: string): string {
+    const left = [...this.#due.values()].filter(({ mark }) => this.#journal.positionOf(idOf(mark)) === undefined);
+    const names = left.slice(0, NAMED_UNDOS_MAX).map(({ name }) => `'${name}'`);
+    if (left.length > names.length) names.push(`${left.length - names.length} more`);
+    return `${problem.replace(/\.$/, '')}. Fix the cause and retry the run. Canceling it now ends it without the undo of ${names.join(', ')}`;
   }
 
   async #write(entry: NewJournalEntry): Promise<void> {

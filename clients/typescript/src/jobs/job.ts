@@ -141,7 +141,13 @@ export interface JobHeaders {
   readonly attempt: number;
 }
 
-const OWN_HEADERS: readonly string[] = ['millrace:jobId', 'millrace:attempt', 'millrace:backoff', 'millrace:journal'];
+const OWN_HEADERS: readonly string[] = [
+  'millrace:jobId',
+  'millrace:attempt',
+  'millrace:backoff',
+  'millrace:journal',
+  'millrace:interrupted',
+];
 
 /** Takes the broker's own headers out of the parsed `headersJson` of a job. Jobs have the results as members. */
 export function splitHeaders(all: Readonly<Record<string, unknown>>): JobHeaders {

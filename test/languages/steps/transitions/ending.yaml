@@ -53,3 +53,12 @@
   answers: { 'pay:1': [503, 503] }
   plan: [finally: [[{ step: pay, attempts: 2 }], [step: tidy]]]
   expect: { state: incident, journal: 'step pay:1 failed retried, sleep pay:1, step pay:2 failed final, step tidy:1' }
+
+- case: a completion waits for a losing step with an undo
+  event: step ends
+  next: ending
+  steps: edition
+  answers: { 'book:1': [hold] }
+  plan: [ctxRace: [[{ step: book, undo: true }], [receive: [stop]]], step: last]
+  events: [await: book:1, send: stop, await: last:1, release: book:1]
+  expect: { state: completed, effects: 'book:1, last:1', journalHas: 'step book:1' }

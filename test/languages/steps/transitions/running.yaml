@@ -208,3 +208,21 @@
   plan: [{ step: hold, undo: true }, throw: a bug]
   events: [expect: { state: incident, error: a bug, effects: hold:1 }, deploy: [{ step: hold, undo: true }, step: pay], retry]
   expect: { state: completed, effects: 'hold:1, pay:1' }
+
+- case: after a failure of one operand, the others of all start nothing more
+  event: handler goes on after a failure
+  next: committing
+  steps: edition
+  answers: { 'pay:1': [410] }
+  plan: [catch: [[ctxAll: [[step: pay], [receive: [packed], step: ship]]], [step: refund]], receive: [done]]
+  events: [await: refund:1, send: packed, send: done]
+  expect: { state: completed, effects: 'pay:1, refund:1' }
+
+- case: a step that a crash has interrupted is not replaced by a new patch
+  event: worker dies
+  next: ended
+  steps: edition
+  answers: { 'pay:1': [hold] }
+  plan: [step: pay]
+  events: [await: pay:1, deploy: [{ patched: new, branches: [[step: charge], [step: pay]] }], kill]
+  expect: { state: completed, effects: 'pay:1, pay:1' }

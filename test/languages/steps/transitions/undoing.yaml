@@ -102,3 +102,12 @@
   plan: [{ step: hold, undo: true }, { step: pay, undo: true }]
   events: [await: pay:1, cancel, kill, expect: { state: incident, error: pay, effects: 'hold:1, pay:1, hold:1:undo' }, retry]
   expect: { state: canceled, effects: 'hold:1, pay:1, hold:1:undo' }
+
+- case: a failed undo names those that a second cancellation would skip
+  event: undo fails
+  next: ending
+  steps: edition
+  answers: { 'b:1:undo': [410] }
+  plan: [{ step: a, undo: true }, { step: b, undo: true }, { step: c, undo: true }, receive: [never]]
+  events: [expect: { state: sleeping }, cancel]
+  expect: { state: incident, error: "without the undo of 'b', 'a'" }

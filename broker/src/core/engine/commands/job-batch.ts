@@ -121,7 +121,7 @@ function passOver(p: Processing, { value: batch }: Command, key: number, job: Jo
 }
 
 function headersOf(p: Processing, { value: batch }: Command, key: number, job: JobRow['value']): JobRow['value']['customHeaders'] {
-  if (batch.lostLeasesMax >= 0) return fencedHeaders(job, p.state.journals.of(key));
+  if (batch.lostLeasesMax >= 0) return fencedHeaders(job, p.state.journals.of(key), batch.journalEdition > 0);
   return batch.withLease ? withJournal(job.customHeaders, job, p.state.journals.of(key)) : job.customHeaders;
 }
 

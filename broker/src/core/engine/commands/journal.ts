@@ -95,6 +95,7 @@ function goOn(context: ElementContext, command: Command): Answer | Rejection | '
   const unmarked = mark(context, command);
   if (unmarked !== undefined) return unmarked;
   if (lastStart >= 0) loseRaces(p, jobKey, request.known, lastStart);
+  if (p.state.journals.of(jobKey).edition > 0) deliverMessages(p, jobKey, false, request.known);
   if (request.resumeWithParkDelayMs > 0) resume(p, jobKey, request.resumeWithParkDelayMs);
   return request.park ? park(p, command) : news(p, jobKey, request.known);
 }

@@ -72,12 +72,13 @@ function isLoser({ kind, failureType }: Settled): boolean {
 function withoutUnhandledFailures<E extends Row>({ settled, unsettled, causes }: RetriedJournal<E>): readonly E[] | Problem {
   const seen = [...settled.filter((entry) => !isLoser(entry)), ...unsettled].reduce((max, one) => Math.max(max, one.openedAfter), 0);
   const failures = settled.filter((entry) => entry.isFailed && !isLoser(entry) && !(entry.kind === 'STEP' && entry.value === RETRIED));
-  const handled = failures.find(
-    ({ name, occurrence, order }) => order <= seen && causes.some((cause) => cause.name === name && cause.occurrence === occurrence),
-  );
+  const isCause = ({ name, occurrence }: E): boolean => causes.some((cause) => cause.name === name && cause.occurrence === occurrence);
+  // The handler may have thrown the failure of one child of a fan-out, whose entry has not failed.
+  const thrown = failures.some(isCause) ? failures : settled.filter(({ kind }) => kind === 'CALL');
+  const handled = thrown.find((entry) => entry.order <= seen && isCause(entry));
   if (handled !== undefined)
     return {
-      problem: `Expected a failure that the handler has not acted on, but it has begun more after '${handled.name}' had failed, and may have taken earlier steps back: say with fromStep, or --from-step, from which step the run goes on`,
+      problem: `Expected a failure that the handler has not acted on, but it has begun more after '${handled.name}' had failed, and may have taken earlier steps back: say with fromStep, or --from-step, from which step the run goes on. Steps that run again keep their idempotency keys, so enqueue a new run if their effects must happen again`,
     };
   const reopened = new Set(failures.filter(({ order }) => order > seen));
   const steps = new Map([...reopened].flatMap(({ kind, name, openedAfter }) => (kind === 'STEP' ? [[name, openedAfter] as const] : [])));

@@ -13,14 +13,16 @@ type Headers = Job['customHeaders'];
 const ATTEMPT_HEADER = 'millrace:attempt';
 const BACKOFF_HEADER = 'millrace:backoff';
 export const JOURNAL_HEADER = 'millrace:journal';
-const OWN_HEADERS: readonly string[] = [JOB_ID_HEADER, ATTEMPT_HEADER, BACKOFF_HEADER, JOURNAL_HEADER];
+const INTERRUPTED_HEADER = 'millrace:interrupted';
+const OWN_HEADERS: readonly string[] = [JOB_ID_HEADER, ATTEMPT_HEADER, BACKOFF_HEADER, JOURNAL_HEADER, INTERRUPTED_HEADER];
 
 /** The quotes, the colon and the comma around a header in JSON. */
 const HEADER_OVERHEAD_BYTES = 6;
 
 /** The headers that a worker with fenced attempts gets. Only the answer has them, and only those that differ from their default. */
-export function fencedHeaders(job: Job, journal: ReturnType<Journals['of']>): Headers {
+export function fencedHeaders(job: Job, journal: ReturnType<Journals['of']>, servesEdition: boolean): Headers {
   let headers = job.customHeaders;
+  if (servesEdition && job.lostLeases > 0) headers = { ...headers, [INTERRUPTED_HEADER]: 'true' };
   if (job.attempt > 1) headers = { ...headers, [ATTEMPT_HEADER]: String(job.attempt) };
   if (job.backoffFromMs > 0) headers = withBackoff(headers, job);
   return withJournal(headers, job, journal);

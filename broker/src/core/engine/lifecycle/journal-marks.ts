@@ -24,6 +24,14 @@ export function dropMark(p: Processing, key: number | undefined): void {
   if (key !== undefined) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', key, { ...p.state.journals.entries.get(key)?.value, value: '', endTime: -1 });
 }
 
+/** Whether the end of a job's run undoes its steps, or has begun to. */
+export function needsUndo({ state: { jobs, journals } }: Processing, jobKey: number): boolean {
+  const journal = journals.of(jobKey);
+  if (!journal.mayUndo) return false;
+  const hasSteps = journal.undoableCount + journal.marks('STARTED').length > 0;
+  return hasSteps || journal.undoing !== undefined || jobs.get(jobKey)?.state === 'ACTIVATED';
+}
+
 /** The step has an outcome. */
 export function unmarkStep(p: Processing, jobKey: number, { name, occurrence }: Named): void {
   const journal = p.state.journals.of(jobKey);

@@ -25,26 +25,37 @@ export function putBack(p: Processing, entries: readonly Entry[]): void {
     if (entry.takenKey >= 0) storeMessage(p, entry.takenKey, { ...entryOfJob(p, entry.jobKey, entry), value: entry.value });
 }
 
-/** `isIdle`: the handler knows all results, and still waits. So no race can have ended. */
-export function deliverMessages(p: Processing, jobKey: number, isIdle: boolean): void {
+/** `isIdle`: the handler knows all results, and still waits. So no race can have ended. It has acted on the first `known` results. */
+export function deliverMessages(p: Processing, jobKey: number, isIdle: boolean, known = 0): void {
   const journal = p.state.journals.of(jobKey);
   const { settledCount } = journal;
   // It may have lost against one before it.
   for (const [key, receive] of journal.receives())
-    if (p.state.journals.openEntry(key) !== undefined) deliverTo(p, key, receive, isIdle && journal.settledCount === settledCount);
+    if (p.state.journals.openEntry(key) !== undefined) deliverTo(p, key, receive, isIdle && journal.settledCount === settledCount, known);
 }
 
 /** Returns whether the receive has settled. */
-export function deliverTo(p: Processing, key: number, receive: Entry, isIdle: boolean): boolean {
+export function deliverTo(p: Processing, key: number, receive: Entry, isIdle: boolean, known = 0): boolean {
   const { journals } = p.state;
   const takenKey = journals.mailboxOf(receive.processInstanceKey).first(receive.messageNames) ?? -1;
   const message = journals.entries.get(takenKey)?.value;
-  if (message === undefined ? !receive.isOverdue : !isIdle && winnerOver(p, receive) !== undefined) return false;
+  const mayHaveLost = (): boolean => !isIdle && (winnerOver(p, receive) !== undefined || hasRival(p, receive, known));
+  if (message === undefined ? !receive.isOverdue : mayHaveLost()) return false;
   const settlement = { value: message?.value ?? '' };
   const isTaken = message !== undefined && overflowOf(p, receive, settlement) === undefined;
   if (isTaken) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', takenKey, { ...message, value: '', keptValue: '' });
   settleEntry(p, key, { ...receive, messageNames: [], takenKey: isTaken ? takenKey : -1 }, settlement);
   return true;
+}
+
+/** Whether one of its races has taken a message that the handler has not acted on. That may end a function, which then wins. */
+function hasRival(p: Processing, { jobKey, races, openedAfter }: Entry, known: number): boolean {
+  const journal = p.state.journals.of(jobKey);
+  for (let order = journal.settledCount; races.length > 0 && order > Math.max(known, openedAfter); order--) {
+    const other = journal.settledAt(order) as Entry;
+    if (other.takenKey >= 0 && other.races.some((race) => races.includes(race))) return true;
+  }
+  return false;
 }
 
 /** With a stored message, it stays open until it is known to have won or lost. */

@@ -14,7 +14,7 @@ import { raiseIncident, resolveIncidents } from './incident.ts';
 import { announceJob, NO_RETRIES } from './jobs.ts';
 import { entryOfJob, withdrawEntries } from './journal.ts';
 import { settleCall } from './journal-calls.ts';
-import { dropMarks } from './journal-marks.ts';
+import { dropMarks, needsUndo } from './journal-marks.ts';
 import { tokenAfterAttempt } from './lease-tokens.ts';
 import { failRun, terminateRun } from './run-end.ts';
 
@@ -27,14 +27,6 @@ const LOST_NAMES_MAX = 10;
 export const UNDO_UNKNOWN =
   'Expected the worker to undo the steps of a run that was canceled or has failed, but it went on with the handler. ' +
   'Upgrade the workers and retry the run, or cancel it again to end it without an undo.';
-
-/** Whether the end of a job's run undoes its steps, or has begun to. */
-export function needsUndo({ state: { jobs, journals } }: Processing, jobKey: number): boolean {
-  const journal = journals.of(jobKey);
-  if (!journal.mayUndo) return false;
-  const hasSteps = journal.undoableCount + journal.marks('STARTED').length > 0;
-  return hasSteps || journal.undoing !== undefined || jobs.get(jobKey)?.state === 'ACTIVATED';
-}
 
 /** Returns true if the run goes on for its undo. A leased job stays with its worker, because a step may be running. */
 export function beginUndo(p: Processing, key: number, ending: Ending = {}): boolean {
