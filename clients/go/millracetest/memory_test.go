@@ -167,17 +167,18 @@ var stories = map[string]story{
 }
 
 func TestTheMemoryActsAsABroker(t *testing.T) {
-	t.Run("memory", func(t *testing.T) { tellStories(t, millracetest.InMemory(t)) })
+	t.Run("memory", func(t *testing.T) { tellStories(t, millracetest.InMemory(t), 0) })
+	t.Run("memory with the edition", func(t *testing.T) { tellStories(t, millracetest.InMemory(t), 2027) })
 	t.Run("broker", func(t *testing.T) {
 		if os.Getenv("MILLRACE_BROKER") == "" {
 			t.Skip("MILLRACE_BROKER does not name the command of a broker")
 		}
-		tellStories(t, millracetest.Start(t))
+		tellStories(t, millracetest.Start(t), 0)
 	})
 }
 
-func tellStories(t *testing.T, broker *millracetest.Broker) {
-	options := worker.Options{StrictSteps: true, Logger: slog.New(slog.DiscardHandler)}
+func tellStories(t *testing.T, broker *millracetest.Broker, edition int) {
+	options := worker.Options{StrictSteps: true, Edition: edition, Logger: slog.New(slog.DiscardHandler)}
 	callee := worker.New(broker.Client(), options)
 	worker.HandleJob(callee, double, func(_ context.Context, _ *worker.Job, input number) (int, error) {
 		return 2 * input.N, map[int]error{0: worker.Permanent(errors.New("zero")), -1: &worker.BPMNError{Code: "NEGATIVE"}}[input.N]
@@ -194,7 +195,7 @@ func tellStories(t *testing.T, broker *millracetest.Broker) {
 		s.check(nil, err)
 		s.key = run.Key
 		one.play(s)
-		s.note(s.after(0).Result)
+		s.note(strings.Replace(fmt.Sprint(s.after(0).Result), `"millrace:kind":"value",`, "", 1))
 		if got := strings.Join(s.notes, " "); got != one.want {
 			t.Errorf("%s: expected %q, but got %q", name, one.want, got)
 		} else if _, err := job.Result(t.Context(), broker.Client(), run.Key); errors.As(err, new(*millrace.ResultError)) == strings.Contains(got, "completed") {

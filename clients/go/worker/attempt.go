@@ -18,8 +18,8 @@ import (
 // [ErrGone], [ErrLeaseEnded], [ErrClosing] or [ErrParked]. An interceptor does not count, log or repeat
 // such an attempt as a failure. A time-out is a failure. Inside a handler it is also true for a refused replay.
 //
-// False does not mean that the job has ended, so compensate with [StepUndo]. A handler that asks about a
-// [*StepError] and then leaves it to the next attempt gets a warning, or an incident with [Options.StrictSteps].
+// False does not mean that the job has ended, so compensate with [StepUndo]. Without the edition, a handler that asks
+// about a [*StepError] and then leaves it to the next attempt gets a warning, or an incident with [Options.StrictSteps].
 func Interrupted(err error) bool {
 	if failed := (*StepError)(nil); errors.As(err, &failed) && failed != nil && failed.isJudged != nil {
 		failed.isJudged.Store(true)
@@ -34,12 +34,6 @@ type attempt struct {
 	context.Context
 	// isWatched: the handler has taken the channel, or has derived a context.
 	isWatched atomic.Bool
-	// hasWatcher: a goroutine that the handler has started has done so, outside of a use.
-	hasWatcher atomic.Bool
-	// isWatchedSinceUse: any goroutine has done so since the end of the last use.
-	isWatchedSinceUse atomic.Bool
-	// awaitsLateWatcher: the job is parked until a message comes, and no such goroutine was seen before.
-	awaitsLateWatcher atomic.Bool
 	// isTold: the handler was given the reason to stop.
 	isTold atomic.Bool
 	// hasReturned: the handler has returned by itself, before any time-out.
@@ -51,28 +45,17 @@ type attempt struct {
 	// jobID is empty unless the job has moved.
 	jobID string
 	// steps is nil until the handler makes one.
-	steps atomic.Pointer[stepRun]
+	steps atomic.Pointer[execution]
+	// legacy is nil if the steps follow the rules of the edition.
+	legacy *legacyWatch
 }
 
 func (a *attempt) Done() <-chan struct{} {
 	a.isWatched.Store(true)
-	a.isWatchedSinceUse.Store(true)
-	if !isOnLane() {
-		a.hasWatcher.Store(true)
-		if a.awaitsLateWatcher.CompareAndSwap(true, false) {
-			// The caller may hold the lock of the journal.
-			go a.steps.Load().watchedLate(time.Now())
-		}
+	if a.legacy != nil {
+		a.legacy.noteWatcher()
 	}
 	return a.Context.Done()
-}
-
-// forgetWatcher follows a use, which has taken the channel itself.
-func (a *attempt) forgetWatcher(u *use) {
-	a.isWatchedSinceUse.Store(false)
-	if u.lane == nil {
-		a.hasWatcher.Store(false)
-	}
 }
 
 func (a *attempt) Err() error {
@@ -135,6 +118,9 @@ func (t *task) attempting(handler Handler) Handler {
 		if held == nil {
 			// An interceptor has made a job of its own.
 			return handler(a.Context, job)
+		}
+		if !held.followsEdition() {
+			a.legacy = new(legacyWatch)
 		}
 		if lost := held.beginAttempt(a); lost != nil {
 			return nil, lost

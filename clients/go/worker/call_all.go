@@ -6,11 +6,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"strings"
-	"time"
 
 	"millrace.dev/clients/go/gatewaypb"
 	"millrace.dev/clients/go/internal/variables"
@@ -50,30 +48,31 @@ func CallAll[In, Out any](
 		return nil, err
 	}
 	if options.Concurrency < 0 || options.Concurrency > concurrencyMax || options.Each.Timeout != 0 {
-		return nil, r.refuse(fmt.Errorf("expected a concurrency of at most %d and no timeout for the call %q, but got %d and %s",
+		return nil, r.rules.refuse(fmt.Errorf("expected a concurrency of at most %d and no timeout for the call %q, but got %d and %s",
 			concurrencyMax, name, options.Concurrency, options.Each.Timeout))
 	}
 	texts, encode := make([]string, len(inputs)), r.inputEncoder(name)
 	for index, input := range inputs {
 		text, err := encode(input)
 		if err != nil {
-			return nil, r.refuse(fmt.Errorf("input %d of the call %q: %w", index, name, err))
+			return nil, r.rules.refuse(fmt.Errorf("input %d of the call %q: %w", index, name, err))
 		}
 		texts[index] = cmp.Or(text, "{}")
 	}
 	job.Options.OnExhausted = cmp.Or(job.Options.OnExhausted, millrace.ExhaustedFail)
-	u := r.fanOut(options.Each.entry(job.Type, job.Options), texts, options.Concurrency)
-	if err := r.settle(ctx, callKind, name, u); err != nil {
+	parts := r.fanOut(options.Each.entry(job.Type, job.Options), texts, options.Concurrency)
+	result, err := r.settleAll(ctx, callKind, name, parts...)
+	if err != nil {
 		return nil, err
 	}
-	outcomes, err := r.outcomesOf(u)
+	outcomes, err := r.rules.outcomesOf(parts[0].CallAll, result)
 	if err != nil {
 		return nil, err
 	}
 	results := make([]CallResult[Out], len(inputs))
 	for index, one := range outcomes {
-		err := r.decode(u, one, &results[index].Value)
-		if err != nil && !errors.As(err, new(*StepError)) && !isResult(err) {
+		err := r.decode(keyOf(result), one, &results[index].Value)
+		if err != nil && !isStepFailure(err) {
 			return nil, err
 		}
 		results[index].Err = err
@@ -81,24 +80,22 @@ func CallAll[In, Out any](
 	return results, nil
 }
 
-func (r *stepRun) fanOut(call *millracepb.CallEntry, inputs []string, concurrency int) *use {
+func (e *execution) fanOut(call *millracepb.CallEntry, inputs []string, concurrency int) (parts []*millracepb.NewEntry) {
 	digest := uint32(0)
-	if r.journal.held.codec == nil {
+	if e.journal.held.codec == nil {
 		digest = digestOf(inputs)
 	}
-	u := &use{}
 	for from := 0; ; {
 		to, size := from, 0
 		for ; to < min(len(inputs), from+partInputsMax) && (to == from || size+len(inputs[to]) <= partBytesMax); to++ {
 			size += len(inputs[to])
 		}
-		u.entry = &millracepb.NewEntry{CallAll: &millracepb.CallAllEntry{
+		parts = append(parts, &millracepb.NewEntry{CallAll: &millracepb.CallAllEntry{
 			Call: call, Total: uint32(len(inputs)), Offset: uint32(from), Inputs: inputs[from:to], Concurrency: uint32(concurrency), Digest: digest,
-		}}
-		if to == len(inputs) {
-			return u
+		}})
+		if from = to; to == len(inputs) {
+			return parts
 		}
-		u.parts, from = append(u.parts, u.entry), to
 	}
 }
 
@@ -120,28 +117,17 @@ func digestOf(inputs []string) (digest uint32) {
 	return digest
 }
 
-// outcomesOf reads those of a fan-out that is handed over. The run stands still meanwhile.
-func (r *stepRun) outcomesOf(u *use) (outcomes []*millracepb.JournalEntry, err error) {
-	wanted, stored := u.entry.CallAll, u.result.FanOut
-	r.journal.mu.Lock()
-	defer r.journal.mu.Unlock()
-	defer func() {
-		r.isReading, r.activeAt = false, time.Now()
-		r.advance()
-	}()
-	if u.result.Failure != nil {
-		r.unlocked(func() { err = r.decode(u, u.result, nil) })
-		return nil, err
+// otherInputs fails unless a call has the inputs with which its jobs have run. wanted is nil unless it is a fan-out.
+func otherInputs(wanted *millracepb.CallAllEntry, result *millracepb.JournalEntry) error {
+	switch stored := result.FanOut; {
+	case wanted == nil && stored != nil:
+		return unfitError{fmt.Errorf("expected %s to call one job, but it has called many. Guard that change with worker.Patched", keyOf(result))}
+	case wanted == nil, result.Failure != nil:
+	case stored == nil || stored.Total != wanted.Total || (stored.Digest != wanted.Digest && stored.Digest != 0 && wanted.Digest != 0):
+		return unfitError{fmt.Errorf("the worker refused %s. Its inputs are not the %d of the first run, so results would go to the wrong "+
+			"items. Get them from a step, sort those of a map, and guard a change with worker.Patched", keyOf(result), stored.GetTotal())}
 	}
-	if stored == nil || stored.Total != wanted.Total || (stored.Digest != wanted.Digest && stored.Digest != 0 && wanted.Digest != 0) {
-		return nil, r.halt(checkFailure("the worker refused %s. Its inputs are not the %d of the first run, so results would go to the wrong "+
-			"items. Get them from a step, sort those of a map, and guard a change with worker.Patched", u.key, stored.GetTotal()))
-	}
-	r.unlocked(func() { outcomes, err = r.journal.held.readOutcomes(r.ctx, stored) })
-	if err != nil && r.ctx.Err() == nil {
-		_ = r.end(valueFailure(fmt.Errorf("the outcomes of %s cannot be read: %w", u.key, err)))
-	}
-	return outcomes, r.problem(r.ctx)
+	return nil
 }
 
 func (h *heldJob) readOutcomes(ctx context.Context, stored *millracepb.FanOut) (all []*millracepb.JournalEntry, err error) {

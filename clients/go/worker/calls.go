@@ -94,9 +94,9 @@ func callEntry[Out any](ctx context.Context, name string, input any, entry *mill
 		return result, err
 	}
 	if entry.Variables, err = r.inputEncoder(name)(input); err != nil {
-		return result, r.refuse(fmt.Errorf("call %q: %w", name, err))
+		return result, r.rules.refuse(fmt.Errorf("call %q: %w", name, err))
 	}
-	result, _, err = awaitEntry[Out](ctx, callKind, name, &use{entry: &millracepb.NewEntry{Kind: &millracepb.NewEntry_Call{Call: entry}}})
+	result, _, err = awaitEntry[Out](ctx, callKind, name, &millracepb.NewEntry{Kind: &millracepb.NewEntry_Call{Call: entry}})
 	return result, err
 }
 

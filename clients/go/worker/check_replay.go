@@ -3,7 +3,6 @@
 package worker
 
 import (
-	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -37,7 +36,7 @@ type ReplayReport struct {
 	Departures []Departure
 }
 
-// A Departure is a run that a strict worker with the checked handler would stop, could not undo, or would no longer wait for.
+// A Departure is a run that a strict worker with the checked handler would hand back or stop, could not undo, or would no longer wait for.
 type Departure struct {
 	Key int64
 	// ID is empty if the run has none.
@@ -45,8 +44,9 @@ type Departure struct {
 	Problem string
 }
 
-// CheckReplay replays the open runs of a job type in the client's tenant as a strict worker would, and names those that do not fit
-// the handler. Call it before a deployment. No step runs and nothing is written, but the code between steps does run, for up to 32
+// CheckReplay replays the open runs of a job type in the client's tenant, by the rules of their journals or else as a strict worker
+// would, and names those that do not fit the handler. Call it before a deployment, and with the old handler before a rollback.
+// No step runs and nothing is written, but the code between steps does run, for up to 32
 // runs at a time. A replay that takes more than 30 s departs. It needs feature level 4, and the permission to read.
 func CheckReplay(ctx context.Context, client *millrace.Client, jobType string, handler Handler) (report ReplayReport, err error) {
 	request := api.ListRunsRequest{PageSize: checksMax, Filter: api.RunFilter{Types: []string{jobType}, States: []api.RunState{
@@ -144,64 +144,8 @@ func replayDry(ctx context.Context, client *millrace.Client, wire *gatewaypb.Act
 	r := h.attempt.steps.Load()
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
-	if problem = r.dryProblem(ctx, returned); problem == nil || errors.Is(problem, ErrGone) {
+	if problem = r.rules.dryProblem(ctx, returned); problem == nil || errors.Is(problem, ErrGone) {
 		return problem
 	}
 	return errors.New(h.redact(problem.Error()))
-}
-
-// dryProblem judges a check whose handler has returned.
-func (r *stepRun) dryProblem(ctx context.Context, returned error) error {
-	if r.stop == errChecked {
-		return nil
-	}
-	if r.stop != errReturned || r.past == nil || ctx.Err() != nil {
-		return cmp.Or(r.haltedBy, returned)
-	}
-	if other, isAhead := r.past.ahead(&r.past.place, anyEntry, true); isAhead && returned != nil {
-		return fmt.Errorf("expected the handler to reach %s, but it has failed: %w", other, returned)
-	}
-	return r.leftOver(nil)
-}
-
-// leftOver names what the run still needs, although the handler has not come to it: an undo, or an open entry.
-func (r *stepRun) leftOver(live []*use) error {
-	// A check cannot see behind a step that runs again, or behind a new round of a loop that comes in another order.
-	isNew := func(u *use) bool { return r.journal.position(u.key) < 0 && !u.isSent }
-	if len(r.undos.missing) > 0 && !slices.ContainsFunc(live, func(u *use) bool { return isNew(u) && u.key != u.counted }) {
-		return r.missingUndo()
-	}
-	if len(r.past.open) > 0 && !slices.ContainsFunc(live, isNew) {
-		return fmt.Errorf("expected the handler to ask for %s, which is open, but it did not. "+
-			"Guard the change with worker.Patched", r.past.open[0])
-	}
-	return nil
-}
-
-// endsCheck reports whether a check keeps the result of a use back, because the code behind it may never have run.
-func (r *stepRun) endsCheck(u *use) bool {
-	return r.task.isDry && len(r.journal.open) == 0 && r.journal.position(u.key) == len(r.journal.settled)-1
-}
-
-// advanceDry ends a check when the handler only waits for what is new and fits.
-func (r *stepRun) advanceDry() {
-	r.handOver()
-	r.admit()
-	live := r.live()
-	isUndecided := func(u *use) bool { return u.isHeld || (r.journal.position(u.key) >= 0 && !r.endsCheck(u)) }
-	if len(live) == 0 || r.isReading || r.isRacing(live) || slices.ContainsFunc(live, isUndecided) {
-		return
-	}
-	silence := idleAfter
-	if r.hasGoroutines || r.past.unasked+len(r.past.open) > 0 {
-		silence = goroutinesIdleAfter
-	}
-	if !r.isDue(r.activeAt.Add(silence)) {
-		return
-	}
-	if problem := r.leftOver(live); problem != nil {
-		_ = r.halt(problem)
-	} else {
-		_ = r.end(errChecked)
-	}
 }

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 
 	"millrace.dev/clients/go/internal/cluster"
 	"millrace.dev/clients/go/internal/hooks"
@@ -37,7 +36,13 @@ func withCodec(client *millrace.Client, declared []string, next Handler) Handler
 		h.codec = &jobCodec{JobSession: codec.Open().(variables.JobSession), ctx: ctx}
 		h.codec.WriteFor(variables.Owner{Cluster: own, TenantID: job.TenantID, JobLog: h.session.log})
 		if job.Variables, err = h.codec.DecodeJob(ctx, job.Variables, declared); err != nil {
-			return nil, valueFailure(err)
+			if err = job.unreadable(err, true); errors.As(err, new(checkError)) {
+				j := h.openJournal()
+				j.mu.Lock()
+				defer j.mu.Unlock()
+				err = j.handBack(ctx, err)
+			}
+			return nil, err
 		}
 		result, err = next(ctx, job)
 		return h.encodeOutcome(result, explainNil(err))
@@ -123,34 +128,32 @@ func (h *heldJob) redactOutcome(end *outcome) {
 }
 
 // encodeResult writes the value of a step, or the variables of its BPMN error.
-func (r *stepRun) encodeResult(value any) (string, error) {
-	if codec := r.journal.held.codec; codec != nil {
-		return codec.EncodeResult(r.ctx, value)
+func (e *execution) encodeResult(value any) (string, error) {
+	if codec := e.journal.held.codec; codec != nil {
+		return codec.EncodeResult(e.ctx, value)
 	}
 	return variables.EncodeValue(value)
 }
 
 // inputEncoder returns what writes the inputs of the next call of this name. The codec stores none that will not be sent.
-func (r *stepRun) inputEncoder(name string) func(input any) (string, error) {
-	j := r.journal
+func (e *execution) inputEncoder(name string) func(input any) (string, error) {
+	j := e.journal
 	if j.held.codec == nil {
 		return variables.Encode
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	key := r.next(callKind, name)
-	// begin refuses a journal that cannot be read.
-	if r.readJournal() == nil && (j.position(key) >= 0 || slices.Contains(r.past.open, key) || r.state == stateUndoing || r.task.isDry) {
+	if e.task.isDry || !e.rules.needsInput(name) {
 		return func(any) (string, error) { return "", nil }
 	}
-	return func(input any) (string, error) { return j.held.codec.EncodeCall(r.ctx, input) }
+	return func(input any) (string, error) { return j.held.codec.EncodeCall(e.ctx, input) }
 }
 
 // opened returns the value of an entry that is handed over. Its branch of a race is at work meanwhile, so
 // no later entry overtakes it.
-func (r *stepRun) opened(text string, target any) (string, error) {
-	if codec := r.journal.held.codec; codec != nil {
-		return codec.DecodeResult(r.ctx, text)
+func (e *execution) opened(text string, target any) (string, error) {
+	if codec := e.journal.held.codec; codec != nil {
+		return codec.DecodeResult(e.ctx, text)
 	}
 	return text, variables.Unopened(text, target)
 }

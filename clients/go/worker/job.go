@@ -53,10 +53,12 @@ const (
 	attemptHeader = "millrace:attempt"
 	backoffHeader = "millrace:backoff"
 	journalHeader = "millrace:journal"
+	// interruptedHeader says that the last lease was lost, so a step may have run without an entry.
+	interruptedHeader = "millrace:interrupted"
 )
 
 // brokerHeaders are hidden from handlers.
-var brokerHeaders = [...]string{idHeader, attemptHeader, backoffHeader, journalHeader}
+var brokerHeaders = [...]string{idHeader, attemptHeader, backoffHeader, journalHeader, interruptedHeader}
 
 // brokerHeader returns one of brokerHeaders, or nothing.
 func brokerHeader(wire *gatewaypb.ActivatedJob, name string) string {
@@ -113,10 +115,10 @@ func (j *Job) Run() (run RunInfo, ok bool) {
 func (j *Job) Decode(target any) error {
 	text, err := j.loaded(target)
 	if err != nil {
-		return valueFailure(err)
+		return j.unreadable(err, true)
 	}
 	if err := variables.Decode(text, target); err != nil {
-		return Permanent(fmt.Errorf("expected variables that fit %T, but %w", target, err))
+		return j.unreadable(fmt.Errorf("expected variables that fit %T, but %w", target, err), false)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -24,8 +25,6 @@ const (
 
 	// noJournalMemory is how long a broker without a journal is not asked again.
 	noJournalMemory = time.Minute
-	// resumeTimeout is how long the worker tries to wake a job that it has parked too early.
-	resumeTimeout = 10 * time.Minute
 )
 
 var errNoJournal = errors.New("expected a broker with a journal for durable steps, but this one has none. " +
@@ -56,12 +55,60 @@ type journal struct {
 	settled   []*millracepb.JournalEntry
 	positions map[entryKey]int
 	parkDelay time.Duration
-	// open are the calls that were open at the delivery.
+	// open are the calls that were open at the delivery; under an edition, all such entries.
 	open []entryKey
+	// edition is that of its rules, or 0. It never changes.
+	edition    uint32
+	hasEntries bool
+	// state is the header of the delivery stateOf.
+	state   *millracepb.JournalState
+	stateOf *gatewaypb.ActivatedJob
 	// isOfRun: the job is no task of a process.
 	isUndoing, isOfRun bool
 	// delivery is the latest one whose header was read.
 	delivery *gatewaypb.ActivatedJob
+}
+
+// openJournal returns that of the job. It has the edition of its first entry, or else that of the worker.
+func (h *heldJob) openJournal() *journal {
+	if h.journal.Load() == nil {
+		j := &journal{held: h, positions: map[entryKey]int{}, edition: uint32(h.task.edition)}
+		// readHeader refuses one that cannot be read.
+		if state, err := j.stateAt(h.wire); err == nil && hasEntries(h.wire, state) {
+			j.edition, j.hasEntries = state.GetEdition(), true
+		}
+		h.journal.CompareAndSwap(nil, j)
+	}
+	return h.journal.Load()
+}
+
+// followsEdition reports whether the steps of a job follow the rules of the edition.
+func (h *heldJob) followsEdition() bool {
+	if !strings.Contains(h.wire.CustomHeaders, journalHeader) {
+		return h.task.edition != 0
+	}
+	return h.openJournal().edition != 0
+}
+
+func (j *journal) stateAt(delivery *gatewaypb.ActivatedJob) (*millracepb.JournalState, error) {
+	if delivery != j.stateOf {
+		state := &millracepb.JournalState{}
+		data, err := base64.StdEncoding.DecodeString(brokerHeader(delivery, journalHeader))
+		if err == nil {
+			err = proto.Unmarshal(data, state)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("expected a journal that can be read, but %w", err)
+		}
+		j.state, j.stateOf = state, delivery
+	}
+	return j.state, nil
+}
+
+// hasEntries takes an empty header for an open sleep or wait, of which there is no other sign below feature level 5.
+func hasEntries(delivery *gatewaypb.ActivatedJob, state *millracepb.JournalState) bool {
+	return state.Edition != nil || len(state.Settled)+len(state.Open.GetEntries()) > 0 ||
+		(state.ParkDelayMs == 0 && strings.Contains(delivery.CustomHeaders, journalHeader))
 }
 
 // position returns that of a settled entry, or -1.
@@ -86,14 +133,17 @@ func (j *journal) readHeader() error {
 	if delivery == j.delivery {
 		return nil
 	}
-	state := &millracepb.JournalState{}
-	data, err := base64.StdEncoding.DecodeString(brokerHeader(delivery, journalHeader))
-	if err == nil {
-		err = proto.Unmarshal(data, state)
-	}
+	state, err := j.stateAt(delivery)
 	if err != nil {
-		return fmt.Errorf("expected a journal that can be read, but %w", err)
+		return err
 	}
+	if hasEntries(delivery, state) && state.GetEdition() != j.edition {
+		// Another worker has written the first entry meanwhile.
+		return errReplay
+	}
+	j.hasEntries = j.hasEntries || hasEntries(delivery, state)
+	// The codec changes the entries, so they are read only once.
+	j.stateOf = nil
 	if err = j.add(state.Settled); err != nil {
 		return err
 	}
@@ -141,7 +191,15 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 	if request.Entries, err = h.hidden(ctx, request.Entries); err != nil {
 		return nil, nil, err
 	}
-	if request.Park {
+	if err = h.hideMarks(ctx, request.Marks); err != nil {
+		return nil, nil, err
+	}
+	if j.edition != 0 {
+		for _, entry := range request.Entries {
+			entry.Edition = &j.edition
+		}
+	}
+	if request.Park || request.HandBack != nil {
 		h.reporter.Load().flush()
 		// A checkpoint needs the lease.
 		h.progress.Lock()
@@ -164,6 +222,18 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 	return answer, sent, err
 }
 
+// marksOf names steps that have no entry: those with an undo that are about to run, and those that have failed. It is nil for none.
+func marksOf(started, failed []entryKey) *millracepb.StepMarks {
+	if len(started)+len(failed) == 0 {
+		return nil
+	}
+	var refs []*millracepb.StepRef
+	for _, key := range slices.Concat(started, failed) {
+		refs = append(refs, &millracepb.StepRef{Name: key.name, Occurrence: key.occurrence})
+	}
+	return &millracepb.StepMarks{Started: refs[:len(started)], Failed: refs[len(started):]}
+}
+
 // partBytesMax is the most bytes of the entries in one request, unless it has only one. A gateway takes 4 MiB.
 const partBytesMax = 1_000_000
 
@@ -183,7 +253,7 @@ func partsOf(request *millracepb.WriteJournalRequest) []*millracepb.WriteJournal
 			size = partBytesMax
 		}
 	}
-	part.Park, part.StayMs = request.Park, request.StayMs
+	part.Park, part.StayMs, part.Marks, part.HandBack = request.Park, request.StayMs, request.Marks, request.HandBack
 	return append(parts, part)
 }
 
@@ -211,18 +281,5 @@ func (s *session) untilAnswered(ctx context.Context, send func() error) error {
 			return err
 		}
 		pause(ctx, backoffAfter(failures, known.Unsent))
-	}
-}
-
-// resume wakes a job whose handler has gone on after it was parked.
-func (h *heldJob) resume(parked *gatewaypb.ActivatedJob, delay time.Duration) {
-	s := h.session
-	log := s.log.With("type", h.task.jobType, "jobKey", parked.Key, "parkDelayMs", delay.Milliseconds())
-	log.Warn("handler went on after its job was parked: put slow work into steps", "code", "worker-parked-early")
-	ctx, cancel := context.WithTimeout(s.commands, resumeTimeout)
-	defer cancel()
-	_, err := s.writeJournal(ctx, parked, &millracepb.WriteJournalRequest{ResumeWithParkDelayMs: uint32(delay.Milliseconds())})
-	if err != nil && !errors.Is(err, millrace.NotFound) {
-		log.Error("parked job not resumed", "code", "worker-resume-failed", "error", err)
 	}
 }

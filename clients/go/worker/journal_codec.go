@@ -31,6 +31,18 @@ func (h *heldJob) hidden(ctx context.Context, entries []*millracepb.NewEntry) ([
 	return copies, nil
 }
 
+// hideMarks gives marks the names that the entries of their steps will have.
+func (h *heldJob) hideMarks(ctx context.Context, marks *millracepb.StepMarks) error {
+	for _, mark := range slices.Concat(marks.GetStarted(), marks.GetFailed()) {
+		entries, err := h.hidden(ctx, []*millracepb.NewEntry{stepEntry(entryKey{stepKind, mark.Name, mark.Occurrence}, &millracepb.StepEntry{})})
+		if err != nil {
+			return err
+		}
+		mark.Name = entries[0].Name
+	}
+	return nil
+}
+
 // hide changes an entry, and returns it behind the step that holds its name, if it needs one.
 func (c *jobCodec) hide(ctx context.Context, entry *millracepb.NewEntry) ([]*millracepb.NewEntry, error) {
 	step, wait := entry.GetStep(), entry.GetWait()

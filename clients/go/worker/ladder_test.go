@@ -163,7 +163,7 @@ func is(value any) values { return values{"is": value} }
 func TestJobsStepsAndSchedules(t *testing.T) {
 	broker := startBroker(t)
 	tests := map[string]func(*rig){"jobs": testJobs, "attempts": testAttempts, "reports": testReports, "schedules": testSchedules}
-	for _, all := range []map[string]func(*rig){tests, stepTests, misuseTests(), habitTests, runTests} {
+	for _, all := range []map[string]func(*rig){tests, stepTests, misuseTests(), habitTests, runTests, journalRuleTests, editionRuleTests} {
 		for name, test := range all {
 			t.Run(name, func(t *testing.T) { test(newRig(t, broker)) })
 		}

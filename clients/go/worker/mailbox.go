@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"millrace.dev/clients/go/internal/millis"
@@ -24,16 +23,20 @@ type Message[T any] struct {
 
 // Receive takes the oldest message with one of these names out of the mailbox of the run. The job is parked as in [Sleep] until one
 // comes. arrived is false after the timeout: 0 is no limit, and a negative one only takes a message that is there. It may repeat
-// without a key, and takes nothing if it loses a [Race].
+// without a key, and takes nothing if it loses a [Race]; under the edition, make its branch with [Single].
 //
 // For messages with different data, let T be json.RawMessage. It needs feature level 4, and a job that is no task of a process.
 func Receive[T any](ctx context.Context, timeout time.Duration, names ...string) (message Message[T], arrived bool, err error) {
+	r, err := runOf(ctx)
+	if err != nil {
+		return message, false, err
+	}
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	if len(names) == 0 || len(names) > receiveNamesMax || names[0] == "" {
-		return message, false, refuseIn(ctx, fmt.Errorf("expected 1 to %d names to receive, none empty, but got %q", receiveNamesMax, names))
+		return message, false, r.rules.refuse(fmt.Errorf("expected 1 to %d names to receive, none empty, but got %q", receiveNamesMax, names))
 	}
 	entry := &millracepb.NewEntry{Receive: &millracepb.ReceiveEntry{Names: names, TimeoutMs: millis.Optional(timeout)}}
-	return awaitEntry[Message[T]](ctx, waitKind, "receive:"+strings.Join(names, ","), &use{entry: entry, role: receiveRole})
+	return awaitEntry[Message[T]](ctx, waitKind, receiveName(names, r.attempt.legacy == nil), entry)
 }
 
 // Restart begins the run anew with this input, an empty journal and other idempotency keys, so an endless loop never meets the
@@ -47,7 +50,8 @@ func Restart(ctx context.Context, input any) error {
 	}
 	text, err := r.inputEncoder(restartName)(input)
 	if err != nil {
-		return r.refuse(fmt.Errorf("restart: %w", err))
+		return r.rules.refuse(fmt.Errorf("restart: %w", err))
 	}
-	return r.settle(ctx, callKind, restartName, &use{entry: &millracepb.NewEntry{Restart: &millracepb.RestartEntry{Variables: text}}})
+	_, err = r.settleAll(ctx, callKind, restartName, &millracepb.NewEntry{Restart: &millracepb.RestartEntry{Variables: text}})
+	return err
 }

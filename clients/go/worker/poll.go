@@ -29,9 +29,10 @@ const (
 	noWait = -time.Millisecond
 )
 
-// askForTokens adds the header with which Millrace fences attempts. Other brokers ignore it.
+// askForTokens adds the headers with which Millrace fences attempts, and gives out journals of the edition. Other brokers ignore them.
 func (t *task) askForTokens(ctx context.Context) context.Context {
-	return metadata.AppendToOutgoingContext(ctx, "millrace-lost-leases-max", strconv.FormatUint(uint64(t.lostLeasesMax), 10))
+	return metadata.AppendToOutgoingContext(ctx,
+		"millrace-lost-leases-max", strconv.FormatUint(uint64(t.lostLeasesMax), 10), "millrace-journal-edition", strconv.Itoa(servedEdition))
 }
 
 // poll asks for jobs with one long poll after another, until ctx ends. Only the end of demand cancels one that is under

@@ -51,6 +51,8 @@ type session struct {
 
 	// working is the number of jobs whose handler has not ended.
 	working atomic.Int64
+	// keepsEditions: the broker is known to keep journals of the edition. A feature level never falls.
+	keepsEditions atomic.Bool
 	// noJournalUntil is the time until which the broker counts as one without a journal, ms since 1970.
 	noJournalUntil atomic.Int64
 
@@ -340,6 +342,13 @@ func (s *session) work(held *heldJob) (end *outcome, cause error) {
 	result, err := withLater(t.handler(ctx, job))
 	t.metrics.handlerTime.Add(int64(time.Since(beganAt)))
 	end = t.outcomeOf(held.delivery(), result, err)
+	if later := (postponement{}); errors.As(err, &later) {
+		held.isPostponed.Store(true)
+		return postponed(held.delivery(), later.delay), nil
+	}
+	if fail := end.GetFail(); fail != nil && fail.Retries == 0 && held.mustStayOpen(job, err) {
+		fail.Retries = incidentRetries
+	}
 	if t.circuit != nil && end.GetFail() != nil {
 		held.isBlamed.Store(blamesJob(err))
 	}

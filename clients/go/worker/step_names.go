@@ -3,6 +3,7 @@
 package worker
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"reflect"
 	"strings"
@@ -13,11 +14,10 @@ const (
 	// nameMax is the longest name of a use, in characters.
 	nameMax     = 256
 	patchPrefix = "millrace:patch:"
-	rerunName   = "millrace:rerun"
 	restartName = "millrace:restart"
-	// expiryOccurrence is added to that of a wait for the step which says that its deadline has passed. Workers in other languages
-	// skip that step like one of a codec.
-	expiryOccurrence = 2 * holderOccurrence
+	// The values of the marker of a patch. A worker need not know a deprecated one.
+	patchMarker      = "true"
+	deprecatedMarker = `"deprecated"`
 )
 
 var (
@@ -38,21 +38,6 @@ func Key[K ~string | ~int | ~int32 | ~int64 | ~uint | ~uint32 | ~uint64](name st
 	return fmt.Sprintf("%s[%d]", name, any(key))
 }
 
-// split is the opposite of Key. family stands for all entries of the kind and the bare name.
-func (k entryKey) split() (family entryKey, item string) {
-	if base, rest, _ := strings.Cut(k.name, "["); strings.HasSuffix(rest, "]") {
-		return entryKey{kind: k.kind, name: base}, strings.TrimSuffix(rest, "]")
-	}
-	return entryKey{kind: k.kind, name: k.name}, ""
-}
-
-// rerunMarkOf says that the failure at this position has ended an attempt. As a step, it would renew the attempts of the job.
-func rerunMarkOf(position int) entryKey { return entryKey{sleepKind, rerunName, uint32(position + 1)} }
-
-func expiryOf(wait entryKey) entryKey {
-	return entryKey{stepKind, wait.name, expiryOccurrence + wait.occurrence}
-}
-
 // sequelOf names the rerun or the undo of the step at this position. All languages cut its name by UTF-16 units.
 func sequelOf(name, suffix string, position int) entryKey {
 	units := len(suffix)
@@ -63,4 +48,14 @@ func sequelOf(name, suffix string, position int) entryKey {
 		}
 	}
 	return entryKey{stepKind, name + suffix, uint32(position + 1)}
+}
+
+// receiveName is that of a receive with these sorted names. A hash stands for a list that is too long. Released workers count
+// characters, and those of the edition count UTF-16 units in all languages.
+func receiveName(names []string, hasEdition bool) string {
+	name := "receive:" + strings.Join(names, ",")
+	if letters := []rune(name); len(letters) > nameMax || (hasEdition && len(utf16.Encode(letters)) > nameMax) {
+		return fmt.Sprintf("receive:#%x", sha256.Sum256([]byte(name)))
+	}
+	return name
 }

@@ -1,33 +1,21 @@
-// When a job is parked, how long it stays in the worker first, and what follows if its handler was still at work.
-// All of it runs with the journal locked.
+// How a job is parked, and how long it stays in the worker first. All of it runs with the journal locked.
 
 package worker
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"net"
-	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/millracepb"
 )
 
 const (
-	// idleAfter is the silence after which a handler counts as idle: Go does not say when all its goroutines wait.
-	idleAfter = 10 * time.Millisecond
-	// goroutinesIdleAfter is the same for a handler that has made uses in goroutines of its own.
-	goroutinesIdleAfter = time.Second
-	// endlessIdleAfter is the same, while the worker has a free slot, if such a goroutine may be all that can end a wait.
-	endlessIdleAfter = 5 * time.Second
-	// tellAfter is how long the uses of a parked job hold back ErrParked, so that an errgroup gets the error of cancelled work first.
-	tellAfter = 50 * time.Millisecond
-	// parkDelayMargin is added to the park delay of a job that was parked too early.
-	parkDelayMargin = 100 * time.Millisecond
-	parkDelayMax    = time.Hour
-	// doubtDelayMax is the park delay from which a mere sign of work resumes no job. A heartbeat would give that sign for ever.
-	doubtDelayMax = 30 * time.Second
+	// askMin and askMax bound the time until open entries are asked for again.
+	askMin = 10 * time.Millisecond
+	askMax = time.Second
 	// stayMax is how long the broker may hold a write that parks. A journal with fewer than stayEntriesMin is cheap to replay.
 	stayMax        = 2 * time.Second
 	stayEntriesMin = 16
@@ -35,244 +23,72 @@ const (
 	stayShare = 10
 )
 
-const unseenWorkProblem = "Parking cancels what other goroutines do outside of steps, and no timer of the handler runs afterwards. " +
-	"Put slow work into steps, and limit a wait with its timeout or worker.Race"
-
-// A parking is what was known when the job was parked.
-type parking struct {
-	delivery *gatewaypb.ActivatedJob
-	// idleAt is when the handler had last been at work, and toldAt when its uses return.
-	idleAt, toldAt time.Time
-	// These say what uses were pending.
-	hasGoroutines, hasNeighbours, hasWaits bool
-	// isFinal: no resume is needed, or one was sent.
-	isFinal, hasWarned bool
-}
-
-func (u *use) isEndless() bool {
-	wait, receive := u.entry.GetWait(), u.entry.GetReceive()
-	return (wait != nil && wait.TimeoutMs == nil) || (receive != nil && receive.TimeoutMs == nil)
-}
-
-// needsMessage reports whether nothing else can wake a job with these uses.
-func needsMessage(uses []*use) bool {
-	return len(uses) > 0 && !slices.ContainsFunc(uses, func(u *use) bool { return !u.isEndless() })
-}
-
-// mayHaveNeighbours reports whether goroutines that make no use may be at work beside this one.
-func (r *stepRun) mayHaveNeighbours(u *use) bool {
-	if u.lane == nil || r.attempt.hasWatcher.Load() {
-		return true
+// nextAsk returns when a handler that waits, and is not parked, asks for news after this answer.
+func nextAsk(answer *millracepb.WriteJournalResponse) time.Time {
+	if answer.NextDueInMs == nil {
+		return time.Now().Add(askMax)
 	}
-	_, hasDeadline := r.ownDeadline(u.ctx)
-	return u.hasOwnCancel && !hasDeadline
-}
-
-// atRisk returns a wait that parking could leave without an end, or nil.
-func (r *stepRun) atRisk(live []*use) *use {
-	if index := slices.IndexFunc(live, func(u *use) bool { return u.isEndless() && r.mayHaveNeighbours(u) }); index >= 0 {
-		return live[index]
-	}
-	return nil
-}
-
-func (r *stepRun) parkDelay(live []*use) time.Duration {
-	delay := idleAfter
-	if r.hasGoroutines {
-		delay = goroutinesIdleAfter
-	}
-	if r.atRisk(live) != nil && r.hasFreeSlot() {
-		delay = max(delay, min(endlessIdleAfter, r.timeLimit()/stayShare))
-	}
-	return max(delay, r.journal.parkDelay)
-}
-
-func (r *stepRun) hasFreeSlot() bool {
-	p := r.journal.held.session.pool
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return !p.isClosed && p.held < p.max && r.task.held < r.task.max
+	return time.Now().Add(max(askMin, time.Duration(min(*answer.NextDueInMs, askMax.Milliseconds()))*time.Millisecond))
 }
 
 // timeLimit returns how long after its arrival the job may be in this worker.
-func (r *stepRun) timeLimit() time.Duration {
-	limit := r.task.maxLifetime
-	if !r.task.renew {
-		limit = r.task.lease
+func (e *execution) timeLimit() time.Duration {
+	limit := e.task.maxLifetime
+	if !e.task.renew {
+		limit = e.task.lease
 	}
-	if deadline, hasDeadline := r.ctx.Deadline(); hasDeadline {
-		limit = min(limit, deadline.Sub(r.journal.held.arrivedAt))
+	if deadline, hasDeadline := e.ctx.Deadline(); hasDeadline {
+		limit = min(limit, deadline.Sub(e.journal.held.arrivedAt))
 	}
 	return limit
 }
 
-// beginStay returns how long the handler can wait here. Unless the worker is strict, nothing may count on a replay after each wait.
-func (r *stepRun) beginStay() time.Duration {
-	j, t, h := r.journal, r.task, r.journal.held
-	isUnnoticed := j.isOfRun && t.timeout <= 0 && !t.hasInterceptors && !r.hasDeadline
+// beginStay returns how long the handler can wait here, ms, or nil. Unless the worker is strict, nothing may count on a replay after each wait.
+func (e *execution) beginStay(hasDeadline bool) *uint32 {
+	j, t, h := e.journal, e.task, e.journal.held
+	isUnnoticed := j.isOfRun && t.timeout <= 0 && !t.hasInterceptors && !hasDeadline
 	if len(j.settled) < stayEntriesMin || !(t.isStrict || isUnnoticed) || h.session.replaysEachStep {
-		return 0
+		return nil
 	}
 	h.session.mu.Lock()
 	defer h.session.mu.Unlock()
-	length := min(stayMax, r.timeLimit()/stayShare-time.Since(h.arrivedAt))
+	length := min(stayMax, e.timeLimit()/stayShare-time.Since(h.arrivedAt))
 	if !h.renews || length < time.Millisecond || !h.beginStay() {
-		return 0
+		return nil
 	}
-	return length
+	return proto.Uint32(uint32(length.Milliseconds()))
 }
 
-// returnFromStay reports whether the handler has a slot again. If not, it ends as if parked, and the job is given back.
-func (r *stepRun) returnFromStay() (hasSlot bool) {
-	h := r.journal.held
-	r.unlocked(func() {
+// returnFromStay returns nil when the handler has a slot again. Without one, it ends as if parked, and the job is given back.
+func (e *execution) returnFromStay() error {
+	h, hasSlot := e.journal.held, false
+	e.unlocked(func() {
 		h.session.mu.Lock()
 		defer h.session.mu.Unlock()
-		hasSlot = h.returnFromStay(r.ctx, r.timeLimit())
+		hasSlot = h.returnFromStay(e.ctx, e.timeLimit())
 	})
 	if hasSlot {
-		return true
+		return nil
 	}
-	if r.ctx.Err() == nil {
-		_ = r.end(ErrParked)
-	}
+	cause := cmp.Or(context.Cause(e.ctx), ErrParked)
 	h.session.mu.Lock()
 	defer h.session.mu.Unlock()
 	h.cancel(ErrParked)
 	h.abort(ErrClosing)
-	return false
+	return cause
 }
 
-// park ends the run, unless the job has come again already. isFinal: the broker has ended this run of the handler for good.
-func (r *stepRun) park(delivery *gatewaypb.ActivatedJob, isFinal bool) bool {
-	h := r.journal.held
+// endAsParked ends the handler without an outcome, unless the job has come again since this delivery.
+func (h *heldJob) endAsParked(delivery *gatewaypb.ActivatedJob) bool {
 	h.session.mu.Lock()
 	defer h.session.mu.Unlock()
 	if h.delivery() != delivery {
 		return false
 	}
-	p := &parking{delivery: delivery, idleAt: r.activeAt, toldAt: time.Now(), isFinal: isFinal, hasWarned: isFinal || r.stop != nil}
-	for _, u := range r.pending {
-		if u.lane != nil {
-			u.lane.isTold = true
-		}
-		p.hasGoroutines, p.hasWaits = p.hasGoroutines || u.lane == nil, p.hasWaits || u.key.kind == waitKind
-		p.hasNeighbours = p.hasNeighbours || r.mayHaveNeighbours(u)
-	}
-	if p.hasNeighbours {
-		p.toldAt = p.toldAt.Add(tellAfter)
-	}
-	r.parked = p
-	r.attempt.awaitsLateWatcher.Store(!p.hasNeighbours && needsMessage(r.pending))
-	_ = r.end(ErrParked)
-	r.enter(stateEnded)
 	h.abort(ErrParked)
 	return true
 }
 
-// wentOn deals with a use after the parking: its goroutine has ignored the error, or was at work.
-func (r *stepRun) wentOn(own *lane) {
-	switch sinceTold := time.Since(r.parked.toldAt); {
-	case own != nil && own.isTold:
-		r.warnOfCaughtPark()
-	case !r.parked.hasGoroutines:
-		r.resume()
-	default:
-		// Right after ErrParked, it is most likely a clean-up, or the next item of a pool.
-		r.doubtParking(sinceTold < 0 || sinceTold > parkDelayMargin)
-	}
-}
-
-// watchedLate deals with a goroutine that first uses the context after the parking, perhaps to ask for the message. It takes the lock.
-func (r *stepRun) watchedLate(at time.Time) {
-	r.journal.mu.Lock()
-	defer r.journal.mu.Unlock()
-	switch late := at.Sub(r.parked.toldAt); {
-	case r.mayShareContext && late < parkDelayMargin:
-		// It is most likely the clean-up of a goroutine that the parking has woken.
-	case late < doubtDelayMax:
-		r.doubtParking(true)
-	default:
-		r.warnOfDoubt()
-	}
-}
-
-// returnedParked looks at what the handler of a parked job has returned. wasParked is false if it has returned during the write.
-func (r *stepRun) returnedParked(wasParked bool, err error) {
-	// Package net/http wraps the cause of the context.
-	isCancelled := errors.Is(err, context.Canceled) || errors.As(err, new(net.Error))
-	switch {
-	case !wasParked:
-		r.resume()
-	case r.parked.hasNeighbours && err != nil && (isCancelled || !errors.Is(err, ErrParked)):
-		r.doubtParking(false)
-	case !errors.Is(err, ErrParked) && !errors.Is(err, context.Canceled):
-		r.warnOfCaughtPark()
-	}
-}
-
-// doubtParking acts on a sign that the parking has cut work off. A sleep or a call ends without that work, but a wait may not.
-func (r *stepRun) doubtParking(isLikely bool) {
-	if (isLikely || r.parked.hasWaits) && r.journal.parkDelay < doubtDelayMax {
-		r.resume()
-	} else {
-		r.warnOfDoubt()
-	}
-}
-
-func (r *stepRun) warnOfDoubt() {
-	if !r.parked.isFinal {
-		r.warn("worker-park-unsure", "job parked while its handler may have been at work. "+unseenWorkProblem)
-	}
-}
-
-// warnOfRisk leaves a line in each job that parking could leave without an end. Only the first clear sign in a job type is a warning.
-func (r *stepRun) warnOfRisk(live []*use) {
-	u := r.atRisk(live)
-	isClear := u != nil
-	switch {
-	case isClear:
-	case !needsMessage(live):
-		return
-	case r.mayShareContext:
-		u = live[0]
-	default:
-		r.explainWait(live[0])
-		return
-	}
-	message := fmt.Sprintf("job parked until %s gets a message. %s", u.key, unseenWorkProblem)
-	if hasWarned := isClear && r.warn("worker-park-unsure", message); !hasWarned && !r.hasLoggedRisk {
-		r.attempt.job.Logger().Info(message, "code", "worker-park-unsure")
-	}
-	r.hasLoggedRisk = true
-}
-
-// explainWait needs no sign of other work, because a goroutine or timer that has not used the context gives none.
-// The worker's log gets the line once for each job type, and the job's at the first wait of a name.
-func (r *stepRun) explainWait(u *use) {
-	const code = "worker-parked-for-message"
-	message := fmt.Sprintf("only a message ends %s. Parking ends the handler and its context, so ask for that message in a step, "+
-		"not in a goroutine or timer, or give the wait a timeout", u.key)
-	if _, isKnown := r.task.warned.LoadOrStore(code, true); !isKnown {
-		r.attempt.job.Logger().Info(message, "code", code)
-	} else if u.key.occurrence == 1 && !r.hasExplainedWait && !r.task.keepsLogs {
-		r.attempt.job.historyLogger().Info(message, "code", code)
-	}
-	r.hasExplainedWait = true
-}
-
-func (r *stepRun) resume() {
-	if p := r.parked; !p.isFinal {
-		p.isFinal = true
-		idle := max(time.Since(p.idleAt), r.journal.parkDelay)
-		go r.journal.held.resume(p.delivery, min(2*idle+parkDelayMargin, parkDelayMax))
-	}
-}
-
-func (r *stepRun) warnOfCaughtPark() {
-	if h := r.journal.held; !r.parked.hasWarned {
-		r.parked.hasWarned = true
-		h.session.log.Warn("handler has ignored ErrParked: return it. Its outcome is dropped",
-			"code", "worker-park-caught", "type", h.task.jobType, "jobKey", h.wire.Key)
-	}
+func (h *heldJob) warnOfCaughtPark() {
+	h.session.log.Warn("handler has ignored ErrParked: return it. Its outcome is dropped", "code", "worker-park-caught", "type", h.task.jobType, "jobKey", h.wire.Key)
 }

@@ -3,20 +3,26 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"millrace.dev/clients/go/millracepb"
 )
 
+// namedUndosMax is the most steps in the message of a failed undo.
+const namedUndosMax = 10
+
 // StepUndo names code that undoes a successful step when its run is canceled with CancelRun, or fails for good. An incident undoes
 // nothing. The undos run one at a time, that of the last step first, each at least once and within the timeout of its step. id is its
-// idempotency key. An error fails the attempt, and the next one goes on with that undo.
+// idempotency key. It has the StepAttempts of its step. Without them, an error fails the attempt of the job, and the next one
+// goes on with that undo.
 //
 // The handler is replayed first, until it has the results of these steps. If it then returns, its deferred calls precede the undos.
 //
@@ -38,20 +44,21 @@ type undoCode struct {
 	run   func(ctx context.Context, id string, decode func(target any) error) error
 }
 
-// undos belong to the mutex of the journal.
+// An undoable is a step as the replayed handler has made it.
+type undoable struct {
+	*stepCall
+	ctx  context.Context
+	name string
+}
+
+// undos has the steps to undo by their positions. They are missing until the handler has made them.
 type undos struct {
-	isAnnounced bool
-	// missing and noted have the steps to undo by their positions.
 	missing map[int]bool
-	noted   map[int]*use
-	// unreturned are the noted steps whose results the handler still lacks.
-	unreturned map[*stepCall]bool
-	// done is made when they begin, and closed at their end.
-	done chan struct{}
+	noted   map[int]undoable
 }
 
 func (s *undos) expect(j *journal) {
-	s.missing, s.noted, s.unreturned = map[int]bool{}, map[int]*use{}, map[*stepCall]bool{}
+	s.missing, s.noted = map[int]bool{}, map[int]undoable{}
 	for position, entry := range j.settled {
 		if entry.GetHasUndo() && j.position(keyOf(entry)) == position {
 			s.missing[position] = true
@@ -59,160 +66,96 @@ func (s *undos) expect(j *journal) {
 	}
 }
 
-func (s *undos) note(u *use, position int) {
-	if s.missing[position] && u.step.undo != nil {
-		delete(s.missing, position)
-		s.noted[position], s.unreturned[u.step] = u, true
+// note reports whether the undo of this step was missing.
+func (s *undos) note(ctx context.Context, name string, step *stepCall, position int) bool {
+	if !s.missing[position] || step.undo == nil {
+		return false
 	}
+	delete(s.missing, position)
+	s.noted[position] = undoable{step, ctx, name}
+	return true
 }
-
-// noteReturn is called when a step with an undo returns to the handler.
-func (r *stepRun) noteReturn(step *stepCall) {
-	r.journal.mu.Lock()
-	defer r.journal.mu.Unlock()
-	if r.undos.unreturned[step] {
-		delete(r.undos.unreturned, step)
-		r.activeAt = time.Now()
-		r.advance()
-	}
-}
-
-// hasAllUndos reports whether the run is being undone, and nothing that its handler does next may prevent that.
-func (r *stepRun) hasAllUndos() bool { return r.state == stateUndoing && len(r.undos.missing) == 0 }
 
 func undoEntry(key entryKey) *millracepb.NewEntry {
 	return &millracepb.NewEntry{Name: key.name, Occurrence: key.occurrence, Undo: &millracepb.UndoEntry{Finished: key == undoneKey}}
 }
 
-// announceUndos reports whether the broker knows that this run has steps to undo, and tells it otherwise.
-func (r *stepRun) announceUndos() bool {
-	isKnown := r.journal.position(undoKey) >= 0
-	if !isKnown && !r.undos.isAnnounced {
-		r.results, r.undos.isAnnounced = append(r.results, undoEntry(undoKey)), true
-	}
-	return isKnown
-}
-
-// advanceUndoing replays until all undos are noted. They may read the variables that get the results of their steps, so they
-// begin when the handler stands still behind those.
-func (r *stepRun) advanceUndoing() {
-	switch {
-	case r.undos.done != nil:
-	case r.hasAllUndos() && len(r.undos.unreturned) > 0:
-		r.handOver()
-	case r.hasAllUndos():
-		if r.hasAssignedResults() || r.isDue(r.activeAt.Add(goroutinesIdleAfter)) {
-			r.beginUndos()
-		}
-	default:
-		r.handOver()
-		r.admit()
-		if live := r.live(); len(live) > 0 && !r.isRacing(live) && r.isDue(r.activeAt.Add(max(endlessIdleAfter, r.journal.parkDelay))) {
-			r.missUndo()
-		}
-	}
-}
-
-// hasAssignedResults reports whether each lane that has made a step with an undo has ended, or waits in a later use.
-func (r *stepRun) hasAssignedResults() bool {
-	for _, step := range r.undos.noted {
-		own := step.lane
-		if own == nil {
-			return false
-		}
-		waits := own.races > 0 || slices.ContainsFunc(r.pending, func(u *use) bool { return u.lane == own })
-		if !waits && (own == &r.root || r.branches[own]) {
-			return false
-		}
-	}
-	return true
-}
-
-func (r *stepRun) beginUndos() {
-	r.undos.done = make(chan struct{})
-	go r.undoAll()
-}
-
-// awaitUndos is for a handler that comes no further.
-func (r *stepRun) awaitUndos(err error) {
-	if r.hasAllUndos() && r.undos.done == nil && r.ctx.Err() == nil {
-		r.beginUndos()
-	}
-	if done := r.undos.done; done != nil {
-		r.unlocked(func() { <-done })
-	} else if !isResult(err) && !errors.As(err, new(*StepError)) {
-		// The next attempt may come further.
-		_ = r.halt(err)
-	} else if len(r.undos.missing) > 0 && r.ctx.Err() == nil {
-		r.missUndo()
-	}
-}
-
-func (r *stepRun) missUndo() { _ = r.halt(r.missingUndo()) }
-
-func (r *stepRun) missingUndo() error {
-	step := keyOf(r.journal.settled[slices.Min(slices.Collect(maps.Keys(r.undos.missing)))])
+func (e *execution) missingUndo() error {
+	step := keyOf(e.journal.settled[slices.Min(slices.Collect(maps.Keys(e.undos.missing)))])
 	return checkFailure("expected the replay to reach %s with its undo, but it did not. "+
 		"Deploy code that makes the same steps in the same order, with worker.StepUndo, and retry the run", step)
 }
 
-func (r *stepRun) undoAll() {
-	err := errors.New("an undo called runtime.Goexit")
-	defer func() {
-		r.journal.mu.Lock()
-		defer r.journal.mu.Unlock()
-		if errors.Is(err, ErrClosing) {
-			_ = r.end(err)
-		} else {
-			_ = r.halt(err)
+// runUndos returns why the execution ends, which is never nil. write waits for the answer. The journal is not locked.
+func (e *execution) runUndos(write func(*millracepb.NewEntry) error) error {
+	j, due := e.journal, slices.Sorted(maps.Keys(e.undos.noted))
+	for slices.Reverse(due); len(due) > 0; due = due[1:] {
+		step := e.undos.noted[due[0]]
+		key := sequelOf(step.name, " (undo)", due[0])
+		j.mu.Lock()
+		isUndone, entry := j.position(key) >= 0, j.settled[due[0]]
+		j.mu.Unlock()
+		if isUndone {
+			continue
 		}
-		close(r.undos.done)
-	}()
-	for _, position := range slices.Backward(slices.Sorted(maps.Keys(r.undos.noted))) {
-		if problem := r.undo(position); problem != nil {
-			err = problem
-			return
+		if j.held.session.demand.Err() != nil {
+			return ErrClosing
 		}
-	}
-	if err = r.writeUndo(undoEntry(undoneKey)); err == nil {
-		err = errReplay
-	}
-}
-
-func (r *stepRun) undo(position int) error {
-	j, u := r.journal, r.undos.noted[position]
-	key := sequelOf(u.counted.name, " (undo)", position)
-	j.mu.Lock()
-	isUndone, value := j.position(key) >= 0, j.settled[position].Value
-	j.mu.Unlock()
-	if isUndone {
-		return nil
-	}
-	if j.held.session.demand.Err() != nil {
-		return ErrClosing
-	}
-	beganAt := time.Now()
-	_, err := guarded(func(ctx context.Context, _ *Job) (any, error) {
-		return r.callCode(ctx, u, func(ctx context.Context) (any, error) {
-			return nil, u.step.undo.run(ctx, u.step.id+":undo", func(target any) error { return r.decodeValue(u.key, value, target) })
+		beganAt := time.Now()
+		_, err := e.callGuarded(context.WithoutCancel(step.ctx), step.timeout, func(ctx context.Context) (any, error) {
+			return nil, step.undo.run(ctx, step.id+":undo", func(target any) error {
+				if err := e.readValue(keyOf(entry), entry.Value, target); err != nil {
+					return refusal(err)
+				}
+				return nil
+			})
 		})
-	})(context.WithoutCancel(u.ctx), &Job{})
-	if errors.As(err, new(*BPMNError)) {
-		// Nobody is left to catch it.
-		err = Permanent(errors.New(err.Error()))
+		if err != nil {
+			return e.undoFailed(due, err, write)
+		}
+		if err := write(stepEntry(key, &millracepb.StepEntry{DurationMs: time.Since(beganAt).Milliseconds()})); err != nil {
+			return err
+		}
 	}
-	if err != nil {
-		return fmt.Errorf("the undo of %s failed: %w", u.counted, err)
-	}
-	return r.writeUndo(stepEntry(key, &millracepb.StepEntry{DurationMs: time.Since(beganAt).Milliseconds()}))
+	return cmp.Or(write(undoEntry(undoneKey)), errReplay)
 }
 
-// writeUndo waits for the answer, and returns why the run has ended, or nil.
-func (r *stepRun) writeUndo(entry *millracepb.NewEntry) error {
-	j := r.journal
+// undoFailed deals with the first of the undos that are due. The journal counts the tries of a step that has its own attempts. Any
+// other undo uses those of the job, which also follow these tries without the edition.
+func (e *execution) undoFailed(due []int, thrown error, write func(*millracepb.NewEntry) error) error {
+	j, step, hasEdition := e.journal, e.undos.noted[due[0]], e.attempt.legacy == nil
+	if errors.As(thrown, new(*BPMNError)) {
+		// Nobody is left to catch it.
+		thrown = Permanent(errors.New(thrown.Error()))
+	}
+	err := fmt.Errorf("the undo of %s failed: %w", entryKey{kind: stepKind, name: step.name}, thrown)
 	j.mu.Lock()
-	defer j.mu.Unlock()
-	request := &millracepb.WriteJournalRequest{Known: uint32(len(j.settled)), Entries: []*millracepb.NewEntry{entry}}
-	r.unlocked(func() { r.send(request, nil, time.Time{}) })
-	return r.problem(r.ctx)
+	position, tries := len(j.settled), 1
+	for tries <= position && j.settled[position-tries].Value == retriedMark {
+		tries++
+	}
+	j.mu.Unlock()
+	isRetried, isLast := tries < step.attempts, typeOf(thrown) == permanentType
+	if step.hasAttempts && (isRetried || hasEdition) && !isLast && e.ctx.Err() == nil {
+		failed, _ := e.stepEntryOf(nil, thrown) // Only the variables of a BPMN error can be refused.
+		failed.Value = retryMark(isRetried)
+		if problem := write(stepEntry(sequelOf(step.name, " (undo failed)", position), failed)); problem != nil {
+			return problem
+		}
+		if isRetried {
+			return postponement{err, step.pauseAfter(tries, thrown)}
+		}
+		isLast = true
+	}
+	if !hasEdition || !(isLast || j.held.delivery().Retries <= 1) {
+		return err
+	}
+	var names []string
+	for _, position := range due[:min(len(due), namedUndosMax)] {
+		names = append(names, "'"+e.undos.noted[position].name+"'")
+	}
+	if len(due) > namedUndosMax {
+		names = append(names, fmt.Sprint(len(due)-namedUndosMax, " more"))
+	}
+	return Permanent(fmt.Errorf("%w. Fix the cause and retry the run. Canceling it now ends it without the undo of %s", err, strings.Join(names, ", ")))
 }

@@ -28,15 +28,20 @@ type stepSettings struct {
 	backoff  millrace.Backoff
 	timeout  time.Duration
 	undo     *undoCode
+	// hasAttempts, hasBackoff: an option has named them.
+	hasAttempts, hasBackoff bool
 }
 
 // StepAttempts tries a step so often before the handler sees its failure. A [Permanent] error and a
-// [*BPMNError] end the tries. Default: 1.
-func StepAttempts(attempts int) StepOption { return func(s *stepSettings) { s.attempts = attempts } }
+// [*BPMNError] end the tries. Default: the attempts of the job; 1 without the edition.
+func StepAttempts(attempts int) StepOption {
+	return func(s *stepSettings) { s.attempts, s.hasAttempts = attempts, true }
+}
 
-// StepBackoff sets the durable pause between two tries, which doubles. Default: from 1 s to 1 minute.
+// StepBackoff sets the durable pause between two tries, which doubles. Default: that of the job if the step has its attempts,
+// and else from 1 s to 1 minute.
 func StepBackoff(from, to time.Duration) StepOption {
-	return func(s *stepSettings) { s.backoff = millrace.Backoff{From: from, To: to} }
+	return func(s *stepSettings) { s.backoff, s.hasBackoff = millrace.Backoff{From: from, To: to}, true }
 }
 
 // StepTimeout limits each try of a step. After it the context of the code ends, and the try fails with the
@@ -49,12 +54,12 @@ func StepTimeout(timeout time.Duration) StepOption {
 // that result at once. The result always comes back from JSON, also the first time. One that would lose
 // data on that way, such as an unexported field, raises an incident.
 //
-// The code runs at least once, in the calling goroutine. id is its idempotency key for other systems. Its
-// error becomes a [*StepError], unless it is a [*BPMNError]. Any other error of Step means that this
-// run of the handler, or ctx, has ended: return it.
+// The code runs at least once: under the edition in a goroutine of its own, and else in the calling one.
+// id is its idempotency key for other systems. Its error becomes a [*StepError], unless it is a [*BPMNError].
+// Any other error of Step means that this run of the handler, or ctx, has ended: return it.
 //
 // ctx is the context of a handler, or derived from it. The name has 1 to 256 characters. In a loop, and in
-// goroutines that run side by side, make it with [Key].
+// branches that run side by side, make it with [Key].
 func Step[T any](ctx context.Context, name string, code func(ctx context.Context, id string) (T, error), options ...StepOption) (result T, err error) {
 	r, err := runOf(ctx)
 	if err != nil {
@@ -65,13 +70,13 @@ func Step[T any](ctx context.Context, name string, code func(ctx context.Context
 		option(&settings)
 	}
 	if settings.attempts < 1 || settings.backoff.From <= 0 || settings.backoff.To < settings.backoff.From {
-		return result, r.refuse(fmt.Errorf("expected at least 1 attempt and a backoff with 0 < from <= to for the step %q, but got %d and %v", name, settings.attempts, settings.backoff))
+		return result, r.rules.refuse(fmt.Errorf("expected at least 1 attempt and a backoff with 0 < from <= to for the step %q, but got %d and %v", name, settings.attempts, settings.backoff))
 	}
 	if settings.timeout < 0 {
-		return result, r.refuse(fmt.Errorf("expected a timeout above 0 for the step %q, but got %s", name, settings.timeout))
+		return result, r.rules.refuse(fmt.Errorf("expected a timeout above 0 for the step %q, but got %s", name, settings.timeout))
 	}
 	if own := reflect.TypeFor[T](); settings.undo != nil && settings.undo.takes != own {
-		return result, r.refuse(fmt.Errorf("expected an undo of the step %q that takes its %s, but it takes %s", name, own, settings.undo.takes))
+		return result, r.rules.refuse(fmt.Errorf("expected an undo of the step %q that takes its %s, but it takes %s", name, own, settings.undo.takes))
 	}
 	step := &stepCall{
 		stepSettings: settings,
@@ -81,36 +86,43 @@ func Step[T any](ctx context.Context, name string, code func(ctx context.Context
 			return variables.ReadBack(typed)
 		},
 	}
-	if step.undo != nil {
-		defer r.noteReturn(step)
-	}
-	u, err := r.tryAll(ctx, name, step)
-	if err == nil {
-		err = r.decode(u, u.result, &result)
-	}
+	err = r.rules.step(ctx, name, step, &result)
 	return result, err
 }
 
 // Patched guards a change of the code while runs are open. It is false where the run had passed this place
-// before the change, and otherwise true. Each replay gets the same answer. Goroutines that ask side by side
-// need names of their own, as from [Key]. Its error means that this run of the handler has ended: return it.
-func Patched(ctx context.Context, name string) (bool, error) {
-	u := &use{role: patchRole, entry: stepEntry(entryKey{}, &millracepb.StepEntry{Value: "true"})}
-	isPatched, _, err := awaitEntry[bool](ctx, stepKind, patchPrefix+name, u)
-	return isPatched, err
+// before the change, and otherwise true. Each replay gets the same answer. Under the edition a run has one
+// answer for each name, so in a loop make the name with [Key]. Without it, each call has its own answer, and
+// goroutines that ask side by side need names of their own. Its error means that this run of the handler has
+// ended: return it.
+func Patched(ctx context.Context, name string) (bool, error) { return patch(ctx, name, patchMarker) }
+
+// DeprecatePatch takes the place of [Patched] when the runs of the old code have ended, and that code is deleted.
+// Delete it, too, when the runs that started before it have ended. Return its error.
+func DeprecatePatch(ctx context.Context, name string) error {
+	_, err := patch(ctx, name, deprecatedMarker)
+	return err
+}
+
+func patch(ctx context.Context, name, marker string) (bool, error) {
+	r, err := runOf(ctx)
+	if err != nil {
+		return false, err
+	}
+	return r.rules.patched(ctx, patchPrefix+name, marker)
 }
 
 // Sleep waits by the clock of the broker. The job is parked meanwhile: it holds no slot, and uses no
 // attempt. Return the error, which is usually [ErrParked].
 func Sleep(ctx context.Context, name string, duration time.Duration) error {
-	_, _, err := awaitEntry[struct{}](ctx, sleepKind, name, &use{entry: sleepFor(duration)})
+	_, _, err := awaitEntry[struct{}](ctx, sleepKind, name, sleepFor(duration))
 	return err
 }
 
 // SleepUntil is [Sleep] until a time.
 func SleepUntil(ctx context.Context, name string, end time.Time) error {
 	sleep := &millracepb.SleepEntry{End: &millracepb.SleepEntry_UntilMs{UntilMs: max(0, end.UnixMilli())}}
-	_, _, err := awaitEntry[struct{}](ctx, sleepKind, name, &use{entry: &millracepb.NewEntry{Kind: &millracepb.NewEntry_Sleep{Sleep: sleep}}})
+	_, _, err := awaitEntry[struct{}](ctx, sleepKind, name, &millracepb.NewEntry{Kind: &millracepb.NewEntry_Sleep{Sleep: sleep}})
 	return err
 }
 
@@ -136,31 +148,31 @@ func WaitFor[T any](ctx context.Context, name string, wait Wait) (message T, arr
 		return message, false, refuseIn(ctx, fmt.Errorf("expected a correlation key for the wait %q, but it is empty", name))
 	}
 	entry := &millracepb.WaitEntry{MessageName: wait.Message, CorrelationKey: wait.CorrelationKey, TimeoutMs: millis.Optional(wait.Timeout)}
-	return awaitEntry[T](ctx, waitKind, name, &use{entry: &millracepb.NewEntry{Kind: &millracepb.NewEntry_Wait{Wait: entry}}})
+	return awaitEntry[T](ctx, waitKind, name, &millracepb.NewEntry{Kind: &millracepb.NewEntry_Wait{Wait: entry}})
 }
 
-// awaitEntry returns the value of a use that has no code.
-func awaitEntry[T any](ctx context.Context, kind millracepb.EntryKind, name string, u *use) (result T, hasValue bool, err error) {
+// awaitEntry returns the value of a sleep, a wait or a call of one job.
+func awaitEntry[T any](ctx context.Context, kind millracepb.EntryKind, name string, entry *millracepb.NewEntry) (value T, hasValue bool, err error) {
 	r, err := runOf(ctx)
-	if err == nil {
-		err = r.settle(ctx, kind, name, u)
+	if err != nil {
+		return value, false, err
 	}
-	if err == nil {
-		err = r.decode(u, u.result, &result)
+	result, err := r.settleAll(ctx, kind, name, entry)
+	if err != nil {
+		return value, false, err
 	}
-	return result, err == nil && u.result.Value != "", err
+	if problem := otherInputs(nil, result); problem != nil {
+		return value, false, r.rules.refuse(problem)
+	}
+	err = r.decode(keyOf(result), result, &value)
+	return value, err == nil && result.Value != "", err
 }
 
-// settle waits until the broker has settled the entry of a use.
-func (r *stepRun) settle(ctx context.Context, kind millracepb.EntryKind, name string, u *use) error {
-	defer r.attempt.forgetWatcher(u)
-	if _, err := proto.Marshal(u.entry); err != nil {
-		return r.refuse(fmt.Errorf("expected texts in UTF-8 for %q, but %w", name, err))
+func (e *execution) settleAll(ctx context.Context, kind millracepb.EntryKind, name string, entries ...*millracepb.NewEntry) (*millracepb.JournalEntry, error) {
+	if _, err := proto.Marshal(entries[len(entries)-1]); err != nil {
+		return nil, e.rules.refuse(fmt.Errorf("expected texts in UTF-8 for %q, but %w", name, err))
 	}
-	if err := r.begin(ctx, kind, name, u); err != nil {
-		return err
-	}
-	return r.await(ctx, u)
+	return e.rules.open(ctx, kind, name, entries...)
 }
 
 // HandleJob adds the job type of a definition to a worker, as [Worker.Handle] does.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
 )
@@ -249,7 +250,7 @@ func (o *openStream) subscribe(one *subscription) {
 		FetchVariables: t.fetch,
 		LeaseMs:        t.lease.Milliseconds(),
 		Pool:           o.source.membership(t),
-		Attempts:       &millracepb.AttemptRules{LostLeasesMax: t.lostLeasesMax},
+		Attempts:       &millracepb.AttemptRules{LostLeasesMax: t.lostLeasesMax, Edition: proto.Uint32(servedEdition)},
 	}}})
 }
 

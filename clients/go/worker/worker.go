@@ -71,7 +71,8 @@ type Options struct {
 	// are none. A drain waits for it, and then ends its context. A panic is logged. Beyond Max calls at a time, each takes
 	// the place of a job.
 	OnFailure func(ctx context.Context, job *Job, failure FailedAttempt)
-	// Edition 2027 turns on StrictSteps, and makes [millrace.ExhaustedFail] the default of the jobs that handlers call or enqueue.
+	// Edition 2027 gives its rules to the journals that this worker begins, and makes [millrace.ExhaustedFail] the default of the jobs
+	// that handlers call or enqueue. For journals without an edition it turns on StrictSteps.
 	// Default: that of the client.
 	Edition int
 }

@@ -22,7 +22,7 @@ type action struct {
 	Op, Name, Key, Gate, URL, UndoURL, Job      string
 	Ms                                          *int
 	Attempts, TimeoutMs, BackoffMs, Concurrency int
-	Fail, Caught                                bool
+	Fail, Caught, Deprecated                    bool
 	Names                                       []string
 	Variables                                   json.RawMessage
 	Inputs                                      []json.RawMessage
@@ -89,7 +89,7 @@ func (a action) act(ctx context.Context, job *worker.Job) (any, error) {
 			return nil, errors.New(err.Error())
 		}
 	case "patched":
-		return a.patched(ctx, job)
+		return a.patched(ctx, job, name)
 	case "catch":
 		values, err := follow(ctx, job, a.Branches[0])
 		if !errors.As(err, new(*worker.StepError)) && !errors.As(err, new(*worker.BPMNError)) {
@@ -104,6 +104,17 @@ func (a action) act(ctx context.Context, job *worker.Job) (any, error) {
 		return a.all(ctx, job)
 	case "race":
 		return a.race(ctx, job)
+	case "ctxAll":
+		values := make([][]any, len(a.Branches))
+		return values, worker.All(ctx, a.branches(job, values)...)
+	case "ctxRace":
+		branches := a.branches(job, make([][]any, len(a.Branches)))
+		for index, branch := range branches {
+			branches[index] = worker.Single(branch)
+		}
+		return worker.Race(ctx, branches...)
+	case "throw":
+		return nil, errors.New(a.Name)
 	case "attempt":
 		return job.Attempt(), nil
 	case "log":
@@ -146,7 +157,10 @@ func get(ctx context.Context, url string) (string, error) {
 }
 
 func (a action) step(ctx context.Context, job *worker.Job, name string) (any, error) {
-	options := []worker.StepOption{worker.StepAttempts(max(1, a.Attempts)), worker.StepTimeout(milliseconds(a.TimeoutMs))}
+	options := []worker.StepOption{worker.StepTimeout(milliseconds(a.TimeoutMs))}
+	if a.Attempts > 0 {
+		options = append(options, worker.StepAttempts(a.Attempts))
+	}
 	if a.BackoffMs > 0 {
 		options = append(options, worker.StepBackoff(milliseconds(a.BackoffMs), milliseconds(a.BackoffMs)))
 	}
@@ -180,8 +194,13 @@ func (a action) callAll(ctx context.Context, name string) (any, error) {
 	return values, err
 }
 
-func (a action) patched(ctx context.Context, job *worker.Job) (any, error) {
-	isPatched, err := worker.Patched(ctx, a.Name)
+func (a action) patched(ctx context.Context, job *worker.Job, name string) (value any, err error) {
+	isPatched := true
+	if a.Deprecated {
+		err = worker.DeprecatePatch(ctx, name)
+	} else {
+		isPatched, err = worker.Patched(ctx, name)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -247,13 +266,31 @@ func (a action) all(ctx context.Context, job *worker.Job) (any, error) {
 	return values, errors.Join(errs...)
 }
 
+// race stands for the language's own form, which the edition refuses. Without the edition, worker.Race takes its place.
 func (a action) race(ctx context.Context, job *worker.Job) (any, error) {
-	var branches []func(context.Context) error
-	for _, branch := range a.Branches {
-		branches = append(branches, func(ctx context.Context) error {
-			_, err := follow(ctx, job, branch)
+	branches := a.branches(job, make([][]any, len(a.Branches)))
+	if os.Getenv("MILLRACE_EDITION") == "" {
+		return worker.Race(ctx, branches...)
+	}
+	type ending struct {
+		index int
+		err   error
+	}
+	endings := make(chan ending, len(branches))
+	for index, branch := range branches {
+		go func() { endings <- ending{index, branch(ctx)} }()
+	}
+	first := <-endings
+	return first.index, first.err
+}
+
+// branches returns functions that store their values.
+func (a action) branches(job *worker.Job, values [][]any) (branches []func(context.Context) error) {
+	for index, branch := range a.Branches {
+		branches = append(branches, func(ctx context.Context) (err error) {
+			values[index], err = follow(ctx, job, branch)
 			return err
 		})
 	}
-	return worker.Race(ctx, branches...)
+	return branches
 }

@@ -17,6 +17,9 @@ const (
 	sleepKind = millracepb.EntryKind_ENTRY_KIND_SLEEP
 	waitKind  = millracepb.EntryKind_ENTRY_KIND_WAIT
 	callKind  = millracepb.EntryKind_ENTRY_KIND_CALL
+
+	// handBackMs is the pause before a run that was handed back is offered again. It is the broker's longest.
+	handBackMs = 60_000
 )
 
 type journal struct {
@@ -25,6 +28,12 @@ type journal struct {
 	open        []*openEntry
 	fanOuts     [][]*millracepb.JournalEntry
 	parkDelayMs uint32
+	// edition is that of the first entry.
+	edition *uint32
+	// decided are the races that have a winner. answered are those with a message that the handler has not acted on.
+	decided, answered []string
+	// unfit is why the last worker has handed the run back.
+	unfit string
 	// hasProgress: the attempts are to be renewed. isUndoDelivered: the present attempt knows of the undo.
 	hasProgress, hasUndos, isUndoDelivered bool
 }
@@ -51,10 +60,12 @@ func identityOf(entry *millracepb.NewEntry) *millracepb.JournalEntry {
 	return identity
 }
 
+func (j *journal) hasEdition() bool { return j.edition != nil && *j.edition != 0 }
+
 func (r *run) journalState() *millracepb.JournalState {
-	state := &millracepb.JournalState{Settled: r.settled, ParkDelayMs: r.parkDelayMs, Open: &millracepb.OpenEntries{}, Undoing: &r.isUndoDelivered}
+	state := &millracepb.JournalState{Settled: r.settled, ParkDelayMs: r.parkDelayMs, Open: &millracepb.OpenEntries{}, Undoing: &r.isUndoDelivered, Edition: r.edition}
 	for _, entry := range r.open {
-		if len(entry.children) > 0 {
+		if len(entry.children) > 0 || r.hasEdition() {
 			state.Open.Entries = append(state.Open.Entries, identityOf(entry.NewEntry))
 		}
 	}
@@ -68,12 +79,20 @@ func (b *broker) writeJournal(_ context.Context, request *millracepb.WriteJourna
 			r.parkDelayMs = max(r.parkDelayMs, delay)
 			r.wake()
 		}
+		known := len(r.settled)
 		for _, entry := range request.Entries {
 			if r.state == active {
 				r.add(entry, int(request.Known))
 			}
 		}
+		if int(request.Known) >= known {
+			r.answered = nil
+		}
+		if r.unfit = request.GetHandBack(); request.HandBack != nil {
+			r.state, r.dueAt = waiting, b.now+handBackMs
+		}
 		b.react()
+		answer.Edition = cmp.Or(r.edition, new(uint32))
 		if r.state == active && request.Park && len(r.settled) <= int(request.Known) {
 			r.state = parked
 			if r.renewAttempts(); r.outcome != nil {
@@ -112,8 +131,11 @@ func (r *run) add(entry *millracepb.NewEntry, known int) {
 	if slices.ContainsFunc(r.settled, isSame) || (r.outcome != nil && (own.Kind != stepKind || entry.Restart != nil)) {
 		return
 	}
+	r.edition = cmp.Or(r.edition, proto.Uint32(entry.GetEdition()))
 	if !strings.HasPrefix(entry.Name, "millrace:") {
-		r.loseReceives(own, known)
+		if !r.hasEdition() {
+			r.loseReceives(own, known)
+		}
 		r.hasProgress = r.hasProgress || (own.Kind != sleepKind && entry.GetStep().GetFailure() == nil)
 	}
 	switch step := entry.GetStep(); {
@@ -124,6 +146,7 @@ func (r *run) add(entry *millracepb.NewEntry, known int) {
 	case own.Kind == stepKind:
 		own.Value, own.Failure, own.HasUndo = step.GetValue(), step.GetFailure(), proto.Bool(step.GetHasUndo())
 		r.settled, r.hasUndos = append(r.settled, own), r.hasUndos || entry.Undo != nil
+		r.decide(entry.Race)
 	default:
 		r.open = append(r.open, &openEntry{NewEntry: entry, dueAt: r.dueOf(entry), since: len(r.settled)})
 		slices.SortStableFunc(r.open, func(a, b *openEntry) int { return cmp.Compare(a.dueAt, b.dueAt) })
@@ -150,13 +173,44 @@ func (r *run) dueOf(entry *millracepb.NewEntry) int64 {
 
 // settleNext reports whether it has settled an entry.
 func (r *run) settleNext() bool {
+	if index := slices.IndexFunc(r.open, func(entry *openEntry) bool { return r.hasLost(entry.Race) }); index >= 0 {
+		loser := r.open[index]
+		for _, child := range loser.children {
+			child.cancel()
+		}
+		r.settle(loser, failure("Lost", "it has lost a race"))
+		return true
+	}
 	for _, entry := range r.open {
+		if r.awaitsTurn(entry) {
+			continue
+		}
 		if result := r.resultOf(entry); result != nil {
 			r.settle(entry, result)
+			r.decide(entry.Race)
+			if entry.Race != nil && entry.Receive != nil && result.Value != "" && !entry.Race.Decides {
+				r.answered = append(r.answered, entry.Race.Names[0])
+			}
 			return true
 		}
 	}
 	return false
+}
+
+func (j *journal) hasLost(race *millracepb.Race) bool {
+	return slices.ContainsFunc(race.GetNames(), func(name string) bool { return slices.Contains(j.decided, name) })
+}
+
+// decide follows an entry that has settled.
+func (j *journal) decide(race *millracepb.Race) {
+	if race.GetDecides() && !j.hasLost(race) {
+		j.decided = append(j.decided, race.Names[len(race.Names)-1])
+	}
+}
+
+// awaitsTurn reports whether a receive in a race takes no message now, because the handler has yet to act on the last one in that race.
+func (r *run) awaitsTurn(entry *openEntry) bool {
+	return entry.Receive != nil && entry.dueAt > r.now && entry.Race != nil && slices.Contains(r.answered, entry.Race.Names[0])
 }
 
 // resultOf returns nil while the entry stays open.

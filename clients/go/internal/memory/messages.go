@@ -74,7 +74,7 @@ func (b *broker) sendToRun(_ context.Context, request *millracepb.SendToRunReque
 // takeSent takes nothing for a receive that may have lost a race, until the handler waits again.
 func (r *run) takeSent(entry *openEntry) *millracepb.JournalEntry {
 	index := slices.IndexFunc(r.mailbox, func(m *message) bool { return slices.Contains(entry.Receive.Names, m.Name) })
-	if index < 0 || (len(r.settled) > entry.since && r.state != parked) {
+	if index < 0 || (!r.hasEdition() && len(r.settled) > entry.since && r.state != parked) {
 		return nil
 	}
 	result := &millracepb.JournalEntry{Value: textOf(r.mailbox[index])}

@@ -60,6 +60,9 @@ func (r *run) String() string {
 	if len(r.open) > 0 {
 		text += fmt.Sprintf(" at %q", r.open[0].Name)
 	}
+	if r.unfit != "" {
+		text += ". It was handed back: " + r.unfit
+	}
 	return text
 }
 

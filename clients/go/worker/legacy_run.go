@@ -10,16 +10,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
-	"unicode/utf8"
 
 	"millrace.dev/clients/go/millracepb"
-)
-
-type (
-	// attemptKey finds the attempt in the context of a handler.
-	attemptKey struct{}
-	// stepKey marks the context of the code of a step.
-	stepKey struct{}
 )
 
 // A role says which checks apply to a use.
@@ -67,16 +59,9 @@ type use struct {
 	rivals []entryKey
 }
 
-// A stepRun exists from the first use of a run. Its fields belong to the mutex of the journal.
-type stepRun struct {
-	journal *journal
-	attempt *attempt
-	task    *task
-	jobID   string
-	ctx     context.Context
-	cancel  context.CancelFunc
-	// isLive: the handler does not repeat what an earlier run has done. It needs no lock.
-	isLive atomic.Bool
+// A legacyRun serves a journal without an edition. Its fields belong to the mutex of the journal.
+type legacyRun struct {
+	*execution
 	// isWary: since its last replayed use, the handler may have decided by something that a replay lacks. Any worker then refuses
 	// a departure. It needs no lock.
 	isWary atomic.Bool
@@ -86,7 +71,6 @@ type stepRun struct {
 	past        *replayedPast
 	hasDeparted bool
 	watch       checkpointWatch
-	counts      map[entryKey]uint32
 	// pending are the uses that are not handed over, in the order in which they were made.
 	pending []*use
 	// openWaits are the names of the waits that were not handed over. One that is dropped stays open in the broker.
@@ -115,7 +99,19 @@ type stepRun struct {
 	// activeAt is when the handler was last seen to work, askAt when open entries are asked for again, and dueAt when the timer ends.
 	activeAt, askAt, dueAt time.Time
 	timer                  *time.Timer
-	undos                  undos
+	// undosDone is made when the undos begin, and closed at their end. unreturned are the noted steps whose results the handler lacks.
+	undosDone  chan struct{}
+	unreturned map[*stepCall]bool
+	undoLanes  []*lane
+	// starts wait for the write of their marks. marks has those that were sent and have not begun: true once they are confirmed.
+	starts []*use
+	marks  map[*use]bool
+	// failed are the steps that have failed in this run. isFailedDue: the broker must learn of those that have no entry.
+	failed      []entryKey
+	isFailedDue bool
+	// unwanted ends when the run is canceled, or has failed for good, under its handler.
+	unwanted    context.Context
+	endUnwanted context.CancelFunc
 
 	// stop is why no use begins or is handed over any more. stopped is closed with it. haltedBy replaces it in the outcome.
 	stop, haltedBy error
@@ -126,52 +122,8 @@ type stepRun struct {
 	parked *parking
 }
 
-// noSteps takes the place of the steps of a handler that has returned without any.
-var noSteps = new(stepRun)
-
-// runOf returns the steps of the handler that has this context.
-func runOf(ctx context.Context) (*stepRun, error) {
-	a, _ := ctx.Value(attemptKey{}).(*attempt)
-	if a == nil {
-		return nil, Permanent(errors.New("expected the context that a worker has given to a handler, but got another. In a test, use millracetest"))
-	}
-	if r := a.run(); r != noSteps {
-		return r, nil
-	}
-	a.held.warnOfDroppedStep()
-	return nil, errReturned
-}
-
-func (a *attempt) run() *stepRun {
-	if a.steps.Load() == nil {
-		a.held.journal.CompareAndSwap(nil, &journal{held: a.held, positions: map[entryKey]int{}})
-		r := &stepRun{
-			journal: a.held.journal.Load(), attempt: a, task: a.held.task, jobID: (&Job{Key: a.held.wire.Key, id: a.jobID}).ID(),
-			counts: map[entryKey]uint32{}, openWaits: map[string]bool{}, root: lane{ctx: a.Context},
-			branches: map[*lane]bool{}, stopped: make(chan struct{}),
-		}
-		r.ctx, r.cancel = context.WithCancel(a.Context)
-		if !a.steps.CompareAndSwap(nil, r) {
-			r.cancel()
-		}
-	}
-	return a.steps.Load()
-}
-
-func (h *heldJob) warnOfDroppedStep() {
-	h.session.log.Warn("step made after its handler had returned", "code", "worker-step-dropped", "type", h.task.jobType, "jobKey", h.wire.Key)
-}
-
-func refuseIn(ctx context.Context, problem error) error {
-	r, err := runOf(ctx)
-	if err != nil {
-		return err
-	}
-	return r.refuse(problem)
-}
-
 // problem returns why a use with this context cannot go on, or nil.
-func (r *stepRun) problem(ctx context.Context) error {
+func (r *legacyRun) problem(ctx context.Context) error {
 	if r.stop != nil {
 		return r.stop
 	}
@@ -182,7 +134,7 @@ func (r *stepRun) problem(ctx context.Context) error {
 }
 
 // readJournal takes in the latest delivery. It fails with errReplay if the run was canceled under its handler.
-func (r *stepRun) readJournal() error {
+func (r *legacyRun) readJournal() error {
 	j := r.journal
 	if err := j.readHeader(); err != nil {
 		return err
@@ -197,23 +149,19 @@ func (r *stepRun) readJournal() error {
 		}
 	}
 	if r.state < stateUndoing && (j.isUndoing || j.position(undoingKey) >= 0) {
+		r.endUnwanted()
 		return errReplay
 	}
 	return nil
 }
 
-// next returns the key that the next use of this kind and name gets.
-func (r *stepRun) next(kind millracepb.EntryKind, name string) entryKey {
-	return entryKey{kind, name, r.counts[entryKey{kind: kind, name: name}] + 1}
-}
-
 // begin makes a use. The caller gives it its role, and its entry or step.
-func (r *stepRun) begin(ctx context.Context, kind millracepb.EntryKind, name string, u *use) error {
+func (r *legacyRun) begin(ctx context.Context, kind millracepb.EntryKind, name string, u *use) error {
 	j := r.journal
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	u.ctx, u.lane, u.isInRace, u.wake = ctx, r.laneOf(ctx), branchOf(ctx) != nil, make(chan struct{}, 1)
-	r.mayShareContext = r.mayShareContext || u.lane == nil || r.attempt.isWatchedSinceUse.Load()
+	r.mayShareContext = r.mayShareContext || u.lane == nil || r.attempt.legacy.isWatchedSinceUse.Load()
 	u.hasOwnCancel = u.lane != nil && ctx.Done() != nil && ctx.Done() != u.lane.ctx.Done()
 	if r.parked != nil {
 		r.wentOn(u.lane)
@@ -224,7 +172,7 @@ func (r *stepRun) begin(ctx context.Context, kind millracepb.EntryKind, name str
 		return r.problem(ctx)
 	}
 	if err := r.readJournal(); err != nil {
-		return r.end(valueFailure(err))
+		return r.end(refusal(err))
 	}
 	defer r.advance()
 	// Also with a context that has ended: an earlier run may have come here before that.
@@ -256,7 +204,7 @@ func (r *stepRun) begin(ctx context.Context, kind millracepb.EntryKind, name str
 }
 
 // identify finds the entry of a use.
-func (r *stepRun) identify(u *use, counted entryKey) {
+func (r *legacyRun) identify(u *use, counted entryKey) {
 	u.counted, u.key = counted, counted
 	if u.step != nil {
 		if u.step.id == "" {
@@ -265,7 +213,9 @@ func (r *stepRun) identify(u *use, counted entryKey) {
 		if u.key = r.past.latestOf(counted); u.key != counted {
 			u.role = sequelRole
 		}
-		r.undos.note(u, r.journal.position(u.key))
+		if r.undos.note(u.ctx, counted.name, u.step, r.journal.position(u.key)) {
+			r.unreturned[u.step], r.undoLanes = true, append(r.undoLanes, u.lane)
+		}
 	}
 	u.isSent = r.past.ask(u.key)
 	for _, entry := range append(u.parts, u.entry) {
@@ -275,16 +225,15 @@ func (r *stepRun) identify(u *use, counted entryKey) {
 	}
 }
 
-func (r *stepRun) misuse(u *use) error {
-	h, key, name := r.journal.held, u.counted, u.counted.name
+func (r *legacyRun) misuse(u *use) error {
+	key, name := u.counted, u.counted.name
+	if err := r.misnamed(name); err != nil {
+		return err
+	}
 	isTwin := func(other *use) bool {
 		return other.key.kind == key.kind && other.counted.name == name && other.ctx.Err() == nil
 	}
 	switch {
-	case !r.task.isDry && (h.delivery().GetJobLeaseToken() == "" || time.Now().UnixMilli() < h.session.noJournalUntil.Load()):
-		return errNoJournal
-	case name == "" || name == patchPrefix || !utf8.ValidString(name) || utf8.RuneCountInString(name) > nameMax:
-		return fmt.Errorf("expected a name of 1 to %d characters in UTF-8, but got %.300q", nameMax, name)
 	case u.ctx.Value(stepKey{}) != nil || (u.lane != nil && u.lane.isInStep):
 		return fmt.Errorf("expected %s in the handler, but it is inside a step. Move it out of that step", key)
 	case u.role == patchRole || u.role == receiveRole:
@@ -298,7 +247,7 @@ func (r *stepRun) misuse(u *use) error {
 }
 
 // await waits until the use is woken. After an error the use is dropped.
-func (r *stepRun) await(ctx context.Context, u *use) error {
+func (r *legacyRun) await(ctx context.Context, u *use) error {
 	select {
 	case <-u.wake:
 		return nil
@@ -321,44 +270,12 @@ func (r *stepRun) await(ctx context.Context, u *use) error {
 	return r.problem(ctx)
 }
 
-func (r *stepRun) unlocked(wait func()) {
-	r.journal.mu.Unlock()
-	defer r.journal.mu.Lock()
-	wait()
-}
-
-func (r *stepRun) drop(u *use) {
+func (r *legacyRun) drop(u *use) {
 	r.pending = slices.DeleteFunc(r.pending, func(other *use) bool { return other == u })
 	r.activeAt = time.Now()
 }
 
-// runHandler calls the handler, and ends its steps.
-func (a *attempt) runHandler(handler Handler, job *Job) (result any, err error) {
-	defer markLane()()
-	hasReturned := false
-	defer func() {
-		// A journal may have steps to undo, although the handler has made none.
-		if !job.hasJournal && a.steps.CompareAndSwap(nil, noSteps) {
-			return
-		}
-		reason := recover()
-		if reason != nil {
-			err = fmt.Errorf("panic: %v", reason)
-		}
-		if err = a.run().finish(hasReturned && err == nil, explainNil(err)); err != nil {
-			result = nil
-		}
-		if reason != nil && !errors.As(err, new(checkError)) {
-			panic(reason)
-		}
-	}()
-	result, err = withLater(handler(a, job))
-	hasReturned = true
-	return result, err
-}
-
-// finish waits for what must be written before the outcome, and returns the error that counts.
-func (r *stepRun) finish(hasResult bool, err error) error {
+func (r *legacyRun) finish(hasResult bool, err error) error {
 	j, h := r.journal, r.journal.held
 	defer r.cancel()
 	j.mu.Lock()
@@ -372,8 +289,14 @@ func (r *stepRun) finish(hasResult bool, err error) error {
 		r.runningSteps, r.results = 0, nil
 	}
 	r.drain()
-	if r.stop == errReturned && !isResult(err) && !r.task.isDry {
+	hasFailed := r.stop == errReturned && !isResult(err) && !r.task.isDry
+	if hasFailed {
 		r.markReruns(err)
+	}
+	if !hasResult && r.parked == nil && !r.task.isDry {
+		r.markFailures()
+	}
+	if hasFailed {
 		wasParked = r.parkAtExpiry(err)
 	}
 	switch {
@@ -381,9 +304,7 @@ func (r *stepRun) finish(hasResult bool, err error) error {
 		r.returnedParked(wasParked, err)
 		return ErrParked
 	case errors.Is(r.stop, ErrClosing):
-		h.session.mu.Lock()
-		defer h.session.mu.Unlock()
-		h.abort(ErrClosing)
+		h.giveUp()
 		return r.stop
 	case r.stop != errReturned:
 		return cmp.Or(r.haltedBy, r.stop)
@@ -392,7 +313,7 @@ func (r *stepRun) finish(hasResult bool, err error) error {
 }
 
 // checkReturn ends a run whose handler should not have returned.
-func (r *stepRun) checkReturn(hasResult bool, err error) {
+func (r *legacyRun) checkReturn(hasResult bool, err error) {
 	if r.past == nil {
 		_ = r.readJournal() // A handler without steps needs no journal that can be read.
 	}
@@ -409,7 +330,7 @@ func (r *stepRun) checkReturn(hasResult bool, err error) {
 }
 
 // drain waits until no step runs, and nothing is left to write.
-func (r *stepRun) drain() {
+func (r *legacyRun) drain() {
 	drained := make(chan struct{})
 	r.drained = drained
 	r.advance()

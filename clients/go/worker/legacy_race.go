@@ -1,3 +1,5 @@
+// Runs the branches of Race and All in goroutines, which get their results one at a time.
+
 package worker
 
 import (
@@ -14,20 +16,7 @@ func branchOf(ctx context.Context) *lane {
 	return branch
 }
 
-// Race runs the branches in goroutines, and returns the index and the error of the first that returns.
-// The context of the others ends, and Race does not wait for them. Unlike a select statement, it has the
-// same winner in each run of the handler, because the branches get their results one at a time, in the
-// order of the journal. So a branch must block only in steps, sleeps, waits and calls with its context.
-//
-// If the race has not begun, the winner is -1.
-func Race(ctx context.Context, branches ...func(ctx context.Context) error) (winner int, err error) {
-	r, err := runOf(ctx)
-	if err != nil {
-		return -1, err
-	}
-	if len(branches) == 0 {
-		return -1, r.refuse(errors.New("expected a race with at least one branch, but it has none"))
-	}
+func (r *legacyRun) fork(ctx context.Context, isRace bool, branches []func(context.Context) error) (int, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	outer := branchOf(ctx)
@@ -53,13 +42,23 @@ func Race(ctx context.Context, branches ...func(ctx context.Context) error) (win
 			_, err = guarded(func(ctx context.Context, _ *Job) (any, error) { return nil, branch(ctx) })(own, &Job{})
 		}()
 	}
-	first := <-endings
-	// Before the race is left, or a loser could get a result.
-	cancel()
+	first := ending{index: -1}
+	for range branches {
+		end := <-endings
+		if first.index < 0 && (isRace || end.err != nil) {
+			// Before the branch is left, or another could get a result.
+			first = end
+			cancel()
+		}
+		if isRace {
+			break
+		}
+		r.leaveRace(nil, added[end.index:end.index+1])
+	}
 	return first.index, first.err
 }
 
-func (r *stepRun) enterRace(ctx context.Context, outer *lane, count int) ([]*lane, error) {
+func (r *legacyRun) enterRace(ctx context.Context, outer *lane, count int) ([]*lane, error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
 	if r.parked != nil {
@@ -80,7 +79,7 @@ func (r *stepRun) enterRace(ctx context.Context, outer *lane, count int) ([]*lan
 	return added, nil
 }
 
-func (r *stepRun) leaveRace(outer *lane, added []*lane) {
+func (r *legacyRun) leaveRace(outer *lane, added []*lane) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
 	for _, branch := range added {

@@ -81,7 +81,7 @@ func (t *trail) add(first, saved []byte, after entryKey) {
 }
 
 // checkShift precedes each new use, and the completion.
-func (r *stepRun) checkShift() error {
+func (r *legacyRun) checkShift() error {
 	const problem = "A loop that begins there skips work, because its steps count from 1. " +
 		"Let it begin at its first item, since finished steps return at once"
 	for name, t := range r.watch.trails {
@@ -99,15 +99,8 @@ func (r *stepRun) checkShift() error {
 	return nil
 }
 
-// admitsCheckpoint reports whether a checkpoint is to be saved. One of a running step is that step's own position.
-func (j *Job) admitsCheckpoint(text string) bool {
-	if j.attempt == nil || j.held.task.isDry {
-		return !j.held.task.isDry
-	}
-	r := j.attempt.steps.Load()
-	if r == nil || r == noSteps {
-		return true
-	}
+// admitsCheckpoint takes one of a running step as that step's own position.
+func (r *legacyRun) admitsCheckpoint(j *Job, text string) bool {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
 	if r.runningSteps > 0 || r.state == stateEnded {
@@ -115,8 +108,7 @@ func (j *Job) admitsCheckpoint(text string) bool {
 	}
 	r.watch.noteCheckpoint(j.Variables, text)
 	if r.task.isStrict {
-		r.warn("worker-checkpoint-ignored",
-			"checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step")
+		r.warnOfCheckpoint()
 	}
 	return !r.task.isStrict && r.state != stateUndoing
 }

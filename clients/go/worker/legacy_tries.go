@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"strconv"
 	"time"
 
@@ -17,19 +16,9 @@ import (
 // droppedWaitMax is the longest time for which a replay waits until the handler cancels a step that it has cancelled before.
 const droppedWaitMax = time.Minute
 
-// A stepCall is one call of Step.
-type stepCall struct {
-	stepSettings
-	// id is the idempotency key, from the first try on.
-	id   string
-	code func(ctx context.Context, id string) (any, error)
-	// readBack is variables.ReadBack for the type of the result.
-	readBack func(result any) (change string, err error)
-}
-
 // tryAll returns the last try of a step.
-func (r *stepRun) tryAll(ctx context.Context, name string, step *stepCall) (*use, error) {
-	u, wait := &use{step: step}, step.backoff.From
+func (r *legacyRun) tryAll(ctx context.Context, name string, step *stepCall) (*use, error) {
+	u := &use{step: step}
 	for try := 1; ; try++ {
 		if err := r.begin(ctx, stepKind, name, u); err != nil {
 			return nil, err
@@ -44,24 +33,20 @@ func (r *stepRun) tryAll(ctx context.Context, name string, step *stepCall) (*use
 		if !isTriedAgain {
 			return u, nil
 		}
-		asked := time.Duration(0)
-		if failure := (*Failure)(nil); errors.As(u.cause, &failure) {
-			asked = failure.Backoff
-		}
-		pause := &use{entry: sleepFor(max(wait, asked)), isPause: true}
+		pause := &use{entry: sleepFor(step.pauseAfter(try, u.cause)), isPause: true}
 		if u.result.Value == retriedMark {
 			pause.role = sequelRole
 		}
 		if err := r.settle(ctx, sleepKind, name, pause); err != nil {
 			return nil, err
 		}
-		u, wait = &use{step: step, role: sequelRole}, wait+min(wait, step.backoff.To-wait)
+		u = &use{step: step, role: sequelRole}
 	}
 }
 
 // try gets the result of one try: from the journal, or else from its code.
-func (r *stepRun) try(u *use, hasTries bool) error {
-	defer r.attempt.forgetWatcher(u)
+func (r *legacyRun) try(u *use, hasTries bool) error {
+	defer r.attempt.legacy.forgetWatcher(u)
 	if err := r.await(u.ctx, u); err != nil || u.result != nil {
 		return err
 	}
@@ -77,9 +62,9 @@ func (u *use) hasLostRace() bool {
 	return u.isInRace && branchOf(u.ctx).ctx.Err() != nil && !isDeadline(u.ctx.Err())
 }
 
-func (r *stepRun) runCode(u *use, hasTries bool) {
+func (r *legacyRun) runCode(u *use, hasTries bool) {
 	var entry *millracepb.StepEntry
-	var refusal error
+	var problem error
 	var change string
 	// Deferred, because the code may panic. A new panic from here keeps the stack of that one.
 	defer func() {
@@ -87,7 +72,7 @@ func (r *stepRun) runCode(u *use, hasTries bool) {
 		if reason != nil {
 			entry = r.panicEntryOf(reason)
 		}
-		r.stepEnded(u, entry, change, refusal)
+		r.stepEnded(u, entry, change, problem)
 		if reason != nil && r.task.isStrict {
 			panic(r.panicOf(entry.Failure))
 		} else if reason != nil {
@@ -95,16 +80,42 @@ func (r *stepRun) runCode(u *use, hasTries bool) {
 		}
 	}()
 	beganAt := time.Now()
-	result, err := r.callCode(u.ctx, u, func(ctx context.Context) (any, error) { return u.step.code(ctx, u.step.id) })
+	ctx, release := r.contextOf(u)
+	defer release()
+	result, err := r.callCode(ctx, u.step.timeout, func(ctx context.Context) (any, error) { return u.step.code(ctx, u.step.id) })
 	u.cause = err
 	if err == nil {
-		change, refusal = u.step.readBack(result)
+		change, problem = u.step.readBack(result)
+	} else if errors.As(err, new(checkError)) {
+		problem = err
 	}
-	if refusal == nil {
-		entry, refusal = r.stepEntryOf(result, err)
+	if problem == nil {
+		entry, problem = r.stepEntryOf(result, err)
 		entry.DurationMs = time.Since(beganAt).Milliseconds()
 		markTry(u, entry, hasTries)
 	}
+}
+
+// contextOf returns that of a step's code. When the run is canceled, a step with an undo finishes, although the other goroutines of
+// the handler return and may cancel it. Any other step is aborted.
+func (r *legacyRun) contextOf(u *use) (context.Context, func()) {
+	if u.step.undo == nil {
+		ctx, cancel := context.WithCancel(u.ctx)
+		stop := context.AfterFunc(r.unwanted, cancel)
+		return ctx, func() { stop(); cancel() }
+	}
+	ctx, cancel := context.WithCancelCause(context.WithoutCancel(u.ctx))
+	deadline, hasDeadline := u.ctx.Deadline()
+	stop := context.AfterFunc(u.ctx, func() {
+		if r.unwanted.Err() == nil && !(hasDeadline && isDeadline(u.ctx.Err())) {
+			cancel(context.Cause(u.ctx))
+		}
+	})
+	if !hasDeadline {
+		return ctx, func() { stop(); cancel(nil) }
+	}
+	ctx, cancelLimit := context.WithDeadline(ctx, deadline)
+	return ctx, func() { stop(); cancelLimit(); cancel(nil) }
 }
 
 // markTry adds to an entry what a replay must know beside the result.
@@ -122,7 +133,7 @@ func markTry(u *use, entry *millracepb.StepEntry, hasTries bool) {
 }
 
 // stepEnded gets no entry after a refusal or runtime.Goexit.
-func (r *stepRun) stepEnded(u *use, entry *millracepb.StepEntry, change string, refusal error) {
+func (r *legacyRun) stepEnded(u *use, entry *millracepb.StepEntry, change string, problem error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
 	defer r.advance()
@@ -130,17 +141,28 @@ func (r *stepRun) stepEnded(u *use, entry *millracepb.StepEntry, change string, 
 	if u.lane != nil {
 		u.lane.isInStep = false
 	}
-	if refusal != nil {
-		_ = r.end(valueFailure(fmt.Errorf("the result of %s cannot be stored: %w", u.key, refusal)))
+	if r.unwanted.Err() != nil && u.step.undo == nil {
+		// A step that obeys its context may return half of its work.
+		entry = nil
+	} else if problem != nil {
+		_ = r.end(refusal(fmt.Errorf("the result of %s cannot be stored: %w", u.key, problem)))
 	} else if change != "" {
-		refusal = r.object("worker-step-result-changed", u.key, "It does not read back equal: "+change)
+		problem = r.object("worker-step-result-changed", u.key, "It does not read back equal: "+change)
 	}
-	if entry == nil || refusal != nil || (entry.Failure != nil && u.hasLostRace()) {
+	isCutOff := entry.GetFailure() != nil && u.hasLostRace()
+	if entry == nil || problem != nil || (isCutOff && u.step.undo == nil) {
 		r.drop(u)
 		return
 	}
+	if entry.Failure != nil {
+		r.failed = append(r.failed, u.key)
+	}
 	u.entry, r.hasRunStep = stepEntry(u.key, entry), true
 	switch {
+	case isCutOff:
+		// Its start is marked, so it needs an entry if the handler goes on.
+		r.failures = append(r.failures, u)
+		r.drop(u)
 	case entry.Failure.GetType() == panicType:
 		r.noteFailure(u, r.live())
 		r.thrown = append(r.thrown, thrownFailure{u, errors.New(entry.Failure.Message)})
@@ -152,66 +174,10 @@ func (r *stepRun) stepEnded(u *use, entry *millracepb.StepEntry, change string, 
 	}
 }
 
-func stepEntry(key entryKey, step *millracepb.StepEntry) *millracepb.NewEntry {
-	return &millracepb.NewEntry{Name: key.name, Occurrence: key.occurrence, Kind: &millracepb.NewEntry_Step{Step: step}}
-}
-
-// A timeoutError is the failure of a try that has exceeded its StepTimeout.
-type timeoutError time.Duration
-
-func (e timeoutError) Error() string {
-	return fmt.Sprintf("it has not ended within its timeout of %s: %v", time.Duration(e), context.DeadlineExceeded)
-}
-
-func (timeoutError) Unwrap() error { return context.DeadlineExceeded }
-
-// callCode runs the code or the undo of a step. With a timeout that needs a goroutine, which is left behind if it goes on.
-func (r *stepRun) callCode(ctx context.Context, u *use, code func(context.Context) (any, error)) (any, error) {
-	ctx, cancel := context.WithCancel(context.WithValue(ctx, stepKey{}, true))
-	defer cancel()
-	defer context.AfterFunc(r.ctx, cancel)()
-	timeout := u.step.timeout
-	if timeout == 0 {
-		result, err := code(ctx)
-		return result, explainNil(err)
-	}
-	endsAt, ends := time.Now().Add(timeout), make(chan handlerEnd, 1)
-	ctx, cancelLimit := context.WithDeadline(ctx, endsAt)
-	defer cancelLimit()
-	go func() {
-		end := handlerEnd{err: errors.New("the step called runtime.Goexit")}
-		defer func() {
-			if end.panicked = recover(); end.panicked != nil {
-				end.stack = debug.Stack()
-			}
-			end.isLate = !time.Now().Before(endsAt)
-			ends <- end
-		}()
-		if u.lane != nil {
-			defer markLane()()
-		}
-		end.result, end.err = code(ctx)
-	}()
-	select {
-	case end := <-ends:
-		if end.panicked != nil {
-			r.journal.held.panicStack.Store(&end.stack)
-			panic(end.panicked)
-		}
-		if !end.isLate {
-			return end.result, explainNil(end.err)
-		}
-	case <-time.After(timeout):
-	}
-	// So the code sees its deadline, and not the cancellation.
-	<-ctx.Done()
-	return nil, timeoutError(timeout)
-}
-
 // errorCode marks a panic whose value was an error.
 const errorCode = "error"
 
-func (r *stepRun) panicEntryOf(reason any) *millracepb.StepEntry {
+func (r *legacyRun) panicEntryOf(reason any) *millracepb.StepEntry {
 	failure := &millracepb.EntryFailure{Type: panicType, Message: shortened(r.journal.held.redact(fmt.Sprint(reason)))}
 	if _, isError := reason.(error); isError {
 		failure.Code = errorCode
@@ -220,7 +186,7 @@ func (r *stepRun) panicEntryOf(reason any) *millracepb.StepEntry {
 }
 
 // panicOf returns the value of a panic as far as the journal has it.
-func (r *stepRun) panicOf(failure *millracepb.EntryFailure) any {
+func (r *legacyRun) panicOf(failure *millracepb.EntryFailure) any {
 	if failure.Code == errorCode {
 		return &storedCause{failure.Message, r}
 	}
@@ -229,7 +195,7 @@ func (r *stepRun) panicOf(failure *millracepb.EntryFailure) any {
 
 // causeOfDrop returns the error of a step that the handler has cut off. A replay gives the handler the time to do that again, so a
 // select or an errgroup sees the same order.
-func (r *stepRun) causeOfDrop(u *use) error {
+func (r *legacyRun) causeOfDrop(u *use) error {
 	lastedMs, _ := strconv.Atoi(u.result.Failure.Code)
 	select {
 	case <-u.ctx.Done():

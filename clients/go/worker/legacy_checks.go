@@ -19,11 +19,13 @@ const (
 	keyAddedProblem = "The journal has it without a key, so it would run twice. Use worker.Key only where worker.Patched is true"
 	departedProblem = "It is new, but this run has passed its place, and went on with %s. Guard a change of the code with " +
 		"worker.Patched, and put into steps whatever the handler waits for or may find changed"
+	ignoredProblem = "This run has taken it, but the handler does not ask for it, so older code may repeat or skip work. " +
+		"Under the edition, such a run waits for a worker that fits"
 	waryProblem = "A replay has only the Type, Code and Message of a failure: decide by these, not by its cause, a panic's value or ctx.Err"
 )
 
 // check looks at a use when it is made. A new one is then held until admit lets it begin.
-func (r *stepRun) check(u *use) error {
+func (r *legacyRun) check(u *use) error {
 	_, item := u.key.split()
 	isNew := r.journal.position(u.key) < 0 && !u.isSent
 	// A sleep has no effect and no result that could be mixed up.
@@ -51,6 +53,9 @@ func (r *stepRun) check(u *use) error {
 	if err := r.checkShift(); err != nil {
 		return err
 	}
+	if patch, isIgnored := r.past.ignoredPatch(); isIgnored && !u.lane.hasNoOrder() {
+		r.warn("worker-patch-ignored", fmt.Sprintf("check the patch %q. %s", patch, ignoredProblem))
+	}
 	if wait := u.entry.GetWait(); wait != nil && wait.MessageName == "" && item != "" {
 		return r.object("worker-wait-unnamed", u.key, "It waits for a message whose name has the key, too. Set Wait.Message")
 	}
@@ -61,7 +66,7 @@ func (r *stepRun) check(u *use) error {
 }
 
 // admit decides on held uses. While an entry is ahead of one, a goroutine may still ask for that entry, so the verdict needs silence.
-func (r *stepRun) admit() {
+func (r *legacyRun) admit() {
 	live, activeAt := r.live(), r.activeAt
 	isRacing, isReplaying := r.isRacing(live), r.isReading || slices.ContainsFunc(live, r.isReplayedFailure)
 	for _, u := range live {

@@ -23,7 +23,7 @@ func (t thrownFailure) mayRerun() bool {
 }
 
 // markReruns lets the next attempt run the steps again whose written failures have ended this one.
-func (r *stepRun) markReruns(err error) {
+func (r *legacyRun) markReruns(err error) {
 	if typeOf(err) == permanentType {
 		return
 	}
@@ -35,17 +35,16 @@ func (r *stepRun) markReruns(err error) {
 		if position := r.journal.position(t.key); position >= 0 && isReturned && t.mayRerun() {
 			mark, key := sleepFor(0), rerunMarkOf(position)
 			mark.Name, mark.Occurrence = key.name, key.occurrence
-			r.results = append(r.results, mark)
+			r.results, r.failed = append(r.results, mark), append(r.failed, sequelOf(t.counted.name, " (rerun)", position))
 		}
 	}
-	r.drain()
 }
 
 const compensationProblem = "The handler has asked worker.Interrupted about this failure. If it has undone earlier steps, " +
 	"the next attempt skips them all the same. Use worker.StepUndo, or return a worker.Permanent error after undoing"
 
 // uncaught returns the error with which the job fails when its handler has returned err.
-func (r *stepRun) uncaught(err error) error {
+func (r *legacyRun) uncaught(err error) error {
 	var failed *StepError
 	if !errors.As(err, &failed) {
 		return err

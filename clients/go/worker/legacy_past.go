@@ -9,12 +9,6 @@ import (
 	"millrace.dev/clients/go/millracepb"
 )
 
-// The value of a failed try says whether another one follows, so that other attempts do not change the past.
-const (
-	retriedMark = `{"retried":true}`
-	finalMark   = `{"retried":false}`
-)
-
 // A replayedPast belongs to the mutex of the journal.
 type replayedPast struct {
 	journal *journal
@@ -24,6 +18,8 @@ type replayedPast struct {
 	// open are the open entries that no use has asked for.
 	open     []entryKey
 	families map[entryKey]bool
+	// patches are the positions of those that a worker must know.
+	patches []int
 	// newItems are the keys whose goroutines have left the past. A full pool cannot ask for the other items before these have ended.
 	newItems map[string]bool
 	// place is the position of the entry that the handler got last. Its own goroutines replay in any order, so all that is known of
@@ -42,6 +38,9 @@ func pastOf(j *journal) *replayedPast {
 			family, _ := key.split()
 			p.isUnasked[position], p.families[family] = true, true
 			p.unasked++
+			if isPatch(key) && entry.Value != deprecatedMarker {
+				p.patches = append(p.patches, position)
+			}
 		}
 	}
 	for _, key := range j.open {
@@ -101,6 +100,15 @@ func (p *replayedPast) ahead(place *int, counts func(entryKey) bool, withOpen bo
 		return p.open[index], true
 	}
 	return other, false
+}
+
+// ignoredPatch returns one that an earlier run has taken before this place, and that the handler has not asked for.
+func (p *replayedPast) ignoredPatch() (name string, isFound bool) {
+	p.patches = slices.DeleteFunc(p.patches, func(position int) bool { return !p.isUnasked[position] })
+	if len(p.patches) == 0 || p.patches[0] > p.forkPlace {
+		return "", false
+	}
+	return strings.TrimPrefix(p.journal.settled[p.patches[0]].Name, patchPrefix), true
 }
 
 func anyEntry(entryKey) bool { return true }

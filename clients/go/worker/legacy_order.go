@@ -7,18 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/millracepb"
 )
 
-// askMin and askMax bound the time until open entries are asked for again.
-const (
-	askMin = 10 * time.Millisecond
-	askMax = time.Second
-)
-
 // advance does all that can be done now, and sets the timer for the rest.
-func (r *stepRun) advance() {
+func (r *legacyRun) advance() {
 	if r.timer != nil {
 		r.timer.Stop()
 	}
@@ -40,7 +33,7 @@ func (r *stepRun) advance() {
 	}
 	switch {
 	case r.isWriting:
-	case len(r.results) > 0:
+	case len(r.results) > 0, len(r.starts) > 0 && r.stop == nil, r.isFailedDue:
 		r.write(nil, false)
 	case r.state < stateUndoing && !r.task.isDry:
 		r.writeWhenDue()
@@ -58,7 +51,7 @@ func (r *stepRun) advance() {
 }
 
 // isDue reports whether a time has come. If not, the run advances then.
-func (r *stepRun) isDue(at time.Time) bool {
+func (r *legacyRun) isDue(at time.Time) bool {
 	if !time.Now().Before(at) {
 		return true
 	}
@@ -66,14 +59,14 @@ func (r *stepRun) isDue(at time.Time) bool {
 	return false
 }
 
-func (r *stepRun) advanceAt(at time.Time) {
+func (r *legacyRun) advanceAt(at time.Time) {
 	if r.dueAt.IsZero() || at.Before(r.dueAt) {
 		r.dueAt = at
 	}
 }
 
 // live returns the pending uses that the handler still wants.
-func (r *stepRun) live() []*use {
+func (r *legacyRun) live() []*use {
 	return slices.DeleteFunc(slices.Clone(r.pending), func(u *use) bool {
 		// A step that has begun gets its result after the end of its context, too.
 		return u.ctx.Err() != nil && (!u.hasBegun || u.hasLostRace())
@@ -81,7 +74,7 @@ func (r *stepRun) live() []*use {
 }
 
 // isRacing reports whether a branch of a race is at work. One with goroutines may wait in several uses.
-func (r *stepRun) isRacing(live []*use) bool {
+func (r *legacyRun) isRacing(live []*use) bool {
 	if len(r.branches) == 0 {
 		return false
 	}
@@ -99,7 +92,7 @@ func (r *stepRun) isRacing(live []*use) bool {
 
 // handOver gives uses their results in the order of the journal, and then failures that are not written.
 // In a race only one branch works at a time.
-func (r *stepRun) handOver() {
+func (r *legacyRun) handOver() {
 	live := r.live()
 	isRacing := r.isRacing(live)
 	ready := slices.DeleteFunc(slices.Clone(live), func(u *use) bool {
@@ -140,13 +133,13 @@ func (r *stepRun) handOver() {
 }
 
 // isReplayedFailure reports whether a goroutine of the handler's own is to get a failure from the past.
-func (r *stepRun) isReplayedFailure(u *use) bool {
+func (r *legacyRun) isReplayedFailure(u *use) bool {
 	entry := r.journal.entry(u.key)
 	return u.lane == nil && entry.GetFailure() != nil && entry.Value != retriedMark && r.past.has(u.key) && !r.endsCheck(u)
 }
 
 // isTurnOf lets the other goroutines come as far as they had before such a failure. An errgroup keeps its first error, and cancels them.
-func (r *stepRun) isTurnOf(u *use) bool {
+func (r *legacyRun) isTurnOf(u *use) bool {
 	place, silence := r.past.forkPlace, idleAfter
 	if _, isAhead := r.past.ahead(&place, anyEntry, false); isAhead && place < r.journal.position(u.key) {
 		silence = doubtIdleAfter
@@ -154,7 +147,7 @@ func (r *stepRun) isTurnOf(u *use) bool {
 	return r.isDue(r.activeAt.Add(silence))
 }
 
-func (r *stepRun) noteFailure(u *use, live []*use) {
+func (r *legacyRun) noteFailure(u *use, live []*use) {
 	r.past.reach(u, len(r.journal.settled))
 	step := u.entry.GetStep()
 	u.result = &millracepb.JournalEntry{Value: step.Value, Failure: step.Failure}
@@ -167,7 +160,7 @@ func (r *stepRun) noteFailure(u *use, live []*use) {
 }
 
 // beginSteps lets steps run. A step may cause the message of an earlier wait, so that is confirmed first.
-func (r *stepRun) beginSteps() {
+func (r *legacyRun) beginSteps() {
 	live := r.live()
 	if r.stop != nil || len(r.failures) > 0 || slices.ContainsFunc(live, r.isReplayedFailure) {
 		return
@@ -183,7 +176,11 @@ func (r *stepRun) beginSteps() {
 		if u.key.kind != stepKind || u.hasBegun || u.isHeld || r.journal.position(u.key) >= 0 || (u.isInRace && raceWaits) {
 			continue
 		}
+		isConfirmed, isMarked := r.marks[u]
 		switch s := r.journal.held.session; {
+		case isConfirmed:
+			r.beginCode(u)
+		case isMarked:
 		case s.demand.Err() != nil:
 			_ = r.end(ErrClosing)
 			return
@@ -192,14 +189,17 @@ func (r *stepRun) beginSteps() {
 			return
 		case u.role == patchRole:
 			u.hasBegun, r.results = true, append(r.results, u.entry)
-		case u.step.undo == nil || r.announceUndos():
+		case u.step.undo == nil:
 			r.beginCode(u)
+		default:
+			r.markStart(u)
 		}
 	}
 }
 
-func (r *stepRun) beginCode(u *use) {
+func (r *legacyRun) beginCode(u *use) {
 	u.hasBegun = true
+	delete(r.marks, u)
 	if u.lane != nil {
 		u.lane.isInStep = true
 	}
@@ -211,7 +211,7 @@ func (r *stepRun) beginCode(u *use) {
 
 // writeWhenDue writes failures that the handler has caught, sends open entries, parks the job or asks for
 // news. If none of that is due, it sets the timer.
-func (r *stepRun) writeWhenDue() {
+func (r *legacyRun) writeWhenDue() {
 	live := r.live()
 	var unsent, restarts []*use
 	hasOpen, isBusy, hasNew := false, r.runningSteps > 0 || r.isReading, false
@@ -227,6 +227,8 @@ func (r *stepRun) writeWhenDue() {
 	}
 	now, idleAt, parkAt := time.Now(), r.activeAt.Add(idleAfter), r.activeAt.Add(r.parkDelay(live))
 	mayPark := hasOpen && !isBusy && !r.isRacing(live)
+	// Only the answer to a write tells of a cancellation that waits for an undo.
+	awaitsNews := hasOpen || (r.runningSteps > 0 && r.journal.position(undoKey) >= 0)
 	isParkDue := mayPark && !now.Before(parkAt)
 	switch {
 	case len(r.failures) > 0 && (isParkDue || (hasNew && !now.Before(idleAt))):
@@ -245,32 +247,31 @@ func (r *stepRun) writeWhenDue() {
 		r.advanceAt(parkAt)
 	case len(unsent) > 0 && r.isRacing(live) && now.Before(idleAt):
 		r.advanceAt(idleAt)
-	case len(unsent) > 0, hasOpen && !now.Before(r.askAt):
+	case len(unsent) > 0, awaitsNews && !now.Before(r.askAt):
 		r.write(unsent, false)
 	case mayPark:
 		r.advanceAt(earliest(parkAt, r.askAt))
-	case hasOpen:
+	case awaitsNews:
 		r.advanceAt(r.askAt)
 	}
 }
 
 // write sends the results that wait, and the entries of open uses.
-func (r *stepRun) write(open []*use, parks bool) {
+func (r *legacyRun) write(open []*use, parks bool) {
 	request := &millracepb.WriteJournalRequest{Known: uint32(len(r.journal.settled)), Entries: r.results, Park: parks}
 	for _, u := range open {
 		request.Entries = append(append(request.Entries, u.parts...), u.entry)
 	}
 	if parks {
 		r.enter(stateWaiting)
-		if stayMs := r.beginStay().Milliseconds(); stayMs > 0 {
-			request.StayMs = proto.Uint32(uint32(stayMs))
-		}
+		request.StayMs = r.beginStay(r.hasDeadline)
 	}
+	starts := r.takeMarks(request)
 	r.results, r.isWriting = nil, true
-	go r.send(request, open, r.activeAt)
+	go r.send(request, open, starts, r.activeAt)
 }
 
-func (r *stepRun) send(request *millracepb.WriteJournalRequest, open []*use, activeAt time.Time) {
+func (r *legacyRun) send(request *millracepb.WriteJournalRequest, open, starts []*use, activeAt time.Time) {
 	j := r.journal
 	answer, delivery, err := j.write(r.ctx, request)
 	j.mu.Lock()
@@ -293,8 +294,13 @@ func (r *stepRun) send(request *millracepb.WriteJournalRequest, open []*use, act
 			err = errReplay
 		}
 	}
-	if request.StayMs != nil && !r.returnFromStay() {
-		return
+	if request.StayMs != nil {
+		if cause := r.returnFromStay(); cause == ErrParked {
+			_ = r.end(cause)
+			return
+		} else if cause != nil {
+			return
+		}
 	}
 	if err == nil {
 		err = j.add(answer.Settled)
@@ -304,23 +310,22 @@ func (r *stepRun) send(request *millracepb.WriteJournalRequest, open []*use, act
 	}
 	if err != nil {
 		if r.ctx.Err() == nil {
-			_ = r.end(valueFailure(err))
+			_ = r.end(refusal(err))
 		}
 		return
 	}
 	for _, u := range open {
 		u.isSent = !answer.Parked
 	}
-	wait := askMax
-	if answer.NextDueInMs != nil {
-		wait = max(askMin, time.Duration(min(*answer.NextDueInMs, askMax.Milliseconds()))*time.Millisecond)
+	for _, u := range starts {
+		r.marks[u] = true
 	}
-	r.askAt = time.Now().Add(wait)
+	r.askAt = nextAsk(answer)
 	r.checkFailures()
 }
 
 // checkFailures ends the run if a replay would not see the written failures as this run has.
-func (r *stepRun) checkFailures() {
+func (r *legacyRun) checkFailures() {
 	r.failures = slices.DeleteFunc(r.failures, func(u *use) bool {
 		position := r.journal.position(u.key)
 		isEarlier := func(rival entryKey) bool {

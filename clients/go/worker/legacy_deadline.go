@@ -18,15 +18,8 @@ const deadlineHoldMax = 15 * time.Second
 const deadlineProblem = "Its context has a deadline, which cannot end it while the job is parked. " +
 	"Use Wait.Timeout, CallOptions.Timeout, the timeout of Receive, or worker.Race with worker.Sleep"
 
-// ownDeadline returns the deadline of a context unless it is that of the attempt.
-func (r *stepRun) ownDeadline(ctx context.Context) (deadline time.Time, hasOwn bool) {
-	deadline, hasOwn = ctx.Deadline()
-	outer, _ := r.ctx.Deadline()
-	return deadline, hasOwn && !deadline.Equal(outer)
-}
-
 // checkDeadline looks at a use when it is made.
-func (r *stepRun) checkDeadline(u *use) error {
+func (r *legacyRun) checkDeadline(u *use) error {
 	if position := r.journal.position(expiryOf(u.key)); u.key.kind == waitKind && position >= 0 {
 		r.past.reach(u, position)
 		return context.DeadlineExceeded
@@ -46,7 +39,7 @@ func (r *stepRun) checkDeadline(u *use) error {
 }
 
 // noteExpiry treats the end of a wait by its deadline like a failed step: if the handler goes on, each replay sees it, too.
-func (r *stepRun) noteExpiry(u *use) {
+func (r *legacyRun) noteExpiry(u *use) {
 	if !u.expires || !isDeadline(u.ctx.Err()) || r.stop != nil {
 		return
 	}
@@ -58,7 +51,7 @@ func (r *stepRun) noteExpiry(u *use) {
 
 // parkAtExpiry parks the job if the handler has only passed the deadline's error on: such a deadline limits one run of the handler,
 // and the job must get a later message. It reports whether it has tried.
-func (r *stepRun) parkAtExpiry(err error) bool {
+func (r *legacyRun) parkAtExpiry(err error) bool {
 	u := r.expired
 	if u == nil || !isDeadline(err) || errors.As(err, new(*Failure)) || r.journal.position(expiryOf(u.key)) >= 0 || r.ctx.Err() != nil {
 		return false

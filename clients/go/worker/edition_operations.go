@@ -1,0 +1,419 @@
+// The operations of a handler under the edition, and what becomes of its outcome.
+
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/internal/variables"
+	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/millracepb"
+)
+
+const (
+	strayProblem = "the worker refused an operation inside a step, or in a goroutine that the handler has started. " +
+		"Move it out of the step, or use worker.All or worker.Race in place of the goroutine"
+	contextProblem = "the worker refused %q, because the handler has given its context a deadline or has canceled it, which a replay " +
+		"cannot repeat. Use worker.StepTimeout, the timeout of the wait or call, or worker.Race; or derive the context inside a step"
+)
+
+func isPatch(key entryKey) bool {
+	return key.kind == stepKind && strings.HasPrefix(key.name, patchPrefix)
+}
+
+// unfit refuses what a worker with other code or another codec may be able to do.
+func unfit(problem error) error {
+	if problem == errReplay || variables.MayPass(problem) {
+		return problem
+	}
+	return Permanent(unfitError{problem})
+}
+
+// enter precedes each call of the handler. It returns the calling branch, or why that must not go on. The journal is locked.
+func (r *editionRun) enter(ctx context.Context, name string) (*branch, error) {
+	r.readJournal()
+	b := r.caller()
+	if b == nil {
+		return nil, r.refuseLocked(errors.New(strayProblem))
+	}
+	if err := r.problemOf(b); err != nil {
+		return nil, err
+	}
+	if _, hasDeadline := r.ownDeadline(ctx); hasDeadline || (ctx.Err() != nil && r.attempt.Context.Err() == nil) {
+		return nil, r.refuseLocked(fmt.Errorf(contextProblem, name))
+	}
+	if err := r.misnamed(name); err != nil {
+		return nil, r.refuseLocked(err)
+	}
+	return b, nil
+}
+
+// operate begins a step, sleep, wait or call. The journal is locked.
+func (r *editionRun) operate(ctx context.Context, kind millracepb.EntryKind, name string, mayRepeat bool) (operation, error) {
+	b, err := r.enter(ctx, name)
+	switch key := r.next(kind, name); {
+	case err != nil:
+	case b.isSingle && b.hasOperation:
+		err = r.refuseLocked(fmt.Errorf("expected one operation in a branch of worker.Single, but %s is the second", key))
+	case key.occurrence > 1 && !mayRepeat:
+		err = r.refuseLocked(fmt.Errorf("expected %s once in a run, but it repeats. Give each use its own name, as with worker.Key", key))
+	default:
+		b.hasOperation = true
+		return operation{branch: b, beganAfter: r.given, decides: b.isSingle}, nil
+	}
+	return operation{}, err
+}
+
+// take counts a use of this kind and name.
+func (r *editionRun) take(kind millracepb.EntryKind, name string) entryKey {
+	key := r.next(kind, name)
+	r.counts[entryKey{kind: kind, name: name}]++
+	return key
+}
+
+// ask notes that the handler knows of an entry, and reports whether that was unread.
+func (r *editionRun) ask(key entryKey) bool {
+	wasUnread := r.unread[key]
+	delete(r.unread, key)
+	r.asked[key] = true
+	return wasUnread
+}
+
+// await gives up the turn until the request has its result. The journal is locked.
+func (r *editionRun) await(q *request) error {
+	for _, entry := range q.entries {
+		entry.Name, entry.Occurrence = q.key.name, q.key.occurrence
+	}
+	isKnown := r.ask(q.key)
+	if q.position = r.journal.position(q.key); q.position >= 0 {
+		index, _ := slices.BinarySearchFunc(r.ready, q.position, func(other *request, position int) int { return other.position - position })
+		r.ready = slices.Insert(r.ready, index, q)
+	} else if r.waiting[q.key] = q; !isKnown {
+		r.fresh = append(r.fresh, q)
+	}
+	q.branch.request = q
+	r.yield(q.branch)
+	if q.branch.request = nil; q.result == nil {
+		return r.problemOf(q.branch)
+	}
+	return nil
+}
+
+func (r *editionRun) step(ctx context.Context, name string, step *stepCall, target any) error {
+	result, err := r.tryAll(ctx, name, step)
+	if err != nil {
+		return err
+	}
+	return r.decode(keyOf(result), result, target)
+}
+
+// tryAll returns the last try. The journal says whether another one follows, so that other attempts do not change the past.
+func (r *editionRun) tryAll(ctx context.Context, name string, step *stepCall) (*millracepb.JournalEntry, error) {
+	r.journal.mu.Lock()
+	defer r.journal.mu.Unlock()
+	o, err := r.operate(ctx, stepKind, name, false)
+	if err != nil {
+		return nil, err
+	}
+	step.id = fmt.Sprintf("%s:%s:1", r.jobID, name)
+	pauseAfter := r.inheritTries(step)
+	for {
+		q := &request{operation: o, key: r.take(stepKind, name), step: step, ctx: ctx}
+		r.undos.note(ctx, name, step, r.journal.position(q.key))
+		if err := r.await(q); err != nil || q.result.Failure == nil || q.result.Value != retriedMark {
+			return q.result, err
+		}
+		pause := pauseAfter(int(q.key.occurrence), q.thrown)
+		if q.thrown != nil {
+			message := fmt.Sprintf("step %q failed in attempt %d, and is tried again in %s: %s", name, q.key.occurrence, pause, q.result.Failure.Message)
+			r.unlocked(func() { r.attempt.job.Logger().Warn(message, "code", "worker-step-retried") })
+		}
+		sleep := operation{branch: o.branch, beganAfter: o.beganAfter}
+		if err := r.await(&request{operation: sleep, key: r.take(sleepKind, name), entries: []*millracepb.NewEntry{sleepFor(pause)}}); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// inheritTries gives a step without attempts those of its job. It returns the pause after a failure.
+func (r *editionRun) inheritTries(step *stepCall) func(failures int, thrown error) time.Duration {
+	wire := r.journal.held.wire
+	if !step.hasAttempts {
+		step.attempts = max(1, int(cmp.Or(wire.GetRunAttempts(), wire.Retries)))
+	}
+	return func(failures int, thrown error) time.Duration {
+		var fromMs, toMs int64
+		settings := step.stepSettings
+		if step.hasAttempts || step.hasBackoff {
+			return settings.pauseAfter(failures, thrown)
+		}
+		if r.task.hasOwnBackoff {
+			pause := r.task.backoff(max(1, step.attempts-failures))
+			settings.backoff = millrace.Backoff{From: pause, To: pause}
+		} else if _, err := fmt.Sscanf(brokerHeader(wire, backoffHeader), "%d-%d", &fromMs, &toMs); err == nil && fromMs > 0 {
+			settings.backoff = millrace.Backoff{From: time.Duration(fromMs) * time.Millisecond, To: time.Duration(toMs) * time.Millisecond}
+		}
+		return settings.pauseAfter(failures, thrown)
+	}
+}
+
+// runTry is the goroutine of a step's code.
+func (r *editionRun) runTry(ctx context.Context, q *request) {
+	var result any
+	beganAt, thrown := time.Now(), errors.New("the step called runtime.Goexit")
+	defer func() {
+		entry, problem := r.entryOfTry(q, result, thrown)
+		r.journal.mu.Lock()
+		defer r.journal.mu.Unlock()
+		defer r.advance()
+		delete(r.running, q)
+		q.abort()
+		switch {
+		case q.isAborted, r.ctx.Err() != nil:
+			// A step that obeys its context may return half of its work.
+		case problem != nil:
+			r.end(refusal(fmt.Errorf("the result of %s cannot be stored: %w", q.key, problem)))
+		default:
+			entry.DurationMs, q.thrown = time.Since(beganAt).Milliseconds(), thrown
+			// Only a new delivery has the checkpoint among its variables.
+			r.needsReplay = r.needsReplay || (q.hasCheckpoint && entry.Failure != nil && entry.Value == retriedMark)
+			r.unsent = append(r.unsent, q.stamp(stepEntry(q.key, entry)))
+		}
+	}()
+	if deadline, hasDeadline := r.ctx.Deadline(); hasDeadline {
+		limited, cancel := context.WithDeadline(ctx, deadline)
+		defer cancel()
+		ctx = limited
+	}
+	result, thrown = r.callGuarded(ctx, q.step.timeout, func(ctx context.Context) (any, error) { return q.step.code(ctx, q.step.id) })
+}
+
+func (r *editionRun) entryOfTry(q *request, result any, thrown error) (*millracepb.StepEntry, error) {
+	if errors.As(thrown, new(checkError)) {
+		return nil, thrown
+	}
+	if thrown == nil {
+		if change, err := q.step.readBack(result); err != nil {
+			return nil, err
+		} else if change != "" {
+			return nil, errors.New("it does not read back equal: " + change)
+		}
+	}
+	entry, err := r.stepEntryOf(result, thrown)
+	if mayTryAgain(entry.Failure) {
+		entry.Value = retryMark(int(q.key.occurrence) < q.step.attempts)
+	} else if thrown == nil && q.step.undo != nil {
+		entry.HasUndo = proto.Bool(true)
+	}
+	return entry, err
+}
+
+func (r *editionRun) open(ctx context.Context, kind millracepb.EntryKind, name string, entries ...*millracepb.NewEntry) (*millracepb.JournalEntry, error) {
+	r.journal.mu.Lock()
+	defer r.journal.mu.Unlock()
+	o, err := r.operate(ctx, kind, name, kind == sleepKind || entries[0].Receive != nil)
+	if err != nil {
+		return nil, err
+	}
+	q := &request{operation: o, key: r.take(kind, name), entries: entries}
+	if wait := entries[0].GetWait(); wait != nil && wait.MessageName == "" && strings.HasSuffix(name, "]") && strings.Contains(name, "[") {
+		// As in other languages, the message is named like the wait without its key.
+		wait.MessageName, _, _ = strings.Cut(name, "[")
+	}
+	messages := q.messages()
+	if entries[0].Restart != nil {
+		messages = slices.Sorted(maps.Keys(r.abandoned))
+	}
+	if index := slices.IndexFunc(messages, func(message string) bool { return r.abandoned[message] }); index >= 0 {
+		return nil, r.refuseLocked(fmt.Errorf("the worker refused %s. A wait for the message %s was abandoned when a branch beside it failed, "+
+			"and may take it. Handle that failure inside its branch, or use worker.Race", q.key, messages[index]))
+	}
+	err = r.await(q)
+	return q.result, err
+}
+
+// messages returns those that the request can take.
+func (q *request) messages() (messages []string) {
+	for _, entry := range q.entries {
+		if wait := entry.GetWait(); wait != nil {
+			messages = append(messages, fmt.Sprintf("%q with the key %q", cmp.Or(wait.MessageName, q.key.name), wait.CorrelationKey))
+		}
+		for _, name := range entry.Receive.GetNames() {
+			messages = append(messages, strconv.Quote(name))
+		}
+	}
+	return messages
+}
+
+// outcomesOf keeps the turn, so nothing else is handed over meanwhile.
+func (r *editionRun) outcomesOf(_ *millracepb.CallAllEntry, result *millracepb.JournalEntry) ([]*millracepb.JournalEntry, error) {
+	if result.Failure != nil {
+		return nil, r.decode(keyOf(result), result, nil)
+	}
+	outcomes, err := r.journal.held.readOutcomes(r.ctx, result.FanOut)
+	if err != nil {
+		return nil, r.refuse(fmt.Errorf("the outcomes of %s cannot be read: %w", keyOf(result), err))
+	}
+	return outcomes, nil
+}
+
+// patched does not write a false answer. That stays false, because the entries that show it stay.
+func (r *editionRun) patched(ctx context.Context, name, marker string) (bool, error) {
+	r.journal.mu.Lock()
+	defer r.journal.mu.Unlock()
+	if _, err := r.enter(ctx, name); err != nil {
+		return false, err
+	}
+	if answer, isKnown := r.patches[name]; isKnown {
+		return answer, nil
+	}
+	key := entryKey{stepKind, name, 1}
+	r.ask(key)
+	// A step of the old code may have run without an entry.
+	isInterrupted := marker != deprecatedMarker && r.given <= r.replayed && brokerHeader(r.journal.held.wire, interruptedHeader) != ""
+	answer := r.journal.position(key) >= 0
+	if !answer && len(r.unread) == 0 && !r.isUndoing && !isInterrupted {
+		answer, r.unsent = true, append(r.unsent, operation{branch: &r.root, beganAfter: r.given}.stamp(stepEntry(key, &millracepb.StepEntry{Value: marker})))
+	}
+	r.patches[name] = answer || marker == deprecatedMarker
+	return r.patches[name], nil
+}
+
+func (r *editionRun) refuse(problem error) error {
+	r.journal.mu.Lock()
+	defer r.journal.mu.Unlock()
+	r.readJournal()
+	return r.refuseLocked(problem)
+}
+
+// refuseLocked lets a branch stand still until the execution is over. While entries are unread, the fault may be this worker's alone.
+func (r *editionRun) refuseLocked(problem error) error {
+	b := r.caller()
+	switch {
+	case r.stop != nil, r.ctx.Err() != nil, b != nil && b.isStopped:
+		if r.stop == errReturned {
+			r.journal.held.warnOfDroppedStep()
+		}
+	case r.isUndoing && len(r.undos.missing) == 0 && !r.isBusy:
+		// Once all undos are known, only their own code can end the run.
+	case len(r.unread) > 0 && !r.isBusy:
+		r.end(unfit(problem))
+	default:
+		r.end(refusal(problem))
+	}
+	if b == nil {
+		// A step that has ignored the error must not count.
+		r.abortSteps(func(q *request) bool { return q.step.undo == nil })
+		r.advance()
+		return cmp.Or(r.stop, fmt.Errorf("%w: %v", errHalted, problem))
+	}
+	if !b.isStopped {
+		r.yield(b)
+	}
+	return r.problemOf(b)
+}
+
+// unaccounted says which entry the handler does not ask for. thrown is its error, if it has one.
+func (r *editionRun) unaccounted(thrown error) error {
+	keys := slices.SortedFunc(maps.Keys(r.unread), func(a, b entryKey) int {
+		// Open entries come last.
+		return cmp.Or(cmp.Compare(uint(r.journal.position(a)), uint(r.journal.position(b))), cmp.Compare(a.name, b.name))
+	})
+	key, cure := keys[max(0, slices.IndexFunc(keys, isPatch))], "guard the change with worker.Patched"
+	missing := key.String()
+	if isPatch(key) {
+		missing, cure = fmt.Sprintf("the patch %q", strings.TrimPrefix(key.name, patchPrefix)), "keep the call as worker.DeprecatePatch"
+	} else if r.journal.held.codec == nil && strings.HasPrefix(key.name, "<sealed>") {
+		cure = "give the client the option Codec"
+	}
+	text := fmt.Sprintf("the journal has %s, which the handler does not ask for. Run a worker with the code that wrote it, or %s", missing, cure)
+	if thrown != nil {
+		text += ". The handler has failed: " + thrown.Error()
+	}
+	return unfit(errors.New(text))
+}
+
+func (r *editionRun) finish(hasResult bool, err error) error {
+	h := r.journal.held
+	defer r.cancel()
+	r.journal.mu.Lock()
+	defer r.journal.mu.Unlock()
+	r.readJournal()
+	if r.stop == ErrParked && !errors.Is(err, ErrParked) && !errors.Is(err, context.Canceled) {
+		h.warnOfCaughtPark()
+	}
+	if r.stop == nil {
+		r.handlerEnded(hasResult, err)
+		r.yield(&r.root)
+	}
+	if err = r.ending.err; errors.Is(err, ErrClosing) && errors.Is(r.stop, ErrClosing) && !r.task.isDry {
+		h.giveUp()
+	}
+	return err
+}
+
+func (r *editionRun) handlerEnded(hasResult bool, err error) {
+	var failed *StepError
+	hasPatch := slices.ContainsFunc(slices.Collect(maps.Keys(r.unread)), isPatch)
+	// Such an error may pass, so it uses an attempt.
+	mayPass := !hasResult && !isStepFailure(err) && typeOf(err) != permanentType && !hasPatch
+	switch {
+	case r.ending != nil, r.isUndoing:
+	case len(r.unread) > 0 && !mayPass:
+		r.end(r.unaccounted(err))
+	case hasResult:
+		r.dropSteps(&r.root)
+		r.end(nil)
+	case errors.As(err, &failed) && !isResult(err):
+		if r.journal.position(failed.key) >= 0 {
+			r.failed = []entryKey{failed.key}
+		}
+		if !errors.As(err, new(*Failure)) {
+			err = Permanent(fmt.Errorf("%w. It is not tried again: handle the failure, or retry the run", err))
+		}
+		r.end(err)
+	default:
+		r.end(err)
+	}
+}
+
+// admitsCheckpoint takes one of a running step as that step's own position.
+func (r *editionRun) admitsCheckpoint(*Job, string) bool {
+	r.journal.mu.Lock()
+	defer r.journal.mu.Unlock()
+	for q := range r.running {
+		q.hasCheckpoint = true
+	}
+	if len(r.running) > 0 || len(r.counts) == 0 || (r.isUndoing && r.isBusy) || r.ctx.Err() != nil {
+		return true
+	}
+	r.warnOfCheckpoint()
+	return false
+}
+
+func (r *editionRun) dryProblem(_ context.Context, returned error) error {
+	if returned != nil && returned != errChecked {
+		return returned
+	}
+	if len(r.undos.missing) > 0 {
+		return r.missingUndo()
+	}
+	return nil
+}
+
+func (r *editionRun) needsInput(name string) bool {
+	r.readJournal()
+	key := r.next(callKind, name)
+	return r.journal.position(key) < 0 && !r.unread[key] && !r.isUndoing
+}
+
+func (r *editionRun) hasUnread() bool { return len(r.unread) > 0 }

@@ -1,0 +1,413 @@
+// Drives one execution over a journal of the edition: docs/reference/steps.md, "Rules of the edition". It acts only while no branch of
+// the handler has the turn, one action at a time, so it needs no timer to know that the handler is idle.
+// All of it runs with the journal locked.
+
+package worker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/millracepb"
+)
+
+// servedEdition is the latest edition whose journals this worker can serve.
+const servedEdition = 2027
+
+var errNoEdition = errors.New("expected a broker at feature level 5 for durable steps under the edition. " +
+	"Upgrade the brokers and run millrace admin finalize, or leave the edition out until then")
+
+// A request is an entry that a branch waits for.
+type request struct {
+	operation
+	key entryKey
+	// entries are what the broker gets unless it is the try of a step, which has code.
+	entries []*millracepb.NewEntry
+	step    *stepCall
+	ctx     context.Context
+	// abort is set when the code begins. thrown is its error.
+	abort                    context.CancelFunc
+	isAborted, hasCheckpoint bool
+	thrown                   error
+	// position is known when the entry has settled, and result when that is handed over.
+	position int
+	result   *millracepb.JournalEntry
+}
+
+// A windUp is the outcome of an execution, once its running steps and writes have ended.
+type windUp struct {
+	err error
+	// restart is written last.
+	restart *request
+}
+
+type editionRun struct {
+	*execution
+	turns
+	// unread are the settled and open entries that the handler has not asked for.
+	unread, asked map[entryKey]bool
+	// waiting are the requests whose entries have not settled. fresh are those that the journal lacks, and that have not begun.
+	waiting map[entryKey]*request
+	fresh   []*request
+	// marked are the steps whose start mark was sent, and running those whose code runs.
+	marked  []*request
+	running map[*request]bool
+	// ready are the requests whose entries have settled, in that order.
+	ready []*request
+	// unsent waits for the next write, as does failed: the failure that ends the run. A manual retry depends on what began after it.
+	unsent []*millracepb.NewEntry
+	failed []entryKey
+	// Of the settled entries, replayed were there at first, seen were compared with the requests, and given lie behind the handler.
+	replayed, seen, given int
+	patches               map[string]bool
+	// abandoned are the messages that an open wait may take although nobody waits for it.
+	abandoned map[string]bool
+	// isBusy: a write is under way, or the undos. needsReplay: the next step must begin in a new execution.
+	isOpen, isUndoing, isBusy, needsReplay bool
+	askAt                                  time.Time
+	timer                                  *time.Timer
+	// ending is nil until nothing more may begin or be handed over. stop is nil until that is over, and then what the handler gets.
+	ending *windUp
+	stop   error
+}
+
+func newEditionRun(e *execution) *editionRun {
+	r := &editionRun{
+		execution: e, unread: map[entryKey]bool{}, asked: map[entryKey]bool{}, waiting: map[entryKey]*request{}, running: map[*request]bool{},
+		patches: map[string]bool{}, abandoned: map[string]bool{},
+	}
+	r.root = branch{turn: make(chan struct{}, 1)}
+	r.current = &r.root
+	context.AfterFunc(e.ctx, r.lockAndAdvance)
+	return r
+}
+
+// readJournal takes in the journal at the first operation.
+func (r *editionRun) readJournal() {
+	if j := r.journal; !r.isOpen {
+		r.isOpen = true
+		if err := j.readHeader(); err != nil {
+			r.end(unfit(err))
+		}
+		r.replayed, r.isUndoing = len(j.settled), j.isUndoing
+		r.undos.expect(j)
+		r.takeSettled()
+		r.isLive.Store(len(r.unread) == 0)
+		for _, key := range j.open {
+			r.unread[key] = true
+		}
+	}
+}
+
+func (r *editionRun) takeSettled() {
+	for j := r.journal; r.seen < len(j.settled); r.seen++ {
+		entry := j.settled[r.seen]
+		key := keyOf(entry)
+		isOptional := key.occurrence >= holderOccurrence || key == undoKey || key == undoingKey || (isPatch(key) && entry.Value == deprecatedMarker)
+		if q := r.waiting[key]; q != nil {
+			delete(r.waiting, key)
+			q.position, r.ready = r.seen, append(r.ready, q)
+		} else if !r.asked[key] && !isOptional {
+			r.unread[key] = true
+		}
+	}
+}
+
+func (r *editionRun) end(err error) {
+	if r.ending == nil {
+		r.ending = &windUp{err: err}
+	}
+}
+
+// abortSteps ends the context of steps, and drops their results.
+func (r *editionRun) abortSteps(isMeant func(*request) bool) {
+	for q := range r.running {
+		if isMeant(q) {
+			q.isAborted = true
+			q.abort()
+		}
+	}
+}
+
+// dropSteps aborts the steps without an undo in a branch, and does not wait for them.
+func (r *editionRun) dropSteps(within *branch) {
+	isMeant := func(q *request) bool { return q.step.undo == nil && q.branch.isWithin(within) }
+	r.abortSteps(isMeant)
+	maps.DeleteFunc(r.running, func(q *request, _ bool) bool { return isMeant(q) })
+}
+
+func (r *editionRun) lockAndAdvance() {
+	r.journal.mu.Lock()
+	defer r.journal.mu.Unlock()
+	r.advance()
+}
+
+// advance does all that can be done until a branch gets the turn.
+func (r *editionRun) advance() {
+	if r.timer != nil {
+		r.timer.Stop()
+	}
+	for r.current == nil && len(r.due) == 0 && r.stop == nil && !r.isBusy && r.act() {
+		continue
+	}
+	if r.passTurn(); r.current != nil && r.current != &r.root && r.stop == nil {
+		r.timer = time.AfterFunc(longTurn, func() { r.warn("worker-branch-blocks", longTurnProblem) })
+	}
+}
+
+// act takes one action, and reports whether another may follow at once.
+func (r *editionRun) act() bool {
+	r.takeSettled()
+	if r.ctx.Err() != nil {
+		r.end(context.Cause(r.ctx))
+		r.marked, r.unsent, r.failed, r.ending.restart = nil, nil, nil, nil
+	} else if !r.isUndoing && (r.journal.isUndoing || r.journal.position(undoingKey) >= 0) {
+		r.abortSteps(func(q *request) bool { return q.step.undo == nil })
+		r.end(errReplay)
+		r.marked = nil
+	}
+	switch {
+	case len(r.marked) > 0:
+		r.start(r.marked)
+		r.marked = nil
+	case r.ending != nil:
+		return r.windDown()
+	case len(r.ready) > 0:
+		r.handOver()
+	case r.isUndoing && len(r.undos.missing) == 0:
+		r.undo()
+	case r.isUndoing:
+		r.end(unfit(r.missingUndo()))
+	case len(r.unread) > 0:
+		r.end(r.unaccounted(nil))
+	case r.task.isDry:
+		r.end(errChecked)
+	default:
+		return r.begin()
+	}
+	return true
+}
+
+func (r *editionRun) handOver() {
+	q := r.ready[0]
+	entry, isLast := r.journal.settled[q.position], q.position >= r.replayed-1
+	if q.key.kind == callKind && !q.branch.isStopped {
+		if problem := otherInputs(q.entries[0].CallAll, entry); problem != nil {
+			r.end(Permanent(problem))
+			return
+		}
+	}
+	// What follows the last entry may never have run, and need not be in a step.
+	if isLast && r.task.isDry && len(r.journal.open)+len(r.unread) == 0 {
+		r.end(errChecked)
+		return
+	}
+	r.ready, r.given = r.ready[1:], max(r.given, q.position+1)
+	if isLast {
+		r.isLive.Store(true)
+	}
+	if !q.branch.isStopped {
+		q.result = entry
+		r.wake(q.branch)
+	}
+}
+
+// begin opens what is new, and then starts the steps: they may cause a message, or depend on a patch.
+func (r *editionRun) begin() bool {
+	j, s := r.journal, r.journal.held.session
+	// One of them may have lost a race, or another worker may have written it meanwhile.
+	fresh := slices.DeleteFunc(r.fresh, func(q *request) bool { return r.waiting[q.key] != q })
+	steps := slices.DeleteFunc(slices.Clone(fresh), func(q *request) bool { return q.step == nil })
+	r.fresh = nil
+	if index := slices.IndexFunc(fresh, func(q *request) bool { return q.key.name == restartName && q.key.kind == callKind }); index >= 0 {
+		r.dropSteps(&r.root)
+		r.ending = &windUp{err: errReplay, restart: fresh[index]}
+		return true
+	}
+	// Another worker can go on from here, so no step is cut off at the deadline of a drain.
+	if len(steps) > 0 && (r.needsReplay || s.demand.Err() != nil || (s.replaysEachStep && len(r.running) == 0 && r.given > r.replayed)) {
+		r.end(errReplay)
+		return true
+	}
+	for _, q := range fresh {
+		for _, entry := range q.entries {
+			r.unsent = append(r.unsent, q.stamp(entry))
+		}
+	}
+	if len(steps) == 0 {
+		r.writeOrWait()
+		return false
+	}
+	// Results need not hold up other steps.
+	isOpening := func(entry *millracepb.NewEntry) bool {
+		return entry.GetStep() == nil || strings.HasPrefix(entry.Name, patchPrefix)
+	}
+	if slices.ContainsFunc(r.unsent, isOpening) || !(j.hasEntries || s.keepsEditions.Load()) {
+		r.fresh = steps
+		r.write(false)
+		return false
+	}
+	r.marked = slices.DeleteFunc(slices.Clone(steps), func(q *request) bool { return q.step.undo == nil })
+	if len(r.marked) == 0 {
+		r.start(steps)
+		return true
+	}
+	r.fresh = slices.DeleteFunc(steps, func(q *request) bool { return q.step.undo != nil })
+	if j.position(undoKey) < 0 {
+		r.unsent = append(r.unsent, undoEntry(undoKey))
+	}
+	r.write(false)
+	return false
+}
+
+func (r *editionRun) start(steps []*request) {
+	r.isLive.Store(true)
+	for _, q := range steps {
+		var ctx context.Context
+		ctx, q.abort = context.WithCancel(context.WithoutCancel(q.ctx))
+		r.running[q] = true
+		go r.runTry(ctx, q)
+	}
+}
+
+func (r *editionRun) writeOrWait() {
+	hasResults := slices.ContainsFunc(r.unsent, func(entry *millracepb.NewEntry) bool { return entry.GetStep() != nil })
+	if parks := len(r.running) == 0 && !hasResults; parks || len(r.unsent) > 0 {
+		r.write(parks)
+		return
+	}
+	// Only the answer to a write tells of entries that have settled, and of a cancellation that waits for an undo.
+	awaitsNews := r.journal.position(undoKey) >= 0
+	for _, q := range r.waiting {
+		awaitsNews = awaitsNews || q.step == nil
+	}
+	if wait := time.Until(r.askAt); awaitsNews && wait <= 0 {
+		r.write(false)
+	} else if awaitsNews {
+		r.timer = time.AfterFunc(wait, r.lockAndAdvance)
+	}
+}
+
+func (r *editionRun) windDown() bool {
+	switch end := r.ending; {
+	case len(r.unsent)+len(r.failed) > 0 && !r.task.isDry:
+		r.write(false)
+	case len(r.running) > 0:
+		return false
+	case end.restart != nil:
+		r.unsent, end.restart = append(r.unsent, end.restart.stamp(end.restart.entries[0])), nil
+	case errors.As(end.err, new(unfitError)):
+		r.meanwhile(func() { r.conclude(r.journal.handBack(r.ctx, end.err)) })
+	default:
+		r.conclude(end.err)
+	}
+	return true
+}
+
+// conclude lets the handler return.
+func (r *editionRun) conclude(outcome error) {
+	r.ending = &windUp{err: outcome}
+	switch {
+	case outcome == nil:
+		r.stop = errReturned
+	case Interrupted(outcome), outcome == context.Cause(r.ctx):
+		r.stop = outcome
+	default:
+		r.stop = fmt.Errorf("%w: %v", errHalted, outcome)
+	}
+	r.stopBranch(&r.root, true)
+}
+
+// meanwhile does work that unlocks the journal. No other action is taken until it has ended.
+func (r *editionRun) meanwhile(work func()) {
+	r.isBusy = true
+	go func() {
+		r.journal.mu.Lock()
+		defer r.journal.mu.Unlock()
+		defer r.advance()
+		defer func() { r.isBusy = false }()
+		work()
+	}()
+}
+
+func (r *editionRun) write(parks bool) {
+	var started []entryKey
+	for _, q := range r.marked {
+		started = append(started, q.key)
+	}
+	request := &millracepb.WriteJournalRequest{Known: uint32(len(r.journal.settled)), Entries: r.unsent, Park: parks, Marks: marksOf(started, r.failed)}
+	if parks {
+		request.StayMs = r.beginStay(false)
+	}
+	r.unsent, r.failed = nil, nil
+	r.meanwhile(func() {
+		switch err := r.exchange(request); {
+		case err == ErrParked:
+			r.conclude(err)
+		case err != nil && r.ctx.Err() == nil:
+			// What the handler has returned may depend on a result that is not written.
+			r.marked, r.ending = nil, &windUp{err: err}
+		}
+	})
+}
+
+// exchange sends a write and takes in the answer. It returns why the execution cannot go on, or nil.
+func (r *editionRun) exchange(request *millracepb.WriteJournalRequest) (err error) {
+	j := r.journal
+	var answer *millracepb.WriteJournalResponse
+	var delivery *gatewaypb.ActivatedJob
+	r.unlocked(func() { answer, delivery, err = j.write(r.ctx, request) })
+	if err == nil && answer.Parked && j.held.endAsParked(delivery) {
+		return ErrParked
+	}
+	if request.StayMs != nil {
+		if cause := r.returnFromStay(); cause != nil {
+			return cause
+		}
+	}
+	switch {
+	case err != nil:
+		return refusal(err)
+	case answer.Parked:
+		// The job has come again already.
+		if !request.Park {
+			return errReplay
+		}
+	case answer.Edition == nil:
+		return refusal(errNoEdition)
+	default:
+		j.held.session.keepsEditions.Store(true)
+	}
+	j.hasEntries, r.askAt = j.hasEntries || len(request.Entries) > 0, nextAsk(answer)
+	if err = j.add(answer.Settled); err == nil {
+		err = j.readHeader()
+	}
+	if err != nil {
+		return refusal(err)
+	}
+	return nil
+}
+
+// undo runs while the handler stands still, or after it has returned.
+func (r *editionRun) undo() {
+	r.meanwhile(func() {
+		err := errors.New("an undo called runtime.Goexit")
+		defer func() { r.end(err) }()
+		r.unlocked(func() {
+			err = r.runUndos(func(entry *millracepb.NewEntry) error {
+				r.journal.mu.Lock()
+				defer r.journal.mu.Unlock()
+				if r.ending != nil {
+					return r.ending.err
+				}
+				return r.exchange(&millracepb.WriteJournalRequest{Known: uint32(len(r.journal.settled)), Entries: []*millracepb.NewEntry{entry}})
+			})
+		})
+	})
+}

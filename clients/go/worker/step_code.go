@@ -1,0 +1,113 @@
+// How the code of a step runs, and when it is tried again.
+
+package worker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"time"
+
+	"millrace.dev/clients/go/millracepb"
+)
+
+// A stepCall is one call of Step.
+type stepCall struct {
+	stepSettings
+	// id is the idempotency key, from the first try on.
+	id   string
+	code func(ctx context.Context, id string) (any, error)
+	// readBack is variables.ReadBack for the type of the result.
+	readBack func(result any) (change string, err error)
+}
+
+// The value of a failed try says whether another one follows, so that other attempts do not change the past.
+const (
+	retriedMark = `{"retried":true}`
+	finalMark   = `{"retried":false}`
+)
+
+func stepEntry(key entryKey, step *millracepb.StepEntry) *millracepb.NewEntry {
+	return &millracepb.NewEntry{Name: key.name, Occurrence: key.occurrence, Kind: &millracepb.NewEntry_Step{Step: step}}
+}
+
+// A timeoutError is the failure of a try that has exceeded its StepTimeout.
+type timeoutError time.Duration
+
+func (e timeoutError) Error() string {
+	return fmt.Sprintf("it has not ended within its timeout of %s: %v", time.Duration(e), context.DeadlineExceeded)
+}
+
+func (timeoutError) Unwrap() error { return context.DeadlineExceeded }
+
+// pauseAfter returns the time between so many failures and the next try. thrown may ask for more.
+func (s *stepSettings) pauseAfter(failures int, thrown error) time.Duration {
+	pause := s.backoff.From
+	for ; failures > 1 && pause < s.backoff.To; failures-- {
+		pause += min(pause, s.backoff.To-pause)
+	}
+	if failure := (*Failure)(nil); errors.As(thrown, &failure) {
+		return max(pause, failure.Backoff)
+	}
+	return pause
+}
+
+func retryMark(isRetried bool) string {
+	if isRetried {
+		return retriedMark
+	}
+	return finalMark
+}
+
+// callCode runs the code or the undo of a step. With a timeout that needs a goroutine, which is left behind if it goes on.
+func (e *execution) callCode(ctx context.Context, timeout time.Duration, code func(context.Context) (any, error)) (any, error) {
+	ctx, cancel := context.WithCancelCause(context.WithValue(ctx, stepKey{}, true))
+	defer cancel(nil)
+	defer context.AfterFunc(e.ctx, func() {
+		// At a time-out, the code sees its own deadline.
+		if _, hasDeadline := ctx.Deadline(); !hasDeadline || !isDeadline(e.ctx.Err()) {
+			cancel(context.Cause(e.ctx))
+		}
+	})()
+	if timeout == 0 {
+		result, err := code(ctx)
+		return result, explainNil(err)
+	}
+	endsAt, ends, isMarked := time.Now().Add(timeout), make(chan handlerEnd, 1), isOnLane()
+	ctx, cancelLimit := context.WithDeadline(ctx, endsAt)
+	defer cancelLimit()
+	go func() {
+		end := handlerEnd{err: errors.New("the step called runtime.Goexit")}
+		defer func() {
+			if end.panicked = recover(); end.panicked != nil {
+				end.stack = debug.Stack()
+			}
+			end.isLate = !time.Now().Before(endsAt)
+			ends <- end
+		}()
+		if isMarked {
+			defer markLane()()
+		}
+		end.result, end.err = code(ctx)
+	}()
+	select {
+	case end := <-ends:
+		if end.panicked != nil {
+			e.journal.held.panicStack.Store(&end.stack)
+			panic(end.panicked)
+		}
+		if !end.isLate {
+			return end.result, explainNil(end.err)
+		}
+	case <-time.After(timeout):
+	}
+	// So the code sees its deadline, and not the cancellation.
+	<-ctx.Done()
+	return nil, timeoutError(timeout)
+}
+
+// callGuarded is callCode with an error in place of a panic.
+func (e *execution) callGuarded(ctx context.Context, timeout time.Duration, code func(context.Context) (any, error)) (any, error) {
+	return guarded(func(ctx context.Context, _ *Job) (any, error) { return e.callCode(ctx, timeout, code) })(ctx, &Job{})
+}
