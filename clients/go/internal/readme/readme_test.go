@@ -34,7 +34,7 @@ func (fakeCRM) Create(context.Context, User, string) (string, error) { return "A
 func send(_ context.Context, mail Mail) (Sent, error) { return Sent(mail), nil }
 
 func newWorker(client *millrace.Client) *worker.Worker {
-	w := worker.New(client, worker.Options{StrictSteps: true})
+	w := worker.New(client, worker.Options{Edition: 2027})
 	handleMail(w)
 	worker.HandleJob(w, onboarding, onboard)
 	return w
@@ -83,6 +83,41 @@ func TestOnboarding(t *testing.T) {
 	broker.Advance(17 * 24 * time.Hour)
 	if _, err := onboarding.Result(t.Context(), broker.Client(), run.Key); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func approve(ctx context.Context, _ *worker.Job, _ User) (bool, error) {
+	receiving := func(name string) func(context.Context) error {
+		return func(ctx context.Context) error {
+			_, _, err := worker.Receive[struct{}](ctx, 0, name)
+			return err
+		}
+	}
+	winner, err := worker.Race(ctx,
+		func(ctx context.Context) error { return worker.All(ctx, receiving("manager"), receiving("finance")) },
+		worker.Single(receiving("withdrawn")),
+	)
+	return winner == 0, err
+}
+
+func TestApproval(t *testing.T) {
+	broker, approval := millracetest.InMemory(t), millrace.JobDefinition[User, bool]{Type: "approve"}
+	w := worker.New(broker.Client(), worker.Options{Edition: 2027})
+	worker.HandleJob(w, approval, approve)
+	broker.Serve(w)
+	for second, want := range map[string]bool{"finance": true, "withdrawn": false} {
+		run, err := approval.Enqueue(t.Context(), broker.Client(), User{})
+		for _, name := range []string{"manager", second} {
+			if err == nil {
+				_, _, err = broker.Client().SendToRun(t.Context(), millrace.SendRequest{To: millrace.RunRef{Key: run.Key}, Name: name})
+			}
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := approval.Result(t.Context(), broker.Client(), run.Key); got != want || err != nil {
+			t.Fatal(second, got, err)
+		}
 	}
 }
 
