@@ -205,6 +205,7 @@ func TestNamesCallsAndTextsStaySealed(t *testing.T) {
 	expectRefusedKeys(t, client, c)
 	expectSealedMailAndChildren(t, broker, client)
 	expectReadableDepartures(t, broker, client)
+	expectSealedMarksAndRaces(t, broker, client)
 	for _, name := range []string{"paid", "sent"} {
 		must(client.PublishMessage(t.Context(), millrace.PublishMessageRequest{Name: name, CorrelationKey: "17", TimeToLive: time.Hour}))
 	}
@@ -304,6 +305,31 @@ func expectReadableDepartures(t *testing.T, broker *millracetest.Broker, client 
 		got := fmt.Sprint(must(worker.CheckReplay(t.Context(), client, "rest", sleeping(name))))
 		if !strings.Contains(got, want) || strings.Contains(got, iban) {
 			t.Errorf("expected a report with %q and no sealed value, but got %s", want, got)
+		}
+	}
+}
+
+// A start mark with another name than its entry would stay, and raise an incident after the undo.
+func expectSealedMarksAndRaces(t *testing.T, broker *millracetest.Broker, client *millrace.Client) {
+	for _, edition := range []int{0, 2027} {
+		w, jobType, undone := worker.New(client, worker.Options{Edition: edition}), fmt.Sprint("book-", edition), make(chan string, 2)
+		w.Handle(jobType, func(ctx context.Context, _ *worker.Job) (any, error) {
+			_, err := worker.Race(ctx, func(ctx context.Context) error { return worker.Sleep(ctx, "Lovelace-late", time.Hour) }, func(ctx context.Context) error {
+				_, err := worker.Step(ctx, "Lovelace-book", func(context.Context, string) (string, error) { return iban, nil },
+					worker.StepUndo(func(_ context.Context, _, result string) error { undone <- result; return nil }))
+				return err
+			})
+			if err != nil {
+				return nil, err
+			}
+			return nil, worker.Sleep(ctx, "Lovelace-stay", time.Hour)
+		})
+		serve(t, w)
+		run := must(client.Enqueue(t.Context(), millrace.EnqueueRequest{Type: jobType, Variables: claim{CustomerID: 17, IBAN: iban}}))
+		broker.AwaitSleeping(run.Key)
+		must(client.CancelRun(t.Context(), millrace.RunRef{Key: run.Key}))
+		if err := client.Result(t.Context(), run.Key, nil); !reflect.DeepEqual(err, &millrace.ResultError{Key: run.Key}) || len(undone) != 1 || <-undone != iban {
+			t.Errorf("edition %d: expected a canceled run and one undo, but got %v", edition, err)
 		}
 	}
 }

@@ -48,8 +48,9 @@ func (r *legacyRun) open(ctx context.Context, kind millracepb.EntryKind, name st
 	return u.result, nil
 }
 
-func (r *legacyRun) patched(ctx context.Context, name, marker string) (bool, error) {
-	u := &use{role: patchRole, entry: stepEntry(entryKey{}, &millracepb.StepEntry{Value: marker})}
+// patched writes no deprecated marker, because released workers may get the run, and refuse one that is no boolean.
+func (r *legacyRun) patched(ctx context.Context, name, _ string) (bool, error) {
+	u := &use{role: patchRole, entry: stepEntry(entryKey{}, &millracepb.StepEntry{Value: patchMarker})}
 	if err := r.settle(ctx, stepKind, name, u); err != nil {
 		return false, err
 	}

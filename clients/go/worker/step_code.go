@@ -66,7 +66,7 @@ func (e *execution) callCode(ctx context.Context, timeout time.Duration, code fu
 	defer cancel(nil)
 	defer context.AfterFunc(e.ctx, func() {
 		// At a time-out, the code sees its own deadline.
-		if _, hasDeadline := ctx.Deadline(); !hasDeadline || !isDeadline(e.ctx.Err()) {
+		if deadline, hasDeadline := ctx.Deadline(); !hasDeadline || time.Now().Before(deadline) {
 			cancel(context.Cause(e.ctx))
 		}
 	})()
