@@ -13,7 +13,8 @@ from test_step_habits import limited
 from test_steps import DAY, run
 
 from millrace import Client, Job, MillraceError, Result, RunId, StepFailedError, Worker
-from millrace._steps import journal, replay
+from millrace._steps import journal
+from millrace._steps.legacy import replay
 from millrace.codec import Codec, CodecError, Encrypt, FolderKeys
 from millrace.testing import check_replay
 

@@ -10,7 +10,8 @@ import pytest
 from test_steps import DAY, incident, run
 
 from millrace import Job, Result, RetryableError, StepFailedError, Worker
-from millrace._steps import journal, replay
+from millrace._steps import journal
+from millrace._steps.legacy import replay
 
 if TYPE_CHECKING:
     from millrace._contract.millrace.v1 import journal_pb2 as pb

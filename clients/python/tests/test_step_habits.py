@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from millrace import Job, Message, NewJob, NonRetryableError, Result, RunningStep, StepFailedError
-from millrace._steps import replay
+from millrace._steps.legacy import replay
 from millrace.testing import make_job, run_handler
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Awaitable, Callable
+    from collections.abc import Awaitable, Callable
 
 
 @pytest.fixture(autouse=True)
@@ -111,50 +111,20 @@ async def test_a_limit_around_a_sleep_is_named(caplog: pytest.LogCaptureFixture)
     assert codes(caplog) == ["worker-time-limit"]
 
 
-async def test_a_clean_up_that_parking_would_run_is_refused(
-    caplog: pytest.LogCaptureFixture,
-) -> None:
-    seen: list[str] = []
+async def test_a_clean_up_runs_at_each_parking() -> None:
+    slots, released = asyncio.Semaphore(), []
 
-    def plain(job: Job[Any]) -> None:
-        job.sync.step("hold", lambda: seen.append("hold"))
+    async def handler(job: Job[Any]) -> None:
+        await slots.acquire()
         try:
-            job.sync.sleep("rest", 1)
-        finally:
-            seen.append("release")
-
-    @contextlib.asynccontextmanager
-    async def holding(own: Job[Any]) -> AsyncIterator[None]:
-        await own.step("hold", lambda: seen.append("hold"))
-        try:
-            yield
-        finally:
-            seen.append("release")
-
-    async def managed(job: Job[Any]) -> None:
-        async with holding(job):
+            await job.step("load", lambda: None)
             await job.sleep("rest", 1)
+        finally:
+            slots.release()
+            released.append(job.is_parked)
 
-    class Hold:
-        def __init__(self, job: Job[Any]) -> None:
-            self.job = job
-
-        def __enter__(self) -> None:
-            self.job.sync.step("hold", lambda: seen.append("hold"))
-
-        def __exit__(self, *_: object) -> None:
-            seen.append("release")
-
-    def by_class(job: Job[Any]) -> None:
-        with Hold(job):
-            job.sync.sleep("rest", 1)
-
-    for handler in (plain, managed, by_class):
-        with pytest.raises(NonRetryableError, match=r"line \d+ of (plain|holding|__exit__)"):
-            await run_handler(handler)
-    assert seen == []
-    await run_handler(plain, strict=False)
-    assert codes(caplog) == ["worker-clean-up-unguarded"]
+    await run_handler(handler)
+    assert released == [True, False]
 
 
 async def test_a_guarded_clean_up_runs_once() -> None:
@@ -189,7 +159,7 @@ async def test_a_task_that_awaits_an_answer_is_not_cut_off() -> None:
     assert await run_handler(handler) == {"late": False}
 
 
-async def test_the_cause_of_a_failure_cannot_lead_down_both_branches() -> None:
+async def test_a_strict_handler_gets_no_cause_of_a_failure() -> None:
     ran: list[str] = []
 
     async def handler(job: Job[Any]) -> None:
@@ -200,9 +170,7 @@ async def test_the_cause_of_a_failure_cannot_lead_down_both_branches() -> None:
         await job.sleep("rest", 1)
 
     await run_handler(handler, on_call=lambda *_: ran.append("strict"))
-    with pytest.raises(NonRetryableError, match="__cause__"):
-        await run_handler(handler, strict=False, on_call=lambda *_: ran.append("default"))
-    assert ran == ["strict", "default"]
+    assert ran == ["strict"]
 
 
 async def test_a_thread_has_all_uses() -> None:

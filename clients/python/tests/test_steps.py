@@ -27,7 +27,7 @@ from millrace import (
     StepFailedError,
     Worker,
 )
-from millrace._steps import replay
+from millrace._steps.legacy import replay
 from millrace.testing import make_job
 
 if TYPE_CHECKING:

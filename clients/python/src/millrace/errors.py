@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
-from weakref import WeakKeyDictionary
 
 import grpc
 
@@ -16,8 +15,6 @@ if TYPE_CHECKING:
     from millrace._time import Duration
 
 _RETRYABLE_CODES = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXCEEDED"})
-
-_reads: WeakKeyDictionary[StepFailedError, set[str]] = WeakKeyDictionary()
 
 
 def _reduce(error: Exception) -> tuple[Any, ...]:
@@ -208,14 +205,3 @@ class StepFailedError(Exception):
         self.step, self.type, self.code = step, type, code
 
     __reduce__ = _reduce
-
-    if not TYPE_CHECKING:  # It would make each name an attribute for type checkers.
-
-        def __getattribute__(self, name):
-            if name in {"__cause__", "__suppress_context__"} and type(self) is StepFailedError:
-                _reads.setdefault(self, set()).add(name)
-            return super().__getattribute__(name)
-
-    def _was_cause_read(self) -> bool:
-        """Return whether code may have decided by it. Printing a traceback reads both names."""
-        return _reads.get(self) == {"__cause__"}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypedDict, cast
 
-from millrace._steps.undo import Undo
+from millrace._steps.legacy.undo import Undo
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Sequence
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
     from typing_extensions import Unpack
 
-    from millrace._steps.uses import Uses
+    from millrace._steps.legacy.uses import Uses
     from millrace._time import Duration
     from millrace._values import Record
     from millrace.errors import BpmnError, StepFailedError

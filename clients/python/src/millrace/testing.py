@@ -22,7 +22,7 @@ from millrace._lazy import api
 from millrace._names import names
 from millrace._numbers import read_exactly
 from millrace._program import reader_for
-from millrace._steps.uses import Uses
+from millrace._steps.legacy.uses import Uses
 from millrace._testing.answers import Answers
 from millrace._testing.idle import until_idle
 from millrace._testing.instant import InstantDriver

@@ -618,7 +618,6 @@ def _job_type(
         on_failure=worker._failure_hook,
         definition=task.definition,
         steps=StepRules(
-            task.handler,
             is_strict=worker._has_strict_steps or edition is not None,
             edition=edition,
             timeout=math.inf if task.timeout is None else seconds(task.timeout),

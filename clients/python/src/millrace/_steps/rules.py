@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-import functools
 import math
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from millrace._steps.clean_ups import unguarded_clean_up
 from millrace._worker.outcome import Failed
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
-
     from millrace._edition import Edition
     from millrace.job import Job
 
@@ -21,7 +17,6 @@ if TYPE_CHECKING:
 class StepRules:
     """All jobs of a task share them."""
 
-    handler: Callable[..., Any] | None = None
     is_strict: bool = False
     """What cannot be known to be right is refused, and not only logged."""
     edition: Edition | None = None
@@ -35,11 +30,6 @@ class StepRules:
     """For `check_replay`: no use begins."""
     planned_wakes: int = 0
     _warned: set[str] = field(default_factory=set)
-
-    @functools.cached_property
-    def clean_up(self) -> str | None:
-        """Where the handler has a clean-up that parking would run."""
-        return unguarded_clean_up(self.handler)
 
     def warn_once(self, job: Job[Any], code: str, message: str) -> None:
         """Warn through the job's logger, so that the page shows it."""

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from millrace._steps.callers import Caller, Ended
-    from millrace._steps.undo import Undo
+    from millrace._steps.legacy.undo import Undo
 
 _DOUBLINGS_MAX = 64
 """More doublings of a pause change nothing."""

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NoReturn
 
 from millrace._loops import process
 from millrace._steps.entries import settled_of
-from millrace._steps.past import Past
+from millrace._steps.legacy.past import Past
 from millrace._steps.rules import StepRules
 from millrace._testing.answers import end_ms, missing_answer, unanswered
 from millrace.errors import NonRetryableError
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
-    from millrace._steps.driver import RunStep, Use
+    from millrace._steps.legacy.driver import RunStep, Use
     from millrace._testing.answers import Answers
     from millrace._worker.outcome import Failed
     from millrace.jobs import NewJob

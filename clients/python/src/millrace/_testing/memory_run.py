@@ -52,7 +52,7 @@ class MemoryRun:
     async def result_of(self, handler: Callable[..., Any], *, is_strict: bool) -> dict[str, Any]:
         """Deliver the job until it has ended."""
         rules = StepRules(
-            handler, is_strict=is_strict, replays_each_step=True, edition=resolve_edition(None)
+            is_strict=is_strict, replays_each_step=True, edition=resolve_edition(None)
         )
         attempt, enqueued_ms = attempts(handler, None), self._now_ms
         for _ in range(_DELIVERIES_MAX):

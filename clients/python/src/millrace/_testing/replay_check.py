@@ -115,7 +115,7 @@ async def problem_of(
         with contextlib.suppress(Exception):
             await attempts(handler, None)(job)
 
-    rules = StepRules(handler, is_strict=True, only_checks=True, edition=client._edition)
+    rules = StepRules(is_strict=True, only_checks=True, edition=client._edition)
     replay = outcome_of(
         _ReadOnly(client), wire, attempt, rules=rules, read_number=read_number, codec=client._codec
     )

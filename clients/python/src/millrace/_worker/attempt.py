@@ -12,8 +12,8 @@ import threading
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import JOURNAL_HEADER
-from millrace._steps.branches import Branches
-from millrace._steps.run import StepRun
+from millrace._steps.legacy.run import StepRun
+from millrace._steps.legacy.tasks import Branches
 from millrace._worker.failures import deciding
 from millrace._worker.handlers import is_async, resolved
 from millrace._worker.held import Phase
@@ -27,7 +27,7 @@ from millrace.job import Job
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from millrace._steps.uses import Uses
+    from millrace._steps.legacy.uses import Uses
     from millrace._worker.held import HeldJob
     from millrace.job import LostReason
 

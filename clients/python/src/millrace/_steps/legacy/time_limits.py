@@ -16,7 +16,7 @@ from millrace._steps.names import CALL, NOTE_OCCURRENCE_MIN, STEP, TIMED_OUT, En
 
 if TYPE_CHECKING:
     from millrace._steps.journal import Journal
-    from millrace._steps.past import Past
+    from millrace._steps.legacy.past import Past
 
 _MARGIN = 5.0
 """Added to twice the time that a limit took to expire, in seconds. Then the code has it no more."""

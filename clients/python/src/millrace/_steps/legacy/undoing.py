@@ -5,16 +5,16 @@ from __future__ import annotations
 import functools
 from typing import TYPE_CHECKING
 
+from millrace._steps.legacy.past import is_of_handler
 from millrace._steps.names import id_of, sequel_of
-from millrace._steps.past import is_of_handler
 from millrace._steps.rules import stopped
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
-    from millrace._steps.driver import RunUndo, Use
     from millrace._steps.journal import Journal
+    from millrace._steps.legacy.driver import RunUndo, Use
     from millrace._steps.names import EntryId
     from millrace._worker.outcome import Failed
 

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
     from millrace._steps.callers import Caller
-    from millrace._steps.past import Past
+    from millrace._steps.legacy.past import Past
     from millrace._steps.rules import StepRules
     from millrace._worker.outcome import Failed
     from millrace.jobs import NewJob

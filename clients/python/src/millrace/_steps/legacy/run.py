@@ -8,17 +8,17 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._loops import running_loop
 from millrace._steps.journal import Journal
+from millrace._steps.legacy.replay import Replay
+from millrace._steps.legacy.uses import Uses
 from millrace._steps.names import id_of
-from millrace._steps.replay import Replay
 from millrace._steps.rules import stopped
-from millrace._steps.uses import Uses
 from millrace._worker.failures import deciding, members
 from millrace._worker.log import event
 from millrace._worker.outcome import text_of
 from millrace.errors import BpmnError, RetryableError
 
 if TYPE_CHECKING:
-    from millrace._steps.branches import Branches
+    from millrace._steps.legacy.tasks import Branches
     from millrace._worker.held import HeldJob
     from millrace.job import Job
 

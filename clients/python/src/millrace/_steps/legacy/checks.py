@@ -4,15 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from millrace._steps.checkpoint_watch import CheckpointWatch
+from millrace._steps.legacy.checkpoint_watch import CheckpointWatch
 from millrace._steps.names import CALL, SLEEP, STEP
 from millrace._steps.rules import stopped
-from millrace.errors import StepFailedError
 
 if TYPE_CHECKING:
-    from millrace._steps.driver import Use
+    from millrace._steps.legacy.driver import Use
+    from millrace._steps.legacy.past import Past
     from millrace._steps.names import EntryId
-    from millrace._steps.past import Past
     from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Failed
     from millrace.job import Job
@@ -29,15 +28,7 @@ _IN_TRANSACTION = (
     "It is inside an open transaction of Django, which parking or a failure rolls back while the "
     "journal keeps the step. Move transaction.atomic into the step"
 )
-_CLEAN_UP = (
-    "It also runs whenever the job is parked, but the steps before it do not run again. Make it a "
-    "step or a step's undo, or ask job.is_parked. Use 'with' for what each replay acquires anew"
-)
 _LOST_CALL = "Its task was cancelled, but its job goes on. The timeout of job.call cancels the job"
-_BY_CAUSE = (
-    "The handler has read __cause__ of a failed step, which a replay lacks, and goes another way "
-    "than before. Decide by the error's type and code"
-)
 
 
 class Checks:
@@ -69,8 +60,6 @@ class Checks:
             stop = self._doubt("worker-step-repeated", entry, _REPEATED)
         if entry.kind == STEP and use.caller.is_in_transaction:
             stop = self._doubt("worker-step-in-transaction", entry, _IN_TRANSACTION)
-        if (place := self._rules.clean_up) is not None:
-            stop = self._doubt("worker-clean-up-unguarded", f"the clean-up in {place}", _CLEAN_UP)
         return stop
 
     def departure(self, use: Use, place: int) -> EntryId | None:
@@ -80,9 +69,6 @@ class Checks:
 
     def of_departure(self, use: Use, other: EntryId) -> Failed | None:
         """Judge a use that departs."""
-        error = self._past.replayed_error
-        if isinstance(error, StepFailedError) and error._was_cause_read():
-            return stopped(use.id, f"{_BY_CAUSE}, or guard a change with job.patched")
         problem = (
             f"It is new, but this run has passed its place, and went on with {other}. Guard a "
             "change of the code with job.patched, and put into steps whatever the handler awaits "

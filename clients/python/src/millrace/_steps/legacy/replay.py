@@ -13,27 +13,27 @@ import math
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from millrace._steps.calls import enqueue_for
-from millrace._steps.checks import Checks
 from millrace._steps.entries import settled_of
+from millrace._steps.legacy.checks import Checks
+from millrace._steps.legacy.parking import TIME_LIMIT, Parking
+from millrace._steps.legacy.past import Past
+from millrace._steps.legacy.requests import Request, Requests
+from millrace._steps.legacy.state import NEXT_STATES, State
+from millrace._steps.legacy.time_limits import TimeLimits
+from millrace._steps.legacy.undoing import Undoing
+from millrace._steps.legacy.unsent import Unsent
 from millrace._steps.names import CALL, UNDO, UNDOING, UNDONE, id_of
-from millrace._steps.parking import TIME_LIMIT, Parking
-from millrace._steps.past import Past
-from millrace._steps.requests import Request, Requests
 from millrace._steps.rules import stopped
-from millrace._steps.state import NEXT_STATES, State
-from millrace._steps.time_limits import TimeLimits
-from millrace._steps.undoing import Undoing
-from millrace._steps.unsent import Unsent
 from millrace._worker.outcome import GivenBack, of_error
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine, Sequence
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
-    from millrace._steps.branches import Branches
     from millrace._steps.callers import Caller
-    from millrace._steps.driver import RunStep, Use
     from millrace._steps.journal import Journal
+    from millrace._steps.legacy.driver import RunStep, Use
+    from millrace._steps.legacy.tasks import Branches
     from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Failed, Outcome
     from millrace.job import Job
@@ -450,7 +450,7 @@ class Replay:
                     journal.read_outcomes(entry.fan_out)
                 return
             request.result.set_result(entry)
-        self.past.move_to(self._requests.remove_first())
+        self.past.place = self._requests.remove_first()
         self.is_past_journal |= self.past.place >= self.past.length - 1
         self.unsent.is_overtaken |= bool(self.unsent.caught)
         self._note_activity()
@@ -460,7 +460,7 @@ class Replay:
         request = self._requests.unsettled.pop(id_of(entry), None)
         if request is not None and not request.result.done():
             self.unsent.caught.append(entry)
-            self.past.move_to(len(self._journal.settled))
+            self.past.place = len(self._journal.settled)
             request.result.set_result(settled_of(entry))
         self._note_activity()
 

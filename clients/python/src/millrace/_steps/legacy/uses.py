@@ -16,8 +16,8 @@ from millrace._loops import running_loop
 from millrace._results import as_declared
 from millrace._steps import calls, entries
 from millrace._steps.callers import LoopCaller, ThreadCaller, inside_step
-from millrace._steps.driver import DepartureError, MisuseError, Use, checked
-from millrace._steps.failures import Failures, as_by
+from millrace._steps.legacy.driver import DepartureError, MisuseError, Use, checked
+from millrace._steps.legacy.failures import Failures, as_by
 from millrace._steps.names import (
     KIND_NAMES,
     PATCH_PREFIX,
@@ -43,8 +43,8 @@ if TYPE_CHECKING:
 
     from millrace._numbers import ReadNumber
     from millrace._steps.callers import Caller
-    from millrace._steps.driver import Driver, RunUndo
-    from millrace._steps.undo import Undo
+    from millrace._steps.legacy.driver import Driver, RunUndo
+    from millrace._steps.legacy.undo import Undo
     from millrace._time import Duration
     from millrace.codec._session import Session
     from millrace.job import Job
@@ -152,8 +152,6 @@ class Uses:
         outcome = self._outcome_of(named.bare, entry)
         if not entry.HasField("failure"):
             return outcome
-        if entry.kind == STEP and self._driver.past.has(id_of(entry)):
-            self._driver.past.replayed_error = outcome
         raise outcome from self.failures.note(outcome, id_of(entry))
 
     @contextlib.contextmanager

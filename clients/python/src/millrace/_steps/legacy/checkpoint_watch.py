@@ -10,8 +10,8 @@ from millrace._steps.rules import stopped
 from millrace.errors import MillraceError
 
 if TYPE_CHECKING:
+    from millrace._steps.legacy.past import Past
     from millrace._steps.names import EntryId
-    from millrace._steps.past import Past
     from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Failed
     from millrace.job import Job

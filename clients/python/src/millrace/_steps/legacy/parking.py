@@ -6,15 +6,15 @@ import math
 import threading
 from typing import TYPE_CHECKING, Any
 
-from millrace._steps.branches import Survey
+from millrace._steps.legacy.tasks import Survey
 from millrace._steps.names import SLEEP, WAIT
 from millrace._steps.rules import stopped
 from millrace._worker.threads import THREAD_NAME
 
 if TYPE_CHECKING:
-    from millrace._steps.branches import Branches
-    from millrace._steps.driver import Use
     from millrace._steps.journal import Journal
+    from millrace._steps.legacy.driver import Use
+    from millrace._steps.legacy.tasks import Branches
     from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Failed
     from millrace.job import Job

@@ -46,8 +46,6 @@ class Past:
         """A step that had an undo, and that the handler has made without one."""
         self.place = -1
         """The position of the entry that the handler got last."""
-        self.replayed_error: BaseException | None = None
-        """What it got for that entry, if an earlier run had written it as failed."""
 
     def has(self, entry: EntryId) -> bool:
         """Return whether the entry had settled before this run."""
@@ -68,10 +66,6 @@ class Past:
         """Return a step with an undo, or an open entry, for which no use has asked."""
         undoable = (one for at, one in self._unasked.items() if self._settled[at].has_undo)
         return next(undoable, None) or next(iter(self._unasked_open), None)
-
-    def move_to(self, position: int) -> None:
-        """Note that the handler gets the entry at this position."""
-        self.place, self.replayed_error = position, None
 
     def has_ahead(self) -> bool:
         """Return whether the handler has yet to ask for a settled or an open entry."""

@@ -7,18 +7,18 @@ import math
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from millrace._steps.legacy.time_limits import timed_out
 from millrace._steps.names import STEP, id_of
-from millrace._steps.time_limits import timed_out
 
 if TYPE_CHECKING:
     import asyncio
     from collections.abc import Callable
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
-    from millrace._steps.driver import Use
     from millrace._steps.journal import Journal
+    from millrace._steps.legacy.driver import Use
+    from millrace._steps.legacy.time_limits import Note
     from millrace._steps.names import EntryId
-    from millrace._steps.time_limits import Note
 
 
 @dataclass(eq=False)
