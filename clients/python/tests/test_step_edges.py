@@ -71,9 +71,9 @@ async def test_an_error_can_ask_for_a_longer_pause(
     pauses_ms: list[int] = []
     write = journal.Journal.write
 
-    def note(self: journal.Journal, entries: list[pb.NewEntry], *, park: bool) -> None:
+    def note(self: journal.Journal, entries: list[pb.NewEntry], **options: Any) -> object:
         pauses_ms.extend(one.sleep.duration_ms for one in entries if one.HasField("sleep"))
-        write(self, entries, park=park)
+        return write(self, entries, **options)
 
     def limited() -> None:
         if asked:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, NoReturn
 
-from millrace.errors import RetryableError
+from millrace.errors import RetryableError, _unfit
 
 MEMBER = "millrace:codec"
 
@@ -46,11 +46,11 @@ class NeedsCodec(StandIn):
         return f"<{self._name!r} needs a codec>"
 
     def _refusal(self) -> Exception:
-        return RetryableError(
+        message = (
             f"The value of {self._name!r} is sealed, stored or binary, and only a codec can read "
-            "it. Give the worker or its client the option 'codec'",
-            retries=0,
+            "it. Give the worker or its client the option 'codec'"
         )
+        return _unfit(RetryableError(message, retries=0))
 
 
 def without_envelopes(value: Any) -> Any:

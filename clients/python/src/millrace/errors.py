@@ -163,6 +163,8 @@ class RetryableError(Exception):
 
     _is_of_step = False
     """It stands for an ordinary error of a step, which only the journal makes permanent."""
+    _is_unfit = False
+    """It only says that this worker cannot read a value, which another one may."""
 
     def __init__(
         self,
@@ -183,6 +185,12 @@ class NonRetryableError(RetryableError):
 
     def __init__(self, message: str, *, variables: Mapping[str, Any] | None = None) -> None:
         super().__init__(message, retries=0, variables=variables)
+
+
+def _unfit(error: RetryableError) -> RetryableError:
+    """Mark an error as one that says nothing about the run, and so must not undo it."""
+    error._is_unfit = True
+    return error
 
 
 class StepFailedError(Exception):

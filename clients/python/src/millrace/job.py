@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
-    from millrace._steps.legacy.uses import Uses
+    from millrace._steps.uses import Uses
     from millrace._values import Record
 
 V = TypeVar("V", bound="Mapping[str, Any]")

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
+import functools
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypedDict, cast
-
-from millrace._steps.legacy.undo import Undo
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypedDict, TypeVar, cast
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Sequence
@@ -14,16 +13,29 @@ if TYPE_CHECKING:
 
     from typing_extensions import Unpack
 
-    from millrace._steps.legacy.uses import Uses
+    from millrace._steps.uses import Uses
     from millrace._time import Duration
     from millrace._values import Record
     from millrace.errors import BpmnError, StepFailedError
     from millrace.jobs import EnqueueOptions, JobDefinition
 
     Key = str | int | UUID
+    Operand = Coroutine[Any, Any, Any] | Callable[[], object]
     Outcomes = list[Any | StepFailedError | BpmnError]
 
+F = TypeVar("F", bound="Callable[..., Any]")
+
 _BACKOFF = (1.0, 60.0)
+
+
+def _noting_defaults(step: F) -> F:
+    """Pass None for `attempts` and `backoff` if they are left out: the journal decides them."""
+
+    @functools.wraps(step)
+    def call(*given: object, **options: object) -> object:
+        return step(*given, **{"attempts": None, "backoff": None, **options})
+
+    return cast("F", call)
 
 
 @dataclass(frozen=True)
@@ -96,6 +108,7 @@ class Steps:
         """The same calls for code in a thread. They block."""
         return SyncSteps(self._uses())
 
+    @_noting_defaults
     def step(
         self,
         name: str,
@@ -118,9 +131,8 @@ class Steps:
         step's first. It gets the result, and a `RunningStep` if it needs a second argument. Only
         runs have that, from feature level 4.
         """
-        return self._uses().awaited(
-            "step", name, key, code, attempts, backoff, timeout, _kept(undo)
-        )
+        uses = self._uses()
+        return uses.awaited("step", name, key, code, attempts, backoff, timeout, uses.kept(undo))
 
     def sleep(
         self, name: str, time: Duration | datetime, *, key: Key | None = None
@@ -195,9 +207,31 @@ class Steps:
         """
         return self._uses().awaited("enqueue", name, key, job, variables, options)
 
-    def patched(self, name: str) -> Coroutine[Any, Any, bool]:
-        """Guard a change of the code: False where the run had passed this place before it."""
-        return self._uses().awaited("patch", name, None)
+    def all(self, *operands: Operand) -> Coroutine[Any, Any, list[Any]]:
+        """Run the operands side by side. Return their results in order, or raise the first error.
+
+        An operand is a new step, sleep, wait or call, a new coroutine, or a function without
+        arguments, which runs in a thread unless it is `async`. After an error the others go on.
+        """
+        return self._uses().awaited("all", "all", None, operands)
+
+    def race(self, /, **operands: Operand) -> Coroutine[Any, Any, tuple[str, Any]]:
+        """Return the label and the result of the operand that ends first, or raise its error.
+
+        Operands are as for `all`, and the losers are cancelled. Under the edition their sleeps,
+        waits and calls are withdrawn, and their steps are aborted unless they have an undo.
+        """
+        return self._uses().awaited("race", "race", None, operands)
+
+    def patched(
+        self, name: str, *, key: Key | None = None, deprecated: bool = False
+    ) -> Coroutine[Any, Any, bool]:
+        """Guard a change of the code: False where the run had passed this place before it.
+
+        Under the edition a run has one answer for each name and `key`. With `deprecated` it is
+        always True, and code without the call can serve the run.
+        """
+        return self._uses().awaited("patch", name, key, deprecated)
 
     def receive(
         self, names: str | Sequence[str], *, timeout: Duration | None = None
@@ -225,6 +259,7 @@ class SyncSteps:
     def __init__(self, uses: Uses) -> None:
         self._uses = uses
 
+    @_noting_defaults
     def step(
         self,
         name: str,
@@ -237,7 +272,8 @@ class SyncSteps:
         undo: Callable[..., object] | None = None,
     ) -> Any:
         """Do what `Job.step` does. Without a `timeout`, `code` runs in the calling thread."""
-        return self._uses.blocking("step", name, key, code, attempts, backoff, timeout, _kept(undo))
+        uses = self._uses
+        return uses.blocking("step", name, key, code, attempts, backoff, timeout, uses.kept(undo))
 
     def sleep(self, name: str, time: Duration | datetime, *, key: Key | None = None) -> None:
         """Do what `Job.sleep` does."""
@@ -298,9 +334,17 @@ class SyncSteps:
         """Do what `Job.enqueue` does."""
         return cast("int", self._uses.blocking("enqueue", name, key, job, variables, options))
 
-    def patched(self, name: str) -> bool:
+    def all(self, *operands: Operand) -> list[Any]:
+        """Do what `Job.all` does. For one use as an operand, leave out `sync`: `job.sleep(...)`."""
+        return cast("list[Any]", self._uses.blocking("all", "all", None, operands))
+
+    def race(self, /, **operands: Operand) -> tuple[str, Any]:
+        """Do what `Job.race` does. Operands are as for `all`."""
+        return cast("tuple[str, Any]", self._uses.blocking("race", "race", None, operands))
+
+    def patched(self, name: str, *, key: Key | None = None, deprecated: bool = False) -> bool:
         """Do what `Job.patched` does."""
-        return cast("bool", self._uses.blocking("patch", name, None))
+        return cast("bool", self._uses.blocking("patch", name, key, deprecated))
 
     def receive(
         self, names: str | Sequence[str], *, timeout: Duration | None = None
@@ -313,7 +357,3 @@ class SyncSteps:
         """Do what `Job.restart` does."""
         self._uses.blocking("restart", "restart", None, variables)
         raise AssertionError("Expected a restart to end the handler")
-
-
-def _kept(undo: Callable[..., object] | None) -> Undo | None:
-    return None if undo is None else Undo(undo)

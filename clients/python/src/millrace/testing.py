@@ -22,7 +22,7 @@ from millrace._lazy import api
 from millrace._names import names
 from millrace._numbers import read_exactly
 from millrace._program import reader_for
-from millrace._steps.legacy.uses import Uses
+from millrace._steps.legacy.uses import LegacyUses
 from millrace._testing.answers import Answers
 from millrace._testing.idle import until_idle
 from millrace._testing.instant import InstantDriver
@@ -64,11 +64,11 @@ class _FixedLease:
 
     def __init__(self, answers: Answers) -> None:
         self._answers = answers
-        self._uses: Uses | None = None
+        self._uses: LegacyUses | None = None
 
-    def uses(self, job: Job[Any]) -> Uses:
+    def uses(self, job: Job[Any]) -> LegacyUses:
         """Return durable steps that need no broker."""
-        self._uses = self._uses or Uses(InstantDriver(self._answers), job, read_exactly)
+        self._uses = self._uses or LegacyUses(InstantDriver(self._answers), job, read_exactly)
         return self._uses
 
     async def extend(self, duration: float) -> None:

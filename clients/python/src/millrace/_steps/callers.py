@@ -75,6 +75,7 @@ class ThreadCaller:
         self._home = home
         self.identity = thread
         self._calls: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
+        self._has_left = False
         self._is_handling_error = sys.exc_info()[1] is not None
         self.is_in_transaction = is_in_transaction()
 
@@ -85,15 +86,21 @@ class ThreadCaller:
     def wait(self, use: Coroutine[Any, Any, Any]) -> Any:
         """Run the use in the loop of the worker, and block until its end."""
         result = asyncio.run_coroutine_threadsafe(use, self._home)
-        result.add_done_callback(lambda _: self._calls.put(None))
+        result.add_done_callback(self._leave)
         while (call := self._calls.get()) is not None:
             call()
         if result.cancelled():
             raise asyncio.CancelledError  # That of `concurrent.futures` is an `Exception`.
         return result.result()
 
+    def _leave(self, _: object) -> None:
+        self._has_left = True
+        self._calls.put(None)
+
     async def run(self, code: Callable[..., object], step: RunningStep) -> Ended:
         """Pass the code to the thread. A coroutine that it returns runs in the worker's loop."""
+        if self._has_left:  # Its branch has lost a race since the step was admitted.
+            return await LoopCaller(self._home).run(code, step)
         result: concurrent.futures.Future[Ended] = concurrent.futures.Future()
         context, bound = contextvars.copy_context(), _bound(code, step)
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import dump_variables, load_variables
-from millrace._steps.names import NAME_MAX, entry_name
+from millrace._steps.names import NAME_MAX, receive_name
 from millrace._time import Duration, checked_ms, epoch_ms, seconds
 from millrace._worker.failures import deciding
 from millrace._worker.outcome import _shortened, text_of
@@ -58,11 +58,9 @@ def receive_of(names: Sequence[str], timeout: Duration | None) -> pb.NewEntry:
     if not listed or not all(isinstance(name, str) and name for name in listed):
         raise TypeError(f"Expected the name of a message, or a list of names, but got {names!r}")
     wanted = sorted(set(listed))
-    if len(name := "receive:" + ",".join(wanted)) > NAME_MAX:
-        raise ValueError(f"Expected shorter names: {name!r} has more than {NAME_MAX} characters")
     timeout_ms = None if timeout is None else remaining_ms("timeout", timeout)
     receive = pb.ReceiveEntry(names=wanted, timeout_ms=timeout_ms)
-    return pb.NewEntry(name=entry_name(name), receive=receive)
+    return pb.NewEntry(name=receive_name(wanted), receive=receive)
 
 
 def value_text(value: object) -> str:

@@ -16,7 +16,8 @@ from google.protobuf.message import DecodeError, Message
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import BACKOFF_HEADER, JOURNAL_HEADER, load_variables
-from millrace._steps.names import CALL, id_of
+from millrace._steps.names import CALL, UNDO, UNDOING, id_of
+from millrace._steps.refusal import INCIDENT
 from millrace._time import Backoff
 from millrace._worker.held import Phase
 from millrace._worker.log import event
@@ -44,6 +45,9 @@ _PART_MAX = 1_000_000
 """Most bytes of the entries in one request, unless it has only one. A gateway takes 4 MiB."""
 _PART_INPUTS_MAX = 5_000
 """Most inputs of a fan-out in one request."""
+POLL_MAX = 1.0
+"""Longest time between two writes while a handler waits for news and is not parked, in seconds."""
+_POLL_MIN = 0.01
 _STAY_MAX = 2.0
 """How long a waiting handler may stay in the worker, in seconds."""
 _STAY_ENTRIES_MIN = 16
@@ -86,7 +90,12 @@ class Journal:
         self._is_run = False
         self.parked_at = math.inf
         self.park_delay = 0.0
-        self.next_due_at = math.inf
+        self._next_due_at = math.inf
+        self._wrote_at = -math.inf
+        self.edition: int | None = None
+        self.has_entries = False
+        self.is_unread = False
+        """The latest run of the handler has raised an error before it had asked for all entries."""
         self.writing: asyncio.Task[None] | None = None
         self.refusal: Outcome | None = None
         """Why no step can be written."""
@@ -104,6 +113,21 @@ class Journal:
         """Whether the lease has ended, and the broker offers the job when an entry settles."""
         return self._parked_with is not None
 
+    @property
+    def is_run_over(self) -> bool:
+        """Whether the run was cancelled or has failed for good, perhaps since the job came."""
+        return self.is_undoing or UNDOING in self.positions
+
+    @property
+    def may_undo(self) -> bool:
+        """Whether a cancellation would wait for this worker, which learns of it only by a write."""
+        return UNDO in self.positions
+
+    @property
+    def poll_at(self) -> float:
+        """When a worker that waits for news writes again."""
+        return max(self._wrote_at + _POLL_MIN, min(self._wrote_at + POLL_MAX, self._next_due_at))
+
     def merge(self) -> None:
         """Take over what the newest delivery of the job knows."""
         wire = self._held.wire
@@ -114,11 +138,16 @@ class Journal:
             headers = load_variables(wire.customHeaders)
             state = pb.JournalState.FromString(base64.b64decode(headers.get(JOURNAL_HEADER) or ""))
         except (DecodeError, MillraceError, ValueError) as error:
-            self.refusal = Failed(f"Expected a journal in the header {JOURNAL_HEADER}, but {error}")
+            problem = f"Expected a journal in the header {JOURNAL_HEADER}, but {error}"
+            self.refusal = Failed(problem, retries=INCIDENT)
             return
         if earlier is None:
             self._is_run = BACKOFF_HEADER in headers
             self.open = [id_of(entry) for entry in state.open.entries]
+        # Below feature level 5, the header itself is the only sign of an open sleep or wait.
+        is_begun = state.HasField("edition") or state.settled or not state.park_delay_ms
+        if JOURNAL_HEADER in headers and (is_begun or state.open.entries):
+            self.has_entries = True
         self.is_undoing |= state.undoing
         self.park_delay = max(self.park_delay, state.park_delay_ms / 1_000)
         if self._held.codec is not None:
@@ -136,15 +165,31 @@ class Journal:
         self.open = [one._replace(name=codec.names.plain(one.name)) for one in self.open]
         codec.names.continue_journal()
 
-    def write(self, entries: list[pb.NewEntry], *, park: bool) -> None:
-        """Begin a write. The caller waits until none is under way."""
+    def write(
+        self,
+        entries: list[pb.NewEntry],
+        *,
+        park: bool,
+        started: Iterable[EntryId] = (),
+        failed: Iterable[EntryId] = (),
+    ) -> asyncio.Task[None]:
+        """Begin a write. The caller waits until none is under way.
+
+        `started`: steps with an undo that are about to run. `failed`: those that end the attempt.
+        """
         held = self._held
+        self._wrote_at = held.runner.now()
         request = pb.WriteJournalRequest(
             job_key=held.wire.key, known=len(self.settled), entries=entries, park=park
         )
+        for step in started:
+            request.marks.started.add(name=step.name, occurrence=step.occurrence)
+        for step in failed:
+            request.marks.failed.add(name=step.name, occurrence=step.occurrence)
         if park and (stay_ms := self._stay_ms()) > 0 and held.runner.slots.begin_stay(held):
             request.stay_ms = stay_ms
         self.writing = held.runner.spawn(self._write(request))
+        return self.writing
 
     def read_outcomes(self, fan_out: pb.FanOut) -> None:
         """Begin to read those of a fan-out. It takes the place of a write."""
@@ -229,12 +274,17 @@ class Journal:
 
     async def _encode(self, request: pb.WriteJournalRequest) -> bool:
         """Seal and store the values of a write. Return whether it can be sent."""
-        if (codec := self._held.codec) is not None and request.entries:
+        marks = [*request.marks.started, *request.marks.failed]
+        if (codec := self._held.codec) is not None and (request.entries or marks):
+            # A mark has the name that the entry of its step will have.
+            steps = [pb.NewEntry(name=one.name, step=pb.StepEntry()) for one in marks]
             try:
-                entries = await codec.encode_entries(request.entries)
+                entries = await codec.encode_entries([*request.entries, *steps])
             except MillraceError as error:
                 self._fail(error)
                 return False
+            for mark in reversed(marks):
+                mark.name = entries.pop().name
             del request.entries[:]
             request.entries.extend(entries)
         return True
@@ -269,6 +319,7 @@ class Journal:
             del request.entries[:]
             request.entries.extend(last)
         if (answer := await self._repeat(_WRITE, request, request.stay_ms / 1_000)) is not None:
+            self.has_entries |= bool(request.entries)
             await self._decode(answer)
             self._accept(answer, request.lease_token)
 
@@ -299,7 +350,7 @@ class Journal:
         for entry in answer.settled:
             self._add(entry)
         due_in = answer.next_due_in_ms / 1_000 if answer.HasField("next_due_in_ms") else math.inf
-        self.next_due_at = self._held.runner.now() + due_in
+        self._next_due_at = self._held.runner.now() + due_in
         self._note_parking(answer, token)
 
     def _note_parking(self, answer: pb.WriteJournalResponse, token: str) -> None:
@@ -310,10 +361,17 @@ class Journal:
 
     def _refuse(self, error: MillraceError) -> None:
         reason = f"The broker refused to write the journal: {error.reason}"
+        self.refusal = Failed(reason, retries=INCIDENT)
         if error.code == "UNIMPLEMENTED":
-            runner, reason = self._held.runner, _NO_JOURNAL
-            _unsupported_until[runner] = runner.now() + _UNSUPPORTED_FOR
-        self.refusal = Failed(reason)
+            _unsupported_until[self._held.runner] = self._held.runner.now() + _UNSUPPORTED_FOR
+            self.refusal = Failed(_NO_JOURNAL)
+
+
+def journal_of(held: HeldJob) -> Journal | None:
+    """Return the journal that a job has come with, or that its handler has begun."""
+    if held.journal is None and JOURNAL_HEADER in held.wire.customHeaders:
+        held.journal = Journal(held)
+    return held.journal
 
 
 def _spare(held: HeldJob) -> float:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from typing import NamedTuple
 from uuid import UUID
 
@@ -24,8 +25,10 @@ NAME_MAX = 256
 NOTE_OCCURRENCE_MIN = 1_000_000
 """From here on, an entry is a note of a codec or an SDK, which the checks of all SDKs ignore."""
 PATCH_PREFIX = "millrace:patch:"
-TIMED_OUT = "millrace:timed-out"
-"""Names the step that says which use a time limit of asyncio has cancelled."""
+DEPRECATED_PATCH = '"deprecated"'
+"""The value of a patch's marker that a worker need not know."""
+SEALED = "<sealed>"
+"""Begins a name that only a codec can read."""
 
 
 class EntryId(NamedTuple):
@@ -57,6 +60,13 @@ RESTART = EntryId(CALL, "millrace:restart", 1)
 UNDO = EntryId(STEP, "millrace:undo", 1)
 UNDOING = EntryId(STEP, "millrace:undoing", 1)
 UNDONE = EntryId(STEP, "millrace:undone", 1)
+RERUN_NAME = "millrace:rerun"
+
+
+def is_of_handler(entry: EntryId) -> bool:
+    """Return False for the entries of the worker and the codec, for which no handler asks."""
+    is_note = entry.occurrence >= NOTE_OCCURRENCE_MIN or entry.name.startswith(SEALED)
+    return not is_note and entry.name not in {UNDO.name, UNDOING.name, RERUN_NAME}
 
 
 def kind_of(entry: pb.NewEntry) -> pb.EntryKind:
@@ -89,13 +99,15 @@ def entry_name(name: object, key: object = None) -> str:
     return whole
 
 
-def rerun_mark_of(position: int) -> EntryId:
-    """Return the entry that says that the failure at this position has ended an attempt."""
-    return EntryId(SLEEP, "millrace:rerun", position + 1)
+def receive_name(names: list[str]) -> str:
+    """Return the name of a receive. A hash stands for a list that is too long."""
+    whole = "receive:" + ",".join(names)
+    is_short = _length(whole) <= NAME_MAX
+    return whole if is_short else f"receive:#{hashlib.sha256(whole.encode()).hexdigest()}"
 
 
 def sequel_of(name: str, word: str, position: int) -> EntryId:
-    """Return the step that is the `rerun` or the `undo` of the one at this position."""
+    """Return the step for what has become of the entry at this position, such as its `undo`."""
     suffix = f" ({word})"
     start = name.encode("utf-16-le")[: 2 * (NAME_MAX - len(suffix))]
     return EntryId(STEP, start.decode("utf-16-le", "ignore") + suffix, position + 1)

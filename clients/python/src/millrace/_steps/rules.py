@@ -6,8 +6,6 @@ import math
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from millrace._worker.outcome import Failed
-
 if TYPE_CHECKING:
     from millrace._edition import Edition
     from millrace.job import Job
@@ -31,13 +29,16 @@ class StepRules:
     planned_wakes: int = 0
     _warned: set[str] = field(default_factory=set)
 
+    def warn_of_checkpoint(self, job: Job[Any]) -> None:
+        """Say that a checkpoint between steps is ignored."""
+        message = (
+            "checkpoint between steps not saved: a replay must begin as the first run did. "
+            "Remove it, or move it into a step"
+        )
+        self.warn_once(job, "worker-checkpoint-ignored", message)
+
     def warn_once(self, job: Job[Any], code: str, message: str) -> None:
         """Warn through the job's logger, so that the page shows it."""
         if code not in self._warned:
             self._warned.add(code)
             job.log.warning(message, extra={"code": code})
-
-
-def stopped(what: object, problem: str) -> Failed:
-    """Return the outcome of a failed check: an incident, also for a run that would else end."""
-    return Failed(f"The worker refused {what}. {problem}", retries=-1)

@@ -27,7 +27,7 @@ from millrace.job import Job
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from millrace._steps.legacy.uses import Uses
+    from millrace._steps.uses import Uses
     from millrace._worker.held import HeldJob
     from millrace.job import LostReason
 
@@ -131,7 +131,7 @@ class Attempt:
         if self._steps is None:
             is_new = JOURNAL_HEADER not in self._held.wire.customHeaders
         else:
-            is_new = self._steps.replay.is_past_journal
+            is_new = self._steps.is_past_journal
         is_sent = self._held.job_type.sends_logs and (is_new or level > logging.INFO)
         if is_sent and (reporter := self._reporter()) is not None:
             reporter.add_line(level, text)
@@ -149,7 +149,7 @@ class Attempt:
         if not self._is_abandoned and not self._is_over:
             self._is_abandoned = True
             if self._steps is not None:
-                self._steps.replay.abort()
+                self._steps.abort()
             self._reason = self._reason or self._held.lost or "timeout"
             abandoned = self._held.runner.abandoned
             abandoned.add(self._held, self._reason, self._thread, self._apart)
@@ -229,7 +229,7 @@ class Attempt:
         if work is self._apart:
             self._was_told |= work.cancel()
         if self._steps is not None:
-            self._steps.replay.abort()
+            self._steps.abort()
         until = now() + STOP_MAX
         while not work.done() and now() < until:
             with contextlib.suppress(asyncio.CancelledError):

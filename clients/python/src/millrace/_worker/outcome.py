@@ -15,7 +15,7 @@ from millrace._unopened import NeedsCodec
 from millrace._values import is_record
 from millrace._worker.failures import deciding, members
 from millrace.client import COMPLETE_JOB
-from millrace.errors import BpmnError, MillraceError, RetryableError
+from millrace.errors import BpmnError, MillraceError, RetryableError, _unfit
 from millrace.job import CompleteLater
 
 if TYPE_CHECKING:
@@ -302,7 +302,7 @@ def redacted(outcome: Outcome | None, codec: Session | None) -> Outcome | None:
 
 def codec_failure(error: MillraceError) -> RetryableError:
     """Return what fails a job whose values the codec cannot read or write."""
-    return RetryableError(str(error), retries=None if error.retryable else 0)
+    return _unfit(RetryableError(str(error), retries=None if error.retryable else 0))
 
 
 def text_of(error: BaseException) -> str:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any, ForwardRef, get_args, get_origin
 
 from millrace._models import MisfitError, model_classes, to_model, variables_of
-from millrace.errors import NonRetryableError
+from millrace.errors import NonRetryableError, _unfit
 from millrace.job import Job
 
 if TYPE_CHECKING:
@@ -42,7 +42,7 @@ class Parameters:
             return [job if kind is None else to_model(kind, job.variables) for kind in self.models]
         except MisfitError as error:
             reason = f"Expected variables that fit the handler of {job.type!r}, but {error}"
-            raise NonRetryableError(reason) from None
+            raise _unfit(NonRetryableError(reason)) from None
 
 
 def parameters_of(handler: Callable[..., Any]) -> Parameters:

@@ -11,6 +11,7 @@ import weakref
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import dump_variables, load_headers, load_variables
+from millrace._steps.last_word import spare
 from millrace._time import Backoff
 from millrace._unopened import MEMBER, without_envelopes
 from millrace._worker import checkpoints
@@ -302,6 +303,8 @@ class Runner:
                 return self._finish(held)
             if journal.outcome is not None and held.lost == "closing":
                 outcome = redacted(journal.outcome, held.codec)
+        if isinstance(outcome, Failed):
+            spare(held, outcome)
         held.outcome = outcome
         held.phase = Phase.REPORTING
         if not is_result and held.lost != "gone" and self.now() >= held.deadline:
@@ -392,6 +395,7 @@ class Runner:
                 refusal = without_variables(held.outcome, failure.reason)
                 if refusal is None:
                     return self._finish(held, "refused", failure.reason)
+                spare(held, refusal)
                 held.outcome = refusal
                 held.job_type.failures.log(held.wire, refusal)
                 failure = None

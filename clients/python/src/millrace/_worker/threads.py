@@ -16,7 +16,9 @@ if TYPE_CHECKING:
 THREAD_NAME = "millrace-handler"
 
 
-def in_thread(function: Callable[..., Any], *arguments: object) -> asyncio.Future[Any]:
+def in_thread(
+    function: Callable[..., Any], *arguments: object, name: str = THREAD_NAME
+) -> asyncio.Future[Any]:
     """Call `function` in a new thread. Do not cancel the result: a thread cannot be stopped.
 
     The threads are daemons: the process can end without them.
@@ -45,5 +47,5 @@ def in_thread(function: Callable[..., Any], *arguments: object) -> asyncio.Futur
                 loop.call_soon_threadsafe(result.set_exception, error)
 
     context = contextvars.copy_context()
-    threading.Thread(target=context.run, args=(run,), name=THREAD_NAME, daemon=True).start()
+    threading.Thread(target=context.run, args=(run,), name=name, daemon=True).start()
     return result

@@ -6,7 +6,7 @@ import functools
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import dump_variables, load_variables
-from millrace._steps.rules import stopped
+from millrace._steps.refusal import stopped
 from millrace.errors import MillraceError
 
 if TYPE_CHECKING:

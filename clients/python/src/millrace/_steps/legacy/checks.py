@@ -6,7 +6,8 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._steps.legacy.checkpoint_watch import CheckpointWatch
 from millrace._steps.names import CALL, SLEEP, STEP
-from millrace._steps.rules import stopped
+from millrace._steps.refusal import stopped
+from millrace._steps.uses import IN_TRANSACTION
 
 if TYPE_CHECKING:
     from millrace._steps.legacy.driver import Use
@@ -23,10 +24,6 @@ _REPEATED = (
 _KEY_ADDED = (
     "The journal has it without a key, so it would run twice. Pass "
     "key=item.id if await job.patched('keys') else None"
-)
-_IN_TRANSACTION = (
-    "It is inside an open transaction of Django, which parking or a failure rolls back while the "
-    "journal keeps the step. Move transaction.atomic into the step"
 )
 _LOST_CALL = "Its task was cancelled, but its job goes on. The timeout of job.call cancels the job"
 
@@ -55,11 +52,14 @@ class Checks:
         if self.lost_call is not None:
             message = f"check {self.lost_call}. {_LOST_CALL}"
             self._rules.warn_once(self._job, "worker-call-left-open", message)
+        if (patch := past.ignored_patch()) is not None:
+            message = f"check {entry}. The run has the patch {patch!r}, which the handler lacks"
+            self._rules.warn_once(self._job, "worker-patch-ignored", message)
         stop = None
         if is_counted and entry.occurrence > 1:
             stop = self._doubt("worker-step-repeated", entry, _REPEATED)
         if entry.kind == STEP and use.caller.is_in_transaction:
-            stop = self._doubt("worker-step-in-transaction", entry, _IN_TRANSACTION)
+            stop = self._doubt("worker-step-in-transaction", entry, IN_TRANSACTION)
         return stop
 
     def departure(self, use: Use, place: int) -> EntryId | None:

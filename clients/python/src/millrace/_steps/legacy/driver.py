@@ -2,29 +2,26 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NoReturn, Protocol
 
 from millrace._contract.millrace.v1 import journal_pb2 as pb
-from millrace._steps.names import EntryId
-from millrace.errors import MillraceError
 
 if TYPE_CHECKING:
     import asyncio
-    from collections.abc import Iterator, Sequence
+    from collections.abc import Sequence
 
     from millrace._steps.callers import Caller
     from millrace._steps.legacy.past import Past
+    from millrace._steps.names import EntryId
     from millrace._steps.rules import StepRules
+    from millrace._steps.undoing import Undoable
     from millrace._worker.outcome import Failed
     from millrace.jobs import NewJob
 
 RunStep = Callable[[], Awaitable[tuple[pb.NewEntry, bool]]]
 """Runs a try. Gives its entry, and whether that is the step's last failure."""
-RunUndo = Callable[[pb.JournalEntry, EntryId], Awaitable[pb.NewEntry]]
-"""Undoes the step with that entry. Gives the entry of the undo, or raises what fails the job."""
 
 
 @dataclass(eq=False)
@@ -37,8 +34,7 @@ class Use:
     is_checked: bool = True
     """False: it only continues a step of the journal."""
     is_receive: bool = False
-    undo: Callable[[], RunUndo] | None = None
-    """Prepares the undo, when the handler has been replayed."""
+    undo: Undoable | None = None
     is_dropped: bool = False
     """The result of its code is not wanted any more."""
 
@@ -66,20 +62,3 @@ class Driver(Protocol):
 
     async def refuse(self, outcome: Failed, *, drops_steps: bool = False) -> NoReturn:
         """End the run with an incident."""
-
-
-class MisuseError(Exception):
-    """A use that cannot be. It ends the run."""
-
-
-class DepartureError(MisuseError):
-    """A use that does not fit the journal."""
-
-
-@contextlib.contextmanager
-def checked() -> Iterator[None]:
-    """Turn the error of a bad argument into a refusal."""
-    try:
-        yield
-    except (MillraceError, TypeError, ValueError) as error:
-        raise MisuseError(getattr(error, "reason", error)) from error

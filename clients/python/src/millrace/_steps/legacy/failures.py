@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from millrace._worker.failures import _rank, deciding, members
-from millrace.errors import NonRetryableError, RetryableError, StepFailedError
+from millrace._steps.tries import as_by
+from millrace._worker.failures import _rank, members
+from millrace.errors import NonRetryableError, StepFailedError
 
 if TYPE_CHECKING:
     from collections.abc import Container
@@ -63,12 +64,3 @@ class Failures:
         if not any(isinstance(one, StepFailedError) for one in members(error)):
             return error
         return min(map(decided, members(error)), key=_rank)
-
-
-def as_by(original: BaseException | None, message: str) -> RetryableError:
-    """Return a failure with the retries, the backoff and the variables of the original."""
-    failure = RetryableError(message)
-    if original is not None and isinstance(chosen := deciding(original), RetryableError):
-        failure.retries, failure.backoff = chosen.retries, chosen.backoff
-        failure.variables = chosen.variables
-    return failure

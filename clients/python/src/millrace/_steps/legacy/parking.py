@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._steps.legacy.tasks import Survey
 from millrace._steps.names import SLEEP, WAIT
-from millrace._steps.rules import stopped
+from millrace._steps.refusal import stopped
 from millrace._worker.threads import THREAD_NAME
 
 if TYPE_CHECKING:

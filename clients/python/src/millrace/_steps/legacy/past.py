@@ -8,22 +8,28 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING
 
-from millrace._steps import names
 from millrace._steps.entries import ends_tries, retry_mark_of
-from millrace._steps.names import CALL, PATCH_PREFIX, EntryId, id_of, rerun_mark_of, sequel_of
+from millrace._steps.names import (
+    CALL,
+    DEPRECATED_PATCH,
+    PATCH_PREFIX,
+    RERUN_NAME,
+    SLEEP,
+    EntryId,
+    id_of,
+    is_of_handler,
+    sequel_of,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping, Sequence
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
 
-_OWN_NAMES = {names.UNDO.name, names.UNDOING.name, rerun_mark_of(0).name}
 
-
-def is_of_handler(entry: EntryId) -> bool:
-    """Return False for the entries of the worker and the codec, for which no handler asks."""
-    is_note = entry.occurrence >= names.NOTE_OCCURRENCE_MIN or entry.name.startswith("<sealed>")
-    return not is_note and entry.name not in _OWN_NAMES
+def rerun_mark_of(position: int) -> EntryId:
+    """Return the entry that says that the failure at this position has ended an attempt."""
+    return EntryId(SLEEP, RERUN_NAME, position + 1)
 
 
 class Past:
@@ -66,6 +72,15 @@ class Past:
         """Return a step with an undo, or an open entry, for which no use has asked."""
         undoable = (one for at, one in self._unasked.items() if self._settled[at].has_undo)
         return next(undoable, None) or next(iter(self._unasked_open), None)
+
+    def ignored_patch(self) -> str | None:
+        """Return a patch that an earlier run has taken before this place, and this one has not."""
+        for at, entry in self._unasked.items():
+            if at > self.place:
+                break
+            if entry.name.startswith(PATCH_PREFIX) and self._settled[at].value != DEPRECATED_PATCH:
+                return entry.name.removeprefix(PATCH_PREFIX)
+        return None
 
     def has_ahead(self) -> bool:
         """Return whether the handler has yet to ask for a settled or an open entry."""

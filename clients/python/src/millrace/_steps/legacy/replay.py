@@ -14,20 +14,21 @@ from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from millrace._steps.calls import enqueue_for
 from millrace._steps.entries import settled_of
+from millrace._steps.journal import POLL_MAX
 from millrace._steps.legacy.checks import Checks
 from millrace._steps.legacy.parking import TIME_LIMIT, Parking
 from millrace._steps.legacy.past import Past
 from millrace._steps.legacy.requests import Request, Requests
 from millrace._steps.legacy.state import NEXT_STATES, State
 from millrace._steps.legacy.time_limits import TimeLimits
-from millrace._steps.legacy.undoing import Undoing
 from millrace._steps.legacy.unsent import Unsent
-from millrace._steps.names import CALL, UNDO, UNDOING, UNDONE, id_of
-from millrace._steps.rules import stopped
+from millrace._steps.names import CALL, UNDOING, id_of
+from millrace._steps.refusal import RefusalError, stopped
+from millrace._steps.undoing import Undoing
 from millrace._worker.outcome import GivenBack, of_error
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Coroutine, Sequence
+    from collections.abc import Callable, Coroutine, Sequence
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
     from millrace._steps.callers import Caller
@@ -41,9 +42,6 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_POLL_MAX = 1.0
-"""Longest time between two writes while an entry is open and the job is not parked, in seconds."""
-_POLL_MIN = 0.01
 _IDLE_TURNS = 40
 """Turns of the event loop after which a handler counts as idle. A result needs two or three to pass
 each `gather` or task group."""
@@ -69,7 +67,7 @@ class Replay:
         self.time_limits = TimeLimits(journal, self.past)
         self._requests = Requests(journal)
         self._parking = Parking(held, job, journal, branches)
-        self._undoing = Undoing(journal) if journal.is_undoing else None
+        self._undoing = Undoing(held, journal) if journal.is_undoing else None
         self._pending: set[asyncio.Future[Any]] = set()
         self._callers: set[object] = set()
         """Those that were cancelled in a use. What they do next is their clean-up."""
@@ -88,7 +86,6 @@ class Replay:
         self._turns_left = 0
         self._timer: asyncio.TimerHandle | None = None
         self._began_at = self._active_at = self.loop.time()
-        self._wrote_at = -math.inf
         self._ending: Outcome | None = None
         self._has_handler_ended = False
         self._wound_down: asyncio.Future[None] | None = None
@@ -156,7 +153,7 @@ class Replay:
                 if self._undoing is None or (may_pass and not self._undoing.has_all):
                     self._enter(State.ENDING)
                     if has_result:  # The losers of a race are dropped.
-                        self.unsent.entries.clear()
+                        self.unsent.drop_all()
                         self.drops_results = True
                 self._wound_down = self.loop.create_future()
                 self._note_activity(1)
@@ -197,7 +194,8 @@ class Replay:
         is_new = self._requests.add(request) and not self.past.is_open(use.id)
         self.past.note_asked(use.id, has_undo=use.undo is not None)
         if self._undoing is not None:
-            self._undoing.note(use)
+            if use.undo is not None:
+                self._undoing.note(use.id, use.undo)
         elif is_new and is_checked and (self._behind_past or self.past.has_ahead()):
             self._behind_past.append(request)
         elif is_new:
@@ -267,7 +265,7 @@ class Replay:
             self.end(GivenBack())
         elif self._may_run_code():
             if use.undo is not None:
-                self.unsent.add_undo_mark(UNDO, finished=False)
+                self.unsent.mark_start(use.id)
             self._start(self._run_step(use, run), use)
 
     def _may_run_code(self) -> bool:
@@ -297,14 +295,18 @@ class Replay:
             # Another worker may finish the step meanwhile.
             if not await self._behind_waits[-1] or use.id not in self._requests.unsettled:
                 return
-        entry, is_last_failure = await run()
+        self.unsent.without_effect.discard(use.id)
+        try:
+            entry, is_last_failure = await run()
+        except RefusalError as error:
+            if not use.is_dropped:
+                self.end(stopped(f"the result of {use.id}", error))
+            return
         if not (self.drops_results or use.is_dropped or self.is_stopped):
             self.unsent.add(entry, is_withheld=is_last_failure)
 
-    async def _run_undo(self, run: Callable[[], Awaitable[pb.NewEntry]]) -> None:
-        entry = await run()
-        if not self.drops_results:
-            self.unsent.add(entry)
+    async def _run_undos(self, undoing: Undoing) -> None:
+        self.end(await undoing.run(lambda: self.drops_results))
 
     def _on_step_end(self, task: asyncio.Task[None]) -> None:
         del self.running[task]
@@ -346,7 +348,7 @@ class Replay:
     def _is_due(self, time: float) -> bool:
         """Return whether a time has come. If not, look again by then."""
         if (left := time - self.loop.time()) > 0:
-            self._timer = self.loop.call_later(min(left, _POLL_MAX), self._on_change)
+            self._timer = self.loop.call_later(min(left, POLL_MAX), self._on_change)
         return left <= 0
 
     def _advance(self) -> None:
@@ -363,6 +365,11 @@ class Replay:
             if self.state is State.WAITING:
                 self._enter(State.RUNNING)
         self.end(GivenBack() if self._is_called_off() else journal.refusal)
+        if self._is_called_off():
+            for task, use in self.running.items():
+                if use is not None and use.undo is None and not use.is_dropped:
+                    use.is_dropped = True
+                    task.cancel()
         if self.state is State.ENDING:
             self._wind_down()
         elif self.state is State.COMMITTING:
@@ -396,22 +403,16 @@ class Replay:
             self._write_or_wait()
 
     def _go_on_undoing(self, undoing: Undoing) -> None:
-        if self.running or self._journal.writing is not None:
+        if undoing.has_begun or self._journal.writing is not None:
             return
         # An undo may read the variable that gets its step's result, so the replay ends first.
-        if not (undoing.has_begun or self._has_handler_ended) and self._goes_on_replaying():
+        if not self._has_handler_ended and self._goes_on_replaying():
             return
         if not undoing.has_all:
             self.end(undoing.refusal())
-        elif self.unsent.entries:
-            self._write(park=False)
-        elif (undo := undoing.take()) is not None:
-            if self._may_run_code():
-                self._start(self._run_undo(undo), None)
-        elif self.unsent.add_undo_mark(UNDONE, finished=True):
-            self._write(park=False)
         else:
-            self.end(GivenBack())
+            undoing.has_begun = True
+            self._start(self._run_undos(undoing), None)
 
     def _goes_on_replaying(self) -> bool:
         if self._admissions:
@@ -462,6 +463,8 @@ class Replay:
             self.unsent.caught.append(entry)
             self.past.place = len(self._journal.settled)
             request.result.set_result(settled_of(entry))
+        elif request is not None and request.use.undo is not None:
+            self.unsent.without_effect.add(request.use.id)
         self._note_activity()
 
     def _commit(self) -> None:
@@ -501,13 +504,14 @@ class Replay:
         unsent, has_open = self.unsent, self._requests.has_open
         only_waits = has_open and not (self.running or unsent.has("step") or unsent.has("restart"))
         park_at = self._quiet_at() if only_waits else math.inf
-        due_at = min(self._wrote_at + _POLL_MAX, self._journal.next_due_at)
-        poll_at = max(self._wrote_at + _POLL_MIN, due_at) if has_open else math.inf
+        # Only the answer to a write tells of a cancellation that waits for an undo.
+        awaits_news = has_open or bool(self.running and self._journal.may_undo)
+        poll_at = self._journal.poll_at if awaits_news else math.inf
         if (now := self.loop.time()) >= park_at:
             self._park()
-        elif unsent.entries or now >= poll_at:
+        elif unsent.is_due or now >= poll_at:
             self._write(park=False)
-        elif has_open:
+        elif awaits_news:
             self._timer = self.loop.call_later(min(poll_at, park_at) - now, self._on_change)
 
     def _quiet_at(self) -> float:
@@ -528,7 +532,7 @@ class Replay:
             self._write(park=True)
 
     def _write(self, *, park: bool) -> None:
-        self._wrote_at, self._is_parking = self.loop.time(), park
+        self._is_parking = park
         self.unsent.write(park=park)
 
     def _wind_down(self) -> None:
@@ -536,7 +540,7 @@ class Replay:
         if self._journal.writing is not None:
             return
         self.unsent.keep_results()
-        if self.unsent.entries:
+        if self.unsent.is_due:
             self._write(park=False)
         elif self.running and not self.drops_results:
             return

@@ -9,13 +9,13 @@ from typing import TYPE_CHECKING, Any
 from millrace._loops import running_loop
 from millrace._steps.journal import Journal
 from millrace._steps.legacy.replay import Replay
-from millrace._steps.legacy.uses import Uses
+from millrace._steps.legacy.uses import LegacyUses
 from millrace._steps.names import id_of
-from millrace._steps.rules import stopped
+from millrace._steps.refusal import stopped
 from millrace._worker.failures import deciding, members
 from millrace._worker.log import event
 from millrace._worker.outcome import text_of
-from millrace.errors import BpmnError, RetryableError
+from millrace.errors import BpmnError, NonRetryableError, RetryableError, StepFailedError
 
 if TYPE_CHECKING:
     from millrace._steps.legacy.tasks import Branches
@@ -32,8 +32,18 @@ class StepRun:
     def __init__(self, held: HeldJob, job: Job[Any], branches: Branches) -> None:
         self._held, self._job = held, job
         self._journal = held.journal = held.journal or Journal(held)
+        self._journal.is_unread = False
         self.replay = Replay(held, job, self._journal, branches)
-        self.uses = Uses(self.replay, job, held.job_type.read_number, held.codec)
+        self.uses = LegacyUses(self.replay, job, held.job_type.read_number, held.codec)
+
+    @property
+    def is_past_journal(self) -> bool:
+        """Whether the handler does what no earlier run has done."""
+        return self.replay.is_past_journal
+
+    def abort(self) -> None:
+        """Cancel all uses and running steps."""
+        self.replay.abort()
 
     def admits_checkpoint(self, variables: object) -> bool:
         """Return whether it is to be saved. Any thread may call this."""
@@ -41,11 +51,7 @@ class StepRun:
         if replay.running:  # It is that step's own position.
             return True
         if replay.rules.is_strict:
-            message = (
-                "checkpoint between steps not saved: a replay must begin as the first run did. "
-                "Remove it, or move it into a step"
-            )
-            replay.rules.warn_once(self._job, "worker-checkpoint-ignored", message)
+            replay.rules.warn_of_checkpoint(self._job)
             return False
         if (stop := replay.checks.checkpoints.note_checkpoint(variables)) is None:
             return True
@@ -60,7 +66,10 @@ class StepRun:
 
         Running steps have `limit` seconds to end, and `stop` seconds once they are cancelled.
         """
-        decided = self.uses.forgotten() if error is None else self._decide(error)
+        if error is not None:
+            decided: BaseException | None = self._decide(error)
+        else:
+            decided = NonRetryableError(problem) if (problem := self.uses.forgotten()) else None
         if self.replay.rules.only_checks:
             self.replay.end_check()
         is_cancelled = error is not None and any(
@@ -91,6 +100,8 @@ class StepRun:
             problem = f"It has raised an error before it got to {missed}: {text_of(error)}"
             replay.end(stopped("the handler", problem))
         elif not self._journal.is_undoing:
+            is_of_step = any(isinstance(one, StepFailedError) for one in members(error))
+            self._journal.is_unread = not is_of_step and replay.past.was_passed()
             replay.unsent.reruns.update(failures.repeatable(error))
             if any(map(_is_of_time_out, members(error))):
                 replay.unsent.reruns.update(replay.time_limits.latest)

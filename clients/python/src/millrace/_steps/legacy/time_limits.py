@@ -12,12 +12,14 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._steps.entries import retry_mark
-from millrace._steps.names import CALL, NOTE_OCCURRENCE_MIN, STEP, TIMED_OUT, EntryId
+from millrace._steps.names import CALL, NOTE_OCCURRENCE_MIN, STEP, EntryId
 
 if TYPE_CHECKING:
     from millrace._steps.journal import Journal
     from millrace._steps.legacy.past import Past
 
+_TIMED_OUT = "millrace:timed-out"
+"""Names the step that says which use a time limit of asyncio has cancelled."""
 _MARGIN = 5.0
 """Added to twice the time that a limit took to expire, in seconds. Then the code has it no more."""
 
@@ -40,7 +42,7 @@ class TimeLimits:
         self.latest: list[EntryId] = []
         """The notes of the limit that has expired last."""
         self._expired_at = -math.inf
-        self._next = EntryId(STEP, TIMED_OUT, NOTE_OCCURRENCE_MIN + 1)
+        self._next = EntryId(STEP, _TIMED_OUT, NOTE_OCCURRENCE_MIN + 1)
         while (position := journal.positions.get(self._next)) is not None:
             if not past.skip_rerun(position):
                 *use, took_ms = json.loads(journal.settled[position].value)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import inspect
 import types
 from typing import TYPE_CHECKING
 
@@ -19,7 +18,7 @@ class Undo:
     """
 
     def __init__(self, code: Callable[..., object]) -> None:
-        self._code = code
+        self.code = code
         self._cells = (code.__closure__ or ()) if isinstance(code, types.FunctionType) else ()
         self._before = self._values()
         self._after: dict[int, object] = {}
@@ -29,7 +28,7 @@ class Undo:
     def follow(self, rounds: dict[object, Undo]) -> None:
         """Learn from the round before which variables are late, and give it their values."""
         for at, cell in enumerate(self._cells):
-            place = (id(self._code.__code__), id(cell))
+            place = (id(self.code.__code__), id(cell))
             earlier, rounds[place] = rounds.get(place), self
             if earlier is None:
                 continue
@@ -50,7 +49,7 @@ class Undo:
 
     def restored(self) -> Callable[..., object]:
         """Return the function with those variables."""
-        code, now = self._code, self._values()
+        code, now = self.code, self._values()
         own = {at: old for at, old in self._before.items() if at not in self._late} | self._after
         rebound = {at: old for at, old in own.items() if now.get(at) is not old}
         if not rebound:
@@ -60,21 +59,6 @@ class Undo:
         copy = types.FunctionType(code.__code__, code.__globals__, None, code.__defaults__, closure)
         copy.__kwdefaults__ = code.__kwdefaults__
         return functools.wraps(code)(copy)
-
-    def argument_count(self) -> int:
-        """Return how many of result and step it gets. Raise TypeError if it needs others."""
-        if not callable(self._code):
-            raise TypeError(f"Expected a function as undo, such as release, not {self._code!r}")
-        try:
-            signature = inspect.signature(self._code)
-        except ValueError:  # A built-in function has no signature.
-            return 1
-        takes_any = any(one.kind is one.VAR_POSITIONAL for one in signature.parameters.values())
-        for count in range(takes_any, 3):
-            with contextlib.suppress(TypeError):
-                signature.bind(*range(count))
-                return count
-        raise TypeError(f"Expected an undo that takes the result and the step, not {signature}")
 
     def _values(self) -> dict[int, object]:
         values = {}

@@ -6,7 +6,8 @@ from typing import TYPE_CHECKING
 
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._steps.entries import retry_mark_of
-from millrace._steps.names import id_of, rerun_mark_of
+from millrace._steps.legacy.past import rerun_mark_of
+from millrace._steps.names import UNDO, id_of, is_of_handler
 
 if TYPE_CHECKING:
     from millrace._steps.journal import Journal
@@ -29,7 +30,14 @@ class Unsent:
         """Failures that end the attempt. Those in the journal get a mark."""
         self._committing: list[pb.NewEntry] = []
         self._sent: list[pb.NewEntry] = []
-        self._marks: set[EntryId] = set()
+        self._has_announced_undo = False
+        self._starts: list[EntryId] = []
+        """Steps with an undo whose start is not marked yet."""
+        self._has_sent_starts = False
+        self.without_effect: set[EntryId] = set()
+        """Steps with an undo that have not run, or whose failure nobody has waited for."""
+        self._failed: set[EntryId] = set()
+        self._has_new_failures = False
 
     def add(self, entry: pb.NewEntry, *, is_withheld: bool = False) -> None:
         """Add an entry to the next write."""
@@ -37,22 +45,29 @@ class Unsent:
         if is_withheld:
             self._withheld.add(id_of(entry))
 
-    def add_undo_mark(self, mark: EntryId, *, finished: bool) -> bool:
-        """Announce or end the undoing. Return False if that was done before."""
-        if mark in self._marks or mark in self._journal.positions:
-            return False
-        self._marks.add(mark)
-        self.add(pb.NewEntry(name=mark.name, occurrence=1, undo=pb.UndoEntry(finished=finished)))
-        return True
+    def mark_start(self, step: EntryId) -> None:
+        """Let a cancellation wait for this step, which is about to run."""
+        self._starts.append(step)
+        self.without_effect.add(step)
+        if not (self._has_announced_undo or self._journal.may_undo):
+            self._has_announced_undo = True
+            self.add(pb.NewEntry(name=UNDO.name, occurrence=1, undo=pb.UndoEntry(finished=False)))
+
+    @property
+    def is_due(self) -> bool:
+        """Whether there is something to write."""
+        return bool(self.entries or self._starts or self._has_new_failures)
 
     def has(self, field: str) -> bool:
         """Return whether an entry with this field waits."""
         return any(entry.HasField(field) for entry in self.entries)
 
     def holds_up_steps(self) -> bool:
-        """Return whether the broker has yet to confirm a wait, or that steps have undos."""
-        entries = self.entries if self._journal.writing is None else self._sent + self.entries
-        return any(entry.HasField("wait") or entry.HasField("undo") for entry in entries)
+        """Return whether the broker has yet to confirm a wait, or the start of a step."""
+        is_writing = self._journal.writing is not None
+        entries = self._sent + self.entries if is_writing else self.entries
+        has_starts = bool(self._starts) or (is_writing and self._has_sent_starts)
+        return has_starts or any(one.HasField("wait") or one.HasField("undo") for one in entries)
 
     def take_failure(self) -> pb.NewEntry | None:
         """Return the failure whose turn has come."""
@@ -66,7 +81,10 @@ class Unsent:
         withheld = (at for at, entry in enumerate(self.entries) if id_of(entry) in self._withheld)
         count = next(withheld, len(self.entries))
         self._sent, self.entries = self.entries[:count], self.entries[count:]
-        self._journal.write(self._sent, park=park)
+        started, self._starts, self._has_sent_starts = self._starts, [], bool(self._starts)
+        failed = sorted(self._failed) if self._has_new_failures else []
+        self._has_new_failures = False
+        self._journal.write(self._sent, park=park, started=started, failed=failed)
 
     def commit(self) -> None:
         """Put the caught failures before all other entries."""
@@ -89,9 +107,22 @@ class Unsent:
                 return False
         return not self.is_overtaken and first_ready > last
 
+    def drop_all(self) -> None:
+        """Write nothing more: the run is complete."""
+        self.entries, self.caught, self._starts = [], [], []
+        self._withheld.clear()
+        self.without_effect.clear()
+
     def keep_results(self) -> None:
         """Leave only what is written although the run ends."""
         journal = self._journal
+        # The broker renews no attempts until the run has passed them, and knows their outcome.
+        self.without_effect.difference_update(self._starts)
+        unwritten = {*map(id_of, self.caught), *self._withheld, *self.without_effect}
+        failed = set(filter(is_of_handler, unwritten - self._failed - journal.positions.keys()))
+        self._failed |= failed
+        self._has_new_failures |= bool(failed)
+        self._starts.clear()
         steps = [one for one in self.entries if one.HasField("step")]
         self.entries = [step for step in steps if id_of(step) not in self._withheld]
         for failure in sorted(self.reruns & journal.positions.keys()):
@@ -100,3 +131,4 @@ class Unsent:
             self.add(pb.NewEntry(name=name, occurrence=count, sleep=pb.SleepEntry(duration_ms=0)))
         if journal.refusal is not None:
             self.entries.clear()
+            self._has_new_failures = False

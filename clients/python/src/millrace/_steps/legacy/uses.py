@@ -1,27 +1,23 @@
-"""The uses of one run of a handler: their names, their tries, and their results."""
+"""The uses of one run of a handler whose journal has no edition: their names and their tries."""
 
 from __future__ import annotations
 
 import contextlib
 import functools
-import inspect
 import itertools
-import threading
-from collections import Counter
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from millrace._contract.millrace.v1 import journal_pb2 as pb
-from millrace._json import dump_variables
-from millrace._loops import running_loop
-from millrace._results import as_declared
-from millrace._steps import calls, entries
-from millrace._steps.callers import LoopCaller, ThreadCaller, inside_step
-from millrace._steps.legacy.driver import DepartureError, MisuseError, Use, checked
-from millrace._steps.legacy.failures import Failures, as_by
+from millrace._steps import entries
+from millrace._steps.callers import inside_step
+from millrace._steps.groups import Group
+from millrace._steps.legacy.driver import Use
+from millrace._steps.legacy.failures import Failures
+from millrace._steps.legacy.undo import Undo
 from millrace._steps.names import (
+    DEPRECATED_PATCH,
     KIND_NAMES,
     PATCH_PREFIX,
-    RESTART,
     SLEEP,
     STEP,
     EntryId,
@@ -29,130 +25,97 @@ from millrace._steps.names import (
     id_of,
     kind_of,
 )
-from millrace._steps.rules import stopped
-from millrace._steps.tries import Tries, Try
-from millrace._unopened import MEMBER, without_envelopes
-from millrace._worker.outcome import Failed, text_of
-from millrace.errors import MillraceError, NonRetryableError
-from millrace.jobs import NewJob
-from millrace.steps import Message
+from millrace._steps.refusal import DepartureError, MisuseError, RefusalError, checked, stopped
+from millrace._steps.tries import Tries, Try, step_of
+from millrace._steps.undoing import Undoable
+from millrace._steps.uses import Uses, label_of
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Iterable, Iterator, Mapping, Sequence
-    from datetime import datetime
+    import asyncio
+    from collections.abc import Callable, Iterator, Mapping, Sequence
 
     from millrace._numbers import ReadNumber
     from millrace._steps.callers import Caller
-    from millrace._steps.legacy.driver import Driver, RunUndo
-    from millrace._steps.legacy.undo import Undo
-    from millrace._time import Duration
+    from millrace._steps.groups import Branch
+    from millrace._steps.legacy.driver import Driver
+    from millrace._steps.uses import Named
     from millrace.codec._session import Session
     from millrace.job import Job
-    from millrace.steps import RunningStep
+    from millrace.jobs import NewJob
 
 
-class _Named(NamedTuple):
-    """Who makes a use, and under which name."""
+class _Unwatched:
+    """The journal knows nothing of a group, so the broker treats it as any other race."""
 
-    caller: Caller
-    bare: str
-    name: str
-    """With the key."""
+    async def started(self, branch: Branch, *, is_thread: bool) -> None:
+        """Start the next operand at once."""
 
-    def use(self, entry: EntryId, *, is_checked: bool = True) -> Use:
-        return Use(self.caller, entry, self.bare != self.name, is_checked)
+    async def ended(self, branch: Branch, label: str, error: BaseException | None) -> None:
+        """Let the first function win."""
+
+    def decided(self) -> None:
+        """Let running steps and calls go on."""
+
+    def left(self, branches: list[Branch]) -> None:
+        """Let them go on."""
+
+    async def result(self, future: asyncio.Future[Any]) -> Any:
+        """Wait for the end of the group."""
+        return await future
 
 
-class Uses:
-    """`awaited` and `blocking` serve any thread. The rest runs in the driver's loop."""
+class LegacyUses(Uses):
+    """A driver settles their entries."""
 
     def __init__(
         self, driver: Driver, job: Job[Any], read_number: ReadNumber, codec: Session | None = None
     ) -> None:
-        self._pack: Callable[[Any], Any] = _same if codec is None else codec.pack
-        self._unpack: Callable[[Any], Any] = without_envelopes if codec is None else codec.unpack
-        self._driver, self._read_number, self._has_codec = driver, read_number, codec is not None
-        self._job_id, self._tenant_id = job.id, job.tenant_id
-        self._counts: Counter[tuple[int, str]] = Counter()
+        super().__init__(driver.loop, driver.rules, job, read_number, codec)
+        self._driver = driver
         self._in_use: dict[tuple[str, str], int] = {}
         """The uses that are not handed over, with the turns in which they were made."""
         self._open_waits: set[str] = set()
         """The waits that were not handed over. One that is cancelled stays open in the broker."""
-        self._unstarted: dict[object, tuple[str, Coroutine[Any, Any, Any]]] = {}
+        self._patches: dict[str, bool] = {}
+        """The answers of those with a key."""
         self._rounds: dict[object, Undo] = {}
         self._returned: list[tuple[Undo, object]] = []
         """The undos of the steps that have returned since the last use, with the results."""
         self.failures = Failures(is_strict=driver.rules.is_strict)
 
-    def awaited(self, kind: str, name: str, key: object, *given: Any) -> Coroutine[Any, Any, Any]:
-        """Return a use, which begins when it is awaited."""
-        token = object()
+    def kept(self, undo: Callable[..., object] | None) -> Undo | None:
+        """Note the variables that an undo sees now."""
+        return None if undo is None else Undo(undo)
 
-        async def use() -> Any:
-            self._unstarted.pop(token, None)
-            caller = LoopCaller(self._driver.loop)
-            return await caller.wait(self._use(caller, kind, name, key, given))
-
-        coroutine = use()
-        self._unstarted[token] = (_label(kind, name), coroutine)
-        return coroutine
-
-    def blocking(self, kind: str, name: str, key: object, *given: Any) -> Any:
-        """Make a use, and block this thread until its end."""
-        if running_loop() is self._driver.loop:
-            raise NonRetryableError(
-                f"Expected {_label(kind, name)} in a thread, but job.sync would block the event "
-                "loop. In an async function, leave out 'sync' and await it"
-            )
-        caller = ThreadCaller(self._driver.loop, threading.current_thread())
-        return caller.wait(self._use(caller, kind, name, key, given))
-
-    def forgotten(self) -> NonRetryableError | None:
-        """Return the error for a use that nobody has awaited when the handler returns."""
-        made = list(self._unstarted.values())
-        labels = [label for label, use in made if inspect.getcoroutinestate(use) == "CORO_CREATED"]
-        # What was made since the handler was last idle has lost no race.
-        labels += [_label(*key) for key, turn in self._in_use.items() if turn == self._driver.turn]
-        if not labels:
-            return None
-        return NonRetryableError(
-            f"The handler has returned, but it never awaited {labels[0]}. Await it, and each task "
-            "that makes it. In a handler that is not async, use job.sync"
-        )
+    def _latest_labels(self) -> list[str]:
+        return [label_of(*key) for key, turn in self._in_use.items() if turn == self._driver.turn]
 
     async def _use(
         self, caller: Caller, kind: str, name: str, key: object, given: tuple[Any, ...]
     ) -> Any:
         self._note_results()
-        is_nested = inside_step.get() is self
-        try:
-            if is_nested:
-                raise MisuseError(
-                    "It is inside a step, whose code a replay skips. Move it out, or make the "
-                    "outer step a plain function"
-                )
-            with checked():
-                named = _Named(caller, name, entry_name(name, key))
-            return await getattr(self, f"_{kind}")(named, *given)
-        except DepartureError as error:
-            outcome = stopped(_label(kind, name), str(error))
-        except MisuseError as error:
-            outcome = Failed(f"The worker refused {_label(kind, name)}. {error}")
+        return await super()._use(caller, kind, name, key, given)
+
+    async def _refuse(self, label: str, error: MisuseError, *, is_nested: bool) -> NoReturn:
+        outcome = stopped(label, error)
+        if not isinstance(error, RefusalError):
+            outcome.retries = 0
         await self._driver.refuse(outcome, drops_steps=is_nested)
 
-    def _outcome_of(self, name: str, entry: pb.JournalEntry) -> Any:
-        unpack = self._unpack if MEMBER in entry.value else _same
-        if entry.HasField("failure"):
-            return entries.error_of(name, entry, self._read_number, unpack)
-        return unpack(entries.value_of(entry, self._read_number))
+    def _raise(self, error: Exception, entry: pb.JournalEntry) -> NoReturn:
+        raise error from self.failures.note(error, id_of(entry))
 
-    def _result_of(self, named: _Named, entry: pb.JournalEntry) -> Any:
-        if entry.kind != STEP and entry.failure.type == "JournalFull":
-            raise MisuseError(entry.failure.message)
-        outcome = self._outcome_of(named.bare, entry)
-        if not entry.HasField("failure"):
-            return outcome
-        raise outcome from self.failures.note(outcome, id_of(entry))
+    def _outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
+        return self._driver.outcomes(entry)
+
+    async def _start_run(self, job: NewJob) -> int:
+        return await self._driver.enqueue(job)
+
+    async def _fork(
+        self, named: Named, operands: Mapping[str, Any], plain: set[object], *, is_race: bool
+    ) -> Any:
+        race = "race" if is_race else None
+        return await Group(operands, _Unwatched()).run(named.branch, race, plain, is_seen=False)
 
     @contextlib.contextmanager
     def _taken(self, kind: str, name: str) -> Iterator[None]:
@@ -170,124 +133,53 @@ class Uses:
     def _peek(self, kind: pb.EntryKind, name: str) -> EntryId:
         return EntryId(kind, name, self._counts[kind, name] + 1)
 
-    def _next(self, kind: pb.EntryKind, name: str) -> EntryId:
-        self._counts[kind, name] += 1
-        return EntryId(kind, name, self._counts[kind, name])
-
-    def _number(self, name: str, entry: pb.NewEntry) -> EntryId:
-        _, entry.name, entry.occurrence = entry_id = self._next(kind_of(entry), name)
-        return entry_id
-
     async def _open(
-        self, named: _Named, entry: pb.NewEntry, *, is_checked: bool = True
+        self, named: Named, entry: pb.NewEntry, *, is_checked: bool = True
     ) -> pb.JournalEntry:
-        with self._taken(KIND_NAMES[kind_of(entry)], named.name):
-            use = named.use(self._number(named.name, entry), is_checked=is_checked)
+        if entry.HasField("receive"):
+            use = Use(named.caller, self._number(named.name, entry), is_receive=True)
             return await self._driver.open(use, entry)
+        is_wait = entry.HasField("wait")
+        with self._taken(KIND_NAMES[kind_of(entry)], named.name):
+            if is_wait and named.name in self._open_waits:
+                raise MisuseError(
+                    "An earlier wait of that name was cancelled, and would take its message. Use "
+                    "the timeout of wait_for, or job.receive, in place of a race"
+                )
+            if is_wait:
+                self._open_waits.add(named.name)
+            use = _use_of(named, self._number(named.name, entry), is_checked=is_checked)
+            settled = await self._driver.open(use, entry)
+            if is_wait:
+                self._open_waits.remove(named.name)
+            return settled
 
-    async def _sleep(self, named: _Named, time: Duration | datetime) -> None:
+    async def _patch(self, named: Named, is_deprecated: bool) -> bool:
+        """Each call has its own marker, so a key only says which calls share an answer."""
+        if named.name in self._patches:
+            return self._patches[named.name]
+        marker = pb.StepEntry(value=DEPRECATED_PATCH if is_deprecated else "true")
+        entry, past = pb.NewEntry(step=marker), self._driver.past
         with checked():
-            entry = entries.sleep_of(time)
-        await self._open(named, entry)
+            patch = self._number(entry_name(PATCH_PREFIX + named.bare), entry)
+        # Only a true answer is written. A false one stays so, like the entries that show it.
+        is_taken = past.has(patch) or not past.was_passed()
+        if named.name != named.bare:
+            self._patches[named.name] = is_taken or is_deprecated
+        if is_taken:
+            await self._driver.open(Use(named.caller, patch, is_checked=False), entry)
+        return is_taken or is_deprecated
 
-    async def _wait(
-        self, named: _Named, key: str, limit: Duration | None, message: str | None
-    ) -> Any:
-        if named.name in self._open_waits and ("wait", named.name) not in self._in_use:
-            raise MisuseError(
-                "An earlier wait of that name was cancelled, and would take its message. Use the "
-                "timeout of wait_for, or job.receive, in place of a race"
-            )
-        with checked():
-            wait = entries.wait_of(message or named.bare, key, limit)
-        self._open_waits.add(named.name)
-        entry = await self._open(named, wait)
-        self._open_waits.remove(named.name)
-        return self._result_of(named, entry)
-
-    async def _receive(
-        self, named: _Named, names: Sequence[str], limit: Duration | None
-    ) -> Message | None:
-        with checked():
-            entry = entries.receive_of(names, limit)
-        use = Use(named.caller, self._number(entry.name, entry), is_receive=True)
-        named = _Named(named.caller, entry.name, entry.name)
-        value = self._result_of(named, await self._driver.open(use, entry))
-        return None if value is None else Message(value["name"], value["data"])
-
-    async def _call(
-        self, named: _Named, job: Any, variables: object, process: str, options: Mapping[str, Any]
-    ) -> Any:
-        with checked():
-            call = calls.call_of(job, process, self._tenant_id, options, self._driver.rules.edition)
-            call.variables = dump_variables(self._pack(variables))
-        entry = await self._open(named, pb.NewEntry(call=call))
-        if entry.HasField("fan_out"):
-            raise DepartureError("The journal has it as call_all. Guard that with job.patched")
-        return self._as_declared(job, self._result_of(named, entry))
-
-    async def _call_all(
-        self, named: _Named, job: Any, inputs: Iterable[Any], most: int, options: Mapping[str, Any]
-    ) -> list[Any]:
-        with checked():
-            end = options.get("on_exhausted") or getattr(job, "on_exhausted", None)
-            options = {**options, "on_exhausted": end or "fail"}
-            call = calls.call_of(job, None, self._tenant_id, options)
-            packed = map(self._pack, inputs)
-            asked = calls.call_all_of(call, packed, most, has_digest=not self._has_codec)
-        entry = await self._open(named, asked)
-        self._result_of(named, entry)
-        now, then = asked.call_all, entry.fan_out
-        if now.total != then.total or len({now.digest, then.digest} - {0}) > 1:
-            raise DepartureError(
-                f"Its {now.total} inputs are not the {then.total} with which it began, so the "
-                "outcomes would be mixed up. Make the inputs in a step, or sort them"
-            )
-        outcomes = self._driver.outcomes(entry)
-        return [self._as_declared(job, self._outcome_of(named.bare, one)) for one in outcomes]
-
-    def _as_declared(self, job: object, outcome: object) -> Any:
-        with checked():
-            return as_declared(job, outcome, self._driver.rules.edition)
-
-    async def _restart(self, named: _Named, variables: object) -> None:
-        with checked():
-            restart = pb.RestartEntry(variables=dump_variables(self._pack(variables)))
-        await self._open(
-            _Named(named.caller, RESTART.name, RESTART.name), pb.NewEntry(restart=restart)
-        )
-
-    async def _patch(self, named: _Named) -> bool:
-        """Only a true answer is written. A false one stays so, like the entries that show it."""
-        entry, past = pb.NewEntry(step=pb.StepEntry(value="true")), self._driver.past
-        with checked():
-            patch = self._number(entry_name(PATCH_PREFIX + named.name), entry)
-        if not past.has(patch) and past.was_passed():
-            return False
-        await self._driver.open(Use(named.caller, patch, is_checked=False), entry)
-        return True
-
-    async def _enqueue(
-        self, named: _Named, job: Any, variables: Any, options: Mapping[str, Any]
-    ) -> int:
-        with checked():
-            new = NewJob(job, variables, **options)
-
-        async def enqueue(step: RunningStep) -> dict[str, str]:
-            with_id = calls.once(new, step.id, self._tenant_id, self._driver.rules.edition)
-            return {"key": str(await self._driver.enqueue(with_id))}
-
-        return int((await self._step(named, enqueue))["key"])
-
-    async def _step(self, named: _Named, *given: Any) -> Any:
+    async def _step(self, named: Named, *given: Any) -> Any:
+        undo: Undo | None = given[4] if len(given) > 4 else None
         with self._taken("step", named.name):
             with checked():
-                tries = Tries(*given)
-            if tries.undo is not None:
-                tries.undo.follow(self._rounds)
-            result = self._result_of(named, await self._try_all(named, tries))
-            if tries.undo is not None:
-                self._returned.append((tries.undo, result))
+                tries = Tries(*given) if undo is None else Tries(*(*given[:4], undo.code))
+            if undo is not None:
+                undo.follow(self._rounds)
+            result = self._result_of(named, await self._try_all(named, tries, undo))
+            if undo is not None:
+                self._returned.append((undo, result))
             return result
 
     def _note_results(self) -> None:
@@ -295,29 +187,29 @@ class Uses:
             undo.note_result(result)
         self._returned.clear()
 
-    async def _try_all(self, named: _Named, tries: Tries) -> pb.JournalEntry:
-        past, name = self._driver.past, named.name
+    async def _try_all(self, named: Named, tries: Tries, undo: Undo | None) -> pb.JournalEntry:
+        past, name, attempts = self._driver.past, named.name, tries.attempts or 1
         first = self._peek(STEP, name)
         if past.is_unmarked_try(first, self._peek(SLEEP, name)):
             raise DepartureError(
                 "Its last round had more tries than its attempts allow now. Restore them until "
                 "this run has ended"
             )
-        key = f"{self._job_id}:{name}:{first.occurrence}"
+        key = f"{self._job.id}:{name}:{first.occurrence}"
         for count in itertools.count(1):
             own = self._next(STEP, name)
             step = past.latest_of(own)
-            use = named.use(step, is_checked=step == first)
-            if tries.undo is not None:
-                use.undo = functools.partial(
-                    self._undo_of, tries.undo, f"{key}:undo", tries.timeout
-                )
-            is_last = count >= tries.attempts or step != own
+            use = _use_of(named, step, is_checked=step == first)
+            if undo is not None:
+                code = functools.partial(self._restored, undo)
+                result_of = functools.partial(self._outcome_of, name)
+                use.undo = Undoable(self, key, tries, code, result_of)
+            is_last = count >= attempts or step != own
             run = functools.partial(self._try, use, tries, key, is_last=is_last)
             entry = await self._driver.step(use, run)
             if not entry.HasField("failure"):
                 break
-            if tries.attempts == 1 and not entries.ends_tries(entry.failure):
+            if attempts == 1 and not entries.ends_tries(entry.failure):
                 self.failures.single_tries.add(step)
             if not past.is_tried_again(entry, self._peek(SLEEP, name), is_wanted=not is_last):
                 break
@@ -330,49 +222,19 @@ class Uses:
     async def _try(
         self, use: Use, tries: Tries, key: str, *, is_last: bool
     ) -> tuple[pb.NewEntry, bool]:
-        began, name = self._driver.loop.time(), use.id.name
         inside_step.set(self)
         one = Try(key, tries.timeout, lambda: use.is_dropped or self._driver.drops_results)
-        value, error = await one.run(use.caller, tries.code)
-        try:
-            if error is None:
-                ended = pb.StepEntry(value=entries.value_text(self._pack(value)))
-                if use.undo is not None:
-                    ended.has_undo = True
-            else:
-                self.failures.originals[use.id] = error
-                ended = entries.failed_step(error, self._pack, is_last=is_last)
-        except MillraceError as problem:
-            message = f"The worker refused the result of the step {name!r}. {problem.reason}"
-            raise NonRetryableError(message) from None
-        is_final = error is not None and (is_last or entries.ends_tries(ended.failure))
-        return self._entry_of(use.id, ended, began), is_final
+        _, error = ended = await one.run(use.caller, tries.code)
+        if error is not None:
+            self.failures.originals[use.id] = error
+        step = step_of(ended, self._pack, is_last=is_last, has_undo=use.undo is not None)
+        is_final = error is not None and (is_last or entries.ends_tries(step.failure))
+        return one.entry(use.id, step), is_final
 
-    def _undo_of(self, undo: Undo, key: str, timeout: Duration | None) -> RunUndo:
+    def _restored(self, undo: Undo) -> Callable[..., object]:
         self._note_results()
-        code, loop = undo.restored(), self._driver.loop
-
-        async def run(done: pb.JournalEntry, step: EntryId) -> pb.NewEntry:
-            began, one = loop.time(), Try(key, timeout, lambda: self._driver.drops_results)
-            inside_step.set(self)
-            given = (self._outcome_of(done.name, done), one.step)[: undo.argument_count()]
-            _, error = await one.run(LoopCaller(loop), functools.partial(code, *given))
-            if error is not None:
-                raise as_by(error, f"Step {step.name!r} failed: {text_of(error)}") from error
-            return self._entry_of(step, pb.StepEntry(), began)
-
-        return run
-
-    def _entry_of(self, step: EntryId, ended: pb.StepEntry, began: float) -> pb.NewEntry:
-        ended.duration_ms = round((self._driver.loop.time() - began) * 1_000)
-        return pb.NewEntry(name=step.name, occurrence=step.occurrence, step=ended)
+        return undo.restored()
 
 
-def _same(value: object) -> object:
-    return value
-
-
-def _label(kind: str, name: object) -> str:
-    if kind == name and kind in {"receive", "restart"}:
-        return f"job.{kind}"
-    return f"the {kind} {name[:100]!r}" if isinstance(name, str) else f"a {kind}"
+def _use_of(named: Named, entry: EntryId, *, is_checked: bool) -> Use:
+    return Use(named.caller, entry, named.bare != named.name, is_checked)

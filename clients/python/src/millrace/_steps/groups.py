@@ -1,0 +1,205 @@
+"""`job.all` and `job.race`: operands that run side by side, each in a branch of its own."""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import functools
+import inspect
+import math
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, Protocol
+
+from millrace._worker.handlers import is_async, resolved
+from millrace._worker.threads import in_thread
+from millrace.errors import BpmnError, StepFailedError
+
+if TYPE_CHECKING:
+    from collections.abc import Container, Iterator, Mapping
+
+BRANCH_THREAD = "millrace-branch"
+_LABEL_MAX = 200
+"""A label is part of the name of an entry."""
+
+
+@dataclass(eq=False)
+class Branch:
+    """One operand of a group, or the handler itself."""
+
+    parent: Branch | None = None
+    race: str | None = None
+    """The name of its race in the journal."""
+    is_plain: bool = False
+    """The operand is one use, and no function."""
+    is_seen: bool = True
+    """Only groups lie between it and the handler."""
+    is_lost: bool = False
+    is_cancelled: bool = False
+    task: asyncio.Task[Any] | None = None
+    using: set[asyncio.Task[Any]] = field(default_factory=set)
+    """The tasks that are in its uses. Those of a thread have one each."""
+    awaited: asyncio.Future[Any] | None = None
+    """The entry or the group that its own task or thread has last waited for."""
+    woken_at: float = -math.inf
+    """When its thread was started, or last got a result."""
+
+    def chain(self) -> Iterator[Branch]:
+        """Give it and those around it, the innermost first."""
+        branch: Branch | None = self
+        while branch is not None:
+            yield branch
+            branch = branch.parent
+
+    @property
+    def has_lost(self) -> bool:
+        """Whether it, or a branch around it, has lost a race."""
+        return any(one.is_lost for one in self.chain())
+
+    @property
+    def rests(self) -> bool:
+        """Whether only the step machine can make it go on."""
+        return self.awaited is not None and not self.awaited.done()
+
+    def cancel(self) -> None:
+        """Let it begin nothing more."""
+        self.is_cancelled = True
+        for task in {self.task, *self.using}:
+            if task is not None:
+                task.cancel()
+
+
+current_branch: contextvars.ContextVar[Branch | None] = contextvars.ContextVar(
+    "current_branch", default=None
+)
+
+
+class Watcher(Protocol):
+    """What a step machine does about one group."""
+
+    async def started(self, branch: Branch, *, is_thread: bool) -> None:
+        """Return when the next operand may start."""
+
+    async def ended(self, branch: Branch, label: str, error: BaseException | None) -> None:
+        """Return if this function has won its race."""
+
+    def decided(self) -> None:
+        """Drop what the losers have begun."""
+
+    def left(self, branches: list[Branch]) -> None:
+        """Note that the group has failed while these go on."""
+
+    async def result(self, future: asyncio.Future[Any]) -> Any:
+        """Wait for the end of the group."""
+
+
+class Group:
+    """One call of `job.all`, or of `job.race` if its branches have a race."""
+
+    def __init__(self, operands: Mapping[str, Any], watcher: Watcher) -> None:
+        self._operands, self._watcher = operands, watcher
+        self._branches: dict[str, Branch] = {}
+        self._values: dict[str, Any] = {}
+        self._result: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
+
+    async def run(
+        self, parent: Branch, race: str | None, plain: Container[object], *, is_seen: bool
+    ) -> Any:
+        """Return all values, or the label and the value of the winner. `plain`: the new uses."""
+        for label, operand in self._operands.items():
+            is_plain = inspect.iscoroutine(operand) and operand in plain
+            self._branches[label] = Branch(parent, race, is_plain, is_seen)
+        if not self._branches:
+            return []
+        try:
+            # As in TypeScript, where a use is made before the group that it is passed to.
+            for label, branch in sorted(self._branches.items(), key=lambda x: not x[1].is_plain):
+                if not branch.is_cancelled:
+                    branch.task = asyncio.create_task(self._follow(label, branch))
+                    branch.task.add_done_callback(functools.partial(self._on_end, label))
+                    is_thread = _needs_thread(self._operands[label])
+                    await self._watcher.started(branch, is_thread=is_thread)
+            return await self._watcher.result(self._result)
+        except asyncio.CancelledError:
+            self._result.cancel()
+            for branch in self._branches.values():
+                branch.cancel()
+            # Their clean-ups come before those around the group.
+            if tasks := [one.task for one in self._branches.values() if one.task is not None]:
+                await asyncio.wait(tasks)
+            raise
+
+    async def _follow(self, label: str, branch: Branch) -> Any:
+        current_branch.set(branch)
+        operand = self._operands[label]
+        try:
+            if _needs_thread(operand):
+                value = await resolved(asyncio.shield, in_thread(operand, name=BRANCH_THREAD))
+            else:
+                value = await (resolved(operand) if callable(operand) else operand)
+        except (StepFailedError, BpmnError) as error:
+            # Any other error may be gone in the next attempt, so it decides no race for good.
+            await self._decide(label, branch, error)
+            raise
+        await self._decide(label, branch, None)
+        return value
+
+    async def _decide(self, label: str, branch: Branch, error: BaseException | None) -> None:
+        if branch.race is None:
+            return
+        if branch.is_cancelled:
+            raise asyncio.CancelledError
+        if not branch.is_plain:
+            await self._watcher.ended(branch, label, error)
+        losers = [one for one in self._branches.values() if one is not branch]
+        for loser in losers:
+            loser.is_lost = True
+        self._watcher.decided()
+        for loser in losers:
+            loser.cancel()
+
+    def _on_end(self, label: str, task: asyncio.Task[Any]) -> None:
+        branch, error = self._branches[label], None if task.cancelled() else task.exception()
+        close_unstarted([self._operands[label]])
+        if self._result.done() or branch.is_lost:
+            return
+        if task.cancelled():
+            self._result.cancel()
+        elif error is not None:
+            self._watcher.left([one for one in self._branches.values() if not one.is_lost])
+            self._result.set_exception(error)
+        elif branch.race is not None:
+            self._result.set_result((label, task.result()))
+        else:
+            self._values[label] = task.result()
+            if len(self._values) == len(self._branches):
+                self._result.set_result([self._values[one] for one in self._branches])
+
+
+def check_operands(operands: Mapping[str, object], *, is_race: bool) -> None:
+    """Raise TypeError or ValueError for operands that cannot be."""
+    if is_race and (not operands or max(map(len, operands)) > _LABEL_MAX):
+        raise ValueError(
+            f"Expected operands with labels of up to {_LABEL_MAX} characters, as in "
+            "job.race(stop=job.receive('stop'), work=work())"
+        )
+    for label, operand in operands.items():
+        if not (callable(operand) or is_unstarted(operand)):
+            raise TypeError(
+                f"Expected a new use, a new coroutine or a function as the operand {label!r}, but "
+                f"got {type(operand).__name__}. What has begun elsewhere cannot be withdrawn"
+            )
+
+
+def is_unstarted(operand: object) -> bool:
+    """Return whether it is a coroutine that nobody has awaited."""
+    return inspect.iscoroutine(operand) and inspect.getcoroutinestate(operand) == "CORO_CREATED"
+
+
+def close_unstarted(operands: list[Any]) -> None:
+    """Keep Python from warning that they were never awaited."""
+    for operand in filter(is_unstarted, operands):
+        operand.close()
+
+
+def _needs_thread(operand: Any) -> bool:
+    return callable(operand) and not is_async(operand)

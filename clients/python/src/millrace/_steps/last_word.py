@@ -1,0 +1,23 @@
+"""Keeps a failure that is the fault of this worker or its code from ending a run with a journal."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from millrace._steps.journal import journal_of
+from millrace._steps.refusal import INCIDENT, is_final, is_unfit
+
+if TYPE_CHECKING:
+    from millrace._worker.held import HeldJob
+    from millrace._worker.outcome import Failed
+
+
+def spare(held: HeldJob, failure: Failed) -> None:
+    """Ask for an incident where the last failure must neither end the run nor undo it."""
+    if failure.retries != 0 or (journal := journal_of(held)) is None:
+        return
+    # An interceptor or the codec has kept the handler from its journal.
+    is_unread = journal.is_unread or (held.current is None and journal.has_entries)
+    can_undo = journal.edition is not None and any(one.has_undo for one in journal.settled)
+    if is_unfit(failure.cause) or ((is_unread or can_undo) and not is_final(failure.cause)):
+        failure.retries = INCIDENT

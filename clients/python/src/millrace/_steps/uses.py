@@ -1,0 +1,308 @@
+"""The uses of one run of a handler, as far as they are the same in all journals."""
+
+from __future__ import annotations
+
+import abc
+import asyncio
+import threading
+from collections import Counter
+from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
+
+from millrace._contract.millrace.v1 import journal_pb2 as pb
+from millrace._json import dump_variables
+from millrace._loops import running_loop
+from millrace._results import as_declared
+from millrace._steps import calls, entries
+from millrace._steps.callers import LoopCaller, ThreadCaller, inside_step
+from millrace._steps.groups import (
+    Branch,
+    check_operands,
+    close_unstarted,
+    current_branch,
+    is_unstarted,
+)
+from millrace._steps.names import RESTART, STEP, EntryId, entry_name, kind_of
+from millrace._steps.refusal import DepartureError, MisuseError, RefusalError, checked
+from millrace._unopened import MEMBER, without_envelopes
+from millrace.errors import NonRetryableError
+from millrace.jobs import NewJob
+from millrace.steps import Message
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
+    from datetime import datetime
+
+    from millrace._numbers import ReadNumber
+    from millrace._steps.callers import Caller
+    from millrace._steps.rules import StepRules
+    from millrace._time import Duration
+    from millrace.codec._session import Session
+    from millrace.job import Job
+    from millrace.steps import RunningStep
+
+_WITHOUT_ENTRY = frozenset({"patch", "all", "race"})
+"""No entry ends such a use, so as an operand it counts as a function."""
+
+IN_TRANSACTION = (
+    "It is inside an open transaction of Django, which parking or a failure rolls back while the "
+    "journal keeps the step. Move transaction.atomic into the step"
+)
+
+
+class Named(NamedTuple):
+    """Who makes a use, and under which name."""
+
+    caller: Caller
+    branch: Branch
+    bare: str
+    name: str
+    """With the key."""
+
+    def renamed(self, name: str) -> Named:
+        """Return it with a name that the SDK has made."""
+        return self._replace(bare=name, name=name)
+
+
+class Uses(abc.ABC):
+    """`awaited` and `blocking` serve any thread. The rest runs in the worker's loop."""
+
+    def __init__(
+        self,
+        loop: asyncio.AbstractEventLoop,
+        rules: StepRules,
+        job: Job[Any],
+        read_number: ReadNumber,
+        codec: Session | None,
+    ) -> None:
+        self._loop, self._rules, self._job = loop, rules, job
+        self._pack: Callable[[Any], Any] = _same if codec is None else codec.pack
+        self._unpack: Callable[[Any], Any] = without_envelopes if codec is None else codec.unpack
+        self._read_number, self._has_codec = read_number, codec is not None
+        self._root = Branch()
+        self._counts: Counter[tuple[int, str]] = Counter()
+        self._unstarted: dict[object, tuple[str, object, Coroutine[Any, Any, Any]]] = {}
+
+    def kept(self, undo: Callable[..., object] | None) -> object:
+        """Return what `step` takes for an undo. The handler's task or thread calls this."""
+        return undo
+
+    def awaited(self, kind: str, name: str, key: object, *given: Any) -> Coroutine[Any, Any, Any]:
+        """Return a use, which begins when it is awaited."""
+        token = object()
+
+        async def use() -> Any:
+            self._unstarted.pop(token, None)
+            caller = LoopCaller(self._loop)
+            return await caller.wait(self._use(caller, kind, name, key, given))
+
+        coroutine = use()
+        self._unstarted[token] = (kind, name, coroutine)
+        return coroutine
+
+    def blocking(self, kind: str, name: str, key: object, *given: Any) -> Any:
+        """Make a use, and block this thread until its end."""
+        if running_loop() is self._loop:
+            raise NonRetryableError(
+                f"Expected {label_of(kind, name)} in a thread, but job.sync would block the event "
+                "loop. In an async function, leave out 'sync' and await it"
+            )
+        caller = ThreadCaller(self._loop, threading.current_thread())
+        return caller.wait(self._use(caller, kind, name, key, given))
+
+    def forgotten(self) -> str | None:
+        """Name a use that nobody has awaited when the handler returns."""
+        made = list(self._unstarted.values())
+        labels = [label_of(kind, name) for kind, name, use in made if is_unstarted(use)]
+        if (label := next(iter(labels + self._latest_labels()), None)) is None:
+            return None
+        return (
+            f"The handler has returned, but it never awaited {label}. Await it, and each task "
+            "that makes it. In a handler that is not async, use job.sync"
+        )
+
+    @abc.abstractmethod
+    def _latest_labels(self) -> list[str]:
+        """Name what was made since the handler was last idle, and so has lost no race."""
+
+    @abc.abstractmethod
+    async def _refuse(self, label: str, error: MisuseError, *, is_nested: bool) -> NoReturn:
+        """End the run."""
+
+    @abc.abstractmethod
+    async def _open(self, named: Named, entry: pb.NewEntry) -> pb.JournalEntry:
+        """Return the settled entry of a sleep, wait or call."""
+
+    @abc.abstractmethod
+    async def _step(self, named: Named, *given: Any) -> Any:
+        """Return the result of a step. It is given the members of `Tries`."""
+
+    @abc.abstractmethod
+    async def _patch(self, named: Named, is_deprecated: bool) -> bool:
+        """Return whether the run takes the new way."""
+
+    @abc.abstractmethod
+    async def _fork(
+        self, named: Named, operands: Mapping[str, Any], plain: set[object], *, is_race: bool
+    ) -> Any:
+        """Run a group."""
+
+    @abc.abstractmethod
+    async def _start_run(self, job: NewJob) -> int:
+        """Enqueue a job, and return the key of its run."""
+
+    @abc.abstractmethod
+    def _outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
+        """Return those of a fan-out that was just handed over."""
+
+    @abc.abstractmethod
+    def _raise(self, error: Exception, entry: pb.JournalEntry) -> NoReturn:
+        """Give the handler the error of an entry."""
+
+    async def _use(
+        self, caller: Caller, kind: str, name: str, key: object, given: tuple[Any, ...]
+    ) -> Any:
+        is_nested, task = inside_step.get() is self, asyncio.current_task()
+        branch = current_branch.get() or self._root
+        if self._root not in branch.chain():  # It is one of another run.
+            branch = self._root
+        if task is None or any(one.is_cancelled for one in branch.chain()):
+            raise asyncio.CancelledError
+        branch.using.add(task)
+        try:
+            if is_nested:
+                raise MisuseError(
+                    "It is inside a step, whose code a replay skips. Move it out, or make the "
+                    "outer step a plain function"
+                )
+            with checked():
+                named = Named(caller, branch, name, entry_name(name, key))
+            return await getattr(self, f"_{kind}")(named, *given)
+        except MisuseError as error:
+            await self._refuse(label_of(kind, name), error, is_nested=is_nested)
+        finally:
+            branch.using.discard(task)
+
+    def _outcome_of(self, name: str, entry: pb.JournalEntry) -> Any:
+        unpack = self._unpack if MEMBER in entry.value else _same
+        if entry.HasField("failure"):
+            return entries.error_of(name, entry, self._read_number, unpack)
+        return unpack(entries.value_of(entry, self._read_number))
+
+    def _result_of(self, named: Named, entry: pb.JournalEntry) -> Any:
+        if entry.kind != STEP and entry.failure.type == "JournalFull":
+            raise RefusalError(entry.failure.message)
+        outcome = self._outcome_of(named.bare, entry)
+        if entry.HasField("failure"):
+            self._raise(outcome, entry)
+        return outcome
+
+    def _next(self, kind: pb.EntryKind, name: str) -> EntryId:
+        self._counts[kind, name] += 1
+        return EntryId(kind, name, self._counts[kind, name])
+
+    def _number(self, name: str, entry: pb.NewEntry) -> EntryId:
+        _, entry.name, entry.occurrence = entry_id = self._next(kind_of(entry), name)
+        return entry_id
+
+    async def _sleep(self, named: Named, time: Duration | datetime) -> None:
+        with checked():
+            entry = entries.sleep_of(time)
+        await self._open(named, entry)
+
+    async def _wait(
+        self, named: Named, key: str, limit: Duration | None, message: str | None
+    ) -> Any:
+        with checked():
+            wait = entries.wait_of(message or named.bare, key, limit)
+        return self._result_of(named, await self._open(named, wait))
+
+    async def _receive(
+        self, named: Named, names: Sequence[str], limit: Duration | None
+    ) -> Message | None:
+        with checked():
+            entry = entries.receive_of(names, limit)
+        named = named.renamed(entry.name)
+        value = self._result_of(named, await self._open(named, entry))
+        return None if value is None else Message(value["name"], value["data"])
+
+    async def _call(
+        self, named: Named, job: Any, variables: object, process: str, options: Mapping[str, Any]
+    ) -> Any:
+        with checked():
+            call = calls.call_of(job, process, self._job.tenant_id, options, self._rules.edition)
+            call.variables = dump_variables(self._pack(variables))
+        entry = await self._open(named, pb.NewEntry(call=call))
+        if entry.HasField("fan_out"):
+            raise DepartureError("The journal has it as call_all. Guard that with job.patched")
+        return self._as_declared(job, self._result_of(named, entry))
+
+    async def _call_all(
+        self, named: Named, job: Any, inputs: Iterable[Any], most: int, options: Mapping[str, Any]
+    ) -> list[Any]:
+        with checked():
+            end = options.get("on_exhausted") or getattr(job, "on_exhausted", None)
+            options = {**options, "on_exhausted": end or "fail"}
+            call = calls.call_of(job, None, self._job.tenant_id, options)
+            packed = map(self._pack, inputs)
+            asked = calls.call_all_of(call, packed, most, has_digest=not self._has_codec)
+        entry = await self._open(named, asked)
+        self._result_of(named, entry)
+        now, then = asked.call_all, entry.fan_out
+        if now.total != then.total or len({now.digest, then.digest} - {0}) > 1:
+            raise DepartureError(
+                f"Its {now.total} inputs are not the {then.total} with which it began, so the "
+                "outcomes would be mixed up. Make the inputs in a step, or sort them"
+            )
+        outcomes = self._outcomes(entry)
+        return [self._as_declared(job, self._outcome_of(named.bare, one)) for one in outcomes]
+
+    def _as_declared(self, job: object, outcome: object) -> Any:
+        with checked(DepartureError):
+            return as_declared(job, outcome, self._rules.edition)
+
+    async def _restart(self, named: Named, variables: object) -> None:
+        with checked():
+            restart = pb.RestartEntry(variables=dump_variables(self._pack(variables)))
+        await self._open(named.renamed(RESTART.name), pb.NewEntry(restart=restart))
+
+    async def _enqueue(
+        self, named: Named, job: Any, variables: Any, options: Mapping[str, Any]
+    ) -> int:
+        with checked():
+            new = NewJob(job, variables, **options)
+
+        async def enqueue(step: RunningStep) -> dict[str, str]:
+            with_id = calls.once(new, step.id, self._job.tenant_id, self._rules.edition)
+            return {"key": str(await self._start_run(with_id))}
+
+        return int((await self._step(named, enqueue))["key"])
+
+    async def _all(self, named: Named, operands: Sequence[object]) -> Any:
+        return await self._group(named, {str(at): one for at, one in enumerate(operands)})
+
+    async def _race(self, named: Named, operands: Mapping[str, object]) -> Any:
+        return await self._group(named, operands, is_race=True)
+
+    async def _group(
+        self, named: Named, operands: Mapping[str, object], *, is_race: bool = False
+    ) -> Any:
+        made = list(self._unstarted.values())
+        plain: set[object] = {use for kind, _, use in made if kind not in _WITHOUT_ENTRY}
+        try:
+            with checked():
+                check_operands(operands, is_race=is_race)
+            return await self._fork(named, operands, plain, is_race=is_race)
+        except MisuseError:
+            close_unstarted(list(operands.values()))
+            raise
+
+
+def label_of(kind: str, name: object) -> str:
+    """Name a use for a message."""
+    if kind == name and kind in {"receive", "restart", "all", "race"}:
+        return f"job.{kind}"
+    return f"the {kind} {name[:100]!r}" if isinstance(name, str) else f"a {kind}"
+
+
+def _same(value: object) -> object:
+    return value
