@@ -7,6 +7,7 @@ import json
 import os
 import sys
 import time
+from collections.abc import Coroutine
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -79,15 +80,15 @@ async def undo_step(url: str, value: str, step: RunningStep) -> None:
     await get(f"{url}{step.id.encode().hex()}/{value.encode().hex()}")
 
 
-async def make_step(job: Job, action: dict) -> str:
-    options = {"attempts": action.get("attempts", 1), "key": action.get("key")}
+def make_step(job: Job, action: dict) -> Coroutine:
+    options = {name: action[name] for name in ("attempts", "key") if name in action}
     if "timeoutMs" in action:
         options["timeout"] = action["timeoutMs"] / 1_000
     if "backoffMs" in action:
         options["backoff"] = (action["backoffMs"] / 1_000,) * 2
     if "undoUrl" in action:
         options["undo"] = functools.partial(undo_step, action["undoUrl"])
-    return await job.step(action["name"], functools.partial(run_step, job, action), **options)
+    return job.step(action["name"], functools.partial(run_step, job, action), **options)
 
 
 async def run_step(job: Job, action: dict, step: RunningStep) -> str:
@@ -112,13 +113,20 @@ async def race(job: Job, branches: list) -> int:
     return tasks.index(winner)
 
 
-async def branch_out(job: Job, op: str, name: str, branches: list) -> object:
+async def branch_out(job: Job, action: dict) -> object:
+    op, name, branches = action["op"], action.get("name", ""), action["branches"]
+    if op == "ctxAll":
+        return await job.all(*(follow(job, branch) for branch in branches))
+    if op == "ctxRace":
+        winner, _ = await job.race(**{str(at): use_of(job, first) or act(job, first) for at, (first, *_) in enumerate(branches)})
+        return int(winner)
     if op == "all":
         return await asyncio.gather(*(follow(job, branch) for branch in branches))
     if op == "race":
         return await race(job, branches)
     if op == "patched":
-        return await follow(job, branches[0 if await job.patched(name) else 1])
+        is_patched = await job.patched(name, key=action.get("key"), deprecated=action.get("deprecated", False))
+        return await follow(job, branches[0 if is_patched else 1])
     if op == "catch":
         try:
             return await follow(job, branches[0])
@@ -142,24 +150,33 @@ def shown(outcome: object) -> dict:
     return {"result": outcome}
 
 
-async def act(job: Job, action: dict) -> object:
-    op, name, seconds = action["op"], action.get("name", ""), action.get("ms", 0) / 1_000
-    key = action.get("key")
-    if "branches" in action:
-        return await branch_out(job, op, name, action["branches"])
+def use_of(job: Job, action: dict) -> Coroutine | None:
+    """Return the use of an action that is nothing more, as an operand of a race must be."""
+    op, name, seconds, key = action["op"], action.get("name", ""), action.get("ms", 0) / 1_000, action.get("key")
     if op == "step":
-        return await make_step(job, action)
+        return make_step(job, action)
     if op == "sleep":
-        return await job.sleep(name, seconds, key=key)
+        return job.sleep(name, seconds, key=key)
     if op == "wait":
-        return await job.wait_for(name, correlation_key="key", timeout=seconds, key=key)
+        return job.wait_for(name, correlation_key="key", timeout=seconds, key=key)
     if op == "call":
-        return await job.call(name, action.get("job", "other"), action.get("variables", {"n": 1}), key=key)
-    if op == "callAll":
-        outcomes = await job.call_all(name, action["job"], action["inputs"], concurrency=action.get("concurrency"), key=key)
-        return list(map(shown, outcomes))
+        return job.call(name, action.get("job", "other"), action.get("variables", {"n": 1}), key=key)
     if op == "receive":
-        return await job.receive(action["names"], timeout=seconds if "ms" in action else None)
+        return job.receive(action["names"], timeout=seconds if "ms" in action else None)
+    return None
+
+
+async def act(job: Job, action: dict) -> object:
+    op, name = action["op"], action.get("name", "")
+    if "branches" in action:
+        return await branch_out(job, action)
+    if (use := use_of(job, action)) is not None:
+        return await use
+    if op == "callAll":
+        outcomes = await job.call_all(name, action["job"], action["inputs"], concurrency=action.get("concurrency"), key=action.get("key"))
+        return list(map(shown, outcomes))
+    if op == "throw":
+        raise ValueError(name)
     if op == "restart":
         return await job.restart(action.get("variables"))
     if op == "probe":

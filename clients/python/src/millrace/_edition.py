@@ -11,6 +11,8 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
 Edition = Literal[2027]
+LATEST_EDITION = 2027
+"""A worker serves its journals, whatever its own option is."""
 
 
 def resolve_edition(

@@ -195,6 +195,9 @@ JOB_ID_HEADER = "millrace:jobId"
 ATTEMPT_HEADER = "millrace:attempt"
 BACKOFF_HEADER = "millrace:backoff"
 JOURNAL_HEADER = "millrace:journal"
+INTERRUPTED_HEADER = "millrace:interrupted"
+"""The last lease of the job was lost."""
+_OF_BROKER = (JOB_ID_HEADER, ATTEMPT_HEADER, BACKOFF_HEADER, JOURNAL_HEADER, INTERRUPTED_HEADER)
 
 
 def load_headers(text: str) -> dict[str, Any]:
@@ -213,7 +216,7 @@ def _shared_headers(text: str) -> dict[str, Any] | None:
 def _own_headers(text: str) -> dict[str, Any]:
     headers = load_variables(text)
     if headers:
-        for name in (JOB_ID_HEADER, ATTEMPT_HEADER, BACKOFF_HEADER, JOURNAL_HEADER):
+        for name in _OF_BROKER:
             headers.pop(name, None)
     return headers
 

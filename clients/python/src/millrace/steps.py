@@ -130,6 +130,8 @@ class Steps:
         `undo` runs if the step has succeeded and the run is cancelled or fails for good, the last
         step's first. It gets the result, and a `RunningStep` if it needs a second argument. Only
         runs have that, from feature level 4.
+
+        Under the edition, a step without `attempts` has the number and the backoff of its job.
         """
         uses = self._uses()
         return uses.awaited("step", name, key, code, attempts, backoff, timeout, uses.kept(undo))
@@ -211,7 +213,8 @@ class Steps:
         """Run the operands side by side. Return their results in order, or raise the first error.
 
         An operand is a new step, sleep, wait or call, a new coroutine, or a function without
-        arguments, which runs in a thread unless it is `async`. After an error the others go on.
+        arguments, which runs in a thread unless it is `async`. An error cancels the others,
+        whose running steps finish. Their waits and calls stay open.
         """
         return self._uses().awaited("all", "all", None, operands)
 
@@ -238,8 +241,9 @@ class Steps:
     ) -> Coroutine[Any, Any, Message | None]:
         """Take the oldest message with one of these names from the mailbox of the run.
 
-        Return None after `timeout`. One that has lost a race takes nothing, and raises
-        `StepFailedError` of the type `Lost`. From feature level 4.
+        Return None after `timeout`. One that loses in `race` takes nothing. Without the edition,
+        one beside a branch that goes on raises `StepFailedError` of the type `Lost`. From feature
+        level 4.
         """
         return self._uses().awaited("receive", "receive", None, names, timeout)
 

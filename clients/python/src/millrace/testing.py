@@ -112,6 +112,7 @@ async def run_handler(
     variables: Record | None = None,
     *,
     strict: bool = True,
+    edition: Edition | None = None,
     on_wait: Callable[[str, str], object] | None = None,
     on_call: Callable[[str, dict[str, Any]], object] | None = None,
     on_enqueue: Callable[[NewJob], object] | None = None,
@@ -125,19 +126,20 @@ async def run_handler(
     The job has one attempt. If that fails, the undos run, and this raises the `BpmnError`, or
     `NonRetryableError` with the message of the failure.
 
-    With `MILLRACE_EDITION`, the results of calls have their declared types.
+    With `edition` or `MILLRACE_EDITION`, the results of calls have their declared types, and strict
+    steps follow its rules. What a worker would hand back raises `NonRetryableError`.
 
     In Django's `TestCase`, the handler works in the transaction of the test.
     """
     answers = Answers(on_wait, on_call, on_enqueue, list(messages))
     run = MemoryRun(dump_variables(variables), answers)
     async with sharing_with_test():
-        return await run.result_of(handler, is_strict=strict)
+        return await run.result_of(handler, resolve_edition(edition), is_strict=strict)
 
 
 @dataclass(frozen=True)
 class Departure:
-    """A run that a worker with strict steps would stop."""
+    """A run that a worker would hand back, or that one with strict steps would stop."""
 
     key: int
     id: str | None

@@ -93,7 +93,7 @@ def retry_mark(*, is_retried: bool) -> str:
     return '{"retried":true}' if is_retried else '{"retried":false}'
 
 
-def retry_mark_of(entry: pb.JournalEntry) -> bool | None:
+def retry_mark_of(entry: pb.JournalEntry | pb.StepEntry) -> bool | None:
     """Return whether another try follows a failure; None if an older worker has written it."""
     return next((one for one in (True, False) if entry.value == retry_mark(is_retried=one)), None)
 

@@ -85,9 +85,6 @@ class Watcher(Protocol):
     def decided(self) -> None:
         """Drop what the losers have begun."""
 
-    def left(self, branches: list[Branch]) -> None:
-        """Note that the group has failed while these go on."""
-
     async def result(self, future: asyncio.Future[Any]) -> Any:
         """Wait for the end of the group."""
 
@@ -118,15 +115,26 @@ class Group:
                     branch.task.add_done_callback(functools.partial(self._on_end, label))
                     is_thread = _needs_thread(self._operands[label])
                     await self._watcher.started(branch, is_thread=is_thread)
-            return await self._watcher.result(self._result)
-        except asyncio.CancelledError:
+                else:
+                    close_unstarted([self._operands[label]])
+            result = await self._watcher.result(self._result)
+        except (Exception, asyncio.CancelledError):
             self._result.cancel()
-            for branch in self._branches.values():
-                branch.cancel()
-            # Their clean-ups come before those around the group.
-            if tasks := [one.task for one in self._branches.values() if one.task is not None]:
-                await asyncio.wait(tasks)
+            await self._stop()
             raise
+        await self._stop()
+        return result
+
+    async def _stop(self) -> None:
+        """Cancel the branches that are left. Their clean-ups come before what follows the group."""
+        self._cancel_all()
+        if tasks := [x.task for x in self._branches.values() if x.task and not x.task.done()]:
+            await asyncio.wait(tasks)
+
+    def _cancel_all(self) -> None:
+        for branch in self._branches.values():
+            if not branch.is_cancelled and not (branch.task and branch.task.done()):
+                branch.cancel()
 
     async def _follow(self, label: str, branch: Branch) -> Any:
         current_branch.set(branch)
@@ -165,7 +173,7 @@ class Group:
         if task.cancelled():
             self._result.cancel()
         elif error is not None:
-            self._watcher.left([one for one in self._branches.values() if not one.is_lost])
+            self._cancel_all()
             self._result.set_exception(error)
         elif branch.race is not None:
             self._result.set_result((label, task.result()))

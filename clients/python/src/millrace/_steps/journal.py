@@ -9,13 +9,13 @@ import functools
 import logging
 import math
 from typing import TYPE_CHECKING, Any, TypeVar
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, WeakSet
 
 from google.protobuf.message import DecodeError, Message
 
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import journal_pb2 as pb
-from millrace._json import BACKOFF_HEADER, JOURNAL_HEADER, load_variables
+from millrace._json import BACKOFF_HEADER, INTERRUPTED_HEADER, JOURNAL_HEADER, load_variables
 from millrace._steps.names import CALL, UNDO, UNDOING, id_of
 from millrace._steps.refusal import INCIDENT
 from millrace._time import Backoff
@@ -69,6 +69,13 @@ _NO_JOURNAL = (
     "step, sleep, wait_for and call out of the handler"
 )
 
+_NO_EDITION = (
+    "Expected a broker at feature level 5 for durable steps under the edition. Upgrade the brokers "
+    "and finalize ('millrace admin finalize'), or leave the edition out until then"
+)
+
+_with_edition: WeakSet[Runner] = WeakSet()
+"""Those whose broker is known to keep journals of the edition. A feature level never falls."""
 _unsupported_until: WeakKeyDictionary[Runner, float] = WeakKeyDictionary()
 
 
@@ -83,7 +90,7 @@ class Journal:
         self.positions: dict[EntryId, int] = {}
         self.settled: list[pb.JournalEntry] = []
         self.open: list[EntryId] = []
-        """The open calls with which the job has come."""
+        """The open calls with which the job has come; under the edition, all open entries."""
         self.outcomes: dict[int, list[pb.JournalEntry]] = {}
         """Those of the fan-outs that were read and not handed over, by number."""
         self.is_undoing = False
@@ -92,7 +99,10 @@ class Journal:
         self.park_delay = 0.0
         self._next_due_at = math.inf
         self._wrote_at = -math.inf
-        self.edition: int | None = None
+        self.edition: int | None = held.job_type.steps.journal_edition
+        """The edition whose rules it keeps."""
+        self.interrupted_after = -1
+        """If the last lease was lost: the number of entries that it has left."""
         self.has_entries = False
         self.is_unread = False
         """The latest run of the handler has raised an error before it had asked for all entries."""
@@ -101,6 +111,8 @@ class Journal:
         """Why no step can be written."""
         self.outcome: Outcome | None = None
         """What the job gets in place of the outcome of its handler."""
+        self.is_unfit = False
+        """That outcome only says that this worker cannot account for the journal."""
         self.on_change: Callable[[], None] = lambda: None
         """Tells the latest run that a write has ended."""
         runner = held.runner
@@ -117,6 +129,11 @@ class Journal:
     def is_run_over(self) -> bool:
         """Whether the run was cancelled or has failed for good, perhaps since the job came."""
         return self.is_undoing or UNDOING in self.positions
+
+    @property
+    def is_edition_confirmed(self) -> bool:
+        """Whether the broker is known to take entries of the edition. Until then no step runs."""
+        return self.has_entries or self._held.runner in _with_edition
 
     @property
     def may_undo(self) -> bool:
@@ -144,10 +161,13 @@ class Journal:
         if earlier is None:
             self._is_run = BACKOFF_HEADER in headers
             self.open = [id_of(entry) for entry in state.open.entries]
+            self.interrupted_after = len(state.settled) if INTERRUPTED_HEADER in headers else -1
         # Below feature level 5, the header itself is the only sign of an open sleep or wait.
         is_begun = state.HasField("edition") or state.settled or not state.park_delay_ms
         if JOURNAL_HEADER in headers and (is_begun or state.open.entries):
-            self.has_entries = True
+            if earlier is not None and (state.edition or None) != self.edition:
+                self.refusal = GivenBack()  # Another worker has begun it meanwhile, by other rules.
+            self.edition, self.has_entries = state.edition or None, True
         self.is_undoing |= state.undoing
         self.park_delay = max(self.park_delay, state.park_delay_ms / 1_000)
         if self._held.codec is not None:
@@ -190,6 +210,20 @@ class Journal:
             request.stay_ms = stay_ms
         self.writing = held.runner.spawn(self._write(request))
         return self.writing
+
+    async def hand_back(self, problem: str) -> bool:
+        """Leave the run to another worker. Return whether the broker has taken the job back."""
+        wire = self._held.wire
+        request = pb.WriteJournalRequest(
+            job_key=wire.key, known=len(self.settled), hand_back=problem
+        )
+        answer = await self._repeat(_WRITE, request, phase=Phase.SAVING)
+        if answer is None or not answer.parked:
+            return False
+        self._note_parking(answer, request.lease_token)
+        log: dict[str, Any] = {"type": wire.type, "job_key": wire.key, "problem": problem}
+        event(logging.WARNING, "worker-run-handed-back", "run handed back", **log)
+        return True
 
     def read_outcomes(self, fan_out: pb.FanOut) -> None:
         """Begin to read those of a fan-out. It takes the place of a write."""
@@ -261,6 +295,9 @@ class Journal:
         ):
             await self._held.flush()  # A parked job takes no checkpoints.
         if await self._encode(request):
+            if self.edition is not None:  # By now a codec has added its own entries.
+                for entry in request.entries:
+                    entry.edition = self.edition
             await self._write_parts(request)
         held = self._held
         goes_on = held.phase is Phase.WORKING and not (self.is_parked or self.refusal or held.lost)
@@ -320,13 +357,19 @@ class Journal:
             request.entries.extend(last)
         if (answer := await self._repeat(_WRITE, request, request.stay_ms / 1_000)) is not None:
             self.has_entries |= bool(request.entries)
+            if answer.HasField("edition"):
+                _with_edition.add(self._held.runner)
+            elif self.edition is not None and not answer.parked:
+                self.refusal = Failed(_NO_EDITION, retries=INCIDENT)
             await self._decode(answer)
             self._accept(answer, request.lease_token)
 
-    async def _repeat(self, method: Method[Any, A], request: Any, wait: float = 0) -> A | None:
+    async def _repeat(
+        self, method: Method[Any, A], request: Any, wait: float = 0, phase: Phase = Phase.WORKING
+    ) -> A | None:
         """Return None if the request is refused, or the job is lost."""
         held, runner, backoff = self._held, self._held.runner, Backoff()
-        while held.phase is Phase.WORKING and held.lost in {None, "closing"}:
+        while held.phase is phase and held.lost in {None, "closing"}:
             left = held.deadline - runner.now()
             if left <= 0:
                 runner.lose(held, "ended")

@@ -1,4 +1,4 @@
-"""Keeps a failure that is the fault of this worker or its code from ending a run with a journal."""
+"""Keeps a failure that is the fault of a worker or its code from ending a run with a journal."""
 
 from __future__ import annotations
 
@@ -6,10 +6,23 @@ from typing import TYPE_CHECKING
 
 from millrace._steps.journal import journal_of
 from millrace._steps.refusal import INCIDENT, is_final, is_unfit
+from millrace._worker.outcome import GivenBack
 
 if TYPE_CHECKING:
     from millrace._worker.held import HeldJob
-    from millrace._worker.outcome import Failed
+    from millrace._worker.outcome import Failed, Outcome
+
+
+async def last_word(held: HeldJob, failure: Failed) -> Outcome:
+    """Return what is sent for a failure. A run of the edition may be left to a worker that fits."""
+    journal = journal_of(held)
+    if journal is not None and journal.edition is not None and journal.has_entries:
+        is_refused = failure is journal.outcome and journal.is_unfit
+        is_unreadable = is_unfit(failure.cause) and is_final(failure.cause)
+        if (is_refused or is_unreadable) and await journal.hand_back(failure.message):
+            return GivenBack()  # It is sent only if the job has come again before the answer.
+    spare(held, failure)
+    return failure
 
 
 def spare(held: HeldJob, failure: Failed) -> None:

@@ -29,6 +29,11 @@ class StepRules:
     planned_wakes: int = 0
     _warned: set[str] = field(default_factory=set)
 
+    @property
+    def journal_edition(self) -> Edition | None:
+        """That of the journals whose first entry this worker writes."""
+        return self.edition if self.is_strict else None
+
     def warn_of_checkpoint(self, job: Job[Any]) -> None:
         """Say that a checkpoint between steps is ignored."""
         message = (

@@ -99,7 +99,10 @@ def step_of(
     value, error = ended
     try:
         if error is None:
-            return pb.StepEntry(value=value_text(pack(value)), has_undo=has_undo or None)
+            step = pb.StepEntry(value=value_text(pack(value)))
+            if has_undo:  # Below feature level 4, the field must be absent.
+                step.has_undo = True
+            return step
         if not is_unfit(error):
             return failed_step(error, pack, is_last=is_last)
     except MillraceError as problem:

@@ -10,7 +10,7 @@ from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._steps.callers import LoopCaller, inside_step
 from millrace._steps.entries import asked_pause_ms, ends_tries, failed_step, retry_mark_of
 from millrace._steps.names import UNDONE, id_of, is_of_handler, sequel_of
-from millrace._steps.refusal import stopped
+from millrace._steps.refusal import is_final, stopped
 from millrace._steps.tries import Try, argument_count, as_by
 from millrace._worker.outcome import Failed, GivenBack, Postponed, of_error, text_of
 
@@ -22,6 +22,9 @@ if TYPE_CHECKING:
     from millrace._steps.tries import Tries
     from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Outcome
+
+_SKIPPED_SHOWN_MAX = 20
+"""Undos that the message of a failed one names."""
 
 
 class Undoable(NamedTuple):
@@ -88,7 +91,8 @@ class Undoing:
             if is_dropped():
                 return GivenBack()
             if error is not None:
-                return await self._after_failure(done.name, step.tries, one, error)
+                left = [journal.settled[at].name for at, _ in due if at <= position]
+                return await self._after_failure(left, step.tries, one, error)
             await self._write(one.entry(mark, pb.StepEntry()))
             if mark not in journal.positions:
                 return journal.refusal or GivenBack()
@@ -97,12 +101,15 @@ class Undoing:
         return journal.refusal or GivenBack()
 
     async def _after_failure(
-        self, name: str, tries: Tries, one: Try, error: BaseException
+        self, names: list[str], tries: Tries, one: Try, error: BaseException
     ) -> Outcome:
         """Count the tries of a step with its own attempts. Any other undo uses those of the job."""
         held, settled = self._held, self._journal.settled
-        failure = as_by(error, f"Step {name + ' (undo)'!r} failed: {text_of(error)}")
-        failure.__cause__ = error
+        message = f"The undo of {names[0]!r} failed: {text_of(error).removesuffix('.')}"
+        advice = (
+            f"{message}. Fix the cause and retry the run. Canceling it now ends it without the "
+            f"undo of {', '.join(map(repr, names[:_SKIPPED_SHOWN_MAX]))}"
+        )
         earlier = (at for at, entry in enumerate(reversed(settled)) if not retry_mark_of(entry))
         count = 1 + next(earlier)
         is_retried = tries.attempts is not None and count < tries.attempts
@@ -110,10 +117,13 @@ class Undoing:
         # Without an edition, the attempts of the job follow those of the step.
         is_counted = is_retried or (tries.attempts is not None and self._journal.edition)
         if not is_counted or ends_tries(ended.failure):
+            is_last = is_final(error) or held.wire.retries <= 1
+            failure = as_by(error, advice if is_last else message)
+            failure.__cause__ = error
             return of_error(failure, held.wire.retries, held.backoff)
-        await self._write(one.entry(sequel_of(name, "undo failed", len(settled)), ended))
+        await self._write(one.entry(sequel_of(names[0], "undo failed", len(settled)), ended))
         if self._journal.refusal is not None or not is_retried:
-            return self._journal.refusal or Failed(str(failure), cause=failure)
+            return self._journal.refusal or Failed(advice, cause=error)
         return Postponed(held.wire.retries, max(tries.pause_ms(count), asked_pause_ms(error)))
 
     async def _write(self, entry: pb.NewEntry) -> None:

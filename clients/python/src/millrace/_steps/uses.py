@@ -57,6 +57,8 @@ class Named(NamedTuple):
     bare: str
     name: str
     """With the key."""
+    label: str
+    """Names it in a message."""
 
     def renamed(self, name: str) -> Named:
         """Return it with a name that the SDK has made."""
@@ -125,7 +127,11 @@ class Uses(abc.ABC):
         """Name what was made since the handler was last idle, and so has lost no race."""
 
     @abc.abstractmethod
-    async def _refuse(self, label: str, error: MisuseError, *, is_nested: bool) -> NoReturn:
+    def _admit(self, named: Named) -> None:
+        """Note a new use, or raise."""
+
+    @abc.abstractmethod
+    async def _refuse(self, named: Named, error: MisuseError, *, is_nested: bool) -> NoReturn:
         """End the run."""
 
     @abc.abstractmethod
@@ -168,17 +174,19 @@ class Uses(abc.ABC):
         if task is None or any(one.is_cancelled for one in branch.chain()):
             raise asyncio.CancelledError
         branch.using.add(task)
+        named = Named(caller, branch, name, name, label_of(kind, name))
         try:
+            self._admit(named)
             if is_nested:
                 raise MisuseError(
                     "It is inside a step, whose code a replay skips. Move it out, or make the "
                     "outer step a plain function"
                 )
             with checked():
-                named = Named(caller, branch, name, entry_name(name, key))
+                named = named._replace(name=entry_name(name, key))
             return await getattr(self, f"_{kind}")(named, *given)
         except MisuseError as error:
-            await self._refuse(label_of(kind, name), error, is_nested=is_nested)
+            await self._refuse(named, error, is_nested=is_nested)
         finally:
             branch.using.discard(task)
 

@@ -10,11 +10,10 @@ from typing import TYPE_CHECKING, Any, get_args
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._contract.millrace.v1 import attempts_pb2, jobs_pb2
 from millrace._contract.millrace.v1 import journal_pb2 as pb
-from millrace._edition import resolve_edition
 from millrace._json import JOB_ID_HEADER, dump_variables, load_variables
 from millrace._numbers import read_exactly
 from millrace._results import without_kind
-from millrace._steps.names import id_of
+from millrace._steps.names import STEP, id_of, kind_of
 from millrace._steps.rules import StepRules
 from millrace._testing.answers import end_ms, missing_answer, unanswered
 from millrace._testing.delivery import headers_of, outcome_of
@@ -27,6 +26,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from millrace._connection import Method
+    from millrace._edition import Edition
     from millrace._steps.names import EntryId
     from millrace._testing.answers import Answers
 
@@ -43,23 +43,28 @@ class MemoryRun:
         self._entries: dict[EntryId, pb.NewEntry] = {}
         self._open: dict[EntryId, int | None] = {}
         """When each ends by itself."""
+        self._decided: set[str] = set()
+        """The races that have a winner."""
         self._now_ms = round(time.time() * 1_000)
         self._job_id = 1
         self._failure: Exception | None = None
         """It ends the run once the steps are undone."""
         self._end: BaseException | None = None
 
-    async def result_of(self, handler: Callable[..., Any], *, is_strict: bool) -> dict[str, Any]:
+    async def result_of(
+        self, handler: Callable[..., Any], edition: Edition | None, *, is_strict: bool
+    ) -> dict[str, Any]:
         """Deliver the job until it has ended."""
-        rules = StepRules(
-            is_strict=is_strict, replays_each_step=True, edition=resolve_edition(None)
-        )
+        rules = StepRules(is_strict=is_strict, replays_each_step=True, edition=edition)
         attempt, enqueued_ms = attempts(handler, None), self._now_ms
         for _ in range(_DELIVERIES_MAX):
             wire = ActivatedJob(key=1, type="test", retries=1, jobLeaseToken="test")
             wire.bpmnProcessId, wire.elementId = "job.test", "job"
             wire.runEnqueuedAt, wire.runAttempts = enqueued_ms, 1
             wire.variables = self._variables
+            self._journal.ClearField("open")
+            if self._journal.edition and not self._journal.undoing:
+                self._journal.open.entries.extend(unanswered(self._entries[x]) for x in self._open)
             wire.customHeaders = headers_of(self._journal, {JOB_ID_HEADER: str(self._job_id)})
             outcome = await outcome_of(self, wire, attempt, rules=rules, read_number=read_exactly)
             if self._end is not None:
@@ -105,8 +110,14 @@ class MemoryRun:
         self._journal.undoing = True
 
     def _write(self, request: pb.WriteJournalRequest) -> pb.WriteJournalResponse:
+        if request.HasField("hand_back"):
+            self._end = NonRetryableError(request.hand_back)
+            return pb.WriteJournalResponse(parked=True)
         for entry in request.entries:
+            if entry.edition:
+                self._journal.edition = entry.edition
             if entry.HasField("restart"):
+                self._decided.clear()
                 self._variables, self._job_id = entry.restart.variables, self._job_id + 1
                 self._journal, self._entries, self._open = pb.JournalState(), {}, {}
                 return pb.WriteJournalResponse(parked=True)
@@ -116,7 +127,7 @@ class MemoryRun:
             self._add(entry)
         self._settle_due()
         if (settled := self._journal.settled[request.known :]) or not request.park:
-            return pb.WriteJournalResponse(settled=settled)
+            return pb.WriteJournalResponse(settled=settled, edition=self._journal.edition)
         if not (ends := [end for end in self._open.values() if end is not None]):
             latest = self._entries[next(reversed(self._open))]
             raise NonRetryableError(missing_answer(latest, "run_handler"))
@@ -133,16 +144,33 @@ class MemoryRun:
             return
         if len(entry.call_all.inputs) < entry.call_all.total:
             return
-        if (settled := self._answers.settle(entry, catches=True)) is None:
+        if kind_of(entry) != STEP and self._has_lost(entry):
+            self._withdraw(entry)
+        elif (settled := self._answers.settle(entry, catches=True)) is None:
             self._open[id_of(entry)] = end_ms(entry, self._now_ms)
         else:
-            self._journal.settled.append(settled)
+            self._settle(entry, settled)
 
     def _settle_due(self) -> None:
         for entry, end in list(self._open.items()):
-            if end is not None and end <= self._now_ms:
+            if end is not None and end <= self._now_ms and entry in self._open:
                 del self._open[entry]
-                self._journal.settled.append(unanswered(self._entries[entry]))
+                self._settle(self._entries[entry], unanswered(self._entries[entry]))
+
+    def _settle(self, entry: pb.NewEntry, settled: pb.JournalEntry) -> None:
+        self._journal.settled.append(settled)
+        if entry.race.decides and not self._has_lost(entry):
+            self._decided.add(entry.race.names[-1])
+            for loser in filter(self._has_lost, [self._entries[one] for one in self._open]):
+                self._withdraw(loser)
+
+    def _has_lost(self, entry: pb.NewEntry) -> bool:
+        return not self._decided.isdisjoint(entry.race.names)
+
+    def _withdraw(self, entry: pb.NewEntry) -> None:
+        self._open.pop(id_of(entry), None)
+        self._journal.settled.append(unanswered(entry))
+        self._journal.settled[-1].failure.type = "Lost"
 
 
 def _job_of(request: jobs_pb2.EnqueueJobRequest) -> NewJob:

@@ -12,8 +12,7 @@ import threading
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import JOURNAL_HEADER
-from millrace._steps.legacy.run import StepRun
-from millrace._steps.legacy.tasks import Branches
+from millrace._steps.machine import Machine, machine_of, rules_of
 from millrace._worker.failures import deciding
 from millrace._worker.handlers import is_async, resolved
 from millrace._worker.held import Phase
@@ -43,11 +42,11 @@ class Attempt:
 
     __slots__ = (
         "_apart",
-        "_branches",
         "_held",
         "_is_abandoned",
         "_is_over",
         "_reason",
+        "_rules",
         "_steps",
         "_thread",
         "_timeout",
@@ -67,8 +66,8 @@ class Attempt:
         """The task of a handler that has a time-out."""
         self._is_over = False
         self._is_abandoned = False
-        self._steps: StepRun | None = None
-        self._branches = Branches(held.runner.loop)
+        self._steps: Machine | None = None
+        self._rules = rules_of(held)
 
     @property
     def lost(self) -> LostReason | None:
@@ -118,7 +117,7 @@ class Attempt:
             if self._steps is None:
                 if self._is_over or self._reason is not None:
                     raise asyncio.CancelledError
-                self._steps = StepRun(self._held, job, self._branches)
+                self._steps = machine_of(self._rules, self._held, job)
             return self._steps.uses
 
     def report(self, done: int, of: int | None, message: str) -> None:
@@ -175,7 +174,7 @@ class Attempt:
         self._end(None)
         return result
 
-    def _steps_to_end(self, job: Job[Any]) -> StepRun | None:
+    def _steps_to_end(self, job: Job[Any]) -> Machine | None:
         """Return the steps. A handler that has made none may still owe undos."""
         if (
             self._steps is None
@@ -186,10 +185,10 @@ class Attempt:
         return self._steps
 
     async def _in_task(self, call: Callable[..., Any], *arguments: object) -> Any:
-        with self._branches:
+        with self._rules:
             return await resolved(call, *arguments)
 
-    async def _end_steps(self, steps: StepRun, error: BaseException | None) -> None:
+    async def _end_steps(self, steps: Machine, error: BaseException | None) -> None:
         left = max(0, self._timeout_at - self._held.runner.now())
         await steps.end(error, None if self._timeout is None else left, STOP_MAX)
 
@@ -207,7 +206,7 @@ class Attempt:
             return await self._watch(self._apart)
         was_lost = self._held.lost is not None
         try:
-            with self._branches:
+            with self._rules:
                 return await resolved(handler, job)
         finally:
             # The cancellation of the job's task has gone through the handler.

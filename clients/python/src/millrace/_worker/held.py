@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
+from millrace._edition import LATEST_EDITION
 from millrace._json import ATTEMPT_HEADER, BACKOFF_HEADER, broker_header
 from millrace._loops import in_loop
 from millrace._steps.rules import StepRules
@@ -72,8 +73,11 @@ class JobType:
 
     @property
     def attempt_rules(self) -> tuple[tuple[str, str], ...]:
-        """The header with which polls and push streams ask for lease tokens."""
-        return (("millrace-lost-leases-max", str(self.lost_leases_max)),)
+        """The headers with which polls and push streams ask for lease tokens."""
+        return (
+            ("millrace-lost-leases-max", str(self.lost_leases_max)),
+            ("millrace-journal-edition", str(LATEST_EDITION)),
+        )
 
 
 class Phase(Enum):

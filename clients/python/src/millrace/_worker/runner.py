@@ -11,7 +11,7 @@ import weakref
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import dump_variables, load_headers, load_variables
-from millrace._steps.last_word import spare
+from millrace._steps.last_word import last_word, spare
 from millrace._time import Backoff
 from millrace._unopened import MEMBER, without_envelopes
 from millrace._worker import checkpoints
@@ -298,13 +298,13 @@ class Runner:
         if (journal := held.journal) is not None:
             if journal.writing is not None:
                 await asyncio.wait((journal.writing,))
-            if journal.is_parked:
-                held.phase, held.outcome = Phase.REPORTING, GivenBack()
-                return self._finish(held)
-            if journal.outcome is not None and held.lost == "closing":
+            if journal.outcome is not None and held.lost == "closing" and not journal.is_parked:
                 outcome = redacted(journal.outcome, held.codec)
-        if isinstance(outcome, Failed):
-            spare(held, outcome)
+        if isinstance(outcome, Failed) and not held.is_parked:
+            outcome = await last_word(held, outcome)
+        if held.is_parked:
+            held.phase, held.outcome = Phase.REPORTING, GivenBack()
+            return self._finish(held)
         held.outcome = outcome
         held.phase = Phase.REPORTING
         if not is_result and held.lost != "gone" and self.now() >= held.deadline:

@@ -7,8 +7,8 @@ import logging
 from typing import TYPE_CHECKING, Any
 
 from millrace._loops import running_loop
-from millrace._steps.journal import Journal
 from millrace._steps.legacy.replay import Replay
+from millrace._steps.legacy.tasks import Branches
 from millrace._steps.legacy.uses import LegacyUses
 from millrace._steps.names import id_of
 from millrace._steps.refusal import stopped
@@ -18,7 +18,7 @@ from millrace._worker.outcome import text_of
 from millrace.errors import BpmnError, NonRetryableError, RetryableError, StepFailedError
 
 if TYPE_CHECKING:
-    from millrace._steps.legacy.tasks import Branches
+    from millrace._steps.journal import Journal
     from millrace._worker.held import HeldJob
     from millrace.job import Job
 
@@ -26,13 +26,21 @@ _CAUSES_MAX = 10
 """Errors that are searched for the time-out that has led to one."""
 
 
+class LegacyRules(Branches):
+    """The only way into this folder. The handler's task runs within it."""
+
+    __slots__ = ()
+
+    def machine(self, held: HeldJob, job: Job[Any], journal: Journal) -> StepRun:
+        """Make the step machine."""
+        return StepRun(held, job, journal, self)
+
+
 class StepRun:
     """Connects the uses of a handler with the journal of its job."""
 
-    def __init__(self, held: HeldJob, job: Job[Any], branches: Branches) -> None:
-        self._held, self._job = held, job
-        self._journal = held.journal = held.journal or Journal(held)
-        self._journal.is_unread = False
+    def __init__(self, held: HeldJob, job: Job[Any], journal: Journal, branches: Branches) -> None:
+        self._held, self._job, self._journal = held, job, journal
         self.replay = Replay(held, job, self._journal, branches)
         self.uses = LegacyUses(self.replay, job, held.job_type.read_number, held.codec)
 

@@ -35,7 +35,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Mapping, Sequence
 
     from millrace._numbers import ReadNumber
-    from millrace._steps.callers import Caller
     from millrace._steps.groups import Branch
     from millrace._steps.legacy.driver import Driver
     from millrace._steps.uses import Named
@@ -55,9 +54,6 @@ class _Unwatched:
 
     def decided(self) -> None:
         """Let running steps and calls go on."""
-
-    def left(self, branches: list[Branch]) -> None:
-        """Let them go on."""
 
     async def result(self, future: asyncio.Future[Any]) -> Any:
         """Wait for the end of the group."""
@@ -90,14 +86,11 @@ class LegacyUses(Uses):
     def _latest_labels(self) -> list[str]:
         return [label_of(*key) for key, turn in self._in_use.items() if turn == self._driver.turn]
 
-    async def _use(
-        self, caller: Caller, kind: str, name: str, key: object, given: tuple[Any, ...]
-    ) -> Any:
+    def _admit(self, named: Named) -> None:
         self._note_results()
-        return await super()._use(caller, kind, name, key, given)
 
-    async def _refuse(self, label: str, error: MisuseError, *, is_nested: bool) -> NoReturn:
-        outcome = stopped(label, error)
+    async def _refuse(self, named: Named, error: MisuseError, *, is_nested: bool) -> NoReturn:
+        outcome = stopped(named.label, error)
         if not isinstance(error, RefusalError):
             outcome.retries = 0
         await self._driver.refuse(outcome, drops_steps=is_nested)

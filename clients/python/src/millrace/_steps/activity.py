@@ -1,0 +1,154 @@
+"""Knows when a handler is idle, from the branches that wait for the step machine."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+
+from millrace._steps.groups import BRANCH_THREAD
+from millrace._worker.threads import THREAD_NAME
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from millrace._steps.groups import Branch
+
+T = TypeVar("T")
+
+_TURNS_MIN = 3
+"""Turns of the event loop after which a handler is idle, if each of its branches waits in a use."""
+_TURNS_MAX = 40
+"""The same for any other. A result needs two or three to pass each `gather` or task group."""
+_THREAD_REACTION_MAX = 0.5
+"""How long the next result waits for a thread that has got one, in seconds."""
+_OWN_WORK_MAX = 60.0
+"""How long a branch that is in no use keeps a waiting job in its worker, in seconds."""
+_OWN_TASKS_MAX = 1.0
+"""The same while a task of the handler's own is in a step's pause, which ends by itself."""
+
+
+class Waiter(NamedTuple):
+    """Who waits for an entry or a group."""
+
+    branch: Branch
+    identity: object
+    """Its task or thread."""
+    label: str
+
+    @property
+    def is_branch(self) -> bool:
+        """False for a task or thread that the handler has started by itself."""
+        if isinstance(self.identity, threading.Thread):
+            return self.identity.name in {THREAD_NAME, BRANCH_THREAD}
+        return self.identity is self.branch.task
+
+    @property
+    def is_seen(self) -> bool:
+        """Whether the worker knows all that waits for it."""
+        return self.is_branch and self.branch.is_seen
+
+
+class Activity:
+    """Calls `on_idle` when the handler has done all that it can do without input."""
+
+    def __init__(
+        self, loop: asyncio.AbstractEventLoop, root: Branch, on_idle: Callable[[], None]
+    ) -> None:
+        self._loop, self._on_idle = loop, on_idle
+        self._turns: int | None = None
+        self._has_own_tasks = False
+        self._starting: dict[Branch, asyncio.Future[None]] = {}
+        self.branches = {root}
+        self.waiters: dict[asyncio.Future[Any], Waiter] = {}
+        self.active_at = loop.time()
+        self.is_reacting = False
+        """The handler has got a result, and has not been idle since."""
+        self.interrupted: str | None = None
+        """A use that the handler has cancelled for a reason which a replay lacks."""
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the step machine may act."""
+        return self._turns is None and not self._starting
+
+    @property
+    def all_rest(self) -> bool:
+        """Whether each branch waits in a use."""
+        return all(one.rests for one in self.branches)
+
+    @property
+    def quiet_at(self) -> float:
+        """From when a waiting handler counts as one that only a result can wake."""
+        if self.all_rest:
+            return self.active_at
+        has_own = any(not one.is_seen for one in self.waiters.values())
+        return self.active_at + (_OWN_TASKS_MAX if has_own else _OWN_WORK_MAX)
+
+    @property
+    def threads_react_until(self) -> float:
+        """Until when a thread may be on its way from a result to its next use."""
+        woken = (one.woken_at for one in self.branches if not one.rests)
+        return max(woken, default=float("-inf")) + _THREAD_REACTION_MAX
+
+    def note(self) -> None:
+        """Note that the handler runs."""
+        self.active_at = self._loop.time()
+        if self._turns is None:
+            self._loop.call_soon(self._tick)
+        self._turns = 0
+
+    async def wait(self, waiter: Waiter, future: asyncio.Future[T]) -> T:
+        """Let a task or thread wait for the step machine."""
+        branch = waiter.branch
+        self.waiters[future] = waiter
+        self._has_own_tasks |= not waiter.is_seen
+        if waiter.is_branch:
+            branch.awaited = future
+            self._has_started(branch)
+        self.note()
+        try:
+            return await future
+        except asyncio.CancelledError:
+            if not (self.is_reacting or branch.is_cancelled):
+                self.interrupted = waiter.label
+            raise
+        finally:
+            del self.waiters[future]
+            if waiter.is_branch and isinstance(waiter.identity, threading.Thread):
+                branch.woken_at = self._loop.time()
+            self.note()
+
+    async def watch(self, branch: Branch, *, is_thread: bool) -> bool:
+        """Watch a new branch. Wait until a thread is in its first use, and return if it is."""
+        assert branch.task is not None
+        self.branches.add(branch)
+        branch.task.add_done_callback(lambda _: self._has_ended(branch))
+        if not is_thread:
+            return True
+        started = self._starting[branch] = self._loop.create_future()
+        try:
+            await asyncio.wait((started,), timeout=_THREAD_REACTION_MAX)
+        finally:
+            del self._starting[branch]
+            self.note()
+        return started.done()
+
+    def _has_started(self, branch: Branch) -> None:
+        if (started := self._starting.get(branch)) is not None and not started.done():
+            started.set_result(None)
+
+    def _has_ended(self, branch: Branch) -> None:
+        self.branches.discard(branch)
+        self._has_started(branch)
+        self.note()
+
+    def _tick(self) -> None:
+        self._turns = (self._turns or 0) + 1
+        is_exact = self._turns == _TURNS_MIN and not self._has_own_tasks and self.all_rest
+        if self._turns < _TURNS_MAX and not is_exact:
+            self._loop.call_soon(self._tick)
+            return
+        self._turns, self.is_reacting = None, False
+        if self.is_idle:
+            self._on_idle()

@@ -1,0 +1,469 @@
+"""Drives one execution of a handler over a journal of the edition: see docs/reference/steps.md.
+
+It acts only while the handler is idle, one action at a time, in the event loop of the worker.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import heapq
+import math
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
+
+from millrace._contract.millrace.v1 import journal_pb2 as pb
+from millrace._steps.activity import Activity
+from millrace._steps.entries import retry_mark_of
+from millrace._steps.names import PATCH_PREFIX, RESTART, UNDO, id_of
+from millrace._steps.refusal import DepartureError, RefusalError, stopped
+from millrace._steps.undoing import Undoing
+from millrace._steps.unread import Unread
+from millrace._worker.abandoned import give_up
+from millrace._worker.outcome import GivenBack, of_error
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from millrace._steps.activity import Waiter
+    from millrace._steps.groups import Branch
+    from millrace._steps.journal import Journal
+    from millrace._steps.names import EntryId
+    from millrace._worker.held import HeldJob
+    from millrace._worker.outcome import Failed, Outcome
+    from millrace.job import Job
+
+T = TypeVar("T")
+
+_UNREAD_MAX = 0.5
+"""How long a waiting handler gets to ask for an unread entry, in seconds."""
+_CUT_OFF = (
+    "parking stops a branch that is in no step, sleep, wait or call. Unless it only waits for "
+    "another branch, put what it waits for into a step"
+)
+
+
+@dataclass(eq=False)
+class Request:
+    """An entry that the handler waits for. It has either `entry`, or the `run` of a step."""
+
+    id: EntryId
+    waiter: Waiter
+    began_after: int
+    """How many settled entries the handler had been given when it made the use."""
+    can_decide: bool
+    """Its branch ends with it, unless it is a try that another one follows."""
+    entry: pb.NewEntry | None = None
+    run: Callable[[Request], Awaitable[pb.NewEntry]] | None = None
+    has_undo: bool = False
+    is_dropped: bool = False
+    """The result of its code is not wanted any more."""
+    context: contextvars.Context = field(default_factory=contextvars.copy_context)
+    result: asyncio.Future[pb.JournalEntry] = field(default_factory=asyncio.Future)
+
+    def stamped(self, entry: pb.NewEntry) -> pb.NewEntry:
+        """Tell the broker when it began, and in which races."""
+        branch, entry.began_after = self.waiter.branch, self.began_after
+        if names := [one.race for one in branch.chain() if one.race is not None]:
+            is_retried = entry.step.HasField("failure") and retry_mark_of(entry.step)
+            entry.race.names.extend(reversed(names))
+            entry.race.decides = self.can_decide and branch.race is not None and not is_retried
+        return entry
+
+
+class Execution:
+    """A handler that must not go on gets no further result, and is cancelled in the end."""
+
+    def __init__(self, held: HeldJob, job: Job[Any], journal: Journal, root: Branch) -> None:
+        self._held, self._job, self._journal = held, job, journal
+        self._loop, self._rules = held.runner.loop, held.job_type.steps
+        self.activity = Activity(self._loop, root, self._on_idle)
+        self.undoing = Undoing(held, journal) if journal.is_undoing else None
+        self._context = contextvars.copy_context()
+        self.unread = Unread()
+        self._waiting: dict[EntryId, Request] = {}
+        """Requests whose entries have not settled."""
+        self._new: list[Request] = []
+        """Those of them that the journal does not have, and that have not begun."""
+        self.latest: list[Request] = []
+        """Those made since the handler was last idle."""
+        self._marked: list[Request] = []
+        """Steps whose start mark was sent."""
+        self._running: dict[asyncio.Task[None], Request] = {}
+        self._undos: asyncio.Task[None] | None = None
+        self._unsent: list[pb.NewEntry] = []
+        self._failed: list[EntryId] = []
+        """The failure that ends the run. A manual retry depends on what began after it."""
+        self._ready: list[tuple[int, Request]] = []
+        """A heap of the requests whose entries have settled, by position."""
+        self._seen = 0
+        self._replayed = len(journal.settled)
+        self.given = 0
+        """How many settled entries lie behind the handler."""
+        self.needs_replay = False
+        """The next step must run in a new execution."""
+        self._is_parking = False
+        self._went_on_after: float | None = None
+        """For how long the handler had been idle when it went on in spite of the parking."""
+        self._cut_off: set[object] = set()
+        """The tasks and threads that were stopped in a use. What they do next is a clean-up."""
+        self._timer: asyncio.TimerHandle | None = None
+        self._is_ending = False
+        self._outcome: Outcome | None = None
+        """What takes the place of the handler's outcome."""
+        self._wound_down: asyncio.Future[None] | None = None
+        self._is_aborted = False
+        self._take_settled()
+        self.is_past_journal = not self.unread
+        for entry in journal.open:
+            self.unread.add(entry)
+        journal.on_change = self._on_change
+
+    @property
+    def is_stopped(self) -> bool:
+        """Whether the handler has been told to stop."""
+        return self._is_aborted or self._held.lost is not None
+
+    @property
+    def is_running_code(self) -> bool:
+        """Whether the code of a step or of an undo runs."""
+        return bool(self._running) or self._undos is not None
+
+    def admit(self, waiter: Waiter) -> None:
+        """Note a new use. Raise CancelledError if the handler has been told to stop."""
+        # Parking does not reach a thread of the handler's own, nor a task that it does not await.
+        is_apart = self._wound_down is not None or not isinstance(waiter.identity, asyncio.Task)
+        was_busy = is_apart and not waiter.is_seen and waiter.identity not in self._cut_off
+        if self._is_parking and self._went_on_after is None and (was_busy or not self.is_stopped):
+            self._went_on_after = self._loop.time() - self.activity.active_at
+            self._resume_if_parked_early()
+        if self.is_stopped:
+            raise asyncio.CancelledError
+
+    async def wait(self, waiter: Waiter, future: asyncio.Future[T]) -> T:
+        """Wait for an entry or a group."""
+        try:
+            if self.is_stopped:
+                future.cancel()
+            return await self.activity.wait(waiter, future)
+        finally:
+            if self.is_stopped:
+                self._cut_off.add(waiter.identity)
+
+    async def settle(self, request: Request) -> pb.JournalEntry:
+        """Return the entry of a request, when its turn has come."""
+        self._journal.merge()
+        self._take_settled()
+        is_known = self.unread.take(request.id)
+        if (position := self._journal.positions.get(request.id)) is not None:
+            heapq.heappush(self._ready, (position, request))
+        else:
+            self._waiting[request.id] = request
+            if not is_known:
+                self._new.append(request)
+        self.latest.append(request)
+        try:
+            return await self.wait(request.waiter, request.result)
+        finally:
+            self._waiting.pop(request.id, None)
+
+    def may_take_message(self, request: Request) -> bool:
+        """Return whether the broker has a wait that the handler has left, and has not withdrawn."""
+        position = self._journal.positions.get(request.id)
+        if position is None:
+            return request not in self._new
+        return self._journal.settled[position].failure.type != "Lost"
+
+    def takes_patch(self, marker: pb.NewEntry) -> bool:
+        """Return whether the run takes the new way. A new marker is written before any step."""
+        journal = self._journal
+        self.unread.take(id_of(marker))
+        if id_of(marker) in journal.positions:
+            return True
+        # A step of the old code may have run without an entry.
+        if self.unread or self.undoing is not None or self.given <= journal.interrupted_after:
+            return False
+        marker.began_after = self.given
+        self._unsent.append(marker)
+        return True
+
+    def drop_losers(self) -> None:
+        """Abort the steps that have lost a race, unless they have an undo."""
+        self._drop_steps(lambda step: step.waiter.branch.has_lost and not step.has_undo)
+
+    async def refuse(
+        self, waiter: Waiter, failure: Failed, *, is_unfit: bool, is_nested: bool
+    ) -> NoReturn:
+        """Let a use wait until the handler is cancelled. `is_unfit`: another worker may do."""
+        if is_nested:  # A step with another one inside would never end.
+            self._drop_steps(lambda _: True)
+        if self.undoing is None or not self.undoing.has_all:
+            self._end(failure, is_unfit=is_unfit or bool(self.unread))
+        elif is_nested:  # Once all undos are known, only their own code can end the run.
+            self._end(failure)
+        await self.wait(waiter, self._loop.create_future())
+        raise asyncio.CancelledError
+
+    def handler_ended(
+        self, refusal: Failed | None, failed: EntryId | None, *, has_result: bool
+    ) -> None:
+        """Note its end. `failed`: the entry whose final failure it has raised."""
+        if self.undoing is not None:
+            if not self.undoing.has_all:
+                self._end(self.undoing.refusal(), is_unfit=True)
+            return
+        if not self._is_ending and refusal is None:
+            self._failed = [] if failed is None else [failed]
+            # After an error, the next attempt and the undo need the results of all steps.
+            if has_result:
+                self._marked.clear()
+                self._drop_steps(lambda step: not step.has_undo)
+                self._unsent = [one for one in self._unsent if one.step.has_undo]
+        self._end(refusal, is_unfit=bool(self.unread))
+
+    async def close(self, limit: float | None, stop_limit: float) -> None:
+        """Wait for what the handler leaves behind: running steps, undos, and writes."""
+        self._wound_down = self._loop.create_future()
+        try:
+            if not self.is_stopped:
+                self._advance()
+                if not self._wound_down.done():
+                    await asyncio.wait((self._wound_down,), timeout=limit)
+                if not self._wound_down.done() and not self.is_stopped:
+                    raise TimeoutError("The steps or undos outlasted the timeout of the task")
+        finally:
+            self.abort()
+            # The next attempt should not run beside code of this one.
+            if code := [one for one in (*self._running, self._undos) if one and not one.done()]:
+                await asyncio.wait(code, timeout=stop_limit)
+
+    def abort(self) -> None:
+        """Cancel all uses and running steps. One that obeys may return half of its work."""
+        if self._is_aborted:
+            return
+        self._is_aborted = True
+        if self._timer is not None:
+            self._timer.cancel()
+        for step in self._running.values():
+            step.is_dropped = True
+        for future in (*self.activity.waiters, *self._running, self._undos):
+            if future is not None:
+                future.cancel()
+
+    def _end(self, outcome: Outcome | None, *, is_unfit: bool = False) -> None:
+        """Begin and hand over nothing more. The first outcome counts; None is the handler's."""
+        if not self._is_ending:
+            self._is_ending, self._outcome = True, outcome
+            self._journal.is_unfit = is_unfit and outcome is not None
+            self._loop.call_soon(self._on_change)
+
+    def _drop_steps(self, is_meant: Callable[[Request], bool]) -> None:
+        for task, step in list(self._running.items()):
+            if is_meant(step):
+                step.is_dropped = True
+                del self._running[task]
+                task.cancel()
+                give_up(task)
+
+    def _resume_if_parked_early(self) -> None:
+        if self._is_parking and self._journal.is_parked and self._went_on_after is not None:
+            self._is_parking = False
+            self._journal.resume(self._went_on_after)
+
+    def _on_idle(self) -> None:
+        self.latest.clear()
+        self._advance()
+
+    def _on_change(self) -> None:
+        self._resume_if_parked_early()
+        if self.activity.is_idle:
+            self._advance()
+
+    def _is_due(self, time: float) -> bool:
+        """Return whether a time has come. If not, look again by then."""
+        if (left := time - self._loop.time()) > 0:
+            self._timer = self._loop.call_later(left, self._on_change)
+        return left <= 0
+
+    def _advance(self) -> None:
+        """Take the next action."""
+        journal = self._journal
+        if self._timer is not None:
+            self._timer.cancel()
+        if self.is_stopped or journal.is_parked or journal.writing is not None:
+            return
+        self._is_parking, self._went_on_after = False, None
+        self._take_settled()
+        is_cancelled = journal.is_run_over and self.undoing is None
+        if is_cancelled:
+            self._drop_steps(lambda step: not step.has_undo)
+        if is_cancelled or journal.refusal is not None:
+            self._marked.clear()
+            self._end(journal.refusal or GivenBack())
+        if self._marked:
+            marked, self._marked = self._marked, []
+            self._start(marked)
+        elif self._is_ending:
+            self._wind_down()
+        elif self._ready:
+            self._hand_over()
+        elif self.undoing is not None:
+            self._undo(self.undoing)
+        elif self.unread:
+            self._give_up_later(stopped("the run", self.unread.describe()))
+        elif self._rules.only_checks:
+            self._end(GivenBack())
+        else:
+            self._begin()
+
+    def _take_settled(self) -> None:
+        settled = self._journal.settled
+        for position in range(self._seen, len(settled)):
+            entry = id_of(settled[position])
+            if (request := self._waiting.pop(entry, None)) is not None:
+                heapq.heappush(self._ready, (position, request))
+            else:
+                self.unread.add(entry, settled[position].value)
+        self._seen = len(settled)
+
+    def _hand_over(self) -> None:
+        journal, (position, request) = self._journal, self._ready[0]
+        entry, is_last = journal.settled[position], position >= self._replayed - 1
+        if not request.result.done():
+            if not self._is_due(self.activity.threads_react_until):
+                return
+            # What follows the last entry may never have run, and need not be in a step.
+            if is_last and self._rules.only_checks and not (journal.open or self.unread):
+                self._end(GivenBack())
+                return
+            if entry.fan_out.total and entry.fan_out.number not in journal.outcomes:
+                journal.read_outcomes(entry.fan_out)
+                return
+            self.given = max(self.given, position + 1)
+            self.activity.is_reacting = True
+            request.result.set_result(entry)
+        heapq.heappop(self._ready)
+        self.is_past_journal |= is_last
+        self.activity.note()
+
+    def _give_up_later(self, refusal: Failed) -> None:
+        """Hand the run back. A handler that is only in its own code has the limits of its task."""
+        activity = self.activity
+        if self._waiting and self._is_due(max(activity.active_at + _UNREAD_MAX, activity.quiet_at)):
+            self._end(refusal, is_unfit=True)
+
+    def _undo(self, undoing: Undoing) -> None:
+        async def run() -> None:
+            self._end(await undoing.run(lambda: self.is_stopped))
+
+        if not undoing.has_all:
+            self._give_up_later(undoing.refusal())
+        elif self._undos is None and (
+            self._wound_down is not None or self._is_due(self.activity.threads_react_until)
+        ):
+            self.is_past_journal = True
+            self._undos = self._context.run(self._loop.create_task, run())
+            self._undos.add_done_callback(self._on_code_end)
+
+    def _begin(self) -> None:
+        """Open what is new, and then start the steps: they may cause a message, or need a patch."""
+        journal, held = self._journal, self._held
+        # One of them may have lost a race, or another worker may have written it meanwhile.
+        fresh = [one for one in self._new if one.id in self._waiting and not one.result.done()]
+        steps = [one for one in fresh if one.run is not None]
+        if steps and self._loop.time() >= held.deadline:
+            held.runner.lose(held, "ended")
+            return
+        has_grown = self._rules.replays_each_step and self.given > self._replayed
+        # Another worker can go on from here, so no step is cut off at the deadline of a drain.
+        if steps and (
+            held.runner.is_draining or self.needs_replay or (has_grown and not self._running)
+        ):
+            self._end(GivenBack())
+            return
+        if any(one.id == RESTART for one in fresh) and self._holds_undo():
+            self._write_or_wait()
+            return
+        self._unsent += [one.stamped(one.entry) for one in fresh if one.entry is not None]
+        self._new = steps
+        if not steps:
+            self._write_or_wait()
+        elif not journal.is_edition_confirmed or any(map(_holds_up_steps, self._unsent)):
+            self._write(park=False)
+        elif marked := [one for one in steps if one.has_undo]:
+            self._marked, self._new = marked, [one for one in steps if not one.has_undo]
+            if not journal.may_undo:
+                self._unsent.append(pb.NewEntry(name=UNDO.name, occurrence=1, undo=pb.UndoEntry()))
+            self._write(park=False)
+        else:
+            self._new = []
+            self._start(steps)
+
+    def _holds_undo(self) -> bool:
+        """Return whether the broker has yet to learn the outcome of a step with an undo."""
+        is_running = any(one.has_undo for one in self._running.values())
+        return is_running or any(one.step.has_undo for one in self._unsent)
+
+    def _start(self, steps: list[Request]) -> None:
+        self.is_past_journal = True
+        for step in steps:
+            # A task of its own: the step goes on when its caller is cancelled.
+            task = step.context.run(self._loop.create_task, self._run(step))
+            self._running[task] = step
+            task.add_done_callback(self._on_code_end)
+        self.activity.note()
+
+    async def _run(self, step: Request) -> None:
+        assert step.run is not None
+        try:
+            entry = await step.run(step)
+        except RefusalError as error:
+            if not step.is_dropped:
+                failure = stopped(f"the result of {step.id}", error)
+                self._end(failure, is_unfit=isinstance(error, DepartureError))
+        else:
+            if not (step.is_dropped or self.is_stopped):
+                self._unsent.append(step.stamped(entry))
+
+    def _on_code_end(self, task: asyncio.Task[None]) -> None:
+        self._running.pop(task, None)
+        if not task.cancelled() and (error := task.exception()) is not None:
+            self._end(of_error(error, self._held.wire.retries, self._held.backoff))
+        self._on_change()
+
+    def _write_or_wait(self) -> None:
+        journal, activity = self._journal, self.activity
+        has_results = any(one.HasField("step") or one.HasField("restart") for one in self._unsent)
+        only_waits = self._waiting and not (self._running or has_results)
+        park_at = math.inf
+        if only_waits:
+            park_at = max(activity.quiet_at, activity.active_at + journal.park_delay)
+        # Only the answer to a write tells of entries that have settled, and of a cancellation.
+        has_open = any(one.run is None for one in self._waiting.values())
+        poll_at = journal.poll_at if has_open or (self._running and journal.may_undo) else math.inf
+        if self._loop.time() >= park_at:
+            if not activity.all_rest and all(one.is_seen for one in activity.waiters.values()):
+                self._rules.warn_once(self._job, "worker-parked-early", _CUT_OFF)
+            self._write(park=True)
+        elif self._unsent or (poll_at < math.inf and self._is_due(min(poll_at, park_at))):
+            self._write(park=False)
+
+    def _write(self, *, park: bool) -> None:
+        entries, failed, self._unsent, self._failed = self._unsent, self._failed, [], []
+        self._is_parking = park
+        self._journal.write(entries, park=park, started=[s.id for s in self._marked], failed=failed)
+
+    def _wind_down(self) -> None:
+        can_write = self._journal.refusal is None and not self._rules.only_checks
+        if (self._unsent or self._failed) and can_write:
+            self._write(park=False)
+        elif self._running:
+            return
+        elif self._outcome is not None:
+            self._journal.stop(self._outcome)
+        elif self._wound_down is not None and not self._wound_down.done():
+            self._wound_down.set_result(None)
+
+
+def _holds_up_steps(entry: pb.NewEntry) -> bool:
+    return not entry.HasField("step") or entry.name.startswith(PATCH_PREFIX)

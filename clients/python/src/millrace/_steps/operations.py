@@ -1,0 +1,347 @@
+"""The uses of one execution of a handler under the edition: see docs/reference/steps.md."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import itertools
+import logging
+from typing import TYPE_CHECKING, Any, NoReturn
+
+from millrace._contract.millrace.v1 import journal_pb2 as pb
+from millrace._json import BACKOFF_HEADER, broker_header
+from millrace._steps import entries
+from millrace._steps.activity import Waiter
+from millrace._steps.callers import inside_step
+from millrace._steps.calls import enqueue_for
+from millrace._steps.execution import Execution, Request
+from millrace._steps.groups import Group
+from millrace._steps.names import (
+    DEPRECATED_PATCH,
+    PATCH_PREFIX,
+    SLEEP,
+    STEP,
+    EntryId,
+    entry_name,
+    id_of,
+)
+from millrace._steps.refusal import (
+    DepartureError,
+    MisuseError,
+    checked,
+    is_final,
+    is_unfit,
+    stopped,
+)
+from millrace._steps.tries import Tries, Try, step_of
+from millrace._steps.undoing import Undoable
+from millrace._steps.uses import IN_TRANSACTION, Uses
+from millrace._time import milliseconds
+from millrace._worker.failures import _rank, deciding, members
+from millrace._worker.log import event
+from millrace._worker.outcome import default_backoff, text_of
+from millrace.errors import BpmnError, NonRetryableError, StepFailedError
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from millrace._steps.groups import Branch
+    from millrace._steps.journal import Journal
+    from millrace._steps.uses import Named
+    from millrace._worker.held import HeldJob
+    from millrace._worker.outcome import Failed
+    from millrace.job import Job
+    from millrace.jobs import NewJob
+
+_RACE_DEPTH_MAX = 16
+"""As many as the broker takes."""
+_CAUSES_MAX = 16
+"""Causes can form a cycle."""
+_UNSEEN = (
+    "It is in a task or thread of the handler's own, and parking would cut off whatever runs "
+    "beside it. Use job.all or job.race in place of asyncio's gather, wait and task groups, and "
+    "the use's own timeout in place of asyncio.wait_for"
+)
+_INTERRUPTED = (
+    "The handler has cancelled {}, as a time limit of asyncio does, and a replay would not. Pass "
+    "timeout to it, or use job.race with job.sleep"
+)
+
+
+class Operations(Uses):
+    """The step machine of one attempt."""
+
+    def __init__(self, held: HeldJob, job: Job[Any], journal: Journal, root: Branch) -> None:
+        job_type = held.job_type
+        super().__init__(held.runner.loop, job_type.steps, job, job_type.read_number, held.codec)
+        self._held, self._journal, self._root = held, journal, root
+        self._execution = Execution(held, job, journal, root)
+        self.uses, self.abort = self, self._execution.abort
+        self._patches: dict[str, bool] = {}
+        self._abandoned: dict[str, None] = {}
+        """The messages that a wait may take which nobody awaits any more."""
+        self._raised: dict[EntryId, BaseException] = {}
+        """What the code of failed tries has raised in this execution."""
+        self._failures: dict[BaseException, EntryId] = {}
+        """The entries of the errors that the handler has got."""
+        self._checkpoints = 0
+
+    @property
+    def is_past_journal(self) -> bool:
+        """Whether the handler does what no earlier execution has done."""
+        return self._execution.is_past_journal
+
+    def admits_checkpoint(self, variables: object) -> bool:
+        """Return whether it is to be saved. One of a running step is that step's own position."""
+        if self._execution.is_running_code or not self._counts:
+            self._checkpoints += 1
+            return True
+        self._rules.warn_of_checkpoint(self._job)
+        return False
+
+    async def end(self, error: BaseException | None, limit: float | None, stop: float) -> None:
+        """Wind the execution down: see `Machine.end`."""
+        execution, journal = self._execution, self._journal
+        errors = [] if error is None else members(error)
+        if any(isinstance(one, asyncio.CancelledError) for one in errors):
+            execution.abort()
+        elif journal.is_parked:
+            message = "handler has not passed on the cancellation that parks it: outcome dropped"
+            fields: dict[str, Any] = {"type": self._job.type, "job_key": self._job.key}
+            event(logging.WARNING, "worker-park-caught", message, **fields)
+        decided = error
+        if any(isinstance(one, StepFailedError) for one in errors):
+            decided = min(map(self._as_final, errors), key=_rank)
+        if not execution.is_stopped:
+            failed = None if decided is None else self._failure_in(decided)
+            execution.handler_ended(self._refusal(decided), failed, has_result=error is None)
+        await execution.close(limit, stop)
+        if journal.outcome is not None:
+            raise asyncio.CancelledError
+        if decided is not None and decided is not error:
+            raise decided
+
+    def _as_final(self, error: BaseException) -> BaseException:
+        if not isinstance(error, StepFailedError):
+            return error
+        final = NonRetryableError(
+            f"The step or call {error.step!r} failed: {str(error).removesuffix('.')}. "
+            "It is not tried again: catch the failure, or retry the run"
+        )
+        final._is_of_step, final.__cause__ = error.type != "NonRetryable", error
+        if error in self._failures:  # For the traceback. The handler has ended.
+            error.__cause__ = self._raised.get(self._failures[error])
+        return final
+
+    def _failure_in(self, error: BaseException) -> EntryId | None:
+        """Return the entry whose error fails the job, perhaps as the cause of another."""
+        cause = None if isinstance(deciding(error), BpmnError) else error
+        for _ in range(_CAUSES_MAX):
+            if cause is None:
+                break
+            if (entry := self._failures.get(cause := deciding(cause))) is not None:
+                return entry
+            cause = cause.__cause__
+        return None
+
+    def _refusal(self, error: BaseException | None) -> Failed | None:
+        """Return why the handler's own outcome does not count."""
+        unread, interrupted = self._execution.unread, self._execution.activity.interrupted
+        if unread and not is_unfit(error):
+            # Such an error may pass, so it uses an attempt.
+            is_bug = error is not None and not isinstance(deciding(error), BpmnError)
+            if is_bug and not (is_final(error) or unread.patch or self._rules.only_checks):
+                self._journal.is_unread = True
+                return None
+            raised = "" if error is None else f". The handler has failed: {text_of(error)}"
+            return stopped("the run", unread.describe() + raised)
+        if error is not None:
+            return stopped("the run", text_of(error)) if unread else None
+        problem = self.forgotten() or (interrupted and _INTERRUPTED.format(interrupted))
+        return stopped("the result", problem) if problem else None
+
+    def _latest_labels(self) -> list[str]:
+        return [one.waiter.label for one in self._execution.latest if not one.result.done()]
+
+    def _admit(self, named: Named) -> None:
+        self._execution.admit(_waiter_of(named))
+        if (interrupted := self._execution.activity.interrupted) is not None:
+            raise MisuseError(_INTERRUPTED.format(interrupted))
+
+    async def _refuse(self, named: Named, error: MisuseError, *, is_nested: bool) -> NoReturn:
+        failure, is_departure = stopped(named.label, error), isinstance(error, DepartureError)
+        await self._execution.refuse(
+            _waiter_of(named), failure, is_unfit=is_departure, is_nested=is_nested
+        )
+
+    def _outcome_of(self, name: str, entry: pb.JournalEntry) -> Any:
+        with checked(DepartureError):
+            return super()._outcome_of(name, entry)
+
+    def _raise(self, error: Exception, entry: pb.JournalEntry) -> NoReturn:
+        self._failures[error] = id_of(entry)
+        raise error from None
+
+    def _outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
+        return self._journal.outcomes.pop(entry.fan_out.number, ())
+
+    async def _start_run(self, job: NewJob) -> int:
+        return await enqueue_for(self._held, job, self._rules.edition)
+
+    async def _open(self, named: Named, entry: pb.NewEntry) -> pb.JournalEntry:
+        waiter, messages = _waiter_of(named), _messages_of(entry)
+        if not waiter.is_seen:
+            raise MisuseError(_UNSEEN)
+        wanted = self._abandoned if entry.HasField("restart") else messages
+        if (missed := next((one for one in wanted if one in self._abandoned), None)) is not None:
+            raise MisuseError(
+                f"An earlier wait for the message {missed} was cancelled but is still open, and "
+                "may take it. Only job.race withdraws a wait"
+            )
+        entry_id = self._number(named.name, entry)
+        if entry_id.kind != SLEEP and not entry.HasField("receive"):
+            _check_unique(entry_id)
+        request = Request(entry_id, waiter, self._execution.given, named.branch.is_plain, entry)
+        try:
+            return await self._execution.settle(request)
+        except asyncio.CancelledError:
+            if messages and self._execution.may_take_message(request):
+                self._abandoned.update(dict.fromkeys(messages))
+            raise
+
+    async def _patch(self, named: Named, is_deprecated: bool) -> bool:
+        """Return the run's answer. A false one is not written: the entries that show it stay."""
+        with checked():
+            name = entry_name(PATCH_PREFIX + named.name)
+        if name not in self._patches:
+            step = pb.StepEntry(value=DEPRECATED_PATCH if is_deprecated else "true")
+            marker = pb.NewEntry(name=name, occurrence=1, step=step)
+            self._patches[name] = self._execution.takes_patch(marker) or is_deprecated
+        return self._patches[name]
+
+    async def _step(self, named: Named, *given: Any) -> Any:
+        """Try a step. The journal says if a try is followed by another, whatever `attempts` are."""
+        with checked():
+            tries = Tries(*given)
+        if named.caller.is_in_transaction:
+            raise MisuseError(IN_TRANSACTION)
+        _check_unique(self._next(STEP, named.name))
+        execution, waiter, undo = self._execution, _waiter_of(named), tries.undo
+        began_after, key = execution.given, f"{self._job.id}:{named.name}:1"
+        for count in itertools.count(1):
+            step = EntryId(STEP, named.name, count)
+            if execution.undoing is not None and undo is not None:
+                result_of = functools.partial(self._outcome_of, named.name)
+                execution.undoing.note(step, Undoable(self, key, tries, lambda: undo, result_of))
+            run = functools.partial(self._try, named, tries, key)
+            is_plain, has_undo = named.branch.is_plain, undo is not None
+            request = Request(step, waiter, began_after, is_plain, None, run, has_undo)
+            entry = await execution.settle(request)
+            if not (entry.HasField("failure") and entries.retry_mark_of(entry)):
+                break
+            pause = self._pause_after(entry, tries)
+            sleep = self._number(named.name, pause)
+            await execution.settle(Request(sleep, waiter, began_after, False, pause))
+        return self._result_of(named, entry)
+
+    @property
+    def _attempts(self) -> int:
+        """The job's number, which a step has unless it names its own."""
+        return max(1, self._held.wire.runAttempts or self._held.wire.retries)
+
+    async def _try(self, named: Named, tries: Tries, key: str, request: Request) -> pb.NewEntry:
+        inside_step.set(self)
+        one, checkpoints = Try(key, tries.timeout, lambda: request.is_dropped), self._checkpoints
+        _, error = ended = await one.run(named.caller, tries.code)
+        is_last = request.id.occurrence >= (tries.attempts or self._attempts)
+        step = step_of(ended, self._pack, is_last=is_last, has_undo=request.has_undo)
+        if error is not None:
+            self._raised[request.id] = error
+            # Only a new delivery brings the checkpoint to the next try.
+            if self._checkpoints > checkpoints and entries.retry_mark_of(step):
+                self._execution.needs_replay = True
+        return one.entry(request.id, step)
+
+    def _pause_after(self, failed: pb.JournalEntry, tries: Tries) -> pb.NewEntry:
+        held, count, raised = self._held, failed.occurrence, self._raised.pop(id_of(failed), None)
+        stored = broker_header(held.wire.customHeaders, BACKOFF_HEADER)
+        with checked():
+            if tries.attempts is not None or tries.backoff is not None:
+                pause_ms = tries.pause_ms(count)
+            elif held.job_type.backoff is not default_backoff:
+                pause_ms = milliseconds(held.job_type.backoff(max(1, self._attempts - count)))
+            else:
+                first, _, last = (stored or "").partition("-")
+                of_job = (int(first) / 1_000, int(last) / 1_000) if stored else None
+                pause_ms = Tries(tries.code, backoff=of_job).pause_ms(count)
+            pause_ms = max(pause_ms, entries.asked_pause_ms(raised))
+        if raised is not None:
+            text = (
+                f"step {failed.name!r} failed in attempt {count}, and is tried again in "
+                f"{pause_ms} ms: {failed.failure.message}"
+            )
+            text = text if held.codec is None else held.codec.secrets.redact(text)
+            self._job.log.warning(text, extra={"code": "worker-step-retried"})
+        return pb.NewEntry(sleep=pb.SleepEntry(duration_ms=pause_ms))
+
+    async def _fork(
+        self, named: Named, operands: Mapping[str, Any], plain: set[object], *, is_race: bool
+    ) -> Any:
+        waiter, race = _waiter_of(named), None
+        if is_race:
+            if sum(one.race is not None for one in named.branch.chain()) >= _RACE_DEPTH_MAX:
+                raise MisuseError(f"Expected at most {_RACE_DEPTH_MAX} races inside one another")
+            # Unlike a count of all races, its place stays when the code before it changes.
+            place = f"millrace:race:{self._execution.given}"
+            race = f"{place}.{self._next(STEP, place).occurrence}"
+        group = Group(operands, _GroupWatcher(self._execution, waiter))
+        return await group.run(named.branch, race, plain, is_seen=waiter.is_seen)
+
+
+class _GroupWatcher:
+    """Lets the journal decide a race."""
+
+    def __init__(self, execution: Execution, waiter: Waiter) -> None:
+        self._execution, self._waiter, self._began_after = execution, waiter, execution.given
+        self._is_in_order = True
+        self.decided = execution.drop_losers
+
+    async def started(self, branch: Branch, *, is_thread: bool) -> None:
+        """Start threads one by one, so that their uses have an order, until one is slow."""
+        waits = is_thread and self._is_in_order
+        self._is_in_order &= await self._execution.activity.watch(branch, is_thread=waits)
+
+    async def ended(self, branch: Branch, label: str, error: BaseException | None) -> None:
+        """Return when the journal says that this function has won."""
+        end = pb.NewEntry(name=f"{branch.race}[{label}]", occurrence=1, step=pb.StepEntry())
+        if error is not None:
+            end.step.failure.CopyFrom(entries.failed_step(error, _nothing, is_last=True).failure)
+        waiter = Waiter(branch, branch.task, f"the operand {label!r}")
+        await self._execution.settle(Request(id_of(end), waiter, self._began_after, True, end))
+
+    async def result(self, future: asyncio.Future[Any]) -> Any:
+        """Wait for the end of the group."""
+        return await self._execution.wait(self._waiter, future)
+
+
+def _waiter_of(named: Named) -> Waiter:
+    return Waiter(named.branch, named.caller.identity, named.label)
+
+
+def _check_unique(entry: EntryId) -> None:
+    if entry.occurrence > 1:
+        raise MisuseError(
+            f"The run has used the name {entry.name!r} before. Give each use its own name or "
+            "key, such as key=order.id"
+        )
+
+
+def _messages_of(entry: pb.NewEntry) -> list[str]:
+    """Name the messages that an entry can take."""
+    if entry.HasField("wait"):
+        return [f"{entry.wait.message_name!r} with the key {entry.wait.correlation_key!r}"]
+    return [repr(name) for name in entry.receive.names]
+
+
+def _nothing(_: object) -> None:
+    return None

@@ -1,0 +1,58 @@
+"""The entries that a handler has not asked for. While there is one, it does not fit the journal."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from millrace._steps.names import (
+    DEPRECATED_PATCH,
+    NOTE_OCCURRENCE_MIN,
+    PATCH_PREFIX,
+    SEALED,
+    UNDO,
+    UNDOING,
+)
+
+if TYPE_CHECKING:
+    from millrace._steps.names import EntryId
+
+
+class Unread:
+    """It is true while it has an entry."""
+
+    def __init__(self) -> None:
+        self._entries: dict[EntryId, None] = {}
+        self._asked: set[EntryId] = {UNDO, UNDOING}
+
+    def __bool__(self) -> bool:
+        return bool(self._entries)
+
+    @property
+    def patch(self) -> str | None:
+        """The name of the first patch among them."""
+        marks = (one.name for one in self._entries if one.name.startswith(PATCH_PREFIX))
+        return next((name.removeprefix(PATCH_PREFIX) for name in marks), None)
+
+    def add(self, entry: EntryId, value: str = "") -> None:
+        """Note an entry of the journal."""
+        is_retired = entry.name.startswith(PATCH_PREFIX) and value == DEPRECATED_PATCH
+        if not (entry in self._asked or is_retired or entry.occurrence >= NOTE_OCCURRENCE_MIN):
+            self._entries[entry] = None
+
+    def take(self, entry: EntryId) -> bool:
+        """Note that the handler asks for an entry. Return whether that was unread."""
+        self._asked.add(entry)
+        return self._entries.pop(entry, True) is None
+
+    def describe(self) -> str:
+        """Say what is missing, and what to do about it."""
+        first = next(iter(self._entries))
+        if first.name.startswith(SEALED):
+            return "Its journal is sealed. Give the worker or its client the option 'codec'"
+        missing, cure = str(first), "guard the change with job.patched"
+        if (patch := self.patch) is not None:
+            missing, cure = f"the patch {patch!r}", "keep the call with deprecated=True"
+        return (
+            f"Its journal has {missing}, which the handler does not ask for. Run a worker with "
+            f"the code that wrote it, or {cure}"
+        )
