@@ -232,7 +232,7 @@ async def test_a_process_serves_jobs_until_it_dies(
         if attempts > 1:
             await until(lambda: len(errors) == 2)
             await broker.advance(10)
-        return await client.result(run, timeout=120)
+        return dict(await client.result(run, timeout=120))
 
     async with client, worker:
         with pytest.raises(MillraceError, match="process of the handler has ended"):

@@ -151,6 +151,27 @@ async def test_an_input_that_does_not_fit_is_handed_back(broker: TestBroker) -> 
         assert await broker.client.result(run, timeout=30) == {}
 
 
+async def test_a_sealed_run_waits_for_a_worker_with_its_key(
+    broker: TestBroker, tmp_path: Path
+) -> None:
+    def client_of(folder: str) -> Client:
+        keys = FolderKeys(tmp_path / folder)
+        encrypt = Encrypt(variables=["iban"], subject="owner", keys=keys, texts=True)
+        return Client(broker.address, tls=False, codec=Codec(encrypt=encrypt))
+
+    async with client_of("right") as client, client_of("wrong") as wrong:
+        async with worker_of(client, "sealed", new, edition=2027) as worker:
+            run = await client.enqueue("sealed", {"owner": 7, "iban": IBAN}, on_exhausted="fail")
+            await parked(worker, "sealed")
+        await client.runs.send(run, "go")
+        for other in (broker.client, wrong):
+            async with worker_of(other, "sealed", new) as worker:
+                await parked(worker, "sealed")
+            await broker.advance(60)
+        async with worker_of(client, "sealed", new):
+            assert await client.result(run, timeout=30) == {}
+
+
 async def test_the_next_try_of_a_step_sees_its_checkpoint(broker: TestBroker) -> None:
     starts = []
 

@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import sys
 import threading
+import time
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -150,6 +151,7 @@ async def test_an_undo_is_ordinary_code(story: Story) -> None:
     def handler(job: Job[Any]) -> None:
         left = 100
         job.sync.step("charge", lambda: None, undo=lambda: refunds.append(left))
+        time.sleep(0.02)
         left -= job.sync.step("refund", lambda: 30)
         raise NonRetryableError("no")
 
@@ -239,8 +241,8 @@ async def test_a_function_wins_when_it_ends(
     story: Story, edition: int | None, in_threads: bool
 ) -> None:
     async def awaiting(job: Job[Any]) -> object:
-        async def work(name: str, time: float) -> int:
-            await job.sleep(name, time)
+        async def work(name: str, span: float) -> int:
+            await job.sleep(name, span)
             await job.step(name, story.effect)
             return len(name)
 
@@ -249,8 +251,8 @@ async def test_a_function_wins_when_it_ends(
         return won
 
     def blocking(job: Job[Any]) -> object:
-        def work(name: str, time: float) -> int:
-            job.sync.sleep(name, time)
+        def work(name: str, span: float) -> int:
+            job.sync.sleep(name, span)
             job.sync.step(name, story.effect)
             return len(name)
 

@@ -57,7 +57,7 @@ async def run(broker: TestBroker, handler: Callable[..., Any], **options: Any) -
             if metrics.given_back + metrics.failed > days:
                 days += 1
                 await broker.advance(DAY)
-        return result.result()
+        return dict(result.result())
 
 
 async def incident(broker: TestBroker, handler: Callable[..., Any]) -> str:
@@ -353,7 +353,7 @@ async def test_steps_and_calls_run_without_a_replay_between(broker: TestBroker) 
 
     async def handler(job: Job[Any]) -> Result:
         runs.append(sum([await job.step("one", one) for _ in range(20)]))
-        return await job.call("double", double, {"n": runs[-1]})
+        return dict(await job.call("double", double, {"n": runs[-1]}))
 
     async with worker:
         assert await run(broker, handler) == {"n": 40}

@@ -52,7 +52,7 @@ def make_app(client: Client, worker: Worker) -> FastAPI:
     @app.get("/results/{key}")
     async def result(key: int) -> dict[str, Any]:
         try:
-            return await client.result(key)
+            return dict(await client.result(key))
         except MillraceError as error:
             raise HTTPException(502, error.failure_message) from error
 

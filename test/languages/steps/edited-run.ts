@@ -1,9 +1,10 @@
 /** One seed of the edit checker: a conformance worker follows the versions of a random handler, and the ledger judges its effects. */
+import type { Run } from '@millrace/client';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { type Action, allowedStops, drawEditedProgram, type EditedProgram, type Version } from '../../simulation/steps/edited-program.ts';
 import { deedOf, EffectLedger, failuresOf } from '../../simulation/steps/effect-ledger.ts';
 import { type Answer, type EffectServer, noAnswer } from './effect-server.ts';
-import { isFinal, PlannedRun } from './planned-run.ts';
+import { isFinal, PlannedRun, standingOf } from './planned-run.ts';
 import { CHILD_TYPE, type Stage } from './stage.ts';
 
 const SEEDS_AT_A_TIME = 200;
@@ -21,15 +22,18 @@ export interface EditedEnd {
   readonly edits: number;
 }
 
-export async function runSeeds(stage: Stage, command: string, all: readonly number[]): Promise<EditedEnd[]> {
+export async function runSeeds(stage: Stage, command: string, all: readonly number[], hasEdition = false): Promise<EditedEnd[]> {
   const seeds = all.values();
   const ends: EditedEnd[] = [];
   const work = async (): Promise<void> => {
-    for (const seed of seeds) ends.push(await new EditedRun(stage, command, seed).play());
+    for (const seed of seeds) ends.push(await new EditedRun(stage, command, seed, hasEdition).play());
   };
   await Promise.all(Array.from({ length: SEEDS_AT_A_TIME }, work));
   return ends;
 }
+
+/** A handler that crashes before it has read a patch hands its run back, too, but only once. */
+const isUnfit = (run: Run): boolean => standingOf(run) === 'handed back' && !run.error?.includes('asked to');
 
 /** What the loops of a version do, in order. */
 const tasksOf = (loops: Version) =>
@@ -37,6 +41,7 @@ const tasksOf = (loops: Version) =>
 
 class EditedRun {
   readonly #seed: number;
+  readonly #hasEdition: boolean;
   readonly #random: Random;
   readonly #program: EditedProgram;
   readonly #ledger: EffectLedger;
@@ -48,13 +53,17 @@ class EditedRun {
   #crashes = 0;
   #fault: string | undefined;
 
-  constructor(stage: Stage, command: string, seed: number) {
+  constructor(stage: Stage, command: string, seed: number, hasEdition: boolean) {
     this.#seed = seed;
+    this.#hasEdition = hasEdition;
     this.#random = createSeededRandom(seed);
-    this.#program = drawEditedProgram(this.#random);
+    const drawn = drawEditedProgram(this.#random);
+    // The edition refuses a loop without keys at once.
+    this.#program = hasEdition ? { ...drawn, isStrict: true, hasKeys: true } : drawn;
     this.#ledger = new EffectLedger(this.#program, (problem) => (this.#fault ??= problem));
     this.#server = stage.effects;
-    this.#run = new PlannedRun(stage, stage.workerOf(command, { isStrict: this.#program.isStrict }), (deed) => this.#commit(deed));
+    const worker = stage.workerOf(command, { isStrict: this.#program.isStrict, ...(hasEdition && { hasEdition }) });
+    this.#run = new PlannedRun(stage, worker, (deed) => this.#commit(deed));
     this.#versionOfLastEffect = this.#version;
   }
 
@@ -68,7 +77,8 @@ class EditedRun {
       this.#deploy(0);
       this.#run.worker.start();
       await this.#run.enqueue({ attempts: ATTEMPTS });
-      const { state, result, error = '' } = await this.#run.until('an end', isFinal);
+      const run = await this.#run.until('an end', (now) => isFinal(now) || isUnfit(now));
+      const { state, result, error = '' } = run;
       isCompleted = state === 'completed';
       if (isCompleted) this.#checkEnd(result?.['value'] as unknown[]);
       else if (!allowedStops(this.#program, this.#edits).some((cause) => cause.test(error)))
@@ -76,7 +86,7 @@ class EditedRun {
     } catch (error) {
       this.#fault ??= (error as Error).message;
     }
-    const story = `--only edits --seeds 1 --from ${this.#seed}\n${this.#fault}\nafter ${this.#edits} edits of ${JSON.stringify(this.#program)}`;
+    const story = `--only edits ${this.#hasEdition ? '--edition ' : ''}--seeds 1 --from ${this.#seed}\n${this.#fault}\nafter ${this.#edits} edits of ${JSON.stringify(this.#program)}`;
     return { faults: this.#fault === undefined ? [] : [story], isCompleted, edits: this.#edits };
   }
 
@@ -89,8 +99,9 @@ class EditedRun {
         actions.flatMap((action) => {
           const plain = this.#actionOf(action, item);
           const branches = action.ifPatched ? [[plain], []] : [[], [plain]];
+          const patched = { op: 'patched', name: action.effect, branches, ...(this.#hasEdition && { key: String(item) }) };
           const crash = deedOf(action, item) === crashAfter ? [{ op: 'probe', url: this.#server.add(() => this.#crash()) }] : [];
-          return [action.ifPatched === undefined ? plain : { op: 'patched', name: action.effect, branches }, ...crash];
+          return [action.ifPatched === undefined ? plain : patched, ...crash];
         }),
       );
       return this.#program.hasCheckpoints ? [{ op: 'loop', name: `next${index}`, branches: rounds }] : rounds.flat();
@@ -140,9 +151,9 @@ class EditedRun {
       case 'sleep':
         return sleep;
       case 'race':
-        return { op: 'race', branches: [[{ op: 'wait', name: `${name} ${item}`, ms: NEVER_MS }], [sleep]] };
+        return { op: this.#hasEdition ? 'ctxRace' : 'race', branches: [[{ op: 'wait', name: `${name} ${item}`, ms: NEVER_MS }], [sleep]] };
       case 'both':
-        return { op: 'all', branches: [[{ ...sleep, name: `${name} beside` }], [step]] };
+        return { op: this.#hasEdition ? 'ctxAll' : 'all', branches: [[{ ...sleep, name: `${name} beside` }], [step]] };
       case 'call':
         return { op: 'call', name, ...key, job: CHILD_TYPE, variables: { name: deed } };
       case 'cleaned up':

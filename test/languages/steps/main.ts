@@ -17,6 +17,7 @@ const { values, positionals } = parseArgs({
     case: { type: 'string' },
     worker: { type: 'string' },
     planted: { type: 'boolean' },
+    edition: { type: 'boolean', default: false },
   },
 });
 const PARTS = ['transitions', 'edits', 'relay'];
@@ -45,8 +46,7 @@ try {
     if (!(await findsPlantedBugs(stage, first, cases))) process.exitCode = 1;
   } else {
     for (const [language, command] of commands) await testLanguage(language, command);
-    const relay = relayOf(commands);
-    if (parts.includes('relay')) report('relay', relay.title, await runCases(stage, first, [relay]));
+    if (parts.includes('relay')) await testRelays();
   }
 } finally {
   await stage.close();
@@ -57,13 +57,23 @@ async function testLanguage(language: string, command: string): Promise<void> {
   if (parts.includes('transitions')) report(language, `${own.length} cases`, await runCases(stage, command, own));
   if (parts.includes('edits')) {
     const chosen = Array.from({ length: seeds }, (_, index) => from + index);
-    const ends = await runSeeds(stage, command, chosen);
+    const ends = await runSeeds(stage, command, chosen, values.edition);
     const completed = ends.filter(({ isCompleted }) => isCompleted).length;
     const edits = ends.reduce((sum, end) => sum + end.edits, 0);
     const faults = ends.flatMap((end) => end.faults);
     report(language, `${seeds} handlers from the seed ${from} with ${edits} edits, ${completed} completed`, faults);
   }
   await stage.killWorkers();
+}
+
+async function testRelays(): Promise<void> {
+  const withEdition = new Map([...commands].filter(([language]) => LANGUAGES_WITH_EDITION.includes(language)));
+  const relays = [commands, withEdition].map(async (workers) => {
+    const [command] = workers.values();
+    const relay = relayOf(workers, workers === withEdition);
+    if (command !== undefined) report('relay', relay.title, await runCases(stage, command, [relay]));
+  });
+  await Promise.all(relays);
 }
 
 function report(subject: string, summary: string, faults: readonly string[]): void {

@@ -17,15 +17,31 @@ const legOf = (key: string): ShortPlan => [
   { receive: ['next', '😀', '～'] },
 ];
 
-const effectsOf = (key: string): string[] => [
-  ...['hold', 'fee', 'fee', 'card', 'invoice', 'ship', 'tidy', 'ship'].map((name) => `${name}[${key}]:1`),
+/** Under the edition, a patch has a key, a step has the attempts of its run, and the journal has races. */
+const editionLegOf = (key: string): ShortPlan => [
+  { step: 'hold', key, undo: true },
+  { patched: 'fee', key, branches: [[{ step: 'fee', key, attempts: 2 }], []] },
+  { catch: [[{ step: 'card', key, attempts: 1 }], [{ step: 'invoice', key }]] },
+  { step: 'ship', key },
+  { ctxRace: [[{ receive: ['never'] }], [{ sleep: 'rest', ms: 10 }]] },
+  { step: 'tidy', key },
+  { ctxAll: [[{ wait: 'reply', key, ms: 10 }], [{ call: 'mail', key }]] },
+  { callAll: 'parts', key, inputs: [AWKWARD_INPUT] },
+  { step: 'last', key },
+  { ctxRace: [[{ receive: ['next', '😀', '～'] }], [{ sleep: 'late', ms: 3_600_000 }]] },
+];
+
+const effectsOf = (key: string, hasEdition: boolean): string[] => [
+  ...['hold', 'fee', 'fee', 'card', 'invoice', 'ship', ...(hasEdition ? ['ship', 'tidy'] : ['tidy', 'ship'])].map(
+    (name) => `${name}[${key}]:1`,
+  ),
   'child mail',
   'child part',
   `last[${key}]:1`,
 ];
 
 /** `commands` has the worker of each language. The case begins with the first. */
-export function relayOf(commands: ReadonlyMap<string, string>): Case {
+export function relayOf(commands: ReadonlyMap<string, string>, hasEdition = false): Case {
   const keys = [...commands.keys(), 'again'];
   const workers = [...commands.values()];
   const events = keys.flatMap((key, leg): CaseEvent[] => [
@@ -34,16 +50,17 @@ export function relayOf(commands: ReadonlyMap<string, string>): Case {
     { expect: { state: 'sleeping' } },
   ]);
   return {
-    title: `one run passes through ${[...commands.keys()].join(', ')}`,
+    title: `one run passes through ${[...commands.keys()].join(', ')}${hasEdition ? ' under the edition' : ''}`,
     isStrict: true,
+    hasEdition,
     // A full worker parks at once.
     worker: { slots: 1 },
-    plan: keys.flatMap(legOf),
+    plan: keys.flatMap(hasEdition ? editionLegOf : legOf),
     answers: Object.fromEntries(keys.flatMap((key) => ['fee', 'card', 'ship'].map((name) => [`${name}[${key}]:1`, [503]]))),
     events: [...events, 'cancel'],
     expect: {
       state: 'canceled',
-      effects: [...keys.flatMap(effectsOf), ...keys.toReversed().map((key) => `hold[${key}]:1:undo`)].join(', '),
+      effects: [...keys.flatMap((key) => effectsOf(key, hasEdition)), ...keys.toReversed().map((key) => `hold[${key}]:1:undo`)].join(', '),
     },
   };
 }

@@ -20,7 +20,7 @@ _TURNS_MIN = 3
 """Turns of the event loop after which a handler is idle, if each of its branches waits in a use."""
 _TURNS_MAX = 40
 """The same for any other. A result needs two or three to pass each `gather` or task group."""
-_THREAD_REACTION_MAX = 0.5
+_THREAD_REACTION_MAX = 2.0
 """How long the next result waits for a thread that has got one, in seconds."""
 _OWN_WORK_MAX = 60.0
 """How long a branch that is in no use keeps a waiting job in its worker, in seconds."""
@@ -87,8 +87,8 @@ class Activity:
 
     @property
     def threads_react_until(self) -> float:
-        """Until when a thread may be on its way from a result to its next use."""
-        woken = (one.woken_at for one in self.branches if not one.rests)
+        """Until when a thread may be on its way from a result to its next use beside others."""
+        woken = (one.woken_at for one in self.branches if not one.rests and len(self.branches) > 1)
         return max(woken, default=float("-inf")) + _THREAD_REACTION_MAX
 
     def note(self) -> None:

@@ -24,9 +24,6 @@ if TYPE_CHECKING:
 inside_step: contextvars.ContextVar[object] = contextvars.ContextVar("inside_step", default=None)
 """The run whose step this code belongs to."""
 
-_REACTION_MAX = 0.2
-"""A thread that acts so soon after the parking was woken by it, in seconds."""
-
 Ended = tuple[Any, BaseException | None]
 """What the code of a step has returned, or raised."""
 
@@ -37,9 +34,6 @@ class Caller(Protocol):
     identity: object
     """Its task or thread."""
     is_in_transaction: bool
-
-    def was_busy_at(self, parked_at: float) -> bool:
-        """Return whether it comes from work that the parking has not reached."""
 
     async def run(self, code: Callable[..., object], step: RunningStep) -> Ended:
         """Run the code of a step. This is called in the loop of the worker."""
@@ -52,10 +46,6 @@ class LoopCaller:
         self._home, self._loop = home, asyncio.get_running_loop()
         self.identity: object = asyncio.current_task()
         self.is_in_transaction = False
-
-    def was_busy_at(self, parked_at: float) -> bool:
-        """Return False: parking cancels the task of a handler."""
-        return False
 
     def wait(self, use: Coroutine[Any, Any, Any]) -> Awaitable[Any]:
         """Run the use in the loop of the worker."""
@@ -76,12 +66,8 @@ class ThreadCaller:
         self.identity = thread
         self._calls: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
         self._has_left = False
-        self._is_handling_error = sys.exc_info()[1] is not None
+        self.is_handling_error = sys.exc_info()[1] is not None
         self.is_in_transaction = is_in_transaction()
-
-    def was_busy_at(self, parked_at: float) -> bool:
-        """Return whether it comes late, and from no clean-up."""
-        return not self._is_handling_error and self._home.time() > parked_at + _REACTION_MAX
 
     def wait(self, use: Coroutine[Any, Any, Any]) -> Any:
         """Run the use in the loop of the worker, and block until its end."""

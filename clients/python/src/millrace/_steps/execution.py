@@ -180,8 +180,9 @@ class Execution:
         self.unread.take(id_of(marker))
         if id_of(marker) in journal.positions:
             return True
-        # A step of the old code may have run without an entry.
-        if self.unread or self.undoing is not None or self.given <= journal.interrupted_after:
+        # After a crash, a step of the old code may have run without an entry.
+        is_unsure = self.given <= journal.interrupted_after and marker.step.value == "true"
+        if self.unread or self.undoing is not None or is_unsure:
             return False
         marker.began_after = self.given
         self._unsent.append(marker)
@@ -358,9 +359,8 @@ class Execution:
 
         if not undoing.has_all:
             self._give_up_later(undoing.refusal())
-        elif self._undos is None and (
-            self._wound_down is not None or self._is_due(self.activity.threads_react_until)
-        ):
+        # An undo may read variables that the handler has yet to set.
+        elif self._undos is None and (self._wound_down or self._is_due(self.activity.quiet_at)):
             self.is_past_journal = True
             self._undos = self._context.run(self._loop.create_task, run())
             self._undos.add_done_callback(self._on_code_end)

@@ -45,16 +45,6 @@ class EntryId(NamedTuple):
         """Return another occurrence of the same name."""
         return EntryId(self.kind, self.name, self.occurrence + by)
 
-    @property
-    def family(self) -> tuple[int, str]:
-        """The kind, and the name without its key."""
-        return self.kind, self.name.partition("[")[0] if self.name.endswith("]") else self.name
-
-    @property
-    def key(self) -> str:
-        """Empty if it has none."""
-        return self.name[:-1].partition("[")[2] if self.name.endswith("]") else ""
-
 
 RESTART = EntryId(CALL, "millrace:restart", 1)
 UNDO = EntryId(STEP, "millrace:undo", 1)

@@ -17,6 +17,7 @@ from millrace._steps.calls import enqueue_for
 from millrace._steps.execution import Execution, Request
 from millrace._steps.groups import Group
 from millrace._steps.names import (
+    CALL,
     DEPRECATED_PATCH,
     PATCH_PREFIX,
     SLEEP,
@@ -208,6 +209,12 @@ class Operations(Uses):
             if messages and self._execution.may_take_message(request):
                 self._abandoned.update(dict.fromkeys(messages))
             raise
+
+    async def _call_all(self, named: Named, *given: Any) -> list[Any]:
+        outcomes = await super()._call_all(named, *given)
+        errors = (one for one in outcomes if isinstance(one, Exception))
+        self._failures.update(dict.fromkeys(errors, EntryId(CALL, named.name, 1)))
+        return outcomes
 
     async def _patch(self, named: Named, is_deprecated: bool) -> bool:
         """Return the run's answer. A false one is not written: the entries that show it stay."""

@@ -10,7 +10,7 @@ from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._steps.callers import LoopCaller, inside_step
 from millrace._steps.entries import asked_pause_ms, ends_tries, failed_step, retry_mark_of
 from millrace._steps.names import UNDONE, id_of, is_of_handler, sequel_of
-from millrace._steps.refusal import is_final, stopped
+from millrace._steps.refusal import stopped
 from millrace._steps.tries import Try, argument_count, as_by
 from millrace._worker.outcome import Failed, GivenBack, Postponed, of_error, text_of
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Outcome
 
-_SKIPPED_SHOWN_MAX = 20
+_SKIPPED_SHOWN_MAX = 10
 """Undos that the message of a failed one names."""
 
 
@@ -105,11 +105,11 @@ class Undoing:
     ) -> Outcome:
         """Count the tries of a step with its own attempts. Any other undo uses those of the job."""
         held, settled = self._held, self._journal.settled
-        message = f"The undo of {names[0]!r} failed: {text_of(error).removesuffix('.')}"
-        advice = (
-            f"{message}. Fix the cause and retry the run. Canceling it now ends it without the "
-            f"undo of {', '.join(map(repr, names[:_SKIPPED_SHOWN_MAX]))}"
-        )
+        skipped, more = list(map(repr, names[:_SKIPPED_SHOWN_MAX])), names[_SKIPPED_SHOWN_MAX:]
+        message = (
+            f"The undo of {names[0]!r} failed: {text_of(error).removesuffix('.')}. Fix the cause "
+            "and retry the run. Canceling it now ends it without the undo of "
+        ) + ", ".join([*skipped, f"{len(more)} more"] if more else skipped)
         earlier = (at for at, entry in enumerate(reversed(settled)) if not retry_mark_of(entry))
         count = 1 + next(earlier)
         is_retried = tries.attempts is not None and count < tries.attempts
@@ -117,13 +117,12 @@ class Undoing:
         # Without an edition, the attempts of the job follow those of the step.
         is_counted = is_retried or (tries.attempts is not None and self._journal.edition)
         if not is_counted or ends_tries(ended.failure):
-            is_last = is_final(error) or held.wire.retries <= 1
-            failure = as_by(error, advice if is_last else message)
+            failure = as_by(error, message)
             failure.__cause__ = error
             return of_error(failure, held.wire.retries, held.backoff)
         await self._write(one.entry(sequel_of(names[0], "undo failed", len(settled)), ended))
         if self._journal.refusal is not None or not is_retried:
-            return self._journal.refusal or Failed(advice, cause=error)
+            return self._journal.refusal or Failed(message, cause=error)
         return Postponed(held.wire.retries, max(tries.pause_ms(count), asked_pause_ms(error)))
 
     async def _write(self, entry: pb.NewEntry) -> None:

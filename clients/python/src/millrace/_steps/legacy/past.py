@@ -32,6 +32,15 @@ def rerun_mark_of(position: int) -> EntryId:
     return EntryId(SLEEP, RERUN_NAME, position + 1)
 
 
+def _family(entry: EntryId) -> tuple[int, str]:
+    """Return the kind, and the name without its key."""
+    return entry.kind, entry.name.partition("[")[0] if entry.name.endswith("]") else entry.name
+
+
+def _key(entry: EntryId) -> str:
+    return entry.name[:-1].partition("[")[2] if entry.name.endswith("]") else ""
+
+
 class Past:
     """`settled` and `positions` go on growing with the journal."""
 
@@ -47,7 +56,7 @@ class Past:
         self._unasked = {at: entry for entry, at in known if is_of_handler(entry)}
         self._unasked_open = {one: None for one in opened if one not in positions}
         self._open = frozenset(self._unasked_open)
-        self._families = {one.family for one in (*self._unasked.values(), *self._open)}
+        self._families = {_family(one) for one in (*self._unasked.values(), *self._open)}
         self.without_undo: EntryId | None = None
         """A step that had an undo, and that the handler has made without one."""
         self.place = -1
@@ -104,18 +113,18 @@ class Past:
         # Marks alone are those of a patch that was removed before its code had ended.
         if (first := next((e for e in ahead if not e.name.startswith(PATCH_PREFIX)), None)) is None:
             return None
-        key = use.key
-        if not ((key or use.occurrence > 1) and use.family in self._families):
+        key = _key(use)
+        if not ((key or use.occurrence > 1) and _family(use) in self._families):
             return first
         # A loop with keys may come in another order, so the entries of other items say nothing.
         for entry in self.ahead(place, with_open=False):
-            if entry.name.startswith(PATCH_PREFIX) or (key and entry.key == key):
+            if entry.name.startswith(PATCH_PREFIX) or (key and _key(entry) == key):
                 return entry
         return None
 
     def lacks_key_of(self, use: EntryId) -> bool:
         """Return whether an earlier run has made this use without its key."""
-        bare = use.family
+        bare = _family(use)
         return any(entry[:2] == bare for entry in self.ahead(self.place, with_open=True))
 
     def latest_of(self, step: EntryId) -> EntryId:

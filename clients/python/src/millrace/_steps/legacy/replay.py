@@ -12,6 +12,7 @@ import functools
 import math
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
+from millrace._steps.callers import ThreadCaller
 from millrace._steps.calls import enqueue_for
 from millrace._steps.entries import settled_of
 from millrace._steps.journal import POLL_MAX
@@ -50,6 +51,8 @@ _IDLE_TURNS_ALONE = 3
 _BRANCH_PARK_DELAY = 1.0
 """Least idle time before parking when a further task or thread waits, in seconds. Parking cancels
 its siblings, which may be on their way to a step."""
+_REACTION_MAX = 0.2
+"""A thread that acts so soon after the parking was woken by it, in seconds."""
 _CANCEL_LAG_MAX = 1.0
 """A cancellation so soon after the end of a time limit is taken for its effect, in seconds."""
 
@@ -214,7 +217,9 @@ class Replay:
         if self.is_stopped:
             # A branch that the cancellation has not reached was not idle.
             is_apart = self._has_handler_ended or not isinstance(identity, asyncio.Task)
-            was_busy = not is_main or caller.was_busy_at(self._journal.parked_at)
+            is_late = self.loop.time() > self._journal.parked_at + _REACTION_MAX
+            is_own_work = isinstance(caller, ThreadCaller) and not caller.is_handling_error
+            was_busy = not is_main or (is_late and is_own_work)
             if is_apart and was_busy and identity not in self._callers:
                 self._note_activity()
             raise asyncio.CancelledError
