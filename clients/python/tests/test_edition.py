@@ -2,36 +2,47 @@
 
 import json
 from datetime import timedelta
+from typing import Any
 
 import pytest
 
-from millrace import Client, JobDefinition, MillraceError, NewJob, RunId, StepFailedError, Worker
+from millrace import (
+    Client,
+    Job,
+    JobDefinition,
+    MillraceError,
+    NewJob,
+    RunId,
+    StepFailedError,
+    Worker,
+)
 from millrace.jobs import request_of
 from millrace.outbox import Outbox
+from millrace.testing import TestBroker
 
-BAD = JobDefinition("bad", attempts=1)
-WATCHED = JobDefinition("bad", attempts=1, on_exhausted="incident")
+BAD = JobDefinition[Any, Any]("bad", attempts=1)
+WATCHED = JobDefinition[Any, Any]("bad", attempts=1, on_exhausted="incident")
 
 
-async def end_of(client, key):
+async def end_of(client: Client, key: int) -> str:
     with pytest.raises(MillraceError, match="division by zero") as caught:
         await client.result(key)
     return "incident" if caught.value.incident else "failed"
 
 
-async def parent(job):
+async def parent(job: Job[Any]) -> dict[str, Any]:
     keys = [await job.enqueue("a", BAD, {}), await job.enqueue("b", WATCHED, {})]
     with pytest.raises(StepFailedError):
         await job.call("child", BAD, {})
     return {"keys": keys}
 
 
-async def loop(job):
+async def loop(job: Job[Any]) -> None:
     for _ in range(2):
         await job.step("same", lambda _: 1)
 
 
-async def test_the_callers_edition_decides(broker):
+async def test_the_callers_edition_decides(broker: TestBroker) -> None:
     worker = Worker(broker.client, edition=2027)
     worker.task("bad")(lambda job: 1 / 0)
     worker.task("parent")(parent)
@@ -58,7 +69,7 @@ async def test_the_callers_edition_decides(broker):
                 await client.result(await client.enqueue("loop"))
 
 
-def test_the_environment_sets_it_too(monkeypatch):
+def test_the_environment_sets_it_too(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("MILLRACE_EDITION", "2027")
     box = Outbox(lambda values: json.loads(values[-1]).get("onExhausted"))
     assert [box.enqueue(BAD), box.enqueue(WATCHED)] == ["fail", None]
@@ -77,21 +88,23 @@ def test_the_environment_sets_it_too(monkeypatch):
         ({"if_exists": "after"}, None, ("after", None)),
     ],
 )
-def test_the_edition_lets_the_latest_call_win(options, edition, sent):
+def test_the_edition_lets_the_latest_call_win(options: Any, edition: Any, sent: object) -> None:
     request = request_of(NewJob("poll", id="a", **options), edition)
     assert (request.if_exists, request.debounce_max) == sent
 
 
 @pytest.mark.parametrize("edition", [2027, None])
-def test_a_job_and_a_row_tell_the_edition(edition):
-    assert request_of(NewJob(WATCHED), edition).options.edition == edition
+def test_a_job_and_a_row_tell_the_edition(edition: Any) -> None:
+    options = request_of(NewJob(WATCHED), edition).options
+    assert options is not None
+    assert options.edition == edition
     assert (
         Outbox(lambda values: json.loads(values[-1]).get("edition"), edition).enqueue("a")
         == edition
     )
 
 
-async def test_a_failed_run_takes_a_message(broker):
+async def test_a_failed_run_takes_a_message(broker: TestBroker) -> None:
     worker = Worker(broker.client)
     worker.task("bad")(lambda job: 1 / 0)
     async with worker, Client(broker.address, edition=2027) as client:

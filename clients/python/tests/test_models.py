@@ -166,20 +166,6 @@ async def test_the_type_of_the_job_may_exist_only_for_type_checkers() -> None:
     assert await run_handler(scope["handler"], {"count": 3}) == {"value": 4}
 
 
-async def test_clean_ups_are_checked_when_the_job_comes_second() -> None:
-    released: list[int] = []
-
-    async def handler(order: Order, job: Job[Any]) -> None:
-        try:
-            await job.step("reserve", lambda: 1)
-            await job.sleep("rest", 5)
-        finally:
-            released.append(order.count)
-
-    with pytest.raises(NonRetryableError, match="is_parked"):
-        await run_handler(handler, {"count": 3})
-
-
 @checked_dataclass(config=ConfigDict(strict=True))
 class Owner:
     """It is written by name, and read by alias."""

@@ -56,7 +56,7 @@ def test_shared_cases(case: dict[str, str]) -> None:
         ("recorded", None, "plain"),
         ("plain", 2027, "plain"),
     ):
-        read = as_declared(None, load_variables(case[stored]), edition)
+        read = as_declared(None, load_variables(case[stored]), 2027 if edition else None)
         assert dump_value(read) == case[expected]
 
 
@@ -76,7 +76,8 @@ def test_a_worker_without_the_edition_serves_a_declared_type() -> None:
 @pytest.mark.asyncio(loop_scope="module")
 async def test_the_test_kit_follows_the_edition(monkeypatch: pytest.MonkeyPatch) -> None:
     async def refund(job: Job[Any]) -> Decimal:
-        return (await job.call("refund", JobDefinition[Any, Refund]("refund"), {})).total
+        result: Refund = await job.call("refund", JobDefinition[Any, Refund]("refund"), {})
+        return result.total
 
     monkeypatch.setenv("MILLRACE_EDITION", "2027")
     assert await run_handler(refund, on_call=lambda *_: Refund(Decimal(2))) == {"value": 2}

@@ -155,6 +155,7 @@ async def test_a_sealed_run_waits_for_a_worker_with_its_key(
     broker: TestBroker, tmp_path: Path
 ) -> None:
     def client_of(folder: str) -> Client:
+        (tmp_path / folder).mkdir()
         keys = FolderKeys(tmp_path / folder)
         encrypt = Encrypt(variables=["iban"], subject="owner", keys=keys, texts=True)
         return Client(broker.address, tls=False, codec=Codec(encrypt=encrypt))

@@ -7,6 +7,35 @@ const INTERCEPTORS = 'workers/src/interceptors/interceptors.test.ts';
 export const exemptions: readonly Exemption[] = [
   {
     until: '66f18899',
+    reason: 'It expects the refusal of a wrong handler by a guess from its source or its attribute reads, which also refused right ones.',
+    tests: [
+      'tests/test_models.py::test_clean_ups_are_checked_when_the_job_comes_second',
+      'tests/test_step_habits.py::test_a_clean_up_that_parking_would_run_is_refused',
+      'tests/test_step_habits.py::test_the_cause_of_a_failure_cannot_lead_down_both_branches',
+      ...[
+        'async with AsyncExitStack() as stack:\\n  stack.callback(release, hold)\\n  await rest(job)',
+        'async with AsyncExitStack() as stack:\\n  stack.callback(lambda: release(hold))\\n  await rest(job)',
+        'body2',
+        'async with AsyncExitStack() as stack:\\n  stack.push_async_callback(release_soon)\\n  await rest(job)',
+        'async with AsyncExitStack() as stack:\\n  stack.push(release)\\n  await rest(job)',
+        'async with AsyncExitStack() as stack:\\n  stack.push_async_exit(Releasing(hold))\\n  await rest(job)',
+        'async with AsyncExitStack() as stack:\\n  stack.enter_context(releasing(hold))\\n  await rest(job)',
+        'body7',
+        'async with AsyncExitStack() as stack:\\n  register(stack)\\n  await rest(job)',
+        "with ExitStack() as s:\\n  for _ in 'ab':\\n    await rest(job)\\n    s.callback(release)",
+        's = ExitStack()\\ns.callback(release)\\ntry: await rest(job)\\nfinally: s.close()',
+        'with releasing(hold): await rest(job)',
+        'manager = Releasing(hold)\\nasync with manager: await rest(job)',
+        'await Saga(job).run()',
+        'try: await rest(job)\\nfinally: await release_soon(job)',
+        'try: await rest(job)\\nfinally: answer = release(hold)',
+        'try: pass\\nexcept KeyError: pass\\nelse: await rest(job)\\nfinally: release()',
+        'async def inner():\\n  try: await rest(job)\\n  finally: release()\\nawait inner()',
+      ].map((body) => `tests/test_clean_ups.py::test_what_parking_would_release_is_refused[${body}]`),
+    ],
+  },
+  {
+    until: '66f18899',
     reason: 'It expects the refusal of a tag that begins with a digit or has a space, which runs may now have.',
     tests: [
       'release/clients/go/outbox > TestBadRowsAreRefusedBeforeTheStatement',

@@ -6,7 +6,7 @@ import asyncio
 import threading
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
-from millrace._steps.groups import BRANCH_THREAD
+from millrace._steps.groups import BRANCH_THREAD, THREAD_REACTION_MAX
 from millrace._worker.threads import THREAD_NAME
 
 if TYPE_CHECKING:
@@ -20,8 +20,6 @@ _TURNS_MIN = 3
 """Turns of the event loop after which a handler is idle, if each of its branches waits in a use."""
 _TURNS_MAX = 40
 """The same for any other. A result needs two or three to pass each `gather` or task group."""
-_THREAD_REACTION_MAX = 2.0
-"""How long the next result waits for a thread that has got one, in seconds."""
 _OWN_WORK_MAX = 60.0
 """How long a branch that is in no use keeps a waiting job in its worker, in seconds."""
 _OWN_TASKS_MAX = 1.0
@@ -89,7 +87,7 @@ class Activity:
     def threads_react_until(self) -> float:
         """Until when a thread may be on its way from a result to its next use beside others."""
         woken = (one.woken_at for one in self.branches if not one.rests and len(self.branches) > 1)
-        return max(woken, default=float("-inf")) + _THREAD_REACTION_MAX
+        return max(woken, default=float("-inf")) + THREAD_REACTION_MAX
 
     def note(self) -> None:
         """Note that the handler runs."""
@@ -128,7 +126,7 @@ class Activity:
             return True
         started = self._starting[branch] = self._loop.create_future()
         try:
-            await asyncio.wait((started,), timeout=_THREAD_REACTION_MAX)
+            await asyncio.wait((started,), timeout=THREAD_REACTION_MAX)
         finally:
             del self._starting[branch]
             self.note()

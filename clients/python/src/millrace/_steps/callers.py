@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from millrace._loops import in_loop
 from millrace._worker.django_connections import is_in_transaction
 from millrace._worker.handlers import is_async, resolved
-from millrace._worker.threads import in_thread
+from millrace._worker.threads import cancellable, in_thread
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine
@@ -54,7 +54,7 @@ class LoopCaller:
     async def run(self, code: Callable[..., object], step: RunningStep) -> Ended:
         """Run an `async` function in the loop of the caller, and any other in a thread."""
         call = _bound(code, step)
-        work = _ended(call if is_async(code) else lambda: asyncio.shield(in_thread(call)), step)
+        work = _ended(call if is_async(code) else lambda: cancellable(in_thread(call)), step)
         return await (work if self._loop is self._home else in_loop(self._loop, work))
 
 

@@ -11,13 +11,15 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Protocol
 
 from millrace._worker.handlers import is_async, resolved
-from millrace._worker.threads import in_thread
+from millrace._worker.threads import cancellable, in_thread
 from millrace.errors import BpmnError, StepFailedError
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterator, Mapping
 
 BRANCH_THREAD = "millrace-branch"
+THREAD_REACTION_MAX = 2.0
+"""How long the next result waits for the thread of a branch that is in no use, in seconds."""
 _LABEL_MAX = 200
 """A label is part of the name of an entry."""
 
@@ -141,7 +143,7 @@ class Group:
         operand = self._operands[label]
         try:
             if _needs_thread(operand):
-                value = await resolved(asyncio.shield, in_thread(operand, name=BRANCH_THREAD))
+                value = await resolved(cancellable, in_thread(operand, name=BRANCH_THREAD))
             else:
                 value = await (resolved(operand) if callable(operand) else operand)
         except (StepFailedError, BpmnError) as error:

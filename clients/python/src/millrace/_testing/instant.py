@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
+    from millrace._steps.groups import Branch
     from millrace._steps.legacy.driver import RunStep, Use
     from millrace._testing.answers import Answers
     from millrace._worker.outcome import Failed
@@ -46,6 +47,9 @@ class InstantDriver:
         if settled is None and end_ms(entry, 0) is None:
             raise NonRetryableError(missing_answer(entry, "make_job"))
         return settled or unanswered(entry)
+
+    def watch_thread(self, branch: Branch) -> None:
+        """Do nothing: there is no replay."""
 
     def outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
         """Return those of a fan-out."""

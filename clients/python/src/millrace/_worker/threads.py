@@ -49,3 +49,9 @@ def in_thread(
     context = contextvars.copy_context()
     threading.Thread(target=context.run, args=(run,), name=name, daemon=True).start()
     return result
+
+
+def cancellable(thread: asyncio.Future[Any]) -> asyncio.Future[Any]:
+    """Return the result of `in_thread` for a task that may stop waiting, and then drops it."""
+    thread.add_done_callback(lambda done: done.exception())  # Or asyncio would log it.
+    return asyncio.shield(thread)

@@ -13,6 +13,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from millrace._steps.callers import Caller
+    from millrace._steps.groups import Branch
     from millrace._steps.legacy.past import Past
     from millrace._steps.names import EntryId
     from millrace._steps.rules import StepRules
@@ -53,6 +54,9 @@ class Driver(Protocol):
 
     async def open(self, use: Use, entry: pb.NewEntry) -> pb.JournalEntry:
         """Return an entry that needs no code."""
+
+    def watch_thread(self, branch: Branch) -> None:
+        """Note an operand of a group that runs in a thread."""
 
     def outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
         """Return those of a fan-out that was just handed over."""

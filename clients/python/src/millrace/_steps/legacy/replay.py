@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 from millrace._steps.callers import ThreadCaller
 from millrace._steps.calls import enqueue_for
 from millrace._steps.entries import settled_of
+from millrace._steps.groups import THREAD_REACTION_MAX
 from millrace._steps.journal import POLL_MAX
 from millrace._steps.legacy.checks import Checks
 from millrace._steps.legacy.parking import TIME_LIMIT, Parking
@@ -33,6 +34,7 @@ if TYPE_CHECKING:
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
     from millrace._steps.callers import Caller
+    from millrace._steps.groups import Branch
     from millrace._steps.journal import Journal
     from millrace._steps.legacy.driver import RunStep, Use
     from millrace._steps.legacy.tasks import Branches
@@ -79,6 +81,7 @@ class Replay:
         """New uses that are judged when the handler has all that it asks for from the journal."""
         self._behind_waits: list[asyncio.Future[bool]] = []
         """Steps that may cause the message of a wait. Each is told whether it may begin."""
+        self._threads: set[Branch] = set()
         self._timed_out: list[Use] = []
         self.running: dict[asyncio.Task[None], Use | None] = {}
         self._is_blocked = journal.writing is not None
@@ -112,6 +115,18 @@ class Replay:
     async def open(self, use: Use, entry: pb.NewEntry) -> pb.JournalEntry:
         """Return an entry that needs no code."""
         return await self._settle(use, functools.partial(self.unsent.add, entry))
+
+    def watch_thread(self, branch: Branch) -> None:
+        """Hand over nothing while this thread is on its way to a use: that would decide a race."""
+
+        def forget(_: object) -> None:
+            self._threads.discard(branch)
+            self._on_change()
+
+        assert branch.task is not None
+        self._threads.add(branch)
+        self._active_at = self.loop.time()
+        branch.task.add_done_callback(forget)
 
     def outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
         """Return those of a fan-out that was just handed over."""
@@ -449,6 +464,9 @@ class Replay:
             self.end_check()
             return
         if not request.result.done():
+            is_on_its_way = any(not thread.using for thread in self._threads)
+            if is_on_its_way and not self._is_due(self._active_at + THREAD_REACTION_MAX):
+                return
             if request.note is not None and not self._is_due(request.made_at + request.note.wait):
                 return
             if entry.fan_out.total and entry.fan_out.number not in journal.outcomes:

@@ -43,11 +43,16 @@ if TYPE_CHECKING:
     from millrace.jobs import NewJob
 
 
-class _Unwatched:
+class _GroupWatcher:
     """The journal knows nothing of a group, so the broker treats it as any other race."""
+
+    def __init__(self, driver: Driver) -> None:
+        self._driver = driver
 
     async def started(self, branch: Branch, *, is_thread: bool) -> None:
         """Start the next operand at once."""
+        if is_thread:
+            self._driver.watch_thread(branch)
 
     async def ended(self, branch: Branch, label: str, error: BaseException | None) -> None:
         """Let the first function win."""
@@ -108,7 +113,9 @@ class LegacyUses(Uses):
         self, named: Named, operands: Mapping[str, Any], plain: set[object], *, is_race: bool
     ) -> Any:
         race = "race" if is_race else None
-        return await Group(operands, _Unwatched()).run(named.branch, race, plain, is_seen=False)
+        return await Group(operands, _GroupWatcher(self._driver)).run(
+            named.branch, race, plain, is_seen=False
+        )
 
     @contextlib.contextmanager
     def _taken(self, kind: str, name: str) -> Iterator[None]:
