@@ -50,7 +50,7 @@ async def test_the_callers_edition_decides(broker: TestBroker) -> None:
         await client.schedules.set("nightly", job=BAD, every=86_400)
         stored = (await client.api.get_schedule("nightly")).schedule.settings
         assert stored.wait_when_suspended is True
-        runs = [
+        runs: list[Any] = [
             await client.enqueue(BAD, {}),
             *await client.enqueue_all([NewJob("bad", attempts=1)]),
             await client.runs.send(RunId(BAD, "a"), "hello", or_enqueue={}),
