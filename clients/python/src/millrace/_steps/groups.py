@@ -140,6 +140,7 @@ class Group:
 
     async def _follow(self, label: str, branch: Branch) -> Any:
         current_branch.set(branch)
+        branch.task = asyncio.current_task()  # An eager task begins before `run` has it.
         operand = self._operands[label]
         try:
             if _needs_thread(operand):
