@@ -2,17 +2,11 @@
 
 from __future__ import annotations
 
-import functools
 import math
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from millrace._steps.clean_ups import unguarded_clean_up
-from millrace._worker.outcome import Failed
-
 if TYPE_CHECKING:
-    from collections.abc import Callable
-
     from millrace._edition import Edition
     from millrace.job import Job
 
@@ -21,7 +15,6 @@ if TYPE_CHECKING:
 class StepRules:
     """All jobs of a task share them."""
 
-    handler: Callable[..., Any] | None = None
     is_strict: bool = False
     """What cannot be known to be right is refused, and not only logged."""
     edition: Edition | None = None
@@ -36,18 +29,21 @@ class StepRules:
     planned_wakes: int = 0
     _warned: set[str] = field(default_factory=set)
 
-    @functools.cached_property
-    def clean_up(self) -> str | None:
-        """Where the handler has a clean-up that parking would run."""
-        return unguarded_clean_up(self.handler)
+    @property
+    def journal_edition(self) -> Edition | None:
+        """That of the journals whose first entry this worker writes."""
+        return self.edition if self.is_strict else None
+
+    def warn_of_checkpoint(self, job: Job[Any]) -> None:
+        """Say that a checkpoint between steps is ignored."""
+        message = (
+            "checkpoint between steps not saved: a replay must begin as the first run did. "
+            "Remove it, or move it into a step"
+        )
+        self.warn_once(job, "worker-checkpoint-ignored", message)
 
     def warn_once(self, job: Job[Any], code: str, message: str) -> None:
         """Warn through the job's logger, so that the page shows it."""
         if code not in self._warned:
             self._warned.add(code)
             job.log.warning(message, extra={"code": code})
-
-
-def stopped(what: object, problem: str) -> Failed:
-    """Return the outcome of a failed check: an incident, also for a run that would else end."""
-    return Failed(f"The worker refused {what}. {problem}", retries=-1)

@@ -12,8 +12,7 @@ import threading
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import JOURNAL_HEADER
-from millrace._steps.branches import Branches
-from millrace._steps.run import StepRun
+from millrace._steps.machine import Machine, machine_of, rules_of
 from millrace._worker.failures import deciding
 from millrace._worker.handlers import is_async, resolved
 from millrace._worker.held import Phase
@@ -43,11 +42,11 @@ class Attempt:
 
     __slots__ = (
         "_apart",
-        "_branches",
         "_held",
         "_is_abandoned",
         "_is_over",
         "_reason",
+        "_rules",
         "_steps",
         "_thread",
         "_timeout",
@@ -67,8 +66,8 @@ class Attempt:
         """The task of a handler that has a time-out."""
         self._is_over = False
         self._is_abandoned = False
-        self._steps: StepRun | None = None
-        self._branches = Branches(held.runner.loop)
+        self._steps: Machine | None = None
+        self._rules = rules_of(held)
 
     @property
     def lost(self) -> LostReason | None:
@@ -118,7 +117,7 @@ class Attempt:
             if self._steps is None:
                 if self._is_over or self._reason is not None:
                     raise asyncio.CancelledError
-                self._steps = StepRun(self._held, job, self._branches)
+                self._steps = machine_of(self._rules, self._held, job)
             return self._steps.uses
 
     def report(self, done: int, of: int | None, message: str) -> None:
@@ -131,7 +130,7 @@ class Attempt:
         if self._steps is None:
             is_new = JOURNAL_HEADER not in self._held.wire.customHeaders
         else:
-            is_new = self._steps.replay.is_past_journal
+            is_new = self._steps.is_past_journal
         is_sent = self._held.job_type.sends_logs and (is_new or level > logging.INFO)
         if is_sent and (reporter := self._reporter()) is not None:
             reporter.add_line(level, text)
@@ -149,7 +148,7 @@ class Attempt:
         if not self._is_abandoned and not self._is_over:
             self._is_abandoned = True
             if self._steps is not None:
-                self._steps.replay.abort()
+                self._steps.abort()
             self._reason = self._reason or self._held.lost or "timeout"
             abandoned = self._held.runner.abandoned
             abandoned.add(self._held, self._reason, self._thread, self._apart)
@@ -175,7 +174,7 @@ class Attempt:
         self._end(None)
         return result
 
-    def _steps_to_end(self, job: Job[Any]) -> StepRun | None:
+    def _steps_to_end(self, job: Job[Any]) -> Machine | None:
         """Return the steps. A handler that has made none may still owe undos."""
         if (
             self._steps is None
@@ -186,10 +185,10 @@ class Attempt:
         return self._steps
 
     async def _in_task(self, call: Callable[..., Any], *arguments: object) -> Any:
-        with self._branches:
+        with self._rules:
             return await resolved(call, *arguments)
 
-    async def _end_steps(self, steps: StepRun, error: BaseException | None) -> None:
+    async def _end_steps(self, steps: Machine, error: BaseException | None) -> None:
         left = max(0, self._timeout_at - self._held.runner.now())
         await steps.end(error, None if self._timeout is None else left, STOP_MAX)
 
@@ -207,7 +206,7 @@ class Attempt:
             return await self._watch(self._apart)
         was_lost = self._held.lost is not None
         try:
-            with self._branches:
+            with self._rules:
                 return await resolved(handler, job)
         finally:
             # The cancellation of the job's task has gone through the handler.
@@ -229,7 +228,7 @@ class Attempt:
         if work is self._apart:
             self._was_told |= work.cancel()
         if self._steps is not None:
-            self._steps.replay.abort()
+            self._steps.abort()
         until = now() + STOP_MAX
         while not work.done() and now() < until:
             with contextlib.suppress(asyncio.CancelledError):

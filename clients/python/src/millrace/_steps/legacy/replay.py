@@ -12,28 +12,32 @@ import functools
 import math
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
+from millrace._steps.callers import ThreadCaller
 from millrace._steps.calls import enqueue_for
-from millrace._steps.checks import Checks
 from millrace._steps.entries import settled_of
-from millrace._steps.names import CALL, UNDO, UNDOING, UNDONE, id_of
-from millrace._steps.parking import TIME_LIMIT, Parking
-from millrace._steps.past import Past
-from millrace._steps.requests import Request, Requests
-from millrace._steps.rules import stopped
-from millrace._steps.state import NEXT_STATES, State
-from millrace._steps.time_limits import TimeLimits
+from millrace._steps.groups import THREAD_REACTION_MAX
+from millrace._steps.journal import POLL_MAX
+from millrace._steps.legacy.checks import Checks
+from millrace._steps.legacy.parking import TIME_LIMIT, Parking
+from millrace._steps.legacy.past import Past
+from millrace._steps.legacy.requests import Request, Requests
+from millrace._steps.legacy.state import NEXT_STATES, State
+from millrace._steps.legacy.time_limits import TimeLimits
+from millrace._steps.legacy.unsent import Unsent
+from millrace._steps.names import CALL, UNDOING, id_of
+from millrace._steps.refusal import RefusalError, stopped
 from millrace._steps.undoing import Undoing
-from millrace._steps.unsent import Unsent
 from millrace._worker.outcome import GivenBack, of_error
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Coroutine, Sequence
+    from collections.abc import Callable, Coroutine, Sequence
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
-    from millrace._steps.branches import Branches
     from millrace._steps.callers import Caller
-    from millrace._steps.driver import RunStep, Use
+    from millrace._steps.groups import Branch
     from millrace._steps.journal import Journal
+    from millrace._steps.legacy.driver import RunStep, Use
+    from millrace._steps.legacy.tasks import Branches
     from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Failed, Outcome
     from millrace.job import Job
@@ -41,9 +45,6 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_POLL_MAX = 1.0
-"""Longest time between two writes while an entry is open and the job is not parked, in seconds."""
-_POLL_MIN = 0.01
 _IDLE_TURNS = 40
 """Turns of the event loop after which a handler counts as idle. A result needs two or three to pass
 each `gather` or task group."""
@@ -52,6 +53,8 @@ _IDLE_TURNS_ALONE = 3
 _BRANCH_PARK_DELAY = 1.0
 """Least idle time before parking when a further task or thread waits, in seconds. Parking cancels
 its siblings, which may be on their way to a step."""
+_REACTION_MAX = 0.2
+"""A thread that acts so soon after the parking was woken by it, in seconds."""
 _CANCEL_LAG_MAX = 1.0
 """A cancellation so soon after the end of a time limit is taken for its effect, in seconds."""
 
@@ -69,7 +72,7 @@ class Replay:
         self.time_limits = TimeLimits(journal, self.past)
         self._requests = Requests(journal)
         self._parking = Parking(held, job, journal, branches)
-        self._undoing = Undoing(journal) if journal.is_undoing else None
+        self._undoing = Undoing(held, journal) if journal.is_undoing else None
         self._pending: set[asyncio.Future[Any]] = set()
         self._callers: set[object] = set()
         """Those that were cancelled in a use. What they do next is their clean-up."""
@@ -78,6 +81,7 @@ class Replay:
         """New uses that are judged when the handler has all that it asks for from the journal."""
         self._behind_waits: list[asyncio.Future[bool]] = []
         """Steps that may cause the message of a wait. Each is told whether it may begin."""
+        self._threads: set[Branch] = set()
         self._timed_out: list[Use] = []
         self.running: dict[asyncio.Task[None], Use | None] = {}
         self._is_blocked = journal.writing is not None
@@ -88,7 +92,6 @@ class Replay:
         self._turns_left = 0
         self._timer: asyncio.TimerHandle | None = None
         self._began_at = self._active_at = self.loop.time()
-        self._wrote_at = -math.inf
         self._ending: Outcome | None = None
         self._has_handler_ended = False
         self._wound_down: asyncio.Future[None] | None = None
@@ -112,6 +115,18 @@ class Replay:
     async def open(self, use: Use, entry: pb.NewEntry) -> pb.JournalEntry:
         """Return an entry that needs no code."""
         return await self._settle(use, functools.partial(self.unsent.add, entry))
+
+    def watch_thread(self, branch: Branch) -> None:
+        """Hand over nothing while this thread is on its way to a use: that would decide a race."""
+
+        def forget(_: object) -> None:
+            self._threads.discard(branch)
+            self._on_change()
+
+        assert branch.task is not None
+        self._threads.add(branch)
+        self._active_at = self.loop.time()
+        branch.task.add_done_callback(forget)
 
     def outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
         """Return those of a fan-out that was just handed over."""
@@ -156,7 +171,7 @@ class Replay:
                 if self._undoing is None or (may_pass and not self._undoing.has_all):
                     self._enter(State.ENDING)
                     if has_result:  # The losers of a race are dropped.
-                        self.unsent.entries.clear()
+                        self.unsent.drop_all()
                         self.drops_results = True
                 self._wound_down = self.loop.create_future()
                 self._note_activity(1)
@@ -197,7 +212,8 @@ class Replay:
         is_new = self._requests.add(request) and not self.past.is_open(use.id)
         self.past.note_asked(use.id, has_undo=use.undo is not None)
         if self._undoing is not None:
-            self._undoing.note(use)
+            if use.undo is not None:
+                self._undoing.note(use.id, use.undo)
         elif is_new and is_checked and (self._behind_past or self.past.has_ahead()):
             self._behind_past.append(request)
         elif is_new:
@@ -216,7 +232,9 @@ class Replay:
         if self.is_stopped:
             # A branch that the cancellation has not reached was not idle.
             is_apart = self._has_handler_ended or not isinstance(identity, asyncio.Task)
-            was_busy = not is_main or caller.was_busy_at(self._journal.parked_at)
+            is_late = self.loop.time() > self._journal.parked_at + _REACTION_MAX
+            is_own_work = isinstance(caller, ThreadCaller) and not caller.is_handling_error
+            was_busy = not is_main or (is_late and is_own_work)
             if is_apart and was_busy and identity not in self._callers:
                 self._note_activity()
             raise asyncio.CancelledError
@@ -267,7 +285,7 @@ class Replay:
             self.end(GivenBack())
         elif self._may_run_code():
             if use.undo is not None:
-                self.unsent.add_undo_mark(UNDO, finished=False)
+                self.unsent.mark_start(use.id)
             self._start(self._run_step(use, run), use)
 
     def _may_run_code(self) -> bool:
@@ -297,14 +315,18 @@ class Replay:
             # Another worker may finish the step meanwhile.
             if not await self._behind_waits[-1] or use.id not in self._requests.unsettled:
                 return
-        entry, is_last_failure = await run()
+        self.unsent.without_effect.discard(use.id)
+        try:
+            entry, is_last_failure = await run()
+        except RefusalError as error:
+            if not use.is_dropped:
+                self.end(stopped(f"the result of {use.id}", error))
+            return
         if not (self.drops_results or use.is_dropped or self.is_stopped):
             self.unsent.add(entry, is_withheld=is_last_failure)
 
-    async def _run_undo(self, run: Callable[[], Awaitable[pb.NewEntry]]) -> None:
-        entry = await run()
-        if not self.drops_results:
-            self.unsent.add(entry)
+    async def _run_undos(self, undoing: Undoing) -> None:
+        self.end(await undoing.run(lambda: self.drops_results))
 
     def _on_step_end(self, task: asyncio.Task[None]) -> None:
         del self.running[task]
@@ -346,7 +368,7 @@ class Replay:
     def _is_due(self, time: float) -> bool:
         """Return whether a time has come. If not, look again by then."""
         if (left := time - self.loop.time()) > 0:
-            self._timer = self.loop.call_later(min(left, _POLL_MAX), self._on_change)
+            self._timer = self.loop.call_later(min(left, POLL_MAX), self._on_change)
         return left <= 0
 
     def _advance(self) -> None:
@@ -363,6 +385,11 @@ class Replay:
             if self.state is State.WAITING:
                 self._enter(State.RUNNING)
         self.end(GivenBack() if self._is_called_off() else journal.refusal)
+        if self._is_called_off():
+            for task, use in self.running.items():
+                if use is not None and use.undo is None and not use.is_dropped:
+                    use.is_dropped = True
+                    task.cancel()
         if self.state is State.ENDING:
             self._wind_down()
         elif self.state is State.COMMITTING:
@@ -396,22 +423,16 @@ class Replay:
             self._write_or_wait()
 
     def _go_on_undoing(self, undoing: Undoing) -> None:
-        if self.running or self._journal.writing is not None:
+        if undoing.has_begun or self._journal.writing is not None:
             return
         # An undo may read the variable that gets its step's result, so the replay ends first.
-        if not (undoing.has_begun or self._has_handler_ended) and self._goes_on_replaying():
+        if not self._has_handler_ended and self._goes_on_replaying():
             return
         if not undoing.has_all:
             self.end(undoing.refusal())
-        elif self.unsent.entries:
-            self._write(park=False)
-        elif (undo := undoing.take()) is not None:
-            if self._may_run_code():
-                self._start(self._run_undo(undo), None)
-        elif self.unsent.add_undo_mark(UNDONE, finished=True):
-            self._write(park=False)
         else:
-            self.end(GivenBack())
+            undoing.has_begun = True
+            self._start(self._run_undos(undoing), None)
 
     def _goes_on_replaying(self) -> bool:
         if self._admissions:
@@ -443,6 +464,9 @@ class Replay:
             self.end_check()
             return
         if not request.result.done():
+            is_on_its_way = any(not thread.using for thread in self._threads)
+            if is_on_its_way and not self._is_due(self._active_at + THREAD_REACTION_MAX):
+                return
             if request.note is not None and not self._is_due(request.made_at + request.note.wait):
                 return
             if entry.fan_out.total and entry.fan_out.number not in journal.outcomes:
@@ -450,7 +474,7 @@ class Replay:
                     journal.read_outcomes(entry.fan_out)
                 return
             request.result.set_result(entry)
-        self.past.move_to(self._requests.remove_first())
+        self.past.place = self._requests.remove_first()
         self.is_past_journal |= self.past.place >= self.past.length - 1
         self.unsent.is_overtaken |= bool(self.unsent.caught)
         self._note_activity()
@@ -460,8 +484,10 @@ class Replay:
         request = self._requests.unsettled.pop(id_of(entry), None)
         if request is not None and not request.result.done():
             self.unsent.caught.append(entry)
-            self.past.move_to(len(self._journal.settled))
+            self.past.place = len(self._journal.settled)
             request.result.set_result(settled_of(entry))
+        elif request is not None and request.use.undo is not None:
+            self.unsent.without_effect.add(request.use.id)
         self._note_activity()
 
     def _commit(self) -> None:
@@ -501,13 +527,14 @@ class Replay:
         unsent, has_open = self.unsent, self._requests.has_open
         only_waits = has_open and not (self.running or unsent.has("step") or unsent.has("restart"))
         park_at = self._quiet_at() if only_waits else math.inf
-        due_at = min(self._wrote_at + _POLL_MAX, self._journal.next_due_at)
-        poll_at = max(self._wrote_at + _POLL_MIN, due_at) if has_open else math.inf
+        # Only the answer to a write tells of a cancellation that waits for an undo.
+        awaits_news = has_open or bool(self.running and self._journal.may_undo)
+        poll_at = self._journal.poll_at if awaits_news else math.inf
         if (now := self.loop.time()) >= park_at:
             self._park()
-        elif unsent.entries or now >= poll_at:
+        elif unsent.is_due or now >= poll_at:
             self._write(park=False)
-        elif has_open:
+        elif awaits_news:
             self._timer = self.loop.call_later(min(poll_at, park_at) - now, self._on_change)
 
     def _quiet_at(self) -> float:
@@ -528,7 +555,7 @@ class Replay:
             self._write(park=True)
 
     def _write(self, *, park: bool) -> None:
-        self._wrote_at, self._is_parking = self.loop.time(), park
+        self._is_parking = park
         self.unsent.write(park=park)
 
     def _wind_down(self) -> None:
@@ -536,7 +563,7 @@ class Replay:
         if self._journal.writing is not None:
             return
         self.unsent.keep_results()
-        if self.unsent.entries:
+        if self.unsent.is_due:
             self._write(park=False)
         elif self.running and not self.drops_results:
             return
