@@ -159,7 +159,7 @@ async def test_a_task_that_awaits_an_answer_is_not_cut_off() -> None:
     assert await run_handler(handler) == {"late": False}
 
 
-async def test_a_strict_handler_gets_no_cause_of_a_failure() -> None:
+async def test_the_cause_of_a_failure_cannot_lead_down_both_branches() -> None:
     ran: list[str] = []
 
     async def handler(job: Job[Any]) -> None:
@@ -170,7 +170,9 @@ async def test_a_strict_handler_gets_no_cause_of_a_failure() -> None:
         await job.sleep("rest", 1)
 
     await run_handler(handler, on_call=lambda *_: ran.append("strict"))
-    assert ran == ["strict"]
+    with pytest.raises(NonRetryableError, match="__cause__"):
+        await run_handler(handler, strict=False, on_call=lambda *_: ran.append("default"))
+    assert ran == ["strict", "default"]
 
 
 async def test_a_thread_has_all_uses() -> None:

@@ -7,11 +7,10 @@ const INTERCEPTORS = 'workers/src/interceptors/interceptors.test.ts';
 export const exemptions: readonly Exemption[] = [
   {
     until: '66f18899',
-    reason: 'It expects the refusal of a wrong handler by a guess from its source or its attribute reads, which also refused right ones.',
+    reason: 'It expects the refusal of a clean-up by a guess from the source, which also refused right ones.',
     tests: [
       'tests/test_models.py::test_clean_ups_are_checked_when_the_job_comes_second',
       'tests/test_step_habits.py::test_a_clean_up_that_parking_would_run_is_refused',
-      'tests/test_step_habits.py::test_the_cause_of_a_failure_cannot_lead_down_both_branches',
       ...[
         'async with AsyncExitStack() as stack:\\n  stack.callback(release, hold)\\n  await rest(job)',
         'async with AsyncExitStack() as stack:\\n  stack.callback(lambda: release(hold))\\n  await rest(job)',

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
+from weakref import WeakKeyDictionary
 
 import grpc
 
@@ -15,6 +16,9 @@ if TYPE_CHECKING:
     from millrace._time import Duration
 
 _RETRYABLE_CODES = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXCEEDED"})
+
+_reads: WeakKeyDictionary[StepFailedError, set[str]] = WeakKeyDictionary()
+"""What was read of the errors that a replay without an edition watches."""
 
 
 def _reduce(error: Exception) -> tuple[Any, ...]:
@@ -213,3 +217,10 @@ class StepFailedError(Exception):
         self.step, self.type, self.code = step, type, code
 
     __reduce__ = _reduce
+
+    if not TYPE_CHECKING:  # It would make each name an attribute for type checkers.
+
+        def __getattribute__(self, name):
+            if name in {"__cause__", "__suppress_context__"} and type(self) is StepFailedError:
+                _reads.get(self, set()).add(name)
+            return super().__getattribute__(name)

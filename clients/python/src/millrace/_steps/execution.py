@@ -227,9 +227,9 @@ class Execution:
         self._wound_down = self._loop.create_future()
         try:
             if not self.is_stopped:
-                self._advance()
-                if not self._wound_down.done():
-                    await asyncio.wait((self._wound_down,), timeout=limit)
+                # Not at once: a job's task may have begun eagerly, and cannot be stopped yet.
+                self._loop.call_soon(self._advance)
+                await asyncio.wait((self._wound_down,), timeout=limit)
                 if not self._wound_down.done() and not self.is_stopped:
                     raise TimeoutError("The steps or undos outlasted the timeout of the task")
         finally:

@@ -26,6 +26,10 @@ _KEY_ADDED = (
     "key=item.id if await job.patched('keys') else None"
 )
 _LOST_CALL = "Its task was cancelled, but its job goes on. The timeout of job.call cancels the job"
+_BY_CAUSE = (
+    "The handler has read __cause__ of a failed step, which a replay lacks, and goes another way "
+    "than before. Decide by the error's type and code"
+)
 
 
 class Checks:
@@ -69,6 +73,8 @@ class Checks:
 
     def of_departure(self, use: Use, other: EntryId) -> Failed | None:
         """Judge a use that departs."""
+        if self._past.was_cause_read:
+            return stopped(use.id, f"{_BY_CAUSE}, or guard a change with job.patched")
         problem = (
             f"It is new, but this run has passed its place, and went on with {other}. Guard a "
             "change of the code with job.patched, and put into steps whatever the handler awaits "

@@ -20,6 +20,7 @@ from millrace._steps.names import (
     is_of_handler,
     sequel_of,
 )
+from millrace.errors import StepFailedError, _reads
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -61,6 +62,21 @@ class Past:
         """A step that had an undo, and that the handler has made without one."""
         self.place = -1
         """The position of the entry that the handler got last."""
+        self._reads: set[str] = set()
+        """What it has read of the error for that entry, if an earlier run had written it."""
+
+    def move_to(self, position: int) -> None:
+        """Note that the handler gets the entry at this position."""
+        self.place, self._reads = position, set()
+
+    def watch(self, error: StepFailedError) -> None:
+        """Note what the handler reads of a replayed failure."""
+        _reads[error] = self._reads
+
+    @property
+    def was_cause_read(self) -> bool:
+        """Whether code may have decided by it. Printing a traceback reads both names."""
+        return self._reads == {"__cause__"}
 
     def has(self, entry: EntryId) -> bool:
         """Return whether the entry had settled before this run."""

@@ -474,7 +474,7 @@ class Replay:
                     journal.read_outcomes(entry.fan_out)
                 return
             request.result.set_result(entry)
-        self.past.place = self._requests.remove_first()
+        self.past.move_to(self._requests.remove_first())
         self.is_past_journal |= self.past.place >= self.past.length - 1
         self.unsent.is_overtaken |= bool(self.unsent.caught)
         self._note_activity()
@@ -484,7 +484,7 @@ class Replay:
         request = self._requests.unsettled.pop(id_of(entry), None)
         if request is not None and not request.result.done():
             self.unsent.caught.append(entry)
-            self.past.place = len(self._journal.settled)
+            self.past.move_to(len(self._journal.settled))
             request.result.set_result(settled_of(entry))
         elif request is not None and request.use.undo is not None:
             self.unsent.without_effect.add(request.use.id)

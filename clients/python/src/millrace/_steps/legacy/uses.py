@@ -29,6 +29,7 @@ from millrace._steps.refusal import DepartureError, MisuseError, RefusalError, c
 from millrace._steps.tries import Tries, Try, step_of
 from millrace._steps.undoing import Undoable
 from millrace._steps.uses import Uses, label_of
+from millrace.errors import StepFailedError
 
 if TYPE_CHECKING:
     import asyncio
@@ -101,6 +102,9 @@ class LegacyUses(Uses):
         await self._driver.refuse(outcome, drops_steps=is_nested)
 
     def _raise(self, error: Exception, entry: pb.JournalEntry) -> NoReturn:
+        past = self._driver.past
+        if isinstance(error, StepFailedError) and entry.kind == STEP and past.has(id_of(entry)):
+            past.watch(error)
         raise error from self.failures.note(error, id_of(entry))
 
     def _outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
