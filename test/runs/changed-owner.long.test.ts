@@ -258,3 +258,16 @@ test.each(Object.entries(WORLDS))('a lasting request id gets its first answer wh
   expect([await calls(1), await calls(2)]).toEqual([before, forwarded]);
   expect([await offered(client, 'ordered'), await offered(client, 'replaced')]).toEqual([[], []]);
 });
+
+test('a retry takes an id in a sequence from the former owner, so its cancellation frees it', { timeout: 240_000 }, async () => {
+  const { connect, sequence, change } = await clusters('join');
+  const client = connect();
+  const enqueue = () => client.enqueue('ordered', {}, { sequence, id: 'a' });
+  const first = await enqueue();
+  await workOff(client, 'ordered', 1);
+  await change();
+  const retried = await client.runs.retry(first);
+  expect(await enqueue()).toMatchObject({ key: retried?.key, repeated: true });
+  await client.runs.cancel(first);
+  expect((await enqueue()).repeated).toBe(false);
+});

@@ -83,3 +83,8 @@ export function jobResource(type: string): { readonly resourceName: string; read
 `;
   return { resourceName: `${id}.bpmn`, resource: Uint8Array.from(xml, (character) => character.charCodeAt(0)) };
 }
+
+/** Within this, an id in a sequence is unique. */
+export function scopeInSequence(processId: string, id: string): string {
+  return `${processId}\n${id}`;
+}

@@ -2,7 +2,7 @@
 
 import { verdict } from '../../protocol/claim.ts';
 import { documentOfVariables } from '../../protocol/document.ts';
-import { SEQUENCE_PREFIX } from '../../protocol/job-definition.ts';
+import { SEQUENCE_PREFIX, scopeInSequence } from '../../protocol/job-definition.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -101,6 +101,7 @@ function answerFailed(p: Processing, { scopes }: Asked, kept: Value<'FAILED_RUN'
 }
 
 function lineOf(asked: Asked, runKey = -1n): Value<'PROCESS_INSTANCE_CREATION'> {
+  if (asked.idInSequence !== '') return creationWith(asked, runKey, scopeInSequence(asked.bpmnProcessId, asked.idInSequence));
   return creationWith(asked, runKey, asked.isSequence ? SEQUENCE_PREFIX : asked.bpmnProcessId);
 }
 
@@ -117,7 +118,7 @@ function free(p: Processing, asked: Asked): Rejection | undefined {
   const line = lineOf(asked, holder?.latestKey === asked.otherKey ? holder.runKey : asked.otherKey);
   const isFormerOwner = asked.claim === 'IF_HELD' || (asked.claim === 'IF_KNOWN' && !ownsText(p, asked.businessId));
   // A run may have moved here since the gateway has looked for it.
-  if (refused === undefined && !isShared(p, line)) {
+  if (refused === undefined && (asked.idInSequence !== '' || !isShared(p, line))) {
     if (!asked.keepsId) freeId(p, line);
     else if (holder !== undefined) markOver(p, holder, asked.otherKey, isFormerOwner);
   }

@@ -122,5 +122,7 @@ export const run = valueType({
     reachesFailed: since(5, flag()),
     /** Of FREE: the id stays taken, and its hold only notes that its runs have ended. */
     keepsId: since(5, flag()),
+    /** Of FREE: this id within the sequence is meant. */
+    idInSequence: since(5, text()),
   },
 });

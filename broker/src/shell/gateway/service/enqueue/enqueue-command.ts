@@ -6,7 +6,7 @@ import type { PositionToken } from '@millrace/proto/v1/position';
 import { answeredRun } from '../../../../core/engine/enqueue/lasting-requests.ts';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
 import { INPUT_BYTES_MAX, SEQUENCE_LENGTH_MAX, TIME_MS_MAX, TIME_MS_MIN } from '../../../../core/protocol/gen/bounds.ts';
-import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX } from '../../../../core/protocol/job-definition.ts';
+import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX, scopeInSequence } from '../../../../core/protocol/job-definition.ts';
 import { FIRST_LEVEL } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
@@ -151,7 +151,7 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   if (request.debounceMaxMs !== undefined) all.debounceMaxMs = durationMs(request.debounceMaxMs);
   if (isLatestWinning(request)) Object.assign(all, { ifExists: 'AFTER', latestWins: true });
   if (request.sequence !== undefined && id !== '')
-    all.inSequence = { id, idScope: `${processId}\n${id}`, ifExists: all.ifExists, runKey: -1n };
+    all.inSequence = { id, idScope: scopeInSequence(processId, id), ifExists: all.ifExists, runKey: -1n };
   if (request.sequence !== undefined)
     Object.assign(all, { idScope: SEQUENCE_PREFIX, ifExists: 'AFTER', keepIdMs: id === '' ? 0 : all.keepIdMs });
   else if (id !== '') all.idScope = processId;

@@ -21,7 +21,7 @@ import { itemDetails } from '../status-details.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { enqueueCommand, responseOf, textOf } from './enqueue-command.ts';
 import { byKey, isHeldElsewhere, submitJob } from './forward-job.ts';
-import { ensureJobDefinition, lacksJobDefinition } from './job-definitions.ts';
+import { ensureJobDefinition, lacksJobDefinition, unlessLate, withJobDefinition } from './job-definitions.ts';
 
 type Enqueue = CommandRpc<EnqueueJobRequest, EnqueueJobResponse>;
 type Result = EnqueueJobResponse | Refusal;
@@ -62,22 +62,12 @@ const FORMS = [enqueueOne, enqueueByKey] as const;
 
 /** Enqueues a job. A handler for whose job there is no room would fail and use an attempt, so its own job is given back first. */
 export async function enqueueJob(request: EnqueueJobRequest, context: ServiceContext, requester: Requester): Promise<Result> {
-  const result = await enqueueWithDefinition(request, context, requester);
+  const result = marked(await withJobDefinition(context, request, () => submitJob(FORMS, request, request, context, requester)));
   const { callerJobKey: jobKey, callerLeaseToken: jobLeaseToken } = request;
   if (jobKey === undefined || !jobLeaseToken || !isProblem<Refusal>(result) || result.reason?.name !== 'ALLOWANCE_USED_UP') return result;
   if (isProblem(await submitCommand(giveBackJob, { jobKey, jobLeaseToken, lacksRoom: true }, context, requester))) return result;
   // No SDK repeats a call with this status, so the handler frees its slot.
   return refuse(status.FAILED_PRECONDITION, `job ${jobKey} was given back, and uses no attempt: ${result.problem}`, result.reason);
-}
-
-/** Deploys the definition of the job's type if that is missing. */
-async function enqueueWithDefinition(request: EnqueueJobRequest, context: ServiceContext, requester: Requester): Promise<Result> {
-  const result = await submitJob(FORMS, request, request, context, requester);
-  if (!lacksJobDefinition(result)) return marked(result);
-  return (
-    (await ensureJobDefinition(context, request.type, request.tenantId)) ??
-    marked(await submitJob(FORMS, request, request, context, requester))
-  );
 }
 
 /** Enqueues many jobs. Each of them can fail on its own. */
@@ -108,7 +98,7 @@ async function withDefinitions(
   const again = ready.map(({ item }) => item);
   const second = await submitItems(enqueueItem, again, context, requester);
   for (const [at, { index }] of lacking.entries()) if (refusals[at] !== undefined) results[index] = refusals[at];
-  for (const [at, { index }] of ready.entries()) results[index] = second.results[at] as Result;
+  for (const [at, { index }] of ready.entries()) results[index] = unlessLate(second.results[at] as Result);
   return { results, positions: latestOf([...first.positions, ...second.positions]) };
 }
 

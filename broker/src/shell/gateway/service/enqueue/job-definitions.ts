@@ -33,6 +33,24 @@ export function lacksJobDefinition(result: unknown): boolean {
   return isProblem<Refusal>(result) && result.reason?.name === 'DEFINITION_NOT_FOUND';
 }
 
+/** A deployment is confirmed without the partitions that are late, so one of them may still lack the definition. */
+export function unlessLate<Response>(result: Response | Refusal): Response | Refusal {
+  if (!lacksJobDefinition(result)) return result;
+  const problem = 'the definition of the job type has not reached its partition yet: repeat the call';
+  return { ...refuse(status.UNAVAILABLE, problem, { name: 'NOT_WRITTEN' }), isUnwritten: true };
+}
+
+/** Submits a command, and does so again after it has deployed the definition, if that was missing. */
+export async function withJobDefinition<Response>(
+  context: Context,
+  { type, tenantId }: JobTypeToDeploy,
+  submit: () => Promise<Response | Refusal>,
+): Promise<Response | Refusal> {
+  const result = await submit();
+  if (!lacksJobDefinition(result)) return result;
+  return (await ensureJobDefinition(context, type, tenantId)) ?? unlessLate(await submit());
+}
+
 /** Resolves when the definition is deployed, or with the reason why not. It checks no permission: the refused command has passed that. */
 export function ensureJobDefinition(context: Context, type: string, tenantId: string): Promise<Refusal | undefined> {
   const open = underWay.get(context) ?? new Map<string, Promise<Refusal | undefined>>();

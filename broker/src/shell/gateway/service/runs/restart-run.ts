@@ -20,7 +20,7 @@ import type { CommandRpc } from '../command-rpc.ts';
 import { isRepeat } from '../commands/request-id.ts';
 import { enqueueCommand, jobOptionsToWire, responseOf, textOf } from '../enqueue/enqueue-command.ts';
 import { byKey, submitJob } from '../enqueue/forward-job.ts';
-import { ensureJobDefinition, lacksJobDefinition } from '../enqueue/job-definitions.ts';
+import { withJobDefinition } from '../enqueue/job-definitions.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
@@ -104,8 +104,12 @@ async function start(source: Source, change: Change, context: ServiceContext, re
   };
   const send = (): Promise<EnqueueJobResponse | Refusal> =>
     submitJob([restartRun, restartByKey], { job, journal, checkpoint, jobId }, job, context, requester);
-  const started = await send();
-  return lacksJobDefinition(started) ? ((await ensureJobDefinition(context, type, tenantId)) ?? (await send())) : started;
+  const started = await withJobDefinition(context, job, send);
+  if (isProblem(started) || run.idInSequence === '') return started;
+  // The new run takes the id at the owner of the sequence. A former owner may still keep it for the old one.
+  const kept = { type, tenantId, id: run.businessId, idInSequence: run.idInSequence, otherKey: BigInt(key) };
+  const freed = await askEngine('FREE', kept, context, requester);
+  return isProblem<Refusal>(freed) ? refuse(status.UNAVAILABLE, `the retry was cut short, so repeat it: ${freed.problem}`) : started;
 }
 
 /** Leads the old key to the run that was started, and resolves with the new key. */

@@ -27,7 +27,7 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
   // Whoever may replace a run must be able to find it. GetRun itself needs the permission to read, and so does the input.
   permissionOf: ({ intent }) => (intent === 'GET' ? operations.runByKey : operations.cancelRun),
   prepare(request, context) {
-    const { type, id, fromStep, requestId, isSequence, keepsId } = request;
+    const { type, id, fromStep, requestId, isSequence, keepsId, idInSequence } = request;
     const intent = INTENTS.find((known) => known === request.intent);
     if (intent === undefined) return refuse(status.UNIMPLEMENTED, `this cluster does not know RUN ${request.intent}: upgrade it`);
     const [tenantId, states] = [checkedTenant('Runs', request.tenantId, context), stateWords(request.states)];
@@ -41,6 +41,7 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
     const value = run.codec.complete({
       ...named,
       keepsId,
+      idInSequence,
       states,
       fromStep,
       otherKey: request.otherKey || -1n,

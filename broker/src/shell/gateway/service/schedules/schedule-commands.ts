@@ -10,7 +10,7 @@ import { schedule, scheduleText } from '../../../../core/protocol/values/schedul
 import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { requestIdRefusal } from '../commands/request-id.ts';
-import { ensureJobDefinition, lacksJobDefinition } from '../enqueue/job-definitions.ts';
+import { withJobDefinition } from '../enqueue/job-definitions.ts';
 import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
@@ -79,10 +79,8 @@ export async function setSchedule(
   requester: Requester,
 ): Promise<wire.SetScheduleResponse | Refusal> {
   const set = (): Promise<wire.SetScheduleResponse | Refusal> => submitCommand(setScheduleOnce, request, context, requester);
-  const result = await set();
   const type = request.settings?.jobType ?? '';
-  if (type === '' || !lacksJobDefinition(result)) return result;
-  return (await ensureJobDefinition(context, type, request.tenantId)) ?? (await set());
+  return await (type === '' ? set() : withJobDefinition(context, { type, tenantId: request.tenantId }, set));
 }
 
 export const getSchedule: CommandRpc<wire.GetScheduleRequest, wire.GetScheduleResponse> = {
