@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
+import functools
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypedDict, cast
-
-from millrace._steps.undo import Undo
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypedDict, TypeVar, cast
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Sequence
@@ -21,9 +20,22 @@ if TYPE_CHECKING:
     from millrace.jobs import EnqueueOptions, JobDefinition
 
     Key = str | int | UUID
+    Operand = Coroutine[Any, Any, Any] | Callable[[], object]
     Outcomes = list[Any | StepFailedError | BpmnError]
 
+F = TypeVar("F", bound="Callable[..., Any]")
+
 _BACKOFF = (1.0, 60.0)
+
+
+def _noting_defaults(step: F) -> F:
+    """Pass None for `attempts` and `backoff` if they are left out: the journal decides them."""
+
+    @functools.wraps(step)
+    def call(*given: object, **options: object) -> object:
+        return step(*given, **{"attempts": None, "backoff": None, **options})
+
+    return cast("F", call)
 
 
 @dataclass(frozen=True)
@@ -96,6 +108,7 @@ class Steps:
         """The same calls for code in a thread. They block."""
         return SyncSteps(self._uses())
 
+    @_noting_defaults
     def step(
         self,
         name: str,
@@ -117,10 +130,11 @@ class Steps:
         `undo` runs if the step has succeeded and the run is cancelled or fails for good, the last
         step's first. It gets the result, and a `RunningStep` if it needs a second argument. Only
         runs have that, from feature level 4.
+
+        Under the edition, a step without `attempts` has the number and the backoff of its job.
         """
-        return self._uses().awaited(
-            "step", name, key, code, attempts, backoff, timeout, _kept(undo)
-        )
+        uses = self._uses()
+        return uses.awaited("step", name, key, code, attempts, backoff, timeout, uses.kept(undo))
 
     def sleep(
         self, name: str, time: Duration | datetime, *, key: Key | None = None
@@ -195,17 +209,41 @@ class Steps:
         """
         return self._uses().awaited("enqueue", name, key, job, variables, options)
 
-    def patched(self, name: str) -> Coroutine[Any, Any, bool]:
-        """Guard a change of the code: False where the run had passed this place before it."""
-        return self._uses().awaited("patch", name, None)
+    def all(self, *operands: Operand) -> Coroutine[Any, Any, list[Any]]:
+        """Run the operands side by side. Return their results in order, or raise the first error.
+
+        An operand is a new step, sleep, wait or call, a new coroutine, or a function without
+        arguments, which runs in a thread unless it is `async`. An error cancels the others,
+        whose running steps finish. Their waits and calls stay open.
+        """
+        return self._uses().awaited("all", "all", None, operands)
+
+    def race(self, /, **operands: Operand) -> Coroutine[Any, Any, tuple[str, Any]]:
+        """Return the label and the result of the operand that ends first, or raise its error.
+
+        Operands are as for `all`, and the losers are cancelled. Under the edition their sleeps,
+        waits and calls are withdrawn, and their steps are aborted unless they have an undo.
+        """
+        return self._uses().awaited("race", "race", None, operands)
+
+    def patched(
+        self, name: str, *, key: Key | None = None, deprecated: bool = False
+    ) -> Coroutine[Any, Any, bool]:
+        """Guard a change of the code: False where the run had passed this place before it.
+
+        Under the edition a run has one answer for each name and `key`. With `deprecated` it is
+        always True, and code without the call can serve the run.
+        """
+        return self._uses().awaited("patch", name, key, deprecated)
 
     def receive(
         self, names: str | Sequence[str], *, timeout: Duration | None = None
     ) -> Coroutine[Any, Any, Message | None]:
         """Take the oldest message with one of these names from the mailbox of the run.
 
-        Return None after `timeout`. One that has lost a race takes nothing, and raises
-        `StepFailedError` of the type `Lost`. From feature level 4.
+        Return None after `timeout`. One that loses in `race` takes nothing. Without the edition,
+        one beside a branch that goes on raises `StepFailedError` of the type `Lost`. From feature
+        level 4.
         """
         return self._uses().awaited("receive", "receive", None, names, timeout)
 
@@ -225,6 +263,7 @@ class SyncSteps:
     def __init__(self, uses: Uses) -> None:
         self._uses = uses
 
+    @_noting_defaults
     def step(
         self,
         name: str,
@@ -237,7 +276,8 @@ class SyncSteps:
         undo: Callable[..., object] | None = None,
     ) -> Any:
         """Do what `Job.step` does. Without a `timeout`, `code` runs in the calling thread."""
-        return self._uses.blocking("step", name, key, code, attempts, backoff, timeout, _kept(undo))
+        uses = self._uses
+        return uses.blocking("step", name, key, code, attempts, backoff, timeout, uses.kept(undo))
 
     def sleep(self, name: str, time: Duration | datetime, *, key: Key | None = None) -> None:
         """Do what `Job.sleep` does."""
@@ -298,9 +338,17 @@ class SyncSteps:
         """Do what `Job.enqueue` does."""
         return cast("int", self._uses.blocking("enqueue", name, key, job, variables, options))
 
-    def patched(self, name: str) -> bool:
+    def all(self, *operands: Operand) -> list[Any]:
+        """Do what `Job.all` does. For one use as an operand, leave out `sync`: `job.sleep(...)`."""
+        return cast("list[Any]", self._uses.blocking("all", "all", None, operands))
+
+    def race(self, /, **operands: Operand) -> tuple[str, Any]:
+        """Do what `Job.race` does. Operands are as for `all`."""
+        return cast("tuple[str, Any]", self._uses.blocking("race", "race", None, operands))
+
+    def patched(self, name: str, *, key: Key | None = None, deprecated: bool = False) -> bool:
         """Do what `Job.patched` does."""
-        return cast("bool", self._uses.blocking("patch", name, None))
+        return cast("bool", self._uses.blocking("patch", name, key, deprecated))
 
     def receive(
         self, names: str | Sequence[str], *, timeout: Duration | None = None
@@ -313,7 +361,3 @@ class SyncSteps:
         """Do what `Job.restart` does."""
         self._uses.blocking("restart", "restart", None, variables)
         raise AssertionError("Expected a restart to end the handler")
-
-
-def _kept(undo: Callable[..., object] | None) -> Undo | None:
-    return None if undo is None else Undo(undo)
