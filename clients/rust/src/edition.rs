@@ -5,6 +5,6 @@
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Edition {
-    /// A run [ends as failed](crate::OnExhausted::Fail) after its last attempt, and durable steps are strict.
+    /// A run [ends as failed](crate::OnExhausted::Fail) after its last attempt, and durable steps follow the rules of the edition.
     E2027,
 }

@@ -69,7 +69,7 @@ pub use edition::Edition;
 pub use error::Error;
 pub use token_options::{ClientAuth, TokenOptions};
 pub use worker::{
-    CallOptions, CircuitBreaker, Departure, DrainError, FailedAttempt, Job, JobError, JobRef, LogLevel, Lost, Metrics, Monitor, Next,
+    CallOptions, CircuitBreaker, Departure, DrainError, FailedAttempt, Job, JobError, JobRef, LogLevel, Lost, Metrics, Monitor, Next, Race,
     Received, ReplayReport, RunInfo, Settled, Signal, Source, Step, StepFailed, StopReason, Task, Tries, TypeMetrics, Wait, Worker,
     WorkerHealth, keyed, shutdown_signal,
 };

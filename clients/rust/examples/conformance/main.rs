@@ -22,7 +22,7 @@ fn number(name: &str) -> u64 {
 }
 
 /// What the variables of a job want from the handler.
-#[derive(Default, Deserialize)]
+#[derive(Clone, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct Wish {
     r#do: String,

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::Wish;
 use super::effects::{get, hex};
 
-#[derive(Default, Deserialize)]
+#[derive(Clone, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Action {
     op: String,
@@ -22,8 +22,9 @@ pub struct Action {
     ms: Option<u64>,
     gate: Option<PathBuf>,
     fail: bool,
-    attempts: u32,
+    attempts: Option<u32>,
     caught: bool,
+    deprecated: bool,
     branches: Vec<Vec<Action>>,
     url: String,
     undo_url: Option<String>,
@@ -70,8 +71,11 @@ async fn act(job: &Job<Wish>, action: &Action) -> Result<Value, JobError> {
         }
         "restart" => return job.restart(&action.variables).await,
         "probe" => drop(get(action.url.clone()).await?),
-        "patched" | "catch" | "finally" | "loop" => return Ok(choose(job, action).await?.into()),
+        "patched" | "catch" | "finally" | "loop" => return Ok(choose(job, name, action).await?.into()),
         "all" | "race" => return fork(job, action).await,
+        "ctxAll" => return Ok(job.all(action.branches.iter().map(|branch| follow(job, branch))).await?.into()),
+        "ctxRace" => return race(job, action).await,
+        "throw" => return Err(std::io::Error::other(action.name.clone()).into()),
         "attempt" => return Ok(job.attempt().into()),
         "log" => job.log(LogLevel::Info, name),
         "report" => job.report(1, Some(2), name),
@@ -81,10 +85,14 @@ async fn act(job: &Job<Wish>, action: &Action) -> Result<Value, JobError> {
 }
 
 /// Follows some of the branches, one after the other.
-async fn choose(job: &Job<Wish>, action: &Action) -> Result<Vec<Value>, JobError> {
+async fn choose(job: &Job<Wish>, name: &str, action: &Action) -> Result<Vec<Value>, JobError> {
     let branch = |index: usize| follow(job, &action.branches[index]);
     match action.op.as_str() {
-        "patched" => branch(if job.patched(&action.name).await { 0 } else { 1 }).await,
+        "patched" if action.deprecated => {
+            job.deprecated_patch(name).await;
+            branch(0).await
+        }
+        "patched" => branch(if job.patched(name).await { 0 } else { 1 }).await,
         "catch" => match branch(0).await {
             Err(error) if error.step_failure().is_some() || error.bpmn_code().is_some() => branch(1).await,
             result => result,
@@ -105,7 +113,8 @@ async fn choose(job: &Job<Wish>, action: &Action) -> Result<Vec<Value>, JobError
 }
 
 async fn step(job: &Job<Wish>, name: &str, action: &Action) -> Result<Value, JobError> {
-    let tries = action.timeout_ms.map(Duration::from_millis).into_iter().fold(Tries::new(action.attempts.max(1)), Tries::timeout);
+    let tries = action.attempts.map_or_else(Tries::default, Tries::new);
+    let tries = action.timeout_ms.map(Duration::from_millis).into_iter().fold(tries, Tries::timeout);
     let tries = action.backoff_ms.map(Duration::from_millis).map_or(tries, |pause| tries.backoff(pause, pause));
     let code = |step| run_step(job, action, step);
     let Some(url) = action.undo_url.clone() else { return job.step_with(name, tries, code).await };
@@ -123,6 +132,14 @@ async fn call_all(job: &Job<Wish>, name: &str, action: &Action) -> Value {
         Err(error) => json!({ "error": error.step_failure().map_or("BpmnError", |failed| &failed.error_type) }),
     };
     job.call_all(name, called, &action.inputs, options).await.into_iter().map(value_of).collect()
+}
+
+async fn race(job: &Job<Wish>, action: &Action) -> Result<Value, JobError> {
+    let operands = action.branches.iter().cloned().enumerate().map(|(index, branch)| {
+        let job = job.clone();
+        (index.to_string(), async move { follow(&job, &branch).await.map(|_| index.into()) })
+    });
+    operands.fold(job.race().detached(), |race, (label, operand)| race.operation(label, operand)).await
 }
 
 /// What `try_join!` and `select!` do, for any number of branches.

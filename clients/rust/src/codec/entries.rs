@@ -98,7 +98,13 @@ fn write_open(subjects: &Subjects, entry: &mut NewEntry, seals_all: bool) -> Cod
         return Ok(None);
     }
     write_step(subjects, &mut name, &mut step)?;
-    Ok(Some(NewEntry { name, occurrence: HOLDER_OCCURRENCE, kind: Some(Kind::Step(step)), ..Default::default() }))
+    Ok(Some(NewEntry {
+        name,
+        occurrence: HOLDER_OCCURRENCE,
+        began_after: entry.began_after,
+        kind: Some(Kind::Step(step)),
+        ..Default::default()
+    }))
 }
 
 fn write_step(subjects: &Subjects, name: &mut String, step: &mut StepEntry) -> Coded<()> {

@@ -11,7 +11,7 @@ use tokio::time::{Instant, timeout_at};
 use super::held::Claim;
 use super::job::{Job, JobError};
 use super::signal::{Signal, StopReason, WeakSignal};
-use super::steps::{CheckpointWatch, drive};
+use super::steps::{drive, expect_replay};
 use super::stop::STOP_GRACE;
 use super::task::{Handler, Work};
 
@@ -94,8 +94,8 @@ pub(super) async fn attempt(handler: Handler, mut job: Job<String>, limit: Optio
     job.signal = signal.clone();
     let result = {
         let _watched = claim.as_deref().zip(times_out_at).map(|(claim, at)| Watched::until(claim, at));
-        let watch = CheckpointWatch::of(&job);
-        let mut work = pin!(drive(Contained::new(handler(job)), claim.as_ref(), &signal, watch));
+        let is_replay = expect_replay(&job);
+        let mut work = pin!(drive(Contained::new(handler(job)), claim.as_ref(), &signal, is_replay));
         let unfinished = Unfinished(&signal);
         let result = match times_out_at {
             None => Some((&mut work).await),

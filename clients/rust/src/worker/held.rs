@@ -19,7 +19,7 @@ use super::run::Begun;
 use super::seats::Seat;
 use super::session::{Session, State};
 use super::signal::{Signal, StopReason, WeakSignal};
-use super::steps::{JOURNAL_HEADER, Journal};
+use super::steps::{INTERRUPTED_HEADER, JOURNAL_HEADER, Journal};
 use super::stop::{STOP_GRACE, keep_awake};
 use crate::Error;
 use crate::contract::gateway_protocol::latest::ActivatedJob;
@@ -68,6 +68,8 @@ pub(super) struct Claim {
     pub(super) has_backoff: bool,
     /// The job has come with a journal.
     pub(super) has_journal: bool,
+    /// Its last lease was lost.
+    pub(super) is_interrupted: bool,
     pub(super) journal: OnceLock<Arc<Journal>>,
     pub(super) log: OnceLock<Box<JobLog>>,
 }
@@ -130,6 +132,7 @@ impl Held {
             coding: session.client.coding_for(&job.tenant_id),
             has_backoff: has_header(&job.custom_headers, BACKOFF_HEADER),
             has_journal: has_header(&job.custom_headers, JOURNAL_HEADER),
+            is_interrupted: has_header(&job.custom_headers, INTERRUPTED_HEADER),
             journal: OnceLock::new(),
             log: OnceLock::new(),
         });

@@ -59,7 +59,7 @@ pub use signal::{Lost, Signal, StopReason};
 pub use sources::Source;
 #[cfg(feature = "testing")]
 pub use steps::TestRun;
-pub use steps::{CallOptions, Departure, Received, ReplayReport, Step, StepFailed, Tries, Wait, keyed};
+pub use steps::{CallOptions, Departure, Race, Received, ReplayReport, Step, StepFailed, Tries, Wait, keyed};
 pub use task::{Next, Task};
 
 /// How long it may take after the drain timeout until the broker has the jobs of stopped handlers back.
@@ -117,12 +117,14 @@ impl Worker {
             tenants: Vec::new(),
         };
         let worker = Self { client, settings, tasks: Vec::new(), interceptors: Vec::new(), monitor: Monitor::default() };
-        if worker.client.edition.is_some() { worker.strict_steps() } else { worker }
+        worker.client.edition.into_iter().fold(worker, Self::edition)
     }
 
     /// Chooses the recommended defaults for steps, and for the jobs that handlers call or enqueue. Default: that of the client.
+    /// Its steps need feature level 5. A journal keeps the rules of the worker that has begun it.
     pub fn edition(mut self, edition: crate::Edition) -> Self {
         self.client.edition = Some(edition);
+        self.settings.steps.has_edition = true;
         self.strict_steps()
     }
 

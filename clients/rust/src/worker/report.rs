@@ -12,6 +12,7 @@ use tracing::{debug, info, warn};
 use super::JobRef;
 use super::health::{backoff_after, concerns_one_call, unreached_backoff_after};
 use super::held::Phase;
+use super::job::ALWAYS_INCIDENT;
 use super::session::{Session, State};
 use super::signal::StopReason;
 use super::stream::{Pending, Recipient};
@@ -133,7 +134,9 @@ impl Session {
         let mut ending = self.send_until_settled(&report, &kind, problem).await;
         if let (Ending::Refused(reason), Kind::Complete(_) | Kind::ThrowError(_)) = (&ending, &kind) {
             // Only this outcome is impossible. Without a failure the job would come again for ever.
-            let fail = FailOutcome { message: format!("the broker refused the outcome: {reason}"), ..Default::default() };
+            let claim = self.lock().held.get(&report.key).map(|held| held.claim.clone());
+            let retries = if claim.is_some_and(|claim| claim.needs_incident(None)) { ALWAYS_INCIDENT } else { 0 };
+            let fail = FailOutcome { retries, message: format!("the broker refused the outcome: {reason}"), ..Default::default() };
             self.failures.write(&self.tasks[report.task].job_type, report.key, &Default::default(), &fail, false);
             kind = Kind::Fail(fail);
             ending = self.send_until_settled(&report, &kind, None).await;

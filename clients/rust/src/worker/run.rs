@@ -14,14 +14,14 @@ use tokio::time::Instant;
 use super::attempt::Contained;
 use super::coded::failure_of;
 use super::held::{Claim, Phase};
-use super::job::{Job, JobError};
+use super::job::{ALWAYS_INCIDENT, Job, JobError};
 use super::quick::QUICK;
 use super::session::Session;
 use super::signal::{Signal, StopReason};
 use super::task::default_backoff;
 use crate::contract::gateway_protocol::latest::ActivatedJob;
-use crate::contract::worker::millrace::v1::CompleteOutcome;
 use crate::contract::worker::millrace::v1::outcome::Kind;
+use crate::contract::worker::millrace::v1::{CompleteOutcome, FailOutcome};
 
 /// A job whose handler shall run.
 pub(super) struct Begun {
@@ -95,13 +95,13 @@ impl Session {
     }
 
     /// Returns `None` when the signal was set first. A panic costs one job and not the worker.
-    async fn work(&self, Begun { claim, job, signal, mut woken, .. }: Begun) -> Option<Result<String, JobError>> {
+    async fn work(self: &Arc<Self>, Begun { claim, job, signal, mut woken, .. }: Begun) -> Option<Result<String, JobError>> {
         let (task, coding) = (claim.task, claim.coding.clone());
         if let Some(definition) = &self.tasks[task].definition {
             definition.compare(&job);
         }
         let mut job = match Job::from_wire(job, signal.clone()) {
-            Ok(job) => Some(Job { claim: Some(claim), ..job }),
+            Ok(job) => Some(Job { claim: Some(claim.clone()), ..job }),
             Err(error) => {
                 self.lock().counts[task].unreadable += 1;
                 return Some(Err(error));
@@ -115,7 +115,7 @@ impl Session {
                 _ = &mut woken => return None,
                 plain = Box::pin(coding.decode_job(text, task.names, task.hides_subject)) => match plain {
                     Ok(plain) => job.variables = plain,
-                    Err(error) => return Some(Err(failure_of(&error))),
+                    Err(error) => return Some(Err(Box::pin(self.unreadable(&claim, failure_of(&error))).await)),
                 },
             }
             self.keep_for_hook(job);
@@ -143,7 +143,11 @@ impl Session {
         let own = |left| catch_unwind(AssertUnwindSafe(|| self.tasks[claim.task].backoff.as_ref().map(|backoff| backoff(left)))).ok()?;
         let default = |left| if claim.has_backoff { Duration::ZERO } else { default_backoff(left) };
         claim.is_blamed.store(error.blames_job(), Relaxed);
-        error.outcome(claim.retries, |left| own(left).unwrap_or_else(|| default(left)))
+        let needs_incident = claim.needs_incident(Some(&error));
+        match error.outcome(claim.retries, |left| own(left).unwrap_or_else(|| default(left))) {
+            Kind::Fail(fail) if fail.retries == 0 && needs_incident => Kind::Fail(FailOutcome { retries: ALWAYS_INCIDENT, ..fail }),
+            kind => kind,
+        }
     }
 
     /// Reports the outcomes of handlers that were not told to stop.

@@ -1,6 +1,7 @@
 //! One run of a worker: what its tasks share, and the arrival of jobs.
 
 use std::collections::{HashMap, HashSet};
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ use super::readiness::Service;
 use super::run::Begun;
 use super::seats::Seats;
 use super::signal::WeakSignal;
-use super::steps::JOURNAL_HEADER;
+use super::steps::{EDITION, JOURNAL_HEADER};
 use super::stream::{Outbox, SUBSCRIPTIONS_MAX};
 use super::{JobRef, Settings, Task};
 use crate::contract::gateway_protocol::latest::ActivatedJob;
@@ -66,6 +67,8 @@ pub(super) struct Session {
     pub(super) health: Health,
     pub(super) calls: OpenCalls,
     pub(super) failures: FailureLog,
+    /// The broker has taken a write under the edition.
+    pub(super) takes_edition: AtomicBool,
     /// Ends when the worker stops and asks for no more jobs.
     pub(super) demand: CancellationToken,
     /// Ends when the worker has stopped: outcomes are not repeated any more.
@@ -102,6 +105,7 @@ impl Session {
             health: Health::default(),
             calls: OpenCalls::default(),
             failures: FailureLog::default(),
+            takes_edition: AtomicBool::new(false),
             runtime: Handle::current(),
             client,
             granted: (0..Slot::count(tasks.len())).map(|_| Notify::new()).collect(),
@@ -130,6 +134,7 @@ impl Session {
     pub(super) async fn fenced_request<Q>(&self, task: usize, message: Q) -> Result<Request<Q>, Error> {
         let mut request = self.client.request(message).await?;
         request.metadata_mut().insert("millrace-lost-leases-max", self.max_lost_leases(task).into());
+        request.metadata_mut().insert("millrace-journal-edition", EDITION.into());
         Ok(request)
     }
 

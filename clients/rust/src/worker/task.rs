@@ -17,7 +17,7 @@ const LIFETIME: Duration = Duration::from_secs(3_600);
 
 pub(super) type Work = Pin<Box<dyn Future<Output = Result<String, JobError>> + Send>>;
 pub(super) type Handler = Arc<dyn Fn(Job<String>) -> Work + Send + Sync>;
-type Backoff = Arc<dyn Fn(i32) -> Duration + Send + Sync>;
+pub(super) type Backoff = Arc<dyn Fn(i32) -> Duration + Send + Sync>;
 
 /// What an interceptor calls to go on: the next interceptor, or the handler.
 #[derive(Clone)]
@@ -77,7 +77,11 @@ impl Task {
         let handler = Arc::new(handler);
         let work = move |job: Job<String>| -> Work {
             let (handler, is_run, edition) = (handler.clone(), job.is_run(), job.edition());
-            Box::pin(async move { result_text(&handler(job.read()?).await?, is_run, edition) })
+            let signal = job.signal.clone();
+            // A result that cannot be written must not undo the steps.
+            let refused =
+                move |error: JobError| if signal.replay().get().is_some() { JobError::stopped(&error.to_string()) } else { error };
+            Box::pin(async move { result_text(&handler(job.read()?).await?, is_run, edition).map_err(refused) })
         };
         Self {
             job_type: job_type.into(),

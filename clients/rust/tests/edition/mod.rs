@@ -56,3 +56,29 @@ async fn the_edition_of_the_caller_decides() -> Result<(), Box<dyn std::error::E
     assert_ne!(plain.enqueue(pending().if_exists(IfExists::After)).await?.key, key);
     Ok(())
 }
+
+/// The handler of a release with the patch `fee` or without it.
+async fn order(job: Job<()>, has_fee: bool) -> Result<(), JobError> {
+    if has_fee && job.patched("fee").await {
+        job.step("fee", |_| async { Ok(()) }).await?;
+    }
+    job.step("pay", |_| async { Ok(()) }).await?;
+    job.receive::<()>(["go"], None).await.map(drop)
+}
+
+#[tokio::test]
+async fn the_replay_check_looks_in_both_directions() -> Result<(), Box<dyn std::error::Error>> {
+    let (broker, client) = start_broker().await;
+    let release = |job_type, has_fee| Worker::new(client.clone()).edition(Edition::E2027).handle(job_type, move |job| order(job, has_fee));
+    for (job_type, has_fee) in [("old", false), ("new", true)] {
+        start(release(job_type, has_fee));
+        broker.until_sleeping(client.enqueue(NewJob::of(job_type)).await?.key).await;
+        let report = release(job_type, true).check_replay().await?;
+        assert_eq!((report.checked, report.departures), (1, vec![]));
+    }
+    assert!(release("new", false).check_replay().await?.departures[0].problem.contains("the patch 'fee'"));
+    let renamed = |job: Job<()>| async move { job.step("charge", |_| async { Ok(()) }).await };
+    let report = Worker::new(client).handle("old", renamed).check_replay().await?;
+    assert!(report.departures[0].problem.contains("the step 'pay'"));
+    Ok(())
+}

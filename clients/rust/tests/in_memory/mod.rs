@@ -1,5 +1,7 @@
 //! Handlers with steps, tested without a broker.
 
+mod edition;
+
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -11,7 +13,7 @@ use serde::{Deserialize, Serialize};
 const DAY: Duration = Duration::from_secs(86_400);
 const DOUBLE: JobDefinition<Count, u32> = JobDefinition::new("double");
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 struct Count {
     n: u32,
 }

@@ -1,5 +1,6 @@
 //! Jobs, durable steps and schedules. The scenarios share one broker, whose start takes longer than all of them.
 
+mod all_journals;
 #[cfg(feature = "codec")]
 mod codec;
 #[cfg(feature = "codec")]
@@ -96,7 +97,7 @@ fn boxed<Fut>(make: impl FnOnce() -> Fut) -> std::pin::Pin<Box<Fut>> {
 async fn jobs_steps_and_schedules() {
     let (broker, client) = start_broker().await;
     tokio::join!(enqueued::run(&client, broker.address()), steps::run(&client), failures::run(&client));
-    tokio::join!(boxed(|| habits::run(&client)), boxed(|| runs::run(&broker)));
+    tokio::join!(boxed(|| habits::run(&client)), boxed(|| all_journals::run(&client)), boxed(|| runs::run(&broker)));
     #[cfg(feature = "codec")]
     codec_names::run(broker.address()).await;
     #[cfg(feature = "codec")]

@@ -4,7 +4,7 @@ use std::any::type_name;
 use std::error::Error;
 use std::fmt;
 
-use super::{JobError, Origin, Reason, backtrace};
+use super::error::{JobError, Origin, Reason, backtrace};
 
 /// A `JobError` on its way through code that has another type of error.
 #[derive(Debug)]

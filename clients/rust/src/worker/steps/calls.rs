@@ -8,7 +8,7 @@ use tonic::Code;
 
 use super::call_options::CallOptions;
 use super::options::Step;
-use super::requests::Check;
+use super::requests::Role;
 use super::uses::{Use, opening};
 use crate::client::object_text;
 use crate::contract::millrace::v1::latest::new_entry::Kind;
@@ -102,9 +102,9 @@ impl Use {
     async fn call<V: DeserializeOwned>(mut self, call: Result<CallEntry, String>) -> Result<V, JobError> {
         self.note_polled();
         let call = self.accepted(call.map(|call| opening(Kind::Call(call)))).await;
-        let entry = self.open(EntryKind::Call, call, Check::NameAndPlace).await;
+        let entry = self.open(EntryKind::Call, call, Role::Named).await;
         if entry.fan_out.is_some() {
-            return self.stop("the journal has it as a call_all. Guard the change with job.patched").await;
+            return self.unfit("the journal has it as a call_all. Guard the change with job.patched").await;
         }
         match entry.failure {
             Some(_) => Err(JobError::of_entry(&self.name, entry, None, false)),

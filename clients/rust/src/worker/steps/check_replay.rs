@@ -7,12 +7,10 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tonic::Code;
 
-use super::checkpoint_watch::CheckpointWatch;
-use super::checks::Rules;
 use super::journal::{Entries, Journal};
-use super::names::{EntryId, id_of};
-use super::replay::{Action, Replay, Run};
+use super::replay::{Action, Replay, Rules, Run};
 use super::turns::PolledHandler;
+use super::waiting::Idle;
 use crate::api::RunState::{Delayed, Failed, Retrying, Running, Sleeping, Waiting};
 use crate::api::{self, ListRunsRequest, RunFilter};
 use crate::contract::millrace::v1::latest as wire;
@@ -21,6 +19,9 @@ use crate::{Client, Error, Job, JobError, RunInfo, Signal, StopReason, Task, Wor
 
 /// Longest time for the replay of one run.
 const RUN_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// How long a handler that awaits something else beside its uses gets to ask for an unread entry.
+const UNREAD_TIME: Duration = Duration::from_secs(20);
 
 /// What [`Worker::check_replay`] has found.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -32,7 +33,7 @@ pub struct ReplayReport {
     pub departures: Vec<Departure>,
 }
 
-/// A run that a strict worker would stop or fail.
+/// A run that a strict worker would stop, fail or hand back.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Departure {
@@ -45,8 +46,8 @@ pub struct Departure {
 }
 
 impl Worker {
-    /// Replays each open run of the worker's job types as a strict worker would, and names those that depart from their journals.
-    /// Call it with new code before you deploy that. It needs feature level 4, and the permission to read.
+    /// Replays each open run of the worker's job types by the rules of its journal, or else as a strict worker would, and names those
+    /// that do not fit. Call it with new code before a rollout, and with old code before a rollback. It needs feature level 4, and the permission to read.
     ///
     /// No step, undo or interceptor runs, and nothing is written. Code outside of steps does run, up to the last entry of the journal.
     /// A replay that takes more than 30 s counts as a departure. The tasks of processes are not checked.
@@ -112,7 +113,7 @@ async fn problem_of(client: Client, task: Task, run: api::Run, found: wire::GetR
         Err(error) if !error.is_retryable() => return Ok(Some(error.message().to_owned())),
         decoded => decoded?,
     };
-    replay.with(|run, journal| run.begin(journal, CheckpointWatch::default()));
+    replay.with(|run, journal| run.begin(journal));
     let job = Job {
         key: found.job_key,
         process_id: format!("job.{}", run.r#type),
@@ -132,11 +133,13 @@ async fn problem_of(client: Client, task: Task, run: api::Run, found: wire::GetR
     };
     let mut handler = PolledHandler::new(Contained::new((task.handler)(job)), &signal, replay);
     let _parked = Parked(&signal);
-    let error = loop {
+    let ended = loop {
         if let Some(result) = handler.until_idle().await {
-            break result.err();
+            break Some(result);
         }
-        match replay.with(|run, journal| run.advance_dry(journal)) {
+        let idle =
+            Idle { since: handler.idle_since, time: if handler.is_at_rest() { Duration::ZERO } else { UNREAD_TIME }, is_draining: false };
+        match replay.with(|run, journal| run.advance(journal, &idle)) {
             Action::Wake(uses) => handler.wake(uses),
             Action::Wait(until) => replay.wait(until).await,
             Action::ReadOutcomes(number, fan_out) => {
@@ -145,7 +148,7 @@ async fn problem_of(client: Client, task: Task, run: api::Run, found: wire::GetR
             _ => break None,
         }
     };
-    Ok(replay.with(|run, journal| run.dry_problem(journal, error)).map(|problem| replay.coding.without_secrets(&problem)))
+    Ok(replay.with(|run, journal| run.dry_problem(journal, ended)).map(|problem| replay.coding.without_secrets(&problem)))
 }
 
 /// Tells the guards of a handler that it is dropped as for parking.
@@ -160,38 +163,20 @@ impl Drop for Parked<'_> {
 }
 
 impl Run {
-    fn advance_dry(&mut self, journal: &Entries) -> Action {
-        self.offer = None;
-        if self.refusal.is_some() {
-            return Action::Finish;
-        }
-        self.note_set_aside(journal);
-        let action = self.follow_journal(journal);
-        // The code behind the last entry may never have run.
-        let is_last = self.offer.as_ref().is_some_and(|offer| offer.2 == Some(self.past.length - 1));
-        action.filter(|_| !(is_last && self.past.is_all_asked())).unwrap_or_else(|| {
-            self.check_new_uses(journal);
-            let is_on_its_way = self.requests.is_empty() && self.past.next_after(journal, self.past.place).is_some();
-            if is_on_its_way && self.stopped.is_none() { Action::Wait(None) } else { Action::Finish }
-        })
-    }
-
-    fn dry_problem(&mut self, journal: &Entries, error: Option<JobError>) -> Option<String> {
-        let early = error.zip(self.past.next_after(journal, self.past.place));
-        let failure = early.map(|(error, next)| format!("the handler has failed before it came to {next}: {error}"));
-        self.stopped.take().map(|(problem, _)| problem).or(self.refusal.take()).or(failure).or_else(|| self.left_behind(journal))
-    }
-
-    /// What the run still needs, and the handler has not come to.
-    fn left_behind(&self, journal: &Entries) -> Option<String> {
-        let cure = "Guard the change with job.patched";
-        if let Some(position) = self.undos.missing.first() {
-            return Some(format!("the handler does not come to the step '{}' with an undo. {cure}", journal.settled[*position].name));
-        }
-        // A loop with keys may come to an open entry behind a new one.
-        let is_known = |id: &EntryId| journal.position(id).is_some() || journal.open.iter().any(|entry| id_of(entry) == *id);
-        let open =
-            self.past.next_after(journal, self.past.length).filter(|_| self.requests.values().all(|request| is_known(&request.id)))?;
-        Some(format!("the run waits for {open}, but the handler does not ask for it. {cure}"))
+    fn dry_problem(&mut self, journal: &Entries, ended: Option<Result<String, JobError>>) -> Option<String> {
+        let error = match ended {
+            Some(result) if self.rules.has_edition => {
+                self.ended_under_edition(journal, result).err().filter(|_| self.execution.has_unread())
+            }
+            ended => ended.and_then(Result::err),
+        };
+        let problem = self.with_legacy(|legacy, run| legacy.dry_problem(run, journal, error.as_ref()));
+        let problem =
+            problem.unwrap_or_else(|| error.map(|error| format!("the handler has failed before the end of its journal: {error}")));
+        let lacks_undo = self.undos.missing.first().map(|position| {
+            let name = &journal.settled[*position].name;
+            format!("the handler does not come to the step '{name}' with an undo. Guard the change with job.patched")
+        });
+        self.stopped.take().map(|stop| stop.problem).or(problem).or(lacks_undo)
     }
 }

@@ -3,46 +3,46 @@
 use std::future::{pending, poll_fn};
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::task::Poll;
 use std::time::Duration;
 
 use tokio::task::yield_now;
 
-use super::checkpoint_watch::CheckpointWatch;
 use super::journal::{Entries, Write};
 use super::replay::{Action, Replay, Run, State};
 use super::turns::{PolledHandler, Scope};
 use super::waiting::{IDLE_TIME, Idle, NEEDS_MESSAGE, WAS_IDLE};
 use crate::contract::millrace::v1::latest::new_entry::Kind;
-use crate::worker::attempt::{Contained, is_failure};
+use crate::worker::attempt::Contained;
 use crate::worker::coded::failure_of;
 use crate::worker::held::Claim;
-use crate::worker::job::JobError;
+use crate::worker::job::{Job, JobError};
 use crate::worker::session::Session;
 use crate::worker::signal::{Signal, StopReason};
 
 type Outcome = Result<String, JobError>;
 
-/// Runs a handler. One that is replayed has a `watch`. Any other is only polled until its first use.
-pub(in crate::worker) async fn drive(
-    mut work: Contained,
-    claim: Option<&Arc<Claim>>,
-    signal: &Signal,
-    watch: Option<CheckpointWatch>,
-) -> Outcome {
+/// Returns whether the handler of this job is replayed.
+pub(in crate::worker) fn expect_replay(job: &Job<String>) -> bool {
+    let replay = job.claim.as_ref().filter(|claim| claim.journal.get().is_some()).and_then(|claim| Replay::of(Some(claim), &job.signal));
+    replay.map(|replay| replay.lock().with_legacy(|legacy, _| legacy.watch(&job.variables))).is_some()
+}
+
+/// Runs a handler. Unless it is replayed, it is only polled until its first use.
+pub(in crate::worker) async fn drive(mut work: Contained, claim: Option<&Arc<Claim>>, signal: &Signal, is_replay: bool) -> Outcome {
     let scope = Scope::Handler(signal.identity());
     let until_first_use = poll_fn(|context| match scope.enter(|| Pin::new(&mut work).poll(context)) {
         Poll::Pending if signal.replay().get().is_none() => Poll::Pending,
         polled => Poll::Ready(polled),
     });
-    let (polled, replay) =
-        if watch.is_some() { (Poll::Pending, Replay::of(claim, signal)) } else { (until_first_use.await, signal.replay().get()) };
-    let (Some(replay), Some(claim)) = (replay, claim) else {
+    let polled = if is_replay { Poll::Pending } else { until_first_use.await };
+    let (Some(replay), Some(claim)) = (signal.replay().get(), claim) else {
         return if let Poll::Ready(result) = polled { result } else { work.await };
     };
     // The worker is gone, and drops this future.
     let Some(session) = claim.session.upgrade() else { return pending().await };
-    Box::pin(Driver { session, claim, replay, signal }.run(work, polled, watch)).await
+    Box::pin(Driver { session, claim, replay, signal }.run(work, polled, is_replay)).await
 }
 
 pub(super) struct Driver<'a> {
@@ -54,32 +54,35 @@ pub(super) struct Driver<'a> {
 
 impl Drop for Driver<'_> {
     fn drop(&mut self) {
-        let _dropped_after_the_lock = {
-            let mut run = self.replay.lock();
-            run.enter(State::Ended);
+        let _dropped_after_the_lock = self.replay.with(|run, journal| {
+            run.state = State::Ended;
+            journal.has_unread = run.with_legacy(|legacy, _| legacy.has_unread(journal)).unwrap_or(run.execution.has_unread());
             // An undo may own a clone of its job, which owns this run.
             std::mem::take(&mut run.undos)
-        };
+        });
     }
 }
 
 impl Driver<'_> {
-    async fn run(self, work: Contained, polled: Poll<Outcome>, watch: Option<CheckpointWatch>) -> Outcome {
+    async fn run(self, work: Contained, polled: Poll<Outcome>, is_replay: bool) -> Outcome {
         // A write of an earlier run may park the job, or bring a result.
         self.written().await;
-        if let Some(watch) = watch {
-            self.replay.decode_past().await.map_err(|error| failure_of(&error))?;
-            self.replay.with(|run, journal| run.begin(journal, watch));
+        if is_replay {
+            if let Err(error) = self.replay.decode_past().await {
+                return Err(self.session.unreadable(self.claim, failure_of(&error)).await);
+            }
+            self.replay.with(|run, journal| run.begin(journal));
         }
+        self.replay.journal.lock().takes_edition |= self.session.takes_edition.load(Relaxed);
         let ended = match polled {
             Poll::Ready(result) => Ok(result),
             Poll::Pending => self.poll_to_end(work).await,
         };
         let result = match ended {
-            Ok(result) if self.replay.lock().state() == State::Undoing => return self.undo(result.err()).await,
+            Ok(result) if self.replay.lock().state == State::Undoing => return self.undo(result.err()).await,
             ended => ended.and_then(|result| result),
         };
-        self.replay.lock().enter(State::Ending);
+        self.replay.lock().end();
         self.written().await;
         let result = self.replay.with(|run, journal| run.outcome_of(journal, result));
         self.log_warnings();
@@ -87,7 +90,18 @@ impl Driver<'_> {
             self.send(write);
             self.written().await;
         }
-        result
+        match result {
+            Err(error) => Err(self.unless_handed_back(error).await),
+            result => result,
+        }
+    }
+
+    pub(super) async fn unless_handed_back(&self, error: JobError) -> JobError {
+        let is_unfit = {
+            let run = self.replay.lock();
+            run.stopped.as_ref().is_some_and(|stop| stop.is_unfit || run.execution.has_unread())
+        };
+        if is_unfit { self.session.hand_back(self.claim, error).await } else { error }
     }
 
     /// Returns how the handler has ended. The error says why the worker could not go on with it.
@@ -98,7 +112,7 @@ impl Driver<'_> {
         let mut handler = PolledHandler::new(work, self.signal, self.replay);
         let mut has_lent_slot = false;
         loop {
-            self.replay.decode_entries().await.map_err(|error| failure_of(&error))?;
+            self.replay.decode_entries().await.map_err(|error| self.unreadable(&error))?;
             if has_lent_slot && self.replay.is_woken() {
                 // A replay would begin its timers anew, so it waits longer than one that has stayed for an entry.
                 if !self.session.take_seat_within(self.claim, IDLE_TIME).await {
@@ -122,7 +136,7 @@ impl Driver<'_> {
                 Action::Write(write) => self.send(write),
                 Action::ReadOutcomes(number, fan_out) => {
                     let read = |offset| self.session.outcomes_page(self.claim, fan_out.number, offset);
-                    self.replay.read_outcomes(number, fan_out, read).await.map_err(|error| failure_of(&error))?;
+                    self.replay.read_outcomes(number, fan_out, read).await.map_err(|error| self.unreadable(&error))?;
                 }
                 Action::Wait(until) => {
                     let only_waits = self.replay.lock().only_waits();
@@ -135,14 +149,21 @@ impl Driver<'_> {
         }
     }
 
+    /// A value that this worker can never read stops the run.
+    fn unreadable(&self, error: &crate::Error) -> JobError {
+        if !error.is_retryable() {
+            self.replay.lock().stop(error.message().to_owned(), true);
+        }
+        failure_of(error)
+    }
+
     fn idle(&self, handler: &PolledHandler, has_lent_slot: bool) -> Idle {
         let time = if handler.is_at_rest() {
             Duration::ZERO
-        } else if !has_lent_slot && self.replay.lock().has_lazy_branches() {
-            let waits_for_message = self.replay.with(|run, _| run.state() != State::Undoing && run.waits_for_message());
-            self.session.fan_out_idle_time(self.claim, waits_for_message)
-        } else {
+        } else if has_lent_slot {
             IDLE_TIME
+        } else {
+            self.session.idle_time(self.claim, self.replay)
         };
         Idle { since: handler.idle_since, time, is_draining: self.session.demand.is_cancelled() }
     }
@@ -151,11 +172,8 @@ impl Driver<'_> {
     fn advance(&self, idle: &Idle) -> Result<Action, JobError> {
         self.replay.with(|run, journal| {
             journal.check()?;
-            match &run.refusal {
-                Some(_) => Ok(Action::Finish),
-                None if self.replay.coding.is_on() && journal.decoded < journal.settled.len() => Ok(Action::Wake(Vec::new())),
-                None => Ok(run.advance(journal, idle)),
-            }
+            let is_undecoded = self.replay.coding.is_on() && journal.decoded < journal.settled.len();
+            Ok(if is_undecoded { Action::Wake(Vec::new()) } else { run.advance(journal, idle) })
         })
     }
 
@@ -217,49 +235,25 @@ impl Run {
 
     /// What becomes of the job when its handler has ended so.
     pub(super) fn outcome_of(&mut self, journal: &Entries, result: Outcome) -> Outcome {
-        if !is_failure(&result) {
-            self.check_end(journal);
+        if let Some(label) = self.forgotten.take().filter(|_| result.is_ok()) {
+            let problem = format!("the handler has returned, but it never awaited {label}. Add `.await`");
+            if self.with_legacy(|legacy, _| legacy.refuse(&problem)).is_none() {
+                self.stop(problem, false);
+            }
         }
-        if let Some((problem, _)) = &self.stopped {
-            return Err(JobError::stopped(problem));
+        let is_done = result.is_ok();
+        let result = if self.rules.has_edition {
+            self.ended_under_edition(journal, result)
+        } else {
+            self.with_legacy(|legacy, run| legacy.ended(run, journal, result)).expect("it has no edition")
+        };
+        if let Some(stop) = &self.stopped {
+            return Err(JobError::stopped(&stop.problem));
         }
-        if result.is_ok() {
+        if is_done {
             // They have lost a race, and matter only if the run is being canceled.
             self.unsent.retain(|entry| matches!(&entry.kind, Some(Kind::Step(step)) if step.has_undo()));
         }
-        let forgotten = self.forgotten.take().filter(|_| result.is_ok());
-        match self.refusal.take().or(forgotten.map(|label| format!("the handler has returned, but it never awaited {label}. Add `.await`")))
-        {
-            Some(refusal) => Err(JobError::permanent(refusal)),
-            None => result.map_err(|error| self.uncaught(journal, error)),
-        }
-    }
-
-    /// A failure that the journal has comes again in each attempt, unless it is marked.
-    fn uncaught(&mut self, journal: &Entries, error: JobError) -> JobError {
-        let Some(failed) = error.step_failure() else { return self.after_drop(journal, error) };
-        let Some(position) = journal.position(&failed.entry) else { return error };
-        if !failed.is_repeatable {
-            let cure = "so each attempt gets it again. Handle it, or retry the run from that step";
-            return JobError::of_journal(failed, format!("{error}. The failure is in the journal, {cure}"));
-        }
-        self.mark_for_rerun(position);
-        if self.rules.is_strict {
-            return error;
-        }
-        // The handler may have taken its earlier steps back, and rely on the incident.
-        let cure = "A retry runs the step again; with Worker::strict_steps, the next attempt does";
-        JobError::of_journal(failed, format!("{error}. The failure is in the journal, because the handler went on after it. {cure}"))
-    }
-
-    /// The same for a time-out around a use. An error that comes with an entry is not that of a later timer.
-    fn after_drop(&mut self, journal: &Entries, error: JobError) -> JobError {
-        let Some(position) = self.drops.last_mark.filter(|_| self.drops.unwritten.is_empty()) else { return error };
-        if error.is_elapsed() && self.drops.follows_entry {
-            self.mark_for_rerun(position);
-            return error;
-        }
-        let mark = &journal.settled[position].name;
-        error.with_note(&format!("No attempt runs what the handler has dropped before it went on. For that, retry from the step '{mark}'"))
+        result
     }
 }

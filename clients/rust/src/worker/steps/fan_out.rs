@@ -13,8 +13,8 @@ use super::call_options::CallOptions;
 use super::digest::digest_of;
 use super::journal::{PART_BYTES_MAX, WRITE_TIMEOUT, is_refusal};
 use super::names::entry_of;
-use super::replay::{Replay, Stage};
-use super::requests::Check;
+use super::replay::Replay;
+use super::requests::Role;
 use super::uses::{Use, decode};
 use crate::client::{READ_OUTCOMES, object_text};
 use crate::contract::millrace::v1::latest::{CallAllEntry, EntryKind, FanOut, JournalEntry, NewEntry, ReadOutcomesRequest};
@@ -63,26 +63,25 @@ impl Use {
     async fn call_all<V: DeserializeOwned>(mut self, all: Result<CallAllEntry, String>) -> Vec<Result<V, JobError>> {
         self.note_polled();
         let all = self.accepted(all).await;
-        let (total, digest, name) = (all.total, all.digest, self.take(EntryKind::Call).await);
-        let stage = Stage::Unsent(Box::new(NewEntry { call_all: Some(all), ..Default::default() }));
-        let asked = name.replay.ask(EntryKind::Call, &self.name, stage, Check::NameAndPlace);
+        let (total, digest, name) = (all.total, all.digest, self.take(EntryKind::Call, Role::Named).await);
+        let asked = name.ask(Box::new(NewEntry { call_all: Some(all), ..Default::default() }), Role::Named);
         let entry = asked.entry().await;
         if let Some(failure) = entry.failure {
-            return self.refuse(failure.message).await;
+            return self.stop(&failure.message, failure.r#type != "JournalFull").await;
         }
         if !entry.fan_out.is_some_and(|called| called.total == total && (called.digest == digest || called.digest == 0 || digest == 0)) {
-            return self.stop(CHANGED).await;
+            return self.unfit(CHANGED).await;
         }
         let result_of = |JournalEntry { value, failure, .. }| match failure {
-            Some(failure) if failure.r#type == "JournalFull" => Err(failure.message),
+            Some(failure) if failure.r#type == "JournalFull" => Err((failure.message, false)),
             Some(_) => Ok(Err(JobError::of_entry(&self.name, JournalEntry { value, failure, ..entry_of(asked.id.clone()) }, None, false))),
-            None => decode(&self.coding, &value, run_result_reader(self.edition)).map(Ok),
+            None => decode(&self.coding, &value, run_result_reader(self.edition)).map(Ok).map_err(|problem| (problem, true)),
         };
-        let problem: String = match asked.outcomes().into_iter().map(result_of).collect() {
+        let (problem, is_unfit) = match asked.outcomes().into_iter().map(result_of).collect() {
             Ok(results) => return results,
             Err(problem) => problem,
         };
-        self.refuse(problem).await
+        self.stop(&problem, is_unfit).await
     }
 }
 

@@ -1,6 +1,7 @@
 //! The journal of one job in hand: the entries that have settled, and the writes that add more. All its attempts share it.
 
 use std::collections::HashMap;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -12,12 +13,14 @@ use tonic::Code;
 use tracing::{error, warn};
 
 use super::fan_out::in_parts;
-use super::names::{EntryId, UNDO, id_of};
-use super::replay::Replay;
+use super::names::{EntryId, UNDO, entry_of, id_of};
+use super::replay::{Replay, new_step};
 use super::waiting::AWAITS_NO_STEP;
 use crate::Error;
 use crate::client::Rpc;
-use crate::contract::millrace::v1::latest::{JournalEntry, JournalState, NewEntry, WriteJournalRequest, WriteJournalResponse};
+use crate::contract::millrace::v1::latest::{
+    EntryKind, JournalEntry, JournalState, NewEntry, StepMarks, StepRef, WriteJournalRequest, WriteJournalResponse,
+};
 use crate::worker::health::{backoff_after, concerns_one_call};
 use crate::worker::held::{Claim, Phase};
 use crate::worker::job::JobError;
@@ -26,6 +29,10 @@ use crate::worker::session::Session;
 use crate::worker::signal::StopReason;
 
 pub(in crate::worker) const JOURNAL_HEADER: &str = "millrace:journal";
+/// The last lease of the job was lost.
+pub(in crate::worker) const INTERRUPTED_HEADER: &str = "millrace:interrupted";
+/// The edition whose rules for journals this worker knows.
+pub(in crate::worker) const EDITION: u32 = 2027;
 
 /// Longest time for one try of a write.
 pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -42,6 +49,8 @@ const UNSUPPORTED_FOR: Duration = Duration::from_secs(60);
 
 const NO_JOURNAL: &str = "expected a broker that keeps journals for durable steps, but this one has none. Use a Millrace broker at \
     feature level 3 or higher ('millrace admin finalize' raises it), or take steps, sleeps, waits and calls out of the handler";
+const NO_EDITION: &str = "expected a broker at feature level 5 for durable steps under the edition. Upgrade the brokers and finalize \
+    ('millrace admin finalize'), or leave the edition out until then";
 
 #[derive(Default)]
 pub(in crate::worker) struct Journal {
@@ -57,9 +66,15 @@ pub(super) struct Entries {
     /// In the order in which they have settled.
     pub(super) settled: Vec<JournalEntry>,
     positions: HashMap<EntryId, usize>,
-    /// The calls that were open at the latest delivery.
+    /// The calls that were open at the latest delivery; under the edition, all open entries.
     pub(super) open: Vec<JournalEntry>,
     pub(super) is_undoing: bool,
+    /// `None` until the first entry decides it.
+    pub(super) has_edition: Option<bool>,
+    /// The broker is known to take the entries of the edition. Until then none of their steps may run.
+    pub(super) takes_edition: bool,
+    /// The last run of the handler has ended before it had asked for all entries.
+    pub(super) has_unread: bool,
     pub(super) park_delay: Duration,
     /// When the next open sleep or timeout is due, by the last answer.
     pub(super) next_due_at: Option<Instant>,
@@ -141,12 +156,22 @@ impl Entries {
 
     /// Fails if a write has.
     pub(super) fn check(&mut self) -> Result<(), JobError> {
-        self.codec_failure.take().or_else(|| self.refusal.as_ref().map(JobError::permanent)).map_or(Ok(()), Err)
+        // A broker without journals has nothing to undo, and knows no other incident.
+        let refusal = |text: &String| if text == NO_JOURNAL { JobError::permanent(text) } else { JobError::stopped(text) };
+        let codec_failure =
+            self.codec_failure.take().map(|error| if error.may_pass() { error } else { JobError::stopped(&error.to_string()) });
+        codec_failure.or_else(|| self.refusal.as_ref().map(refusal)).map_or(Ok(()), Err)
     }
 
     pub(super) fn take_state(&mut self, state: JournalState) {
         self.park_delay = self.park_delay.max(Duration::from_millis(state.park_delay_ms.into()));
         self.is_undoing = state.undoing();
+        // Below feature level 5, the header itself is the only sign of an open sleep or wait.
+        let has_entries = !state.settled.is_empty() || state.open.as_ref().is_some_and(|open| !open.entries.is_empty());
+        if state.edition.is_some() || has_entries || state.park_delay_ms == 0 {
+            self.has_edition = Some(state.edition() > 0);
+            self.takes_edition |= state.edition.is_some();
+        }
         self.open = state.open.unwrap_or_default().entries;
         self.add(state.settled);
     }
@@ -166,6 +191,8 @@ pub(super) struct Write {
     pub(super) entries: Vec<NewEntry>,
     /// A repeat keeps it: what has settled since was not known when the handler was found idle.
     pub(super) known: u32,
+    pub(super) has_edition: bool,
+    pub(super) marks: StepMarks,
     /// If it parks the job: how long the handler has been idle.
     pub(super) parks_after: Option<Duration>,
     /// How long the broker may hold such a write.
@@ -188,6 +215,18 @@ fn take_part(entries: &mut Vec<NewEntry>) -> Vec<NewEntry> {
 impl Claim {
     pub(in crate::worker) fn journal(&self) -> &Arc<Journal> {
         self.journal.get_or_init(Arc::default)
+    }
+
+    /// A mark has the name that the entry of its step will have.
+    async fn encode_write(&self, write: &mut Write, has_names: bool) -> Result<(), JobError> {
+        self.encode_entries(&mut write.entries, has_names).await?;
+        for marks in [&mut write.marks.started, &mut write.marks.failed].into_iter().filter(|marks| !marks.is_empty()) {
+            let mut steps = marks.drain(..).map(|mark| new_step(entry_of((EntryKind::Step, mark.name, mark.occurrence)), 0)).collect();
+            self.encode_entries(&mut steps, has_names).await?;
+            marks.extend(steps.into_iter().map(|step| StepRef { name: step.name, occurrence: step.occurrence }));
+        }
+        write.entries.iter_mut().for_each(|entry| entry.edition = write.has_edition.then_some(EDITION));
+        Ok(())
     }
 }
 
@@ -219,7 +258,7 @@ impl Session {
         let (began_at, park) = (Instant::now(), write.parks_after.is_some());
         // The announcement of an undo is never sealed, so it does not show whether the names of this journal are.
         let has_names = claim.has_journal && !matches!(&claim.journal().lock().settled[..], [only] if only.name == UNDO);
-        if let Err(error) = claim.encode_entries(&mut write.entries, has_names).await {
+        if let Err(error) = claim.encode_write(&mut write, has_names).await {
             claim.journal().lock().codec_failure = Some(error);
             return true;
         }
@@ -234,8 +273,12 @@ impl Session {
         let mut failures = 0;
         while let Some(token) = self.token_of_attempt(claim) {
             (request.lease_token, request.park) = (token, park && write.entries.is_empty());
+            request.marks = Some(write.marks.clone()).filter(|marks| write.entries.is_empty() && *marks != StepMarks::default());
             request.stay_ms = write.stay.filter(|_| request.park && !restarts).map(|stay| stay.as_millis() as u32);
             match self.call_journal(request.clone()).await {
+                Ok(answer) if write.has_edition && answer.edition.is_none() && !answer.parked => {
+                    claim.journal().lock().refusal = Some(NO_EDITION.to_owned());
+                }
                 // The answer to the last part has all that has settled beyond `known`.
                 Ok(answer) if !answer.parked && !write.entries.is_empty() => {
                     request.entries = take_part(&mut write.entries);
@@ -250,6 +293,11 @@ impl Session {
                         return false;
                     }
                     let mut entries = claim.journal().lock();
+                    if !request.entries.is_empty() {
+                        entries.has_edition = Some(answer.edition() > 0);
+                    }
+                    entries.takes_edition |= answer.edition.is_some();
+                    self.takes_edition.fetch_or(entries.takes_edition, Relaxed);
                     entries.add(answer.settled);
                     let due_in = answer.next_due_in_ms.map(|ms| Duration::from_millis(ms.try_into().unwrap_or(0)));
                     entries.next_due_at = due_in.and_then(|time| Instant::now().checked_add(time));
@@ -289,7 +337,7 @@ impl Session {
         state.claimed(claim).filter(|held| held.token.as_deref() == Some(token)).map(|held| self.stop(held, reason)).is_some()
     }
 
-    async fn call_journal(&self, request: WriteJournalRequest) -> Result<WriteJournalResponse, Error> {
+    pub(super) async fn call_journal(&self, request: WriteJournalRequest) -> Result<WriteJournalResponse, Error> {
         let limit = WRITE_TIMEOUT + Duration::from_millis(request.stay_ms().into());
         let call = self.client.once(Rpc::new("/millrace.v1.Journal/WriteJournal"), request);
         timeout(limit, call).await.unwrap_or_else(|_| Err(late()))

@@ -9,7 +9,7 @@ use crate::JobError;
 use crate::contract::millrace::v1::latest::call_entry::Target;
 use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::contract::millrace::v1::latest::sleep_entry::End;
-use crate::contract::millrace::v1::latest::{CallEntry, EntryKind, FanOut, JournalEntry, NewEntry};
+use crate::contract::millrace::v1::latest::{CallEntry, EntryKind, FanOut, JournalEntry, NewEntry, Race};
 
 /// Gets the JSON text of a call's input.
 pub(super) type Answer = Box<dyn FnMut(&str) -> Result<String, JobError> + Send>;
@@ -29,6 +29,7 @@ struct Open {
     names: Vec<String>,
     /// Of a receive: how many entries had settled before it.
     receives_after: Option<usize>,
+    race: Race,
 }
 
 /// Its times count from the start of the run.
@@ -43,12 +44,19 @@ pub(super) struct MemoryJournal {
     /// By the number of their fan-out.
     pub(super) outcomes: Vec<Vec<JournalEntry>>,
     open: Vec<Open>,
+    /// The races that have a winner.
+    decided: Vec<String>,
 }
 
 impl MemoryJournal {
     pub(super) fn restart(&mut self) {
         self.settled.clear();
+        self.decided.clear();
         self.close_open();
+    }
+
+    pub(super) fn open_entries(&self) -> Vec<JournalEntry> {
+        self.open.iter().map(|open| open.entry.clone()).collect()
     }
 
     pub(super) fn close_open(&mut self) {
@@ -61,15 +69,26 @@ impl MemoryJournal {
         for new in write.entries {
             let id = id_of_new(&new);
             if !self.settled.iter().chain(self.open.iter().map(|open| &open.entry)).any(|entry| id_of(entry) == id) {
-                let lost = JobError::of_type("Lost", "it has lost a race".to_owned());
-                let losers = self.open.extract_if(.., |open| open.receives_after.is_some_and(|count| count < known));
-                self.settled.extend(losers.map(|open| lost.written_into(open.entry)));
-                let open = self.begin(entry_of(id), new);
-                self.open.push(open);
+                self.withdraw(|open| !write.has_edition && open.receives_after.is_some_and(|count| count < known));
+                let race = new.race.clone().unwrap_or_default();
+                let has_lost = id.0 != EntryKind::Step && race.names.iter().any(|name| self.decided.contains(name));
+                let open = if has_lost { Open { entry: entry_of(id), ..Open::default() } } else { self.begin(entry_of(id), new) };
+                self.open.push(Open { race, ..open });
+                self.withdraw_losers();
             }
         }
         while self.settle_next(self.now) {}
         self.settled[known..].to_vec()
+    }
+
+    fn withdraw(&mut self, has_lost: impl Fn(&Open) -> bool) {
+        let lost = JobError::of_type("Lost", "it has lost a race".to_owned());
+        self.settled.extend(self.open.extract_if(.., |open| has_lost(open)).map(|open| lost.written_into(open.entry)));
+    }
+
+    fn withdraw_losers(&mut self) {
+        let decided = self.decided.clone();
+        self.withdraw(|open| open.entry.kind() != EntryKind::Step && open.race.names.iter().any(|name| decided.contains(name)));
     }
 
     /// Moves the clock until an entry settles. The error says that none ever will.
@@ -141,12 +160,14 @@ impl MemoryJournal {
             arrivals.chain(open.due_at.map(|at| (at, place, None)))
         });
         let Some((at, place, mail)) = events.min_by_key(|event| event.0).filter(|event| event.0 <= limit) else { return false };
-        let Open { mut entry, receives_after, .. } = self.open.remove(place);
+        let Open { mut entry, receives_after, mut race, .. } = self.open.remove(place);
         if let Some(Mail { name, data, .. }) = mail.map(|index| self.mailbox.remove(index)) {
             entry.value = if receives_after.is_some() { format!(r#"{{"name":{},"data":{data}}}"#, serde_json::json!(name)) } else { data };
         }
         self.now = self.now.max(at);
         self.settled.push(entry);
+        self.decided.extend(race.names.pop().filter(|_| race.decides));
+        self.withdraw_losers();
         true
     }
 }

@@ -3,23 +3,23 @@
 //! A step, sleep, wait or call is a *use*: a future that asks the [`Replay`] of its attempt for its entry. The driver polls the
 //! handler, and whenever that is idle, hands one result over, lets steps begin, or writes to the journal.
 
+mod branches;
 mod call_options;
 mod calls;
 mod check_replay;
-mod checkpoint_watch;
-mod checks;
 mod digest;
 mod driver;
-mod drops;
 #[cfg(feature = "testing")]
 mod effects;
+mod execution;
 mod fan_out;
+mod hand_back;
 mod journal;
+mod legacy;
 #[cfg(feature = "testing")]
 mod memory_journal;
 mod names;
 mod options;
-mod past;
 mod read_back;
 mod replay;
 mod requests;
@@ -43,20 +43,19 @@ use crate::client::{epoch_millis, object_text};
 use crate::coding::Coding;
 use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::contract::millrace::v1::latest::{SleepEntry, sleep_entry};
+pub use branches::Race;
 pub use call_options::CallOptions;
 pub use check_replay::{Departure, ReplayReport};
-pub(super) use checkpoint_watch::CheckpointWatch;
-pub(super) use checks::Rules;
-pub(super) use driver::drive;
+pub(super) use driver::{drive, expect_replay};
 #[cfg(feature = "testing")]
 pub(super) use effects::Effects;
-pub(super) use journal::{JOURNAL_HEADER, Journal};
+pub(super) use journal::{EDITION, INTERRUPTED_HEADER, JOURNAL_HEADER, Journal};
 pub(super) use names::id_of;
 pub use names::keyed;
-use names::{PATCH_PREFIX, RESTART};
+use names::{DEPRECATED_PATCH, PATCH_PREFIX, RESTART, receive_name};
 pub use options::{Received, Step, StepFailed, Tries, Wait};
 use read_back::read_result;
-pub(super) use replay::Replay;
+pub(super) use replay::{Replay, Rules};
 #[cfg(feature = "testing")]
 pub use test_run::TestRun;
 use undo::UndoWork;
@@ -67,9 +66,11 @@ impl<T> Job<T> {
     /// The code runs at least once: give [`Step::id`] to what it calls. The result is always decoded from its JSON.
     ///
     /// The name has 1 to 256 characters. In a loop, give it the [key](keyed) of its item. Steps that overlap need different names.
-    /// An error that
-    /// the handler returns acts as the original would, and the next attempt runs the step again. If the handler goes on instead,
-    /// the journal keeps the failure: see [`JobError::step_failure`].
+    ///
+    /// Under the [edition](crate::Edition) the step has [the job's attempts](Tries::default), and the handler gets only its
+    /// [final failure](JobError::step_failure). `code` can be called once, so each further try needs a replay of the handler.
+    /// Without the edition, an error that the handler returns acts as the original would, and the next attempt runs the step again.
+    /// If the handler goes on instead, the journal keeps the failure.
     ///
     /// Misuse, such as a step inside a step or in a spawned task, raises an incident. So does a broker without journals, which
     /// Millrace has from feature level 3. For a job that a test has made, the code just runs.
@@ -90,7 +91,8 @@ impl<T> Job<T> {
         Fut: Future<Output = Result<V, JobError>>,
     {
         let mut code = Some(code);
-        self.step_with(name, Tries::new(1), move |step| code.take().expect("one try calls the code once")(step))
+        let code = move |step| code.take().expect("a further try has another replay")(step);
+        Use::new(self, name.into()).step(self.id(), self.plan_of(Tries::default(), true), code, None)
     }
 
     /// Like [`step`](Self::step), but it is tried several times before the handler gets its failure. The pauses are durable sleeps
@@ -101,7 +103,7 @@ impl<T> Job<T> {
         F: FnMut(Step) -> Fut,
         Fut: Future<Output = Result<V, JobError>>,
     {
-        Use::new(self, name.into()).step(self.id(), tries, code, None)
+        Use::new(self, name.into()).step(self.id(), self.plan_of(tries, false), code, None)
     }
 
     /// Like [`step_with`](Self::step_with), with code that takes the step back when the run is canceled or fails for good. It needs
@@ -130,13 +132,23 @@ impl<T> Job<T> {
                 Err(problem) => Box::pin(ready(Err(JobError::stopped(&problem)))),
             }
         };
-        Use::new(self, name.into()).step(self.id(), tries, code, Some(Box::new(undo)))
+        Use::new(self, name.into()).step(self.id(), self.plan_of(tries, false), code, Some(Box::new(undo)))
     }
 
     /// Guards a change of the code while runs are open: `false` where this run had passed the place before the change, and
     /// otherwise `true`. Each replay gets the same answer. The name has 1 to 241 characters.
+    ///
+    /// Under the [edition](crate::Edition) a run has one answer for each name, so in a loop pass `&keyed(name, round)`. A worker
+    /// that lacks a patch of the run hands it back.
     pub fn patched(&self, name: &str) -> impl Future<Output = bool> + use<T> {
-        Use::new(self, format!("{PATCH_PREFIX}{name}")).patched()
+        Use::new(self, format!("{PATCH_PREFIX}{name}")).patched("true")
+    }
+
+    /// Takes the place of [`patched`](Self::patched) when no run needs the old code any more. It accepts the markers of earlier
+    /// runs, and writes none that a worker must know. Delete it when the runs that began before it have ended.
+    pub fn deprecated_patch(&self, name: &str) -> impl Future<Output = ()> + use<T> {
+        let marked = Use::new(self, format!("{PATCH_PREFIX}{name}")).patched(DEPRECATED_PATCH);
+        async { _ = marked.await }
     }
 
     /// Sleeps by the clock of the broker. When the handler only sleeps, waits and calls, its job is parked: the handler is
@@ -159,15 +171,15 @@ impl<T> Job<T> {
     /// Takes the oldest message with one of these names out of the run's mailbox; `None` after the timeout.
     /// [`Client::send_to_run`](crate::Client::send_to_run) adds messages. It needs feature level 4, and no key in a loop.
     ///
-    /// One that has lost a race takes nothing, and fails with the type `Lost` if it is still awaited. Data that does not fit
-    /// the type raises an incident, and so do names of more than 248 characters together.
+    /// Under the [edition](crate::Edition) it stays open until it loses in [`race`](Self::race). Without it, one that has lost any
+    /// race takes nothing, and fails with the type `Lost` if it is still awaited. Data that does not fit the type stops the run.
     pub fn receive<V: DeserializeOwned>(
         &self,
         names: impl IntoIterator<Item = impl Into<String>>,
         timeout: Option<Duration>,
     ) -> impl Future<Output = Result<Option<Received<V>>, JobError>> {
         let names: Vec<String> = names.into_iter().map(Into::into).collect::<BTreeSet<_>>().into_iter().collect();
-        Use::new(self, format!("receive:{}", names.join(","))).receive(names, timeout)
+        Use::new(self, receive_name(&names)).receive(names, timeout)
     }
 
     /// Begins the run anew with this input, an empty journal and other idempotency keys, so that an endless loop meets no limit.

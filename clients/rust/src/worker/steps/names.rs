@@ -2,13 +2,20 @@
 
 use std::fmt::Display;
 
-use super::digest::crc32;
-use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry, NewEntry};
+use ring::digest::{SHA256, digest};
+
+use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry, NewEntry, StepRef};
 
 /// Longest name of an entry, in UTF-16 units.
 pub(super) const NAME_MAX: usize = 256;
 
 pub(super) const PATCH_PREFIX: &str = "millrace:patch:";
+/// The value of the marker of a patch that a worker need not know.
+pub(super) const DEPRECATED_PATCH: &str = r#""deprecated""#;
+/// Begins a name that only a codec can read.
+pub(super) const SEALED: &str = "<sealed>";
+/// From this occurrence on, a step only holds a name for a codec.
+const HOLDER_OCCURRENCE: u32 = 1_000_000;
 pub(super) const RESTART: &str = "millrace:restart";
 /// Precedes the first step that has an undo.
 pub(super) const UNDO: &str = "millrace:undo";
@@ -65,7 +72,25 @@ pub(super) fn only_step(name: &str) -> EntryId {
     (EntryKind::Step, name.to_owned(), 1)
 }
 
-fn word_for(kind: EntryKind) -> &'static str {
+pub(super) fn mark_of((_, name, occurrence): &EntryId) -> StepRef {
+    StepRef { name: name.clone(), occurrence: *occurrence }
+}
+
+/// Whether no handler asks for it.
+pub(super) fn is_internal(entry: &JournalEntry) -> bool {
+    entry.occurrence >= HOLDER_OCCURRENCE || [UNDO, UNDOING].contains(&entry.name.as_str())
+}
+
+/// A hash stands for a list that is too long.
+pub(super) fn receive_name(names: &[String]) -> String {
+    let whole = format!("receive:{}", names.join(","));
+    if whole.encode_utf16().count() <= NAME_MAX {
+        return whole;
+    }
+    digest(&SHA256, whole.as_bytes()).as_ref().iter().fold("receive:#".to_owned(), |name, byte| format!("{name}{byte:02x}"))
+}
+
+pub(super) fn word_for(kind: EntryKind) -> &'static str {
     match kind {
         EntryKind::Step | EntryKind::Unspecified => "step",
         EntryKind::Sleep => "sleep",
@@ -79,7 +104,7 @@ pub(super) fn label_of(kind: EntryKind, name: &str) -> String {
 }
 
 /// Cuts the name so that the suffix fits.
-fn with_suffix(name: &str, suffix: &str) -> String {
+pub(super) fn with_suffix(name: &str, suffix: &str) -> String {
     let mut length = suffix.len();
     let start = name.chars().take_while(|letter| {
         length += letter.len_utf16();
@@ -88,37 +113,7 @@ fn with_suffix(name: &str, suffix: &str) -> String {
     start.chain(suffix.chars()).collect()
 }
 
-/// Says that the failure at this position of the journal has ended an attempt. As a step, it would renew the job's attempts.
-pub(super) fn rerun_mark_of(position: usize) -> EntryId {
-    (EntryKind::Sleep, "millrace:rerun".to_owned(), position as u32 + 1)
-}
-
-/// Takes the place of such a failure. The next occurrence of its own name may belong to the next round.
-pub(super) fn rerun_of(name: &str, position: usize) -> EntryId {
-    (EntryKind::Step, with_suffix(name, " (rerun)"), position as u32 + 1)
-}
-
-pub(super) fn undo_of(name: &str, position: usize) -> EntryId {
-    (EntryKind::Step, with_suffix(name, " (undo)"), position as u32 + 1)
-}
-
-/// Says that the handler has dropped this use, and has gone on. Unlike a name with `millrace:`, it makes a dropped receive lose.
-pub(super) fn drop_mark_of((kind, name, occurrence): &EntryId) -> EntryId {
-    let suffix = format!(" (dropped {})", word_for(*kind));
-    let fits = name.encode_utf16().count() + suffix.len() <= NAME_MAX;
-    let suffix = if fits { suffix } else { format!("#{:x}{suffix}", crc32(name.bytes())) };
-    (EntryKind::Step, with_suffix(name, &suffix), *occurrence)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn long_names_are_cut_between_letters_and_stay_apart() {
-        let long = "😀".repeat(126);
-        assert_eq!(undo_of(&long, 0).1, format!("{} (undo)", "😀".repeat(124)));
-        let [one, other] = [1, 2].map(|key| drop_mark_of(&only_step(&keyed(&long, key))).1);
-        assert!(one != other && one.encode_utf16().count() <= NAME_MAX);
-    }
+/// A step that stands for something that has become of the entry at this position, such as its undo.
+pub(super) fn sequel_of(name: &str, what: &str, position: usize) -> EntryId {
+    (EntryKind::Step, with_suffix(name, &format!(" ({what})")), position as u32 + 1)
 }

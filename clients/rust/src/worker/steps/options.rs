@@ -21,21 +21,27 @@ pub struct Step {
 #[derive(Debug, Clone, Copy)]
 #[must_use]
 pub struct Tries {
-    pub(super) attempts: u32,
-    from: Duration,
-    to: Duration,
+    pub(super) attempts: Option<u32>,
+    pub(super) backoff: Option<(Duration, Duration)>,
     pub(super) timeout: Option<Duration>,
+}
+
+/// Under the [edition](crate::Edition), the attempts and the backoff of the job. Without it, one try.
+impl Default for Tries {
+    fn default() -> Self {
+        Self { attempts: None, backoff: None, timeout: None }
+    }
 }
 
 impl Tries {
     /// So many tries in all, at least 1.
     pub const fn new(attempts: u32) -> Self {
-        Self { attempts, from: Duration::from_secs(1), to: Duration::from_secs(60), timeout: None }
+        Self { attempts: Some(attempts), backoff: None, timeout: None }
     }
 
     /// The pause after a failure doubles from `from` to `to`. Default: from 1 s to 1 minute.
     pub const fn backoff(mut self, from: Duration, to: Duration) -> Self {
-        (self.from, self.to) = (from, to);
+        self.backoff = Some((from, to));
         self
     }
 
@@ -50,12 +56,8 @@ impl Tries {
         if self.timeout == Some(Duration::ZERO) {
             return Some("expected a timeout above 0".to_owned());
         }
-        let is_valid = self.attempts > 0 && self.from <= self.to;
+        let is_valid = self.attempts != Some(0) && self.backoff.is_none_or(|(from, to)| from <= to);
         (!is_valid).then(|| format!("expected at least 1 try and a backoff that rises, but got {self:?}"))
-    }
-
-    pub(super) fn pause_after(&self, failures: u32) -> Duration {
-        self.from.saturating_mul(2u32.saturating_pow(failures - 1)).min(self.to)
     }
 }
 

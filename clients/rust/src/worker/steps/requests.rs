@@ -1,45 +1,113 @@
 //! How a use asks the step machine for its entry.
 
-use std::future::poll_fn;
-use std::pin::Pin;
+use std::future::{pending, poll_fn};
+use std::pin::pin;
+use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
-use tokio::time::Instant;
-
-use super::names::{EntryId, split};
-use super::replay::{Replay, Request, Run, Stage, new_step};
+use super::branches::Branch;
+use super::names::EntryId;
+use super::replay::{Replay, Run, new_step};
+use super::tries::retry_mark_of;
 use super::turns::Awaited;
 use crate::client::millis;
 use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry, NewEntry};
 
-/// What is checked of a use that the journal does not have.
+/// What an entry is to its use.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Check {
-    /// It only continues one that was checked.
-    Nothing,
-    /// Its name may repeat, because it has no result that could be mixed up.
-    Place,
-    NameAndPlace,
+pub(super) enum Role {
+    /// The first one of a step, wait or call, whose name tells it apart.
+    Named,
+    /// That of a sleep or a receive. Its name may repeat, because it has no result that could be mixed up.
+    Counted,
+    /// It continues a use, as a further try or the pause before that does.
+    Sequel,
 }
 
-/// The uses of one kind and name.
-#[derive(Default)]
-pub(super) struct Counter {
-    pub(super) count: u32,
-    pub(super) is_taken: bool,
+/// How far a request has come, unless the journal has its entry.
+pub(super) enum Stage {
+    /// A step whose code may not begin yet.
+    Held,
+    /// A step that begins when the write with its start mark is answered.
+    Marked,
+    Running,
+    /// A step whose result is not needed any more.
+    Aborted,
+    /// A step whose result is on its way to the journal.
+    Ended,
+    /// Without the edition: a step whose failure goes to the handler first. The journal gets it only if the handler goes on.
+    Failed(JournalEntry),
+    /// A sleep, wait or call, until it is sent.
+    Unsent(Box<NewEntry>),
+    Open,
+    /// The handler has its entry.
+    Taken,
+}
+
+/// Where in its handler a use was made.
+#[derive(Clone)]
+pub(super) struct Origin {
+    /// How many settled entries the handler had been given.
+    pub(super) began_after: usize,
+    pub(super) branch: Option<Arc<Branch>>,
+    /// Its last entry decides the race of its branch.
+    pub(super) decides: bool,
+}
+
+/// An entry that the handler has asked for.
+pub(super) struct Request {
+    pub(super) id: EntryId,
+    pub(super) stage: Stage,
+    pub(super) has_undo: bool,
+    /// `None` without the edition.
+    pub(super) origin: Option<Origin>,
+    /// It is a wait without a timeout.
+    pub(super) needs_message: bool,
+    /// Set while the handler awaits its entry.
+    pub(super) awaited: Option<Awaited>,
+    /// Set while the handler awaits its code.
+    pub(super) running: Option<Awaited>,
+    /// Those of a fan-out, once they are read.
+    pub(super) outcomes: Option<Vec<JournalEntry>>,
+    /// The last turn in which it was polled, unless its branch is polled only on demand.
+    pub(super) polled_in: Option<u64>,
+}
+
+impl Request {
+    pub(super) fn is_running(&self) -> bool {
+        matches!(self.stage, Stage::Running)
+    }
+
+    pub(super) fn branch(&self) -> Option<&Arc<Branch>> {
+        self.origin.as_ref()?.branch.as_ref()
+    }
+
+    pub(super) fn has_lost(&self) -> bool {
+        self.branch().is_some_and(|branch| branch.has_lost())
+    }
+}
+
+impl Origin {
+    /// `is_last`: the use ends with this entry.
+    fn stamp(&self, entry: &mut NewEntry, is_last: bool) {
+        entry.began_after = Some(self.began_after as u32);
+        entry.race = self.branch.as_ref().and_then(|branch| branch.race(self.decides && is_last));
+    }
 }
 
 impl Run {
-    pub(super) fn counter(&mut self, kind: EntryKind, name: &str) -> &mut Counter {
-        self.counters.entry((kind, name.to_owned())).or_default()
-    }
-
     pub(super) fn next_id(&self, kind: EntryKind, name: &str) -> EntryId {
         let key = (kind, name.to_owned());
-        let count = self.counters.get(&key).map_or(0, |counter| counter.count);
+        let count = self.counts.get(&key).copied().unwrap_or(0);
         (key.0, key.1, count + 1)
+    }
+
+    pub(super) fn take_id(&mut self, kind: EntryKind, name: &str) -> EntryId {
+        let id = self.next_id(kind, name);
+        self.counts.insert((kind, name.to_owned()), id.2);
+        id
     }
 }
 
@@ -50,34 +118,36 @@ fn needs_message(entry: &NewEntry) -> bool {
 
 impl Replay {
     /// Asks for the next occurrence.
-    pub(super) fn ask(&self, kind: EntryKind, name: &str, stage: Stage, check: Check) -> Asked<'_> {
+    pub(super) fn ask(&self, kind: EntryKind, name: &str, mut stage: Stage, role: Role, mut origin: Option<Origin>) -> Asked<'_> {
         self.with(|run, journal| {
-            let own = run.next_id(kind, name);
-            run.counter(kind, name).count += 1;
-            let id = if kind == EntryKind::Step { run.past.latest_of(journal, &own) } else { own.clone() };
-            let (is_known, is_rerun) = (run.past.note_asked(journal, &id), id != own);
-            if check == Check::NameAndPlace && split(name).1.is_none() {
-                let has_further_round = run.past.has(journal, &run.next_id(kind, name));
-                run.watch.note_use(own.2, run.past.has(journal, &id), has_further_round);
+            run.last_number += 1;
+            let (own, number) = (run.take_id(kind, name), run.last_number);
+            let mut needs = false;
+            if let Some(origin) = &mut origin {
+                origin.decides &= !(role == Role::Sequel && kind == EntryKind::Sleep);
             }
-            let has_inputs = is_known && matches!(&stage, Stage::Unsent(entry) if entry.call_all.is_some());
+            if let Stage::Unsent(entry) = &mut stage {
+                needs = needs_message(entry);
+                origin.iter().for_each(|origin| origin.stamp(entry, true));
+            }
+            let id = run.with_legacy(|legacy, run| legacy.ask(run, journal, number, &own, &mut stage, role));
+            let id = id.unwrap_or_else(|| {
+                run.note_asked(journal, number, &own, &mut stage, origin.as_ref());
+                own.clone()
+            });
             let request = Request {
-                needs_message: matches!(&stage, Stage::Unsent(entry) if needs_message(entry)),
-                stage: if has_inputs { Stage::Open } else { stage },
-                unchecked: (check != Check::Nothing && !is_known && !is_rerun).then_some((check, run.past.place)),
-                expected_drop: run.expected_drop(journal, &id),
                 id: id.clone(),
+                stage,
+                has_undo: false,
+                origin,
+                needs_message: needs,
                 awaited: None,
+                running: None,
                 outcomes: None,
                 polled_in: None,
-                is_set_aside: false,
-                moment: run.drops.moment,
-                made_at: Instant::now(),
             };
-            run.last_number += 1;
-            run.must_commit |= run.has_unwritten();
-            run.requests.insert(run.last_number, request);
-            Asked { replay: self, number: run.last_number, id, is_rerun }
+            run.requests.insert(number, request);
+            Asked { replay: self, number, is_rerun: id != own, id }
         })
     }
 }
@@ -85,7 +155,7 @@ impl Replay {
 /// A request, which is withdrawn when this is dropped.
 pub(super) struct Asked<'a> {
     replay: &'a Replay,
-    number: u64,
+    pub(super) number: u64,
     pub(super) id: EntryId,
     pub(super) is_rerun: bool,
 }
@@ -94,8 +164,8 @@ impl Drop for Asked<'_> {
     fn drop(&mut self) {
         let _dropped_after_the_lock = self.replay.with(|run, journal| {
             let request = run.requests.remove(&self.number)?;
-            if !matches!(request.stage, Stage::Taken) {
-                run.note_drop(journal, &request);
+            if run.with_legacy(|legacy, _| legacy.withdraw(journal, self.number, &request)).is_none() {
+                run.note_withdrawn(self.number, &request);
             }
             Some(request)
         });
@@ -110,15 +180,21 @@ impl Asked<'_> {
             let Some(request) = run.requests.get_mut(&self.number) else { return Poll::Pending };
             if let Some((_, entry, position)) = run.offer.take_if(|offer| offer.0 == self.number) {
                 request.stage = Stage::Taken;
-                run.note_taken(&entry, position);
+                if let Some(Origin { branch: Some(branch), decides: true, .. }) = &request.origin
+                    && (entry.kind() != EntryKind::Step || retry_mark_of(&entry) != Some(true))
+                {
+                    branch.win();
+                }
+                run.given = run.given.max(position.map_or(run.replayed, |position| position + 1));
+                run.is_past_journal |= run.given >= run.replayed;
+                run.with_legacy(|legacy, _| legacy.note_taken(&entry, position));
                 return Poll::Ready(Some(entry));
             }
             if matches!(request.stage, Stage::Running) {
                 return Poll::Ready(None);
             }
             request.polled_in = run.turn.number_of(context.waker());
-            request.awaited =
-                Some(if request.polled_in.is_some() { Awaited::ByHandler } else { Awaited::ByBranch(context.waker().clone()) });
+            request.awaited = (!matches!(request.stage, Stage::Aborted)).then(|| run.turn.awaited(context.waker()));
             Poll::Pending
         })
         .await
@@ -128,16 +204,32 @@ impl Asked<'_> {
         self.next().await.expect("only a held step is told to run")
     }
 
-    /// Runs the code of a step, and notes whether the handler still polls it.
-    pub(super) async fn run<Fut: Future>(&self, mut code: Pin<&mut Fut>) -> Fut::Output {
-        poll_fn(|context| {
-            {
-                let run = &mut *self.replay.lock();
-                run.requests.entry(self.number).and_modify(|request| request.polled_in = run.turn.number_of(context.waker()));
+    /// Runs the code of a step, and notes whether the handler still polls it. If the step is aborted, the code is dropped.
+    pub(super) async fn run<Fut: Future>(&self, code: impl FnOnce() -> Fut) -> Fut::Output {
+        {
+            let mut code = pin!(code());
+            let ended = poll_fn(|context| {
+                {
+                    let run = &mut *self.replay.lock();
+                    let Some(request) = run.requests.get_mut(&self.number).filter(|request| !matches!(request.stage, Stage::Aborted))
+                    else {
+                        return Poll::Ready(None);
+                    };
+                    (request.polled_in, request.running) = (run.turn.number_of(context.waker()), Some(run.turn.awaited(context.waker())));
+                }
+                code.as_mut().poll(context).map(Some)
+            });
+            if let Some(output) = ended.await {
+                self.replay.lock().requests.entry(self.number).and_modify(|request| request.running = None);
+                return output;
             }
-            code.as_mut().poll(context)
-        })
-        .await
+        }
+        pending().await
+    }
+
+    /// For a step whose result cannot be written.
+    pub(super) fn abort(&self) {
+        self.replay.lock().requests.entry(self.number).and_modify(|request| request.stage = Stage::Aborted);
     }
 
     /// Those of a fan-out whose entry was handed over.
@@ -145,14 +237,18 @@ impl Asked<'_> {
         self.replay.lock().requests.get_mut(&self.number).and_then(|request| request.outcomes.take()).unwrap_or_default()
     }
 
-    pub(super) fn end_step(&self, entry: JournalEntry, took: Duration, is_withheld: bool) {
+    pub(super) fn end_step(&self, entry: JournalEntry, took: Duration) {
         let run = &mut *self.replay.lock();
+        let is_last = entry.failure.is_none() || retry_mark_of(&entry) != Some(true);
+        let is_withheld = is_last && entry.failure.is_some() && run.with_legacy(|legacy, _| legacy.withhold(&entry)).is_some();
         let Some(request) = run.requests.get_mut(&self.number) else { return };
         if is_withheld {
             request.stage = Stage::Failed(entry);
         } else {
+            let mut entry = new_step(entry, millis(took));
+            request.origin.iter().for_each(|origin| origin.stamp(&mut entry, is_last));
             request.stage = Stage::Ended;
-            run.unsent.push(new_step(entry, millis(took)));
+            run.unsent.push(entry);
         }
     }
 }

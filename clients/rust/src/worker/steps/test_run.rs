@@ -10,21 +10,20 @@ use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
 use super::check_replay::Parked;
-use super::checkpoint_watch::CheckpointWatch;
-use super::checks::Rules;
 use super::effects::Effects;
 use super::journal::Write;
 use super::memory_journal::{Mail, MemoryJournal};
-use super::replay::{Action, Replay, Run, State};
+use super::replay::{Action, Replay, Rules, Run};
 use super::turns::PolledHandler;
-use super::waiting::{FAN_OUT_IDLE_TIME, IDLE_TIME, Idle};
+use super::undo::Undone;
+use super::waiting::{IDLE_TIME, Idle};
 use crate::client::{epoch_millis, object_text};
 use crate::coding::Coding;
 use crate::json::read_object;
 use crate::run_result::run_result_reader;
 use crate::worker::attempt::Contained;
 use crate::worker::job::result_text;
-use crate::{Job, JobError, RunInfo, Signal, Task};
+use crate::{Edition, Job, JobError, RunInfo, Signal, Task};
 
 /// It ends the test of an endless loop.
 const REPLAYS_MAX: u32 = 1_000;
@@ -52,11 +51,12 @@ pub struct TestRun<Out> {
     journal: MemoryJournal,
     effects: Effects,
     is_undoing: bool,
+    edition: Option<Edition>,
     result: PhantomData<fn() -> Out>,
 }
 
 impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
-    /// A run of the handler with this input. It panics if the input is no JSON object.
+    /// A run of the handler with this input. It panics if the input is no JSON object, or `MILLRACE_EDITION` is unknown.
     pub fn new<In, F, Fut>(handler: F, input: &impl Serialize) -> Self
     where
         In: DeserializeOwned + Send + 'static,
@@ -69,7 +69,14 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         let job = Job { run: Some(run), retries: ATTEMPTS as i32, ..Job::default() };
         let effects = Effects::default();
         effects.lock().variables = object_of(input);
-        Self { task: Task::new("test", handler), job, journal, effects, is_undoing: false, result: PhantomData }
+        let edition = crate::environment::edition().unwrap_or_else(|error| panic!("{error}"));
+        Self { task: Task::new("test", handler), job, journal, effects, is_undoing: false, edition, result: PhantomData }
+    }
+
+    /// Follows the rules that this edition has for steps. Call it before the first attempt. Default: `MILLRACE_EDITION`.
+    pub fn edition(&mut self, edition: Edition) -> &mut Self {
+        self.edition = Some(edition);
+        self
     }
 
     /// Keeps a message for the next `wait_for` or `receive` of that name, whatever its key. It panics if the data is no JSON object.
@@ -116,7 +123,13 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
     pub async fn undo(&mut self) -> Result<(), JobError> {
         self.is_undoing = true;
         self.journal.close_open();
-        self.replay().await.map(drop)
+        // An undo with attempts of its own needs a replay for each.
+        for _ in 0..REPLAYS_MAX {
+            if let Some(result) = self.replay().await? {
+                return result.map(drop);
+            }
+        }
+        Err(JobError::permanent(format!("expected the undos to end within {REPLAYS_MAX} replays, but they go on")))
     }
 
     /// The input with the [checkpoints](Job::progress) so far, as the next attempt gets it. It panics if that does not fit the type.
@@ -142,14 +155,20 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         self.journal.now
     }
 
-    /// Calls the handler once. Returns `None` if it must be replayed, or was undone.
+    /// Calls the handler once. Returns `None` if it must be replayed.
     async fn replay(&mut self) -> Result<Option<Result<String, JobError>>, JobError> {
-        let (signal, rules) = (Signal::default(), Rules { is_strict: true, replays_each_step: true, ..Rules::default() });
+        let (signal, rules) = (
+            Signal::default(),
+            Rules { has_edition: self.edition.is_some(), is_strict: true, replays_each_step: true, ..Rules::default() },
+        );
         let replay = signal.replay().get_or_init(|| Replay::new(Arc::default(), Coding::default(), rules));
         replay.with(|run, journal| {
             journal.add(self.journal.settled.clone());
             (journal.is_undoing, run.effects) = (self.is_undoing, Some(self.effects.clone()));
-            run.begin(journal, CheckpointWatch::default());
+            if rules.has_edition {
+                (journal.open, journal.takes_edition) = (self.journal.open_entries(), true);
+            }
+            run.begin(journal);
         });
         let variables = self.effects.lock().variables.clone();
         let work = (self.task.handler)(Job { variables, signal: signal.clone(), ..self.job.clone() });
@@ -159,10 +178,10 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
             if let Some(result) = handler.until_idle().await {
                 break result;
             }
-            let time = if replay.lock().has_lazy_branches() { FAN_OUT_IDLE_TIME } else { IDLE_TIME };
+            let time = replay.lock().with_legacy(|legacy, run| legacy.idle_time(run, false)).unwrap_or(IDLE_TIME);
             let idle =
                 Idle { since: handler.idle_since, time: if handler.is_at_rest() { Duration::ZERO } else { time }, is_draining: false };
-            match replay.with(|run, journal| if run.refusal.is_some() { Action::Finish } else { run.advance(journal, &idle) }) {
+            match replay.with(|run, journal| run.advance(journal, &idle)) {
                 Action::Wake(uses) => handler.wake(uses),
                 Action::Write(write) => {
                     if !self.write(replay, write)? {
@@ -185,9 +204,9 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         };
         if self.is_undoing {
             drop(handler);
-            return self.run_undos(replay, &signal, result.err()).await.map(|()| None);
+            return self.run_undos(replay, &signal, result.err()).await;
         }
-        replay.lock().enter(State::Ending);
+        replay.lock().end();
         let result = replay.with(|run, journal| run.outcome_of(journal, result));
         if let Some(write) = replay.with(Run::write_results) {
             self.journal.write(write);
@@ -195,12 +214,22 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         Ok(Some(result))
     }
 
-    async fn run_undos(&mut self, replay: &Replay, signal: &Signal, of_handler: Option<JobError>) -> Result<(), JobError> {
-        for (position, undo) in replay.take_undos(of_handler)? {
-            let entry = replay.run_undo(signal, position, undo).await?;
-            self.journal.write(replay.with(|run, journal| run.write(journal, vec![entry])));
+    async fn run_undos(
+        &mut self,
+        replay: &Replay,
+        signal: &Signal,
+        of_handler: Option<JobError>,
+    ) -> Result<Option<Result<String, JobError>>, JobError> {
+        let (positions, undos): (Vec<_>, Vec<_>) = replay.take_undos(of_handler)?.into_iter().unzip();
+        for (index, undo) in undos.into_iter().enumerate() {
+            let Undone { entry, error, pause } = replay.run_undo(signal, &positions[index..], undo).await;
+            self.write(replay, replay.with(|run, journal| run.write(journal, entry.into_iter().collect())))?;
+            self.journal.now += pause.unwrap_or_default();
+            if let Some(error) = error {
+                return Ok(pause.is_none().then_some(Err(error)));
+            }
         }
-        Ok(())
+        Ok(Some(Ok(String::new())))
     }
 
     /// Returns whether the handler goes on.

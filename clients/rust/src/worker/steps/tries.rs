@@ -9,26 +9,28 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, timeout_at};
+use tracing::warn;
 
-use super::journal::Entries;
-use super::names::{EntryId, entry_of, id_of, only_step};
+use super::names::{EntryId, entry_of, only_step};
 use super::options::{Step, Tries};
 use super::read_back::{read_result, result_text};
-use super::replay::{Run, Stage};
-use super::requests::Check;
+use super::requests::{Role, Stage};
 use super::turns::Scope;
 use super::undo::{Undo, UndoCode};
 use super::uses::{Use, sleep_of};
 use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry};
 use crate::worker::attempt::Unfinished;
-use crate::worker::job::{BPMN_ERROR, JobError, NON_RETRYABLE, text_of_panic};
+use crate::worker::job::{BPMN_ERROR, Job, JobError, NON_RETRYABLE, text_of_panic};
 use crate::worker::signal::Signal;
+use crate::worker::task::Backoff;
 
+/// The range of the pauses if neither the step nor its job has one.
+const BACKOFF: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
 /// The type of the failure of a step that has panicked.
 const PANIC: &str = "panic";
 
 /// The value of a failed try. It says whether another one follows, so that other tries in the code do not change the past.
-fn retry_mark(is_retried: bool) -> &'static str {
+pub(super) fn retry_mark(is_retried: bool) -> &'static str {
     if is_retried { r#"{"retried":true}"# } else { r#"{"retried":false}"# }
 }
 
@@ -37,7 +39,7 @@ pub(super) fn retry_mark_of(entry: &JournalEntry) -> Option<bool> {
     [true, false].into_iter().find(|is_retried| !ends_tries(entry) && entry.value == retry_mark(*is_retried))
 }
 
-fn ends_tries(entry: &JournalEntry) -> bool {
+pub(super) fn ends_tries(entry: &JournalEntry) -> bool {
     entry.failure.as_ref().is_none_or(|failure| [BPMN_ERROR, NON_RETRYABLE].contains(&failure.r#type.as_str()))
 }
 
@@ -45,14 +47,41 @@ fn panic_in(entry: &JournalEntry) -> Option<&String> {
     entry.failure.as_ref().filter(|failure| failure.r#type == PANIC).map(|failure| &failure.message)
 }
 
-impl Run {
-    /// Whether the last try of this name has failed without a mark, and the journal has a pause between it and the next.
-    fn has_unmarked_pause(&self, journal: &Entries, name: &str) -> bool {
-        let next = self.next_id(EntryKind::Step, name);
-        let Some(failed_at) = journal.position(&(next.0, next.1.clone(), next.2 - 1)) else { return false };
-        let (failed, between) = (&journal.settled[failed_at], failed_at..journal.position(&next).unwrap_or(usize::MAX));
-        let is_unmarked = !ends_tries(failed) && retry_mark_of(failed).is_none();
-        is_unmarked && journal.position(&self.next_id(EntryKind::Sleep, name)).is_some_and(|paused_at| between.contains(&paused_at))
+/// How one step, and its undo, is tried.
+#[derive(Clone)]
+pub(super) struct Plan {
+    pub(super) own: Tries,
+    /// The attempts of the job, which count only under the edition. So do its backoffs.
+    of_job: u32,
+    stored_backoff: Option<(Duration, Duration)>,
+    task_backoff: Option<Backoff>,
+    /// The code can be called only once in each run of the handler.
+    is_once: bool,
+}
+
+impl<T> Job<T> {
+    pub(super) fn plan_of(&self, own: Tries, is_once: bool) -> Plan {
+        let mut plan = Plan { own, of_job: 1, stored_backoff: None, task_backoff: None, is_once };
+        if own.attempts.is_none() && self.signal.replay().get().is_some_and(|replay| replay.lock().rules.has_edition) {
+            plan.of_job = self.run.as_ref().map_or(self.retries.unsigned_abs(), |run| run.attempts).max(1);
+            plan.stored_backoff = self.backoff;
+            plan.task_backoff = self.claim.as_ref().and_then(|claim| claim.session.upgrade()?.tasks[claim.task].backoff.clone());
+        }
+        plan
+    }
+}
+
+impl Plan {
+    pub(super) fn attempts(&self) -> u32 {
+        self.own.attempts.unwrap_or(self.of_job)
+    }
+
+    /// As for a job, the longer of the stored backoff and that of the task counts.
+    pub(super) fn pause_after(&self, failures: u32) -> Duration {
+        let left = self.attempts().saturating_sub(failures).clamp(1, i32::MAX as u32) as i32;
+        let of_task = self.task_backoff.as_ref().filter(|_| self.own.backoff.is_none()).map(|backoff| backoff(left));
+        let range = self.own.backoff.or(self.stored_backoff).or(of_task.is_none().then_some(BACKOFF));
+        range.map(|(from, to)| from.saturating_mul(2u32.saturating_pow(failures - 1)).min(to)).max(of_task).unwrap_or_default()
     }
 }
 
@@ -88,45 +117,60 @@ where
 }
 
 impl Use {
-    pub(super) async fn step<V, F, Fut>(mut self, job_id: String, tries: Tries, mut code: F, undo: Option<UndoCode>) -> Result<V, JobError>
+    pub(super) async fn step<V, F, Fut>(mut self, job_id: String, plan: Plan, mut code: F, undo: Option<UndoCode>) -> Result<V, JobError>
     where
         V: Serialize + DeserializeOwned,
         F: FnMut(Step) -> Fut,
         Fut: Future<Output = Result<V, JobError>>,
     {
         self.note_polled();
-        if let Some(problem) = tries.problem() {
+        if let Some(problem) = plan.own.problem() {
             return self.refuse(problem).await;
         }
         let replay = self.replay.as_deref();
-        let _name = if replay.is_some() { Some(self.take(EntryKind::Step).await) } else { None };
-        if replay.is_some_and(|replay| replay.with(|run, journal| run.has_unmarked_pause(journal, &self.name))) {
-            return self.stop("its last round had more tries than its attempts allow now. Restore them until this run has ended").await;
+        let name = if replay.is_some() { Some(self.take(EntryKind::Step, Role::Named).await) } else { None };
+        let origin = name.as_ref().and_then(|name| name.origin.clone());
+        if self.with_legacy(|legacy, run, journal| legacy.has_unmarked_pause(run, journal, &self.name)) == Some(true) {
+            return self.unfit("its last round had more tries than its attempts allow now. Restore them until this run has ended").await;
         }
         let step_id = format!("{job_id}:{}:{}", self.name, replay.map_or(1, |replay| replay.lock().next_id(EntryKind::Step, &self.name).2));
-        let (has_undo, mut count) = (undo.is_some(), 0);
-        let mut undo = undo.map(|code| Undo { code, step_id: step_id.clone(), timeout: tries.timeout });
+        let (has_undo, mut count, mut needs_replay) = (undo.is_some(), 0, false);
+        let mut undo = undo.map(|code| Undo { code, step_id: step_id.clone(), plan: plan.clone() });
+        let checkpoints = || replay.map(|replay| replay.lock().checkpoints);
         loop {
             count += 1;
             let asked = replay.map(|replay| {
-                let check = if count == 1 { Check::NameAndPlace } else { Check::Nothing };
-                let asked = replay.ask(EntryKind::Step, &self.name, Stage::Held { has_undo }, check);
-                replay.with(|run, journal| run.undos.note(journal, &asked.id, &mut undo));
+                let role = if count == 1 { Role::Named } else { Role::Sequel };
+                let asked = replay.ask(EntryKind::Step, &self.name, Stage::Held, role, origin.clone());
+                replay.with(|run, journal| {
+                    run.requests.entry(asked.number).and_modify(|request| request.has_undo = has_undo);
+                    run.undos.note(journal, &asked.id, &mut undo);
+                    run.needs_replay |= needs_replay;
+                });
                 asked
             });
-            let is_last = count >= tries.attempts || asked.as_ref().is_some_and(|asked| asked.is_rerun);
+            let is_last = count >= plan.attempts() || asked.as_ref().is_some_and(|asked| asked.is_rerun);
             let settled = if let Some(asked) = &asked { asked.next().await } else { None };
             let (entry, original) = match settled {
                 Some(entry) => (entry, None),
                 None => {
                     let (began_at, id) = (Instant::now(), asked.as_ref().map_or_else(|| only_step(&self.name), |asked| asked.id.clone()));
-                    let work = pin!(run_limited(&self.signal, step_id.clone(), tries.timeout, |step| self.run_code(&mut code, step)));
-                    let result = if let Some(asked) = &asked { asked.run(work).await } else { work.await };
-                    let mut entry = self.entry_for(id, &result, is_last).await;
+                    let (saved, this, code, step_id) = (checkpoints(), &self, &mut code, step_id.clone());
+                    let work = move || run_limited(&this.signal, step_id, plan.own.timeout, move |step| this.run_code(code, step));
+                    let result = match if let Some(asked) = &asked { asked.run(work).await } else { Box::pin(work()).await } {
+                        Ok(Ok(text)) => Ok(text),
+                        Ok(Err(problem)) => {
+                            asked.iter().for_each(|asked| asked.abort());
+                            return self.stop(&problem, false).await;
+                        }
+                        Err(error) => Err(error),
+                    };
+                    // Only another call of the handler has new code, and the variables of a checkpoint.
+                    needs_replay = plan.is_once || (origin.is_some() && checkpoints() != saved);
+                    let mut entry = self.entry_for(id, &result, is_last, origin.is_some()).await;
                     entry.has_undo = (has_undo && result.is_ok()).then_some(true);
                     if let Some(asked) = &asked {
-                        let is_withheld = result.is_err() && retry_mark_of(&entry) != Some(true);
-                        asked.end_step(entry, began_at.elapsed(), is_withheld);
+                        asked.end_step(entry, began_at.elapsed());
                         entry = asked.entry().await;
                     }
                     (entry, result.err())
@@ -136,16 +180,30 @@ impl Use {
             if entry.failure.is_none() {
                 return Ok(self.decoded(&entry.value, read_result).await);
             }
-            if !self.is_tried_again(&entry, is_last) {
-                return Err(self.error_for(entry, original, tries));
+            if !self.is_tried_again(&entry, is_last || origin.is_some()) {
+                return Err(if origin.is_some() {
+                    JobError::of_entry(&self.name, entry, None, false)
+                } else {
+                    self.error_for(entry, original, &plan)
+                });
             }
-            let pause = tries.pause_after(count).max(original.and_then(|error| error.backoff()).unwrap_or_default());
-            self.pause(sleep_of(pause), if retry_mark_of(&entry).is_some() { Check::Nothing } else { Check::Place }).await;
+            let pause = plan.pause_after(count).max(original.as_ref().and_then(JobError::backoff).unwrap_or_default());
+            if let Some(error) = original.filter(|_| origin.is_some()) {
+                let problem = self
+                    .coding
+                    .redact(&format!("step '{}' failed in attempt {count}, and is tried again in {pause:?}: {error}", self.name));
+                warn!(code = "worker-step-retried", r#type = self.about.0, job_key = self.about.1, "{problem}");
+            }
+            if replay.is_some() {
+                let role = if retry_mark_of(&entry).is_some() { Role::Sequel } else { Role::Counted };
+                let name = self.hold(EntryKind::Sleep, origin.clone()).await;
+                name.open(sleep_of(pause), role).await;
+            }
         }
     }
 
-    /// Returns the JSON text of the result.
-    async fn run_code<V, F, Fut>(&self, code: &mut F, step: Step) -> Result<String, JobError>
+    /// Returns the JSON text of the result, or why there is none.
+    async fn run_code<V, F, Fut>(&self, code: &mut F, step: Step) -> Result<Result<String, String>, JobError>
     where
         V: Serialize + DeserializeOwned,
         F: FnMut(Step) -> Fut,
@@ -157,19 +215,16 @@ impl Use {
             let polled = catch_unwind(AssertUnwindSafe(|| scope.enter(|| work.as_mut().poll(context))));
             polled.unwrap_or_else(|reason| Poll::Ready(Err(JobError::of_type(PANIC, text_of_panic(&*reason).to_owned()))))
         });
-        match result.await? {
-            Ok(text) => Ok(text),
-            Err(problem) => self.refuse(problem).await,
-        }
+        result.await
     }
 
-    async fn entry_for(&self, id: EntryId, result: &Result<String, JobError>, is_last: bool) -> JournalEntry {
+    async fn entry_for(&self, id: EntryId, result: &Result<String, JobError>, is_last: bool, retries_panic: bool) -> JournalEntry {
         let mut entry = match result {
             Ok(value) => return JournalEntry { value: value.clone(), ..entry_of(id) },
             Err(error) => error.written_into(entry_of(id)),
         };
         if !ends_tries(&entry) {
-            entry.value = retry_mark(!is_last && panic_in(&entry).is_none()).to_owned();
+            entry.value = retry_mark(!is_last && (retries_panic || panic_in(&entry).is_none())).to_owned();
         }
         // A codec takes sealed values out of the message, and the first run must get what a replay does.
         if let Some(mut failure) = entry.failure.clone().filter(|_| self.coding.is_on()) {
@@ -183,22 +238,18 @@ impl Use {
 
     /// The journal decides. What the code says today counts only where it cannot.
     fn is_tried_again(&self, entry: &JournalEntry, is_last: bool) -> bool {
-        let is_next_a_round = |run: &mut Run, journal: &mut Entries| {
-            run.past.has(journal, &run.next_id(EntryKind::Step, &self.name)) && !run.has_unmarked_pause(journal, &self.name)
-        };
-        let is_final = || is_last || ends_tries(entry) || self.replay.as_ref().is_some_and(|replay| replay.with(is_next_a_round));
+        let is_next_a_round = || self.with_legacy(|legacy, run, journal| legacy.is_next_a_round(run, journal, &self.name)) == Some(true);
+        let is_final = || is_last || ends_tries(entry) || is_next_a_round();
         retry_mark_of(entry).unwrap_or_else(|| !is_final())
     }
 
-    /// A panic stays one, so that a handler that catches it does so in each run.
-    fn error_for(&self, entry: JournalEntry, original: Option<JobError>, tries: Tries) -> JobError {
+    /// Without the edition. A panic stays one, so that a handler that catches it does so in each run.
+    fn error_for(&self, entry: JournalEntry, original: Option<JobError>, plan: &Plan) -> JobError {
         if let Some(text) = panic_in(&entry) {
-            if let Some(replay) = &self.replay {
-                replay.lock().last_panic = Some((id_of(&entry), text.clone()));
-            }
+            self.with_legacy(|legacy, _, _| legacy.note_panic(&entry, text));
             resume_unwind(Box::new(text.clone()));
         }
-        let is_repeatable = tries.attempts == 1 && !ends_tries(&entry);
+        let is_repeatable = plan.attempts() == 1 && !ends_tries(&entry);
         JobError::of_entry(&self.name, entry, original, is_repeatable)
     }
 }

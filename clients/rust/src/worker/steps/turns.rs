@@ -15,7 +15,9 @@ use std::task::{Context, Poll, Wake, Waker};
 use tokio::task::yield_now;
 use tokio::time::Instant;
 
-use super::replay::{Replay, Stage};
+use super::branches::Loser;
+use super::replay::Replay;
+use super::requests::Request;
 use crate::worker::attempt::Contained;
 use crate::worker::job::JobError;
 use crate::worker::signal::Signal;
@@ -77,6 +79,10 @@ impl Turn {
     pub(super) fn number_of(&self, waker: &Waker) -> Option<u64> {
         (waker.data() == self.waker.as_ptr().cast()).then_some(self.number)
     }
+
+    pub(super) fn awaited(&self, waker: &Waker) -> Awaited {
+        if self.number_of(waker).is_some() { Awaited::ByHandler } else { Awaited::ByBranch(waker.clone()) }
+    }
 }
 
 /// How a use gets its next poll.
@@ -88,6 +94,9 @@ pub(super) enum Awaited {
 
 pub(super) struct PolledHandler<'a> {
     work: Contained,
+    /// The result of the handler waits for its losers.
+    result: Option<Result<String, JobError>>,
+    losers: Vec<Loser>,
     scope: Scope,
     replay: &'a Arc<Replay>,
     pub(super) idle_since: Instant,
@@ -96,7 +105,7 @@ pub(super) struct PolledHandler<'a> {
 impl<'a> PolledHandler<'a> {
     pub(super) fn new(work: Contained, signal: &Signal, replay: &'a Arc<Replay>) -> Self {
         replay.woken.store(true, Ordering::SeqCst);
-        Self { work, scope: Scope::Handler(signal.identity()), replay, idle_since: Instant::now() }
+        Self { work, result: None, losers: Vec::new(), scope: Scope::Handler(signal.identity()), replay, idle_since: Instant::now() }
     }
 
     pub(super) fn wake(&self, uses: Vec<Awaited>) {
@@ -122,20 +131,21 @@ impl<'a> PolledHandler<'a> {
             self.idle_since = Instant::now();
             is_in_doubt = is_woken && self.needs_further_poll();
             if !self.replay.is_woken() {
-                self.replay.lock().drops.end_moment();
+                self.replay.lock().with_legacy(|legacy, _| legacy.end_moment());
             }
             // The runtime defers the wakes of a handler that yields.
             yield_now().await;
         }
-        self.replay.lock().drops.end_moment();
+        self.replay.lock().with_legacy(|legacy, _| legacy.end_moment());
         None
     }
 
     /// A poll in which the handler has gone on also shows what it is done with: a step that it has set aside, or a channel that
     /// keeps the waker. The next one shows only what it awaits.
     fn needs_further_poll(&self) -> bool {
-        let (is_at_rest, run) = (self.is_at_rest(), self.replay.lock());
-        run.drops.is_unordered() || !(is_at_rest || run.has_lazy_branches() || run.any(|stage| matches!(stage, Stage::Running)))
+        let (is_at_rest, mut run) = (self.is_at_rest(), self.replay.lock());
+        run.with_legacy(|legacy, _| legacy.is_unordered()) == Some(true)
+            || !(is_at_rest || run.has_lazy_branches() || run.any(Request::is_running))
     }
 
     /// Whether it is certain that only an entry of the journal can let the handler go on.
@@ -149,16 +159,23 @@ impl<'a> PolledHandler<'a> {
             let turn = &mut self.replay.lock().turn;
             *turn = Turn { number: turn.number + 1, waker: Arc::downgrade(&waker) };
         }
-        let poll = || self.scope.enter(|| Pin::new(&mut self.work).poll(&mut Context::from_waker(&Waker::from(waker))));
-        catch_unwind(AssertUnwindSafe(poll)).unwrap_or_else(|reason| Poll::Ready(Err(self.failure_for(reason))))
+        let waker = Waker::from(waker);
+        let context = &mut Context::from_waker(&waker);
+        if self.result.is_none() {
+            let polled = catch_unwind(AssertUnwindSafe(|| self.scope.enter(|| Pin::new(&mut self.work).poll(context))));
+            if let Poll::Ready(result) = polled.unwrap_or_else(|reason| Poll::Ready(Err(self.failure_for(reason)))) {
+                self.result = Some(result);
+            }
+        }
+        self.losers.append(&mut self.replay.lock().losers);
+        let mut goes_on = |loser: &mut Loser| catch_unwind(AssertUnwindSafe(|| self.scope.enter(|| loser.poll(self.replay, context))));
+        self.losers.retain_mut(|loser| goes_on(loser).unwrap_or(false));
+        self.result.take_if(|_| self.losers.is_empty()).map_or(Poll::Pending, Poll::Ready)
     }
 
-    /// The panic goes on, unless it is that of a step whose entry was written because the handler has cleaned up after it.
+    /// Under the edition a panic is an error like any other.
     fn failure_for(&self, reason: Box<dyn Any + Send>) -> JobError {
-        let written = self.replay.with(|run, journal| {
-            let (id, _) = run.last_panic.take().filter(|(_, text)| reason.downcast_ref() == Some(text))?;
-            journal.position(&id).map(|position| run.mark_for_rerun(position))
-        });
-        if written.is_some() { JobError::panicked(&*reason) } else { resume_unwind(reason) }
+        let is_error = self.replay.with(|run, journal| run.with_legacy(|legacy, run| legacy.reruns_panic(run, journal, &*reason)));
+        if is_error.unwrap_or(true) { JobError::panicked(&*reason) } else { resume_unwind(reason) }
     }
 }

@@ -2,20 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::Pin;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
 use super::driver::Driver;
 use super::journal::Entries;
-use super::names::{EntryId, UNDO, UNDONE, entry_of, id_of, named, only_step, undo_of};
+use super::names::{EntryId, UNDO, UNDONE, entry_of, id_of, named, only_step, sequel_of};
 use super::options::Step;
 use super::replay::{Action, Replay, Run, new_step};
-use super::tries::run_limited;
+use super::tries::{Plan, ends_tries, retry_mark, retry_mark_of, run_limited};
 use super::waiting::Idle;
 use crate::client::millis;
 use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry, UndoEntry};
 use crate::{JobError, Signal};
+
+/// In the message of a failed undo.
+const NAMED_UNDOS_MAX: usize = 10;
 
 pub(super) type UndoWork = Pin<Box<dyn Future<Output = Result<(), JobError>> + Send>>;
 /// It gets the JSON text of the step's result.
@@ -25,20 +29,22 @@ pub(super) struct Undo {
     pub(super) code: UndoCode,
     /// The idempotency key of its step.
     pub(super) step_id: String,
-    pub(super) timeout: Option<Duration>,
+    pub(super) plan: Plan,
 }
 
 /// By the positions of the steps that are not undone yet.
 #[derive(Default)]
 pub(super) struct Undos {
     pub(super) missing: BTreeSet<usize>,
-    noted: BTreeMap<usize, Undo>,
+    pub(super) noted: BTreeMap<usize, Undo>,
 }
 
 impl Undos {
     pub(super) fn of(journal: &Entries) -> Self {
         let due = journal.settled.iter().enumerate().filter(|(at, entry)| {
-            entry.has_undo() && journal.position(&id_of(entry)) == Some(*at) && journal.position(&undo_of(&entry.name, *at)).is_none()
+            entry.has_undo()
+                && journal.position(&id_of(entry)) == Some(*at)
+                && journal.position(&sequel_of(&entry.name, "undo", *at)).is_none()
         });
         Self { missing: due.map(|(position, _)| position).collect(), noted: BTreeMap::new() }
     }
@@ -58,39 +64,72 @@ pub(super) fn undo_entry(finished: bool) -> NewEntry {
 }
 
 impl Run {
-    /// Replays until all undos are noted, or the handler is stuck.
+    /// Replays until the journal has nothing more for the handler, and all undos are noted or the handler is stuck.
     pub(super) fn look_for_undos(&mut self, journal: &Entries, idle: &Idle) -> Action {
-        // An undo may read what the handler does with the result of its step.
-        let has_more = self.first_settled(journal).is_some_and(|(position, _)| self.undos.noted.range(position..).next().is_some());
-        if self.undos.missing.is_empty() && !has_more {
+        if self.stopped.is_some() {
             return Action::Finish;
         }
+        let action = self.with_legacy(|legacy, run| legacy.follow_to_undos(run, journal)).unwrap_or_else(|| self.follow_journal(journal));
         let stuck_at = idle.since + idle.time;
-        self.follow_journal(journal).unwrap_or(if Instant::now() < stuck_at { Action::Wait(Some(stuck_at)) } else { Action::Finish })
+        let goes_on = !self.undos.missing.is_empty() && self.stopped.is_none() && Instant::now() < stuck_at;
+        action.unwrap_or(if goes_on { Action::Wait(Some(stuck_at)) } else { Action::Finish })
     }
+}
+
+/// How one try of an undo has ended.
+pub(super) struct Undone {
+    /// What the journal gets.
+    pub(super) entry: Option<NewEntry>,
+    pub(super) error: Option<JobError>,
+    /// The pause before its next try, which uses no attempt of the job.
+    pub(super) pause: Option<Duration>,
 }
 
 impl Replay {
     /// The undos that the replay has found, with their positions, the last first. It fails if one is missing.
     pub(super) fn take_undos(&self, of_handler: Option<JobError>) -> Result<Vec<(usize, Undo)>, JobError> {
         let Undos { missing, noted } = std::mem::take(&mut self.lock().undos);
-        if let Some(position) = missing.first() {
-            if let Some(error) = of_handler.filter(JobError::may_pass) {
-                return Err(error);
-            }
-            let cause = self.lock().refusal.take().unwrap_or_else(|| "the replay has not come to it with an undo".to_owned());
-            let cure = "Deploy code that has it, and retry the run. Or cancel the run again, which ends it without undo";
-            return Err(JobError::stopped(&format!("the worker cannot undo the step '{}': {cause}. {cure}", self.step_at(*position).name)));
+        let Some(position) = missing.first() else { return Ok(noted.into_iter().rev().collect()) };
+        let (name, mut run) = (self.step_at(*position).name, self.lock());
+        if let Some(error) = of_handler.filter(|error| error.may_pass() && !run.rules.has_edition) {
+            return Err(error);
         }
-        Ok(noted.into_iter().rev().collect())
+        let cause = run.stopped.take().map(|stop| stop.problem).or(run.with_legacy(|legacy, _| legacy.take_refusal()).flatten());
+        let cause = cause.unwrap_or_else(|| "the replay has not come to it with an undo".to_owned());
+        let cure = "Deploy code that has it, and retry the run. Or cancel the run again, which ends it without undo";
+        let problem = format!("the worker cannot undo the step '{name}': {cause}. {cure}");
+        run.stop(problem.clone(), true);
+        Err(JobError::stopped(&problem))
     }
 
-    /// Returns the entry that marks the step as undone.
-    pub(super) async fn run_undo(&self, signal: &Signal, position: usize, undo: Undo) -> Result<NewEntry, JobError> {
-        let (Undo { code, step_id, timeout }, step, began_at) = (undo, self.step_at(position), Instant::now());
-        let undone = run_limited(signal, format!("{step_id}:undo"), timeout, |argument| code(&step.value, argument)).await;
-        undone.map_err(|error| error.into_failure().with_note(&format!("The undo of the step '{}' has failed", step.name)))?;
-        Ok(new_step(entry_of(undo_of(&step.name, position)), millis(began_at.elapsed())))
+    /// Tries the first of these undos, which are those that are left. The journal counts the tries of a step that has its own
+    /// attempts. Any other undo uses those of the job, which also follow those tries without the edition.
+    pub(super) async fn run_undo(&self, signal: &Signal, left: &[usize], undo: Undo) -> Undone {
+        let (Undo { code, step_id, plan }, step, began_at) = (undo, self.step_at(left[0]), Instant::now());
+        let undone = run_limited(signal, format!("{step_id}:undo"), plan.own.timeout, |argument| code(&step.value, argument)).await;
+        let took = millis(began_at.elapsed());
+        let Err(error) = undone.map_err(JobError::into_failure) else {
+            return Undone { entry: Some(new_step(entry_of(sequel_of(&step.name, "undo", left[0])), took)), error: None, pause: None };
+        };
+        let (has_edition, length, count) = self.with(|run, journal| {
+            let failures = journal.settled.iter().rev().take_while(|entry| entry.failure.is_some() && retry_mark_of(entry) == Some(true));
+            (run.rules.has_edition, journal.settled.len(), failures.count() as u32 + 1)
+        });
+        let (failed, is_retried) = (error.written_into(entry_of(sequel_of(&step.name, "undo failed", length))), count < plan.attempts());
+        let is_counted = plan.own.attempts.is_some() && (is_retried || has_edition) && !ends_tries(&failed);
+        let pause = (is_counted && is_retried).then(|| plan.pause_after(count).max(error.backoff().unwrap_or_default()));
+        let error = if has_edition {
+            let mut names: Vec<_> =
+                left.iter().take(NAMED_UNDOS_MAX).map(|position| format!("'{}'", self.step_at(*position).name)).collect();
+            names.extend((left.len() > NAMED_UNDOS_MAX).then(|| format!("{} more", left.len() - NAMED_UNDOS_MAX)));
+            let cure = format!("Fix the cause and retry the run. Canceling it now ends it without the undo of {}", names.join(", "));
+            let message = format!("The undo of '{}' failed: {}. {cure}", step.name, error.to_string().trim_end_matches('.'));
+            if is_counted { JobError::permanent(message) } else { error.reworded(message) }
+        } else {
+            error.with_note(&format!("The undo of the step '{}' has failed", step.name))
+        };
+        let entry = is_counted.then(|| new_step(JournalEntry { value: retry_mark(is_retried).to_owned(), ..failed }, took));
+        Undone { entry, error: Some(error), pause }
     }
 
     fn step_at(&self, position: usize) -> JournalEntry {
@@ -101,12 +140,23 @@ impl Replay {
 impl Driver<'_> {
     /// Runs the undos, the last first. After them the broker ends the run, and the worker drops this future.
     pub(super) async fn undo(&self, of_handler: Option<JobError>) -> Result<String, JobError> {
-        for (position, undo) in self.replay.take_undos(of_handler)? {
+        let (positions, undos): (Vec<_>, Vec<_>) = match self.replay.take_undos(of_handler) {
+            Ok(undos) => undos.into_iter().unzip(),
+            Err(error) => return Err(self.unless_handed_back(error).await),
+        };
+        for (index, undo) in undos.into_iter().enumerate() {
             self.check_lease().await;
             if self.session.demand.is_cancelled() {
                 return self.give_back().await;
             }
-            self.write_alone(self.replay.run_undo(self.signal, position, undo).await?).await?;
+            let Undone { entry, error, pause } = self.replay.run_undo(self.signal, &positions[index..], undo).await;
+            if let Some(entry) = entry {
+                self.write_alone(entry).await?;
+            }
+            if let Some(error) = error {
+                self.claim.is_postponed.store(pause.is_some(), Relaxed);
+                return Err(if let Some(pause) = pause { error.postponed(self.claim.retries, pause) } else { error });
+            }
         }
         self.claim.flush_log(false).await;
         self.write_alone(undo_entry(true)).await?;

@@ -1,18 +1,20 @@
 //! What all uses share, and the futures of sleeps, waits and patches.
 
 use std::fmt::Display;
-use std::future::pending;
+use std::future::{pending, poll_fn};
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use tracing::warn;
 
+use super::journal::Entries;
 use super::names::{BEFORE_KEY, NAME_MAX, PATCH_PREFIX, entry_of, split};
 use super::options::Received;
-use super::replay::{Replay, Stage, State};
-use super::requests::Check;
+use super::replay::{Legacy, Replay, Run, State};
+use super::requests::{Asked, Origin, Request, Role, Stage};
 use super::turns::Scope;
 use crate::client::millis;
 use crate::coding::Coding;
@@ -34,7 +36,7 @@ pub(super) struct Use {
     pub(super) replay: Option<Arc<Replay>>,
     pub(super) coding: Coding,
     pub(super) edition: Option<crate::Edition>,
-    about: (String, i64),
+    pub(super) about: (String, i64),
     /// The turn in which it was made, until its first poll.
     unpolled_since: Option<u64>,
 }
@@ -51,18 +53,35 @@ impl Drop for Use {
     }
 }
 
-/// Keeps other uses of its kind and name from beginning.
+/// A use that was admitted. Without the edition, it keeps others of its kind and name from beginning.
 pub(super) struct Name<'a> {
-    pub(super) replay: &'a Replay,
+    of: &'a Use,
+    replay: &'a Replay,
     kind: EntryKind,
-    name: &'a str,
+    /// `None` without the edition.
+    pub(super) origin: Option<Origin>,
     /// A wait that is dropped stays open in the broker, and would take the message of the next one.
     stays_taken: bool,
 }
 
 impl Drop for Name<'_> {
     fn drop(&mut self) {
-        self.replay.lock().counter(self.kind, self.name).is_taken = self.stays_taken;
+        if !self.stays_taken {
+            self.replay.lock().with_legacy(|legacy, _| legacy.free_name(self.kind, &self.of.name));
+        }
+    }
+}
+
+impl<'a> Name<'a> {
+    pub(super) fn ask(&self, opening: Box<NewEntry>, role: Role) -> Asked<'a> {
+        self.replay.ask(self.kind, &self.of.name, Stage::Unsent(opening), role, self.origin.clone())
+    }
+
+    pub(super) async fn open(mut self, opening: Box<NewEntry>, role: Role) -> JournalEntry {
+        self.stays_taken = self.kind == EntryKind::Wait;
+        let entry = self.ask(opening, role).entry().await;
+        self.stays_taken = false;
+        self.of.unless_refused(entry, self.origin.is_some()).await
     }
 }
 
@@ -95,14 +114,19 @@ impl Use {
         self.unpolled_since = None;
     }
 
-    pub(super) async fn sleep(mut self, sleep: Box<NewEntry>) {
+    pub(super) fn polled(mut self) -> Self {
         self.note_polled();
-        self.pause(sleep, Check::Place).await;
+        self
     }
 
-    pub(super) async fn pause(&self, sleep: Box<NewEntry>, check: Check) {
+    pub(super) fn with_legacy<R>(&self, work: impl FnOnce(&mut Legacy, &mut Run, &Entries) -> R) -> Option<R> {
+        self.replay.as_ref()?.with(|run, journal| run.with_legacy(|legacy, run| work(legacy, run, journal)))
+    }
+
+    pub(super) async fn sleep(mut self, sleep: Box<NewEntry>) {
+        self.note_polled();
         if self.replay.is_some() {
-            self.open(EntryKind::Sleep, sleep, check).await;
+            self.open(EntryKind::Sleep, sleep, Role::Counted).await;
         }
     }
 
@@ -111,7 +135,7 @@ impl Use {
         if wait.message_name.is_empty() {
             wait.message_name = self.bare_name.clone().unwrap_or_default();
         }
-        let entry = self.open(EntryKind::Wait, opening(Kind::Wait(wait)), Check::NameAndPlace).await;
+        let entry = self.open(EntryKind::Wait, opening(Kind::Wait(wait)), Role::Named).await;
         if entry.value.is_empty() { None } else { Some(self.decoded(&entry.value, read_object).await) }
     }
 
@@ -124,27 +148,31 @@ impl Use {
         self.note_polled();
         let receive = Some(ReceiveEntry { names, timeout_ms: timeout.map(millis) });
         let stage = Stage::Unsent(Box::new(NewEntry { receive, ..Default::default() }));
-        let entry = self.admit().await.ask(EntryKind::Wait, &self.name, stage, Check::Place).entry().await;
-        let entry = self.unless_full(entry).await;
+        let (replay, origin) = self.enter().await;
+        let entry = replay.ask(EntryKind::Wait, &self.name, stage, Role::Counted, origin.clone()).entry().await;
+        let entry = self.unless_refused(entry, origin.is_some()).await;
         if entry.failure.is_some() {
             return Err(JobError::of_entry(&self.name, entry, None, false));
         }
         if entry.value.is_empty() {
             return Ok(None);
         }
-        let Mail { name, data } = self.accepted(read_object(&entry.value).map_err(|error| self.coding.problem(&error))).await;
+        let Mail { name, data } = match read_object(&entry.value).map_err(|error| self.coding.problem(&error)) {
+            Ok(mail) => mail,
+            Err(problem) => self.unfit(&problem).await,
+        };
         Ok(Some(Received { name, data: self.decoded(data.get(), read_object).await }))
     }
 
     pub(super) async fn restart<V>(mut self, variables: Result<String, String>) -> V {
         self.note_polled();
         let restart = Some(RestartEntry { variables: self.accepted(variables).await });
-        self.open(EntryKind::Call, Box::new(NewEntry { restart, ..Default::default() }), Check::NameAndPlace).await;
+        self.open(EntryKind::Call, Box::new(NewEntry { restart, ..Default::default() }), Role::Named).await;
         self.refuse("expected the journal to end at a restart, but it has a call of that name. Rename the call").await
     }
 
     /// Only a true answer is written. A false one stays false, because the entries that show it stay.
-    pub(super) async fn patched(mut self) -> bool {
+    pub(super) async fn patched(mut self, value: &'static str) -> bool {
         self.note_polled();
         if self.name == PATCH_PREFIX {
             return self.refuse("expected the name of a patch, but it is empty").await;
@@ -153,38 +181,40 @@ impl Use {
             return true;
         }
         let replay = self.admit().await;
-        let was_passed = replay.with(|run, journal| {
-            let is_new = journal.position(&run.next_id(EntryKind::Step, &self.name)).is_none();
-            let was_passed = is_new && run.past.next_after(journal, run.past.place).is_some();
-            run.counter(EntryKind::Step, &self.name).count += u32::from(was_passed);
-            was_passed
-        });
-        if was_passed {
-            return false;
+        match self.with_legacy(|legacy, run, journal| legacy.skips_patch(run, journal, &self.name)) {
+            Some(true) => false,
+            Some(false) => {
+                let asked = replay.ask(EntryKind::Step, &self.name, Stage::Held, Role::Sequel, None);
+                if asked.next().await.is_none() {
+                    asked.end_step(JournalEntry { value: value.to_owned(), ..entry_of(asked.id.clone()) }, Duration::ZERO);
+                    asked.entry().await;
+                }
+                true
+            }
+            None => {
+                let answer =
+                    |run: &mut Run, journal: &Entries, waker: &_| run.execution.patch(journal, &self.name, value, run.turn.awaited(waker));
+                poll_fn(|context| replay.with(|run, journal| answer(run, journal, context.waker())).map_or(Poll::Pending, Poll::Ready))
+                    .await
+            }
         }
-        let asked = replay.ask(EntryKind::Step, &self.name, Stage::Held { has_undo: false }, Check::Nothing);
-        if asked.next().await.is_none() {
-            asked.end_step(JournalEntry { value: "true".to_owned(), ..entry_of(asked.id.clone()) }, Duration::ZERO, false);
-            asked.entry().await;
-        }
-        true
     }
 
-    pub(super) async fn open(&self, kind: EntryKind, opening: Box<NewEntry>, check: Check) -> JournalEntry {
-        let mut name = self.take(kind).await;
-        name.stays_taken = kind == EntryKind::Wait;
-        let entry = name.replay.ask(kind, &self.name, Stage::Unsent(opening), check).entry().await;
-        name.stays_taken = false;
-        self.unless_full(entry).await
+    pub(super) async fn open(&self, kind: EntryKind, opening: Box<NewEntry>, role: Role) -> JournalEntry {
+        self.take(kind, role).await.open(opening, role).await
     }
 
-    async fn unless_full(&self, entry: JournalEntry) -> JournalEntry {
+    async fn unless_refused(&self, entry: JournalEntry, has_edition: bool) -> JournalEntry {
         match &entry.failure {
-            Some(failure) if failure.r#type == "JournalFull" => self.refuse(&failure.message).await,
+            Some(failure) if failure.r#type == "JournalFull" => self.stop(&failure.message, false).await,
+            Some(failure) if failure.r#type == "Lost" && has_edition => {
+                self.unfit("it has lost a race that the handler does not have. Guard the change with job.patched").await
+            }
             _ => entry,
         }
     }
 
+    /// In an operand that has lost, it never returns.
     async fn admit(&self) -> &Replay {
         let Some(replay) = &self.replay else { return self.refuse("a wait or a call needs a broker, or millrace::testing::TestRun").await };
         let identity = self.signal.identity();
@@ -196,19 +226,40 @@ impl Use {
             "expected a name of 1 to 256 characters"
         } else if self.bare_name.as_ref().is_some_and(|bare| bare.is_empty() || bare != split(&self.name).0) {
             "expected a name without '[' and a key, of which neither is empty"
+        } else if replay.lock().branch.as_ref().is_some_and(|branch| branch.has_lost()) {
+            return pending().await;
         } else {
             return replay;
         };
         self.refuse(problem).await
     }
 
-    pub(super) async fn take(&self, kind: EntryKind) -> Name<'_> {
+    /// Admits a step, sleep, wait or call. It has an origin only under the edition.
+    async fn enter(&self) -> (&Replay, Option<Origin>) {
         let replay = self.admit().await;
-        if std::mem::replace(&mut replay.lock().counter(kind, &self.name).is_taken, true) {
+        let origin = {
+            let run = replay.lock();
+            let decides = || run.branch.as_ref().map_or(Ok(false), |branch| branch.admit());
+            run.rules.has_edition.then(|| decides().map(|decides| Origin { began_after: run.given, branch: run.branch.clone(), decides }))
+        };
+        (replay, self.accepted(origin.transpose().map_err(str::to_owned)).await)
+    }
+
+    pub(super) async fn take(&self, kind: EntryKind, role: Role) -> Name<'_> {
+        let (replay, origin) = self.enter().await;
+        if origin.is_some() && role == Role::Named && replay.lock().next_id(kind, &self.name).2 > 1 {
+            return self.refuse("the run has used this name before. Give each use its own name or key, such as keyed(name, id)").await;
+        }
+        self.hold(kind, origin).await
+    }
+
+    pub(super) async fn hold(&self, kind: EntryKind, origin: Option<Origin>) -> Name<'_> {
+        let replay = self.replay.as_deref().expect("it was admitted");
+        if self.with_legacy(|legacy, _, _| legacy.take_name(kind, &self.name)) == Some(false) {
             let cure = "Give those that overlap different names or keys, and pin a wait that may lose a race in a loop";
             return self.refuse(format!("another one of that name has not ended. {cure}")).await;
         }
-        Name { replay, kind, name: &self.name, stays_taken: false }
+        Name { of: self, replay, kind, origin, stays_taken: false }
     }
 
     pub(super) async fn decoded<V: DeserializeOwned>(&self, text: &str, read: fn(&str) -> serde_json::Result<V>) -> V {
@@ -217,7 +268,7 @@ impl Use {
             Ok(value) => return value,
             Err(problem) => problem,
         };
-        self.refuse(problem).await
+        self.unfit(&problem).await
     }
 
     pub(super) async fn accepted<V>(&self, checked: Result<V, String>) -> V {
@@ -227,20 +278,32 @@ impl Use {
         }
     }
 
-    /// For code that does not fit the journal: see [`Run::stop`](super::replay::Run::stop).
-    pub(super) async fn stop<V>(&self, problem: &str) -> V {
-        self.admit().await.lock().stop(format!("the worker refused '{}': {problem}", self.name));
+    /// For code that does not fit the journal.
+    pub(super) async fn unfit<V>(&self, problem: &str) -> V {
+        self.stop(problem, true).await
+    }
+
+    /// See [`Run::stop`].
+    pub(super) async fn stop<V>(&self, problem: &str, is_unfit: bool) -> V {
+        let Some(replay) = &self.replay else { return self.refuse(problem).await };
+        replay.lock().stop(format!("the worker refused '{}': {problem}", self.name), is_unfit);
         pending().await
     }
 
-    /// The job gets an incident. The handler gets no error, which it would take for the failure of a step.
+    /// For misuse. The handler gets no error, which it would take for the failure of a step.
     pub(super) async fn refuse<V>(&self, problem: impl Display) -> V {
         let refusal = format!("the worker refused '{:.300}': {problem}", self.name);
         let Some(replay) = &self.replay else { panic!("{refusal}") };
         let has_ended = {
             let mut run = replay.lock();
-            run.refusal.get_or_insert(refusal.clone());
-            run.state() == State::Ended
+            if run.with_legacy(|legacy, _| legacy.refuse(&refusal)).is_none() {
+                run.stop(refusal.clone(), false);
+                if Scope::current() != Scope::Handler(self.signal.identity()) {
+                    // The step that awaits this would never end.
+                    run.abort(Request::is_running);
+                }
+            }
+            run.state == State::Ended
         };
         replay.changed.notify_one();
         if has_ended {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::replay::Replay;
 use crate::worker::held::Claim;
 use crate::worker::seats::{LEND_AFTER, STAY_PARTS};
 use crate::worker::session::Session;
@@ -12,8 +13,6 @@ use crate::worker::signal::StopReason;
 
 /// Parking drops the handler with all that it awaits, so it gets this long to go on.
 pub(super) const IDLE_TIME: Duration = Duration::from_secs(60);
-/// The same for a fan-out with `FuturesUnordered` that keeps its slot. The timeouts of released programs count on it.
-pub(super) const FAN_OUT_IDLE_TIME: Duration = Duration::from_secs(5);
 /// How long the broker may hold a write that parks.
 const STAY_MAX: Duration = Duration::from_secs(2);
 /// A shorter journal is cheap to replay.
@@ -49,10 +48,12 @@ impl Session {
         task.timeout.is_some() || task.is_intercepted
     }
 
-    /// The idle time of a handler with branches that are polled only on demand, while it has its slot.
-    pub(super) fn fan_out_idle_time(&self, claim: &Claim, waits_for_message: bool) -> Duration {
+    /// The idle time of a handler that may await something else, while it has its slot. Under the edition it is parked before
+    /// the timeout of its task.
+    pub(super) fn idle_time(&self, claim: &Claim, replay: &Replay) -> Duration {
         let has_room = !self.is_timed(claim) && self.room_for(claim).is_some() && self.lock().seats.has_free(claim.task);
-        if waits_for_message && has_room { IDLE_TIME } else { FAN_OUT_IDLE_TIME }
+        let time = replay.lock().with_legacy(|legacy, run| legacy.idle_time(run, has_room));
+        time.unwrap_or_else(|| self.tasks[claim.task].timeout.map_or(IDLE_TIME, |timeout| IDLE_TIME.min(timeout / 2)))
     }
 
     /// Returns whether the slot of an idle handler now serves other jobs. Without strict steps, `max` also limits what handlers await.

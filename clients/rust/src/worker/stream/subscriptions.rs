@@ -30,7 +30,7 @@ impl Session {
             lease_ms: self.lease(task).as_millis() as i64,
             // A lone type has nothing to share, but a pool activates jobs in the commit of its outcomes.
             pool: (has_neighbours || !limited).then(|| PoolMembership { limited, ..Default::default() }),
-            attempts: Some(AttemptRules { lost_leases_max: self.max_lost_leases(task), edition: None }),
+            attempts: Some(AttemptRules { lost_leases_max: self.max_lost_leases(task), edition: Some(crate::worker::steps::EDITION) }),
             ..Default::default()
         }
     }

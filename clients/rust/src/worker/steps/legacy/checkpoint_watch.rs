@@ -4,15 +4,13 @@ use std::collections::BTreeMap;
 
 use serde_json::value::RawValue;
 
-use crate::Job;
-
 /// A larger number may be a time, which differs in each replay.
 const INDEX_MAX: u64 = 1_000_000_000;
 /// A longer value is not taken for the position of a loop.
 const VALUE_BYTES_MAX: usize = 1_000;
 
 #[derive(Default)]
-pub(in crate::worker) struct CheckpointWatch {
+pub(super) struct CheckpointWatch {
     /// The JSON texts of the variables that the job came with.
     delivered: BTreeMap<String, String>,
     saved: BTreeMap<String, Saved>,
@@ -45,12 +43,7 @@ fn index_of(text: &str) -> Option<i64> {
 }
 
 impl CheckpointWatch {
-    /// `None` unless the handler is replayed.
-    pub(in crate::worker) fn of(job: &Job<String>) -> Option<Self> {
-        job.claim.as_ref()?.journal.get().map(|_| Self::new(&job.variables))
-    }
-
-    fn new(variables: &str) -> Self {
+    pub(super) fn new(variables: &str) -> Self {
         Self { delivered: members_of(variables).map(|(name, value)| (name, value.to_owned())).collect(), ..Self::default() }
     }
 

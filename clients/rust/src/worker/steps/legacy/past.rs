@@ -2,16 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::journal::Entries;
-use super::names::{EntryId, PATCH_PREFIX, UNDO, UNDOING, id_of, label_of, rerun_mark_of, rerun_of, split};
+use super::names::{rerun_mark_of, rerun_of};
 use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry};
+use crate::worker::steps::journal::Entries;
+use crate::worker::steps::names::{self, DEPRECATED_PATCH, EntryId, PATCH_PREFIX, SEALED, id_of, label_of, split};
 
-/// From this occurrence on, a step only holds a name for a codec.
-const HOLDER_OCCURRENCE: u32 = 1_000_000;
-
-/// Whether no handler asks for it.
 fn is_internal(entry: &JournalEntry) -> bool {
-    entry.occurrence >= HOLDER_OCCURRENCE || entry.name.starts_with("<sealed>") || [UNDO, UNDOING].contains(&entry.name.as_str())
+    names::is_internal(entry) || entry.name.starts_with(SEALED)
 }
 
 #[derive(Default)]
@@ -57,6 +54,12 @@ impl Past {
         let settled = self.unasked.range(place..).map(|position| &journal.settled[*position]);
         let open = self.unasked_open.iter().take_while(move |_| with_open);
         settled.map(|entry| (entry.kind(), entry.name.as_str())).chain(open.map(|id| (id.0, id.1.as_str())))
+    }
+
+    /// A patch that an earlier run has taken before this place, and that the handler has not asked for.
+    pub(super) fn ignored_patch<'a>(&self, journal: &'a Entries) -> Option<&'a str> {
+        let passed = self.unasked.range(..self.place).map(|position| &journal.settled[*position]);
+        passed.filter(|entry| entry.value != DEPRECATED_PATCH).find_map(|entry| entry.name.strip_prefix(PATCH_PREFIX))
     }
 
     /// What an earlier run went on with from this place.

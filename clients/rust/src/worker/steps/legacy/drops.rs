@@ -5,10 +5,13 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::journal::Entries;
-use super::names::{EntryId, drop_mark_of, entry_of, id_of, label_of, split};
-use super::replay::{Request, Run, Stage};
+use super::Legacy;
+use super::names::drop_mark_of;
 use crate::contract::millrace::v1::latest::{EntryFailure, EntryKind, JournalEntry};
+use crate::worker::steps::journal::Entries;
+use crate::worker::steps::names::{EntryId, entry_of, id_of, label_of, split};
+use crate::worker::steps::replay::Run;
+use crate::worker::steps::requests::{Request, Stage};
 
 /// A replay waits so much longer than the run that has dropped the use.
 const MARGIN: Duration = Duration::from_secs(2);
@@ -57,7 +60,7 @@ fn position_of_mark(journal: &Entries, id: &EntryId, mark: &EntryId) -> Option<u
     journal.position(mark).filter(|marked_at| journal.position(id).is_none_or(|position| position > *marked_at))
 }
 
-impl Run {
+impl Legacy {
     /// The handler makes a use. If an earlier run has dropped it: until when this one is expected to, and the position of the mark.
     pub(super) fn expected_drop(&mut self, journal: &Entries, id: &EntryId) -> Option<(Instant, usize)> {
         self.drops.first_use_at.get_or_insert_with(Instant::now);
@@ -73,16 +76,17 @@ impl Run {
     }
 
     /// The handler has dropped a use that it has not got.
-    pub(super) fn note_drop(&mut self, journal: &Entries, request: &Request) {
-        if let Some((_, position)) = request.expected_drop {
+    pub(super) fn note_drop(&mut self, journal: &Entries, number: u64, request: &Request) {
+        let Some(note) = self.notes.get(&number) else { return };
+        if let Some((_, position)) = note.expected_drop {
             self.drops.last_mark = Some(position);
             return;
         }
-        let has_lost_by_journal = self.drops.follows_entry && self.drops.unordered_at <= request.moment;
-        if has_lost_by_journal || request.is_set_aside || self.past.has(journal, &request.id) {
+        let has_lost_by_journal = self.drops.follows_entry && self.drops.unordered_at <= note.moment;
+        if has_lost_by_journal || note.is_set_aside || self.past.has(journal, &request.id) {
             return;
         }
-        let lasted = self.drops.first_use_at.unwrap_or(request.made_at).elapsed().min(request.made_at.elapsed() + LEAD_MAX);
+        let lasted = self.drops.first_use_at.unwrap_or(note.made_at).elapsed().min(note.made_at.elapsed() + LEAD_MAX);
         let message = "the handler has stopped waiting for it, and has gone on".to_owned();
         let failure = Some(EntryFailure { r#type: "Dropped".to_owned(), message, code: String::new() });
         let mark = entry_of(self.past.latest_of(journal, &drop_mark_of(&request.id)));
@@ -90,43 +94,45 @@ impl Run {
     }
 
     /// A pinned step that the handler has stopped polling, as after `timeout(limit, &mut step)`, counts as dropped.
-    pub(super) fn note_set_aside(&mut self, journal: &Entries) {
-        let is_left = |request: &Request| {
-            let is_unfinished = matches!(request.stage, Stage::Held { .. } | Stage::Running) && !request.is_set_aside;
-            is_unfinished && request.moment < self.drops.unordered_at && request.polled_in.is_some_and(|turn| turn < self.turn.number)
-        };
-        let numbers: Vec<_> = self.requests.iter().filter(|(_, request)| is_left(request)).map(|(number, _)| *number).collect();
-        for number in numbers {
-            let Some(request) = self.requests.remove(&number) else { continue };
-            self.note_drop(journal, &request);
-            self.must_commit |= self.has_unwritten();
-            let unchecked = request.unchecked.filter(|_| request.expected_drop.is_none());
-            self.requests.insert(number, Request { is_set_aside: true, expected_drop: None, unchecked, ..request });
+    pub(super) fn note_set_aside(&mut self, run: &Run, journal: &Entries) {
+        for (number, request) in &run.requests {
+            let is_unfinished = matches!(request.stage, Stage::Held | Stage::Marked | Stage::Running);
+            let is_left = is_unfinished && request.polled_in.is_some_and(|turn| turn < run.turn.number);
+            if is_left && self.notes.get(number).is_some_and(|note| !note.is_set_aside && note.moment < self.drops.unordered_at) {
+                self.note_drop(journal, *number, request);
+                self.must_commit |= self.has_unwritten();
+                self.notes.entry(*number).and_modify(|note| {
+                    note.is_set_aside = true;
+                    note.unchecked = note.unchecked.filter(|_| note.expected_drop.is_none());
+                    note.expected_drop = None;
+                });
+            }
         }
     }
 
     /// Returns the marks to write.
-    pub(super) fn commit_drops(&mut self) -> Vec<JournalEntry> {
+    pub(super) fn commit_drops(&mut self, run: &mut Run) -> Vec<JournalEntry> {
         self.drops.committing = std::mem::take(&mut self.drops.unwritten);
         for ((kind, name, _), _) in &self.drops.committing {
             let problem = "something that is no step has ended the wait for it, so each replay waits for that again";
-            self.warnings.insert(("worker-step-dropped", format!("check {}: {problem}. {CURE}", label_of(*kind, split(name).0))));
+            run.warnings.insert(("worker-step-dropped", format!("check {}: {problem}. {CURE}", label_of(*kind, split(name).0))));
         }
         self.drops.committing.iter().map(|(_, mark)| mark.clone()).collect()
     }
 
     /// Gives up on the drops that are overdue. Returns when the next one is.
-    pub(super) fn next_drop_at(&mut self, journal: &Entries) -> Option<Instant> {
+    pub(super) fn next_drop_at(&mut self, run: &mut Run, journal: &Entries) -> Option<Instant> {
         let now = Instant::now();
-        let overdue = |request: &mut Request| Some((request.expected_drop.take_if(|(until, _)| *until <= now)?.1, request.id.clone()));
-        for (position, (kind, name, _)) in self.requests.values_mut().filter_map(overdue).collect::<Vec<_>>() {
+        for (number, note) in &mut self.notes {
+            let Some((_, position)) = note.expected_drop.take_if(|(until, _)| *until <= now) else { continue };
+            let (kind, name, _) = run.requests[number].id.clone();
             self.drops.missed_at.get_or_insert(position);
             if matches!(kind, EntryKind::Step | EntryKind::Call) {
                 let problem = "an earlier run has dropped it and has gone on, but this one still waits for it";
                 let (label, mark) = (label_of(kind, &name), &journal.settled[position].name);
-                self.stop(format!("the worker refused {label}: {problem}. {CURE}. To run it after all, retry from the step '{mark}'"));
+                run.stop(format!("the worker refused {label}: {problem}. {CURE}. To run it after all, retry from the step '{mark}'"), true);
             }
         }
-        self.requests.values().filter_map(|request| Some(request.expected_drop?.0)).min()
+        self.notes.values().filter_map(|note| Some(note.expected_drop?.0)).min()
     }
 }

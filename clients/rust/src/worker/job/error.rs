@@ -1,0 +1,316 @@
+//! How a handler can fail.
+
+use std::any::{Any, type_name};
+use std::backtrace::{Backtrace, BacktraceStatus};
+use std::fmt;
+use std::time::Duration;
+
+use serde::Serialize;
+
+use crate::client::object_text;
+use crate::contract::millrace::v1::latest::{EntryFailure, JournalEntry};
+use crate::contract::worker::millrace::v1::outcome::Kind;
+use crate::contract::worker::millrace::v1::{FailOutcome, ThrowErrorOutcome};
+use crate::worker::steps::{StepFailed, id_of};
+
+/// The types of the SDK's own errors in a journal, which are the same in all languages.
+pub(in crate::worker) const BPMN_ERROR: &str = "BpmnError";
+pub(in crate::worker) const NON_RETRYABLE: &str = "NonRetryable";
+/// The retries with which a job gets an incident, even if it would otherwise end as failed.
+pub(in crate::worker) const ALWAYS_INCIDENT: i32 = -1;
+/// Longest type of a failure that a journal keeps, in characters.
+const TYPE_MAX: usize = 256;
+
+/// Why a handler did not complete its job.
+///
+/// Every error converts into a failure, so `?` works in a handler; for `anyhow::Error` and `Box<dyn Error>` that takes the
+/// feature `anyhow`. The job then has one retry less, and
+/// the next attempt comes after 1 s with 3 or more retries left, after 10 s with 2, and after 2 minutes
+/// with 1. A job with a stored backoff waits for that instead.
+pub struct JobError(pub(super) Reason);
+
+impl fmt::Debug for JobError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // A replay lacks the rest of a step's error, and a handler must see the same in each run.
+        let shown: &dyn fmt::Debug = if let Some(failed) = self.step_failure() { failed } else { &self.0 };
+        f.debug_tuple("JobError").field(shown).finish()
+    }
+}
+
+#[derive(Debug, Clone)]
+pub(super) enum Reason {
+    Bpmn { code: String, message: String, variables: String },
+    Failure { message: String, retries: Option<i32>, backoff: Option<Duration>, trace: String, origin: Origin },
+}
+
+#[derive(Debug, Clone)]
+pub(super) enum Origin {
+    /// The name of an error's type, with its path.
+    Type(&'static str),
+    Step(Box<StepFailed>),
+    /// An ordinary error of a step, which only the journal makes permanent.
+    Journal,
+}
+
+impl JobError {
+    /// An error event with this code in the diagram continues the process. This is a result, not a
+    /// failure.
+    pub fn bpmn(code: impl Into<String>) -> Self {
+        Self(Reason::Bpmn { code: code.into(), message: String::new(), variables: String::new() })
+    }
+
+    /// The same with a text for people, and variables for the error event.
+    pub fn bpmn_with(code: impl Into<String>, message: impl Into<String>, variables: &impl Serialize) -> Self {
+        match object_text(variables) {
+            Ok(variables) => Self(Reason::Bpmn { code: code.into(), message: message.into(), variables }),
+            Err(problem) => Self::permanent(problem),
+        }
+    }
+
+    /// Another attempt would not help: the broker raises an incident.
+    pub fn permanent(reason: impl fmt::Display) -> Self {
+        Self(Reason::Failure {
+            message: reason.to_string(),
+            retries: Some(0),
+            backoff: None,
+            trace: backtrace(),
+            origin: Origin::Type(NON_RETRYABLE),
+        })
+    }
+
+    /// The job has one retry less, and the next attempt comes after `backoff`.
+    pub fn retry_after(backoff: Duration, reason: impl fmt::Display) -> Self {
+        Self(Reason::Failure {
+            message: reason.to_string(),
+            retries: None,
+            backoff: Some(backoff),
+            trace: backtrace(),
+            origin: Origin::Type("Retryable"),
+        })
+    }
+
+    /// The job has one retry less.
+    pub(in crate::worker) fn failure(message: String) -> Self {
+        Self::of_type("Error", message)
+    }
+
+    /// The same, with its type in a journal.
+    pub(in crate::worker) fn of_type(error_type: &'static str, message: String) -> Self {
+        Self(Reason::Failure { message, retries: None, backoff: None, trace: String::new(), origin: Origin::Type(error_type) })
+    }
+
+    /// The code does not fit the journal. A bad deployment must end and undo nothing.
+    pub(in crate::worker) fn stopped(problem: &str) -> Self {
+        let (message, origin) = (problem.to_owned(), Origin::Type(NON_RETRYABLE));
+        Self(Reason::Failure { message, retries: Some(ALWAYS_INCIDENT), backoff: None, trace: String::new(), origin })
+    }
+
+    pub(in crate::worker) fn panicked(reason: &(dyn Any + Send)) -> Self {
+        Self::failure(format!("the handler panicked: {}", text_of_panic(reason)))
+    }
+
+    /// Adds a sentence to the message of a failure.
+    pub(in crate::worker) fn with_note(mut self, note: &str) -> Self {
+        if let Reason::Failure { message, .. } = &mut self.0 {
+            *message = format!("{message}. {note}");
+        }
+        self
+    }
+
+    pub(in crate::worker) fn reworded(mut self, text: String) -> Self {
+        if let Reason::Failure { message, .. } = &mut self.0 {
+            *message = text;
+        }
+        self
+    }
+
+    /// Adds the cure to the final failure of a step or call. The handler may have put its own words before it.
+    pub(in crate::worker) fn uncaught(self) -> Self {
+        let Some(failed) = self.step_failure() else { return self };
+        let text = self.to_string();
+        let subject = if text.starts_with(&format!("'{}'", failed.step)) { "The step or call " } else { "" };
+        self.reworded(format!("{subject}{}. It is not tried again: catch the failure, or retry the run", text.trim_end_matches('.')))
+    }
+
+    /// The job keeps its retries, and comes again after the pause.
+    pub(in crate::worker) fn postponed(self, retries: i32, pause: Duration) -> Self {
+        let (message, origin) = (self.to_string(), Origin::Type("Error"));
+        Self(Reason::Failure { message, retries: Some(retries), backoff: Some(pause), trace: String::new(), origin })
+    }
+
+    /// Under the edition, no other failure may start an undo.
+    pub(in crate::worker) fn starts_undo(&self) -> bool {
+        matches!(self.0, Reason::Failure { origin: Origin::Step(_) | Origin::Type(NON_RETRYABLE), .. })
+    }
+
+    /// For code whose BPMN error nothing could catch.
+    pub(in crate::worker) fn into_failure(self) -> Self {
+        if self.bpmn_code().is_some() { Self::permanent(self) } else { self }
+    }
+
+    /// Whether another replay may end otherwise.
+    pub(in crate::worker) fn may_pass(&self) -> bool {
+        matches!(self.0, Reason::Failure { retries: None, origin: Origin::Type(_), .. })
+    }
+
+    /// The failure of this step is in the journal.
+    pub(in crate::worker) fn of_journal(step: &StepFailed, message: String) -> Self {
+        let origin = if step.error_type == NON_RETRYABLE { Origin::Type(NON_RETRYABLE) } else { Origin::Journal };
+        Self(Reason::Failure { message, retries: Some(0), backoff: None, trace: backtrace(), origin })
+    }
+
+    /// Whether it was made permanent on purpose, and so says nothing about the service.
+    pub(in crate::worker) fn blames_job(&self) -> bool {
+        matches!(self.0, Reason::Failure { retries: Some(..=0), origin: Origin::Type(_), .. })
+            || self.step_failure().is_some_and(|step| step.error_type == NON_RETRYABLE)
+    }
+
+    /// Whether it is the error of `tokio::time::timeout`.
+    pub(in crate::worker) fn is_elapsed(&self) -> bool {
+        matches!(self.0, Reason::Failure { origin: Origin::Type(path), .. } if path == type_name::<tokio::time::error::Elapsed>())
+    }
+
+    /// The failure of a handler that has exceeded its time.
+    pub(in crate::worker) fn timed_out(limit: Duration) -> Self {
+        Self::failure(format!("expected the handler to end within its timeout of {limit:?}, but it did not"))
+    }
+
+    /// The code of a BPMN error; `None` for a failure.
+    pub fn bpmn_code(&self) -> Option<&str> {
+        match &self.0 {
+            Reason::Bpmn { code, .. } => Some(code),
+            Reason::Failure { .. } => None,
+        }
+    }
+
+    /// The failure of a step or a call; `None` for any other error. Their BPMN errors stay [BPMN errors](Self::bpmn_code).
+    pub fn step_failure(&self) -> Option<&StepFailed> {
+        match &self.0 {
+            Reason::Failure { origin: Origin::Step(failed), .. } => Some(failed),
+            _ => None,
+        }
+    }
+
+    /// The wait that the error asks for.
+    pub(in crate::worker) fn backoff(&self) -> Option<Duration> {
+        if let Reason::Failure { backoff, .. } = self.0 { backoff } else { None }
+    }
+
+    /// The entry of a step whose code has returned this error.
+    pub(in crate::worker) fn written_into(&self, entry: JournalEntry) -> JournalEntry {
+        let (error_type, message, code, value) = match &self.0 {
+            Reason::Bpmn { code, message, variables } => (BPMN_ERROR, message, code.clone(), variables.clone()),
+            Reason::Failure { message, origin, .. } => {
+                let path = match origin {
+                    Origin::Type(path) => path,
+                    Origin::Step(_) => "StepFailed",
+                    Origin::Journal => NON_RETRYABLE,
+                };
+                let name = path.split('<').next().and_then(|path| path.rsplit("::").next()).unwrap_or(path);
+                (name, message, String::new(), String::new())
+            }
+        };
+        let failure = EntryFailure { r#type: error_type.chars().take(TYPE_MAX).collect(), message: shortened(message.clone()), code };
+        JournalEntry { value, failure: Some(failure), ..entry }
+    }
+
+    /// What the handler gets for an entry that has failed. Only the run in which the step failed has the original.
+    pub(in crate::worker) fn of_entry(name: &str, entry: JournalEntry, original: Option<Self>, is_repeatable: bool) -> Self {
+        let id = id_of(&entry);
+        let EntryFailure { r#type: error_type, message, code } = entry.failure.unwrap_or_default();
+        if error_type == BPMN_ERROR {
+            return Self(Reason::Bpmn { code, message, variables: entry.value });
+        }
+        let (retries, backoff, trace) = match original {
+            Some(Self(Reason::Failure { retries, backoff, trace, .. })) => (retries, backoff, trace),
+            _ => ((!is_repeatable).then_some(0), None, String::new()),
+        };
+        let text = format!("'{name}' failed: {message}");
+        let code = Some(code).filter(|code| !code.is_empty());
+        let failed = StepFailed { step: name.to_owned(), error_type, message, code, entry: id, is_repeatable };
+        Self(Reason::Failure { message: text, retries, backoff, trace, origin: Origin::Step(Box::new(failed)) })
+    }
+
+    /// How the job ends. `retries` are those that it had.
+    pub(in crate::worker) fn outcome(self, retries: i32, default_backoff: impl Fn(i32) -> Duration) -> Kind {
+        match self.0 {
+            Reason::Bpmn { code, message, variables } => {
+                Kind::ThrowError(ThrowErrorOutcome { code, message: shortened(message), variables })
+            }
+            Reason::Failure { message, retries: wanted, backoff, trace, .. } => {
+                let left = wanted.unwrap_or((retries - 1).max(0));
+                let wait = if left <= 0 { Duration::ZERO } else { backoff.unwrap_or_else(|| default_backoff(left)) };
+                Kind::Fail(FailOutcome {
+                    retries: left,
+                    backoff_ms: wait.as_millis() as i64,
+                    message: shortened(message),
+                    variables: String::new(),
+                    stack_trace: Some(shortened(trace)),
+                })
+            }
+        }
+    }
+}
+
+pub(in crate::worker) fn text_of_panic(reason: &(dyn Any + Send)) -> &str {
+    reason.downcast_ref::<&str>().copied().or_else(|| reason.downcast_ref::<String>().map(String::as_str)).unwrap_or("without a text")
+}
+
+/// Where the caller is, if `RUST_BACKTRACE` or `RUST_LIB_BACKTRACE` asks for it. Otherwise it is empty, and costs nothing.
+pub(super) fn backtrace() -> String {
+    let trace = Backtrace::capture();
+    if trace.status() == BacktraceStatus::Captured { trace.to_string() } else { String::new() }
+}
+
+/// Longest error message that a broker keeps, in bytes.
+const MESSAGE_MAX: usize = 10_000;
+
+/// Cuts a message to what a broker keeps.
+fn shortened(message: String) -> String {
+    if message.len() <= MESSAGE_MAX {
+        return message;
+    }
+    let note = format!("... (cut: it has {} bytes)", message.len());
+    let end = (0..=MESSAGE_MAX - note.len()).rev().find(|end| message.is_char_boundary(*end)).unwrap_or(0);
+    format!("{}{note}", &message[..end])
+}
+
+impl fmt::Display for JobError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.0 {
+            Reason::Bpmn { code, message, .. } if message.is_empty() => write!(f, "BPMN error {code}"),
+            Reason::Bpmn { code, message, .. } => write!(f, "BPMN error {code}: {message}"),
+            Reason::Failure { message, .. } => f.write_str(message),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::worker::job::result_text;
+
+    #[test]
+    fn errors_become_outcomes() {
+        let outcome = |error: JobError, retries| match error.outcome(retries, |left| Duration::from_secs(left as u64)) {
+            Kind::Fail(fail) => {
+                assert_eq!(fail.stack_trace().is_empty(), Backtrace::capture().status() != BacktraceStatus::Captured);
+                Kind::Fail(FailOutcome { stack_trace: None, ..fail })
+            }
+            other => other,
+        };
+        let fail = |retries, backoff_ms, message: &str| {
+            Kind::Fail(FailOutcome { retries, backoff_ms, message: message.to_owned(), ..Default::default() })
+        };
+        let io = std::io::Error::other("the service is down");
+        assert_eq!(outcome(JobError::from(io), 3), fail(2, 2_000, "the service is down"));
+        assert_eq!(outcome(JobError::permanent("no such card"), 3), fail(0, 0, "no such card"));
+        assert_eq!(outcome(JobError::retry_after(Duration::from_secs(60), "busy"), 2), fail(1, 60_000, "busy"));
+        let refused = Kind::ThrowError(ThrowErrorOutcome { code: "REFUSED".to_owned(), ..Default::default() });
+        assert_eq!(outcome(JobError::bpmn("REFUSED"), 3), refused);
+        assert_eq!(
+            outcome(result_text(&12, false, None).unwrap_err(), 3),
+            fail(0, 0, "expected variables that are a JSON object, such as a struct or a map, but got 12")
+        );
+    }
+}

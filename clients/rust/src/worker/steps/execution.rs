@@ -1,0 +1,241 @@
+//! One call of a handler over a journal of the edition: docs/reference/steps.md, "Rules of the edition".
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use tokio::time::Instant;
+
+use super::branches::{Branch, are_in_one_group};
+use super::journal::Entries;
+use super::names::{DEPRECATED_PATCH, EntryId, PATCH_PREFIX, SEALED, entry_of, id_of, is_internal, label_of, only_step};
+use super::replay::{Action, Run, new_step};
+use super::requests::{Origin, Request, Stage};
+use super::turns::Awaited;
+use super::waiting::Idle;
+use crate::JobError;
+use crate::contract::millrace::v1::latest::new_entry::Kind;
+use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry};
+
+const DROPPED: &str = "it has an undo, and was dropped while it ran, so its outcome is lost. Use job.race or job.all, which let it finish";
+
+#[derive(Default)]
+pub(super) struct Execution {
+    asked: HashSet<EntryId>,
+    /// Settled and open entries that the handler has not asked for. While there is one, nothing new begins.
+    unread: BTreeSet<EntryId>,
+    /// How many settled entries were compared with the requests.
+    seen: usize,
+    /// The answers, by the names of their markers.
+    patches: HashMap<String, bool>,
+    /// Patches without a marker, with the value of that. They are answered when the handler is idle, so that the order in
+    /// which it polls its branches does not matter.
+    unanswered: Vec<(String, &'static str, Awaited)>,
+    /// The pending waits that were never beside another use, by the numbers of their requests.
+    lone_waits: BTreeMap<u64, (Vec<String>, Option<Arc<Branch>>)>,
+    /// The messages that an abandoned wait may take.
+    doubtful: BTreeSet<String>,
+}
+
+/// The messages that an entry can take.
+fn messages_of(name: &str, entry: &NewEntry) -> Vec<String> {
+    if let Some(Kind::Wait(wait)) = &entry.kind {
+        let message = if wait.message_name.is_empty() { name } else { &wait.message_name };
+        return vec![format!("'{message}' with the key '{}'", wait.correlation_key)];
+    }
+    entry.receive.iter().flat_map(|receive| &receive.names).map(|name| format!("'{name}'")).collect()
+}
+
+impl Execution {
+    pub(super) fn begin(&mut self, journal: &Entries) {
+        self.note_settled(journal);
+        journal.open.iter().for_each(|entry| self.note(entry));
+    }
+
+    fn note_settled(&mut self, journal: &Entries) {
+        journal.settled[self.seen..].iter().for_each(|entry| self.note(entry));
+        self.seen = journal.settled.len();
+    }
+
+    fn note(&mut self, entry: &JournalEntry) {
+        let is_optional = is_internal(entry) || (entry.name.starts_with(PATCH_PREFIX) && entry.value == DEPRECATED_PATCH);
+        if !is_optional && !self.asked.contains(&id_of(entry)) {
+            self.unread.insert(id_of(entry));
+        }
+    }
+
+    /// Returns whether the entry was unread.
+    fn take(&mut self, id: &EntryId) -> bool {
+        self.asked.insert(id.clone());
+        self.unread.remove(id)
+    }
+
+    pub(super) fn has_unread(&self) -> bool {
+        !self.unread.is_empty()
+    }
+
+    fn unread_patch(&self) -> Option<&str> {
+        self.unread.iter().find_map(|id| id.1.strip_prefix(PATCH_PREFIX))
+    }
+
+    /// Says what the handler has not asked for, and what to do about it.
+    fn misfit(&self, journal: &Entries) -> Option<String> {
+        let (kind, name, _) = self.unread.iter().min_by_key(|id| journal.position(id).unwrap_or(usize::MAX))?;
+        if name.starts_with(SEALED) {
+            return Some("the worker refused the run: its journal is sealed, and only a codec can read it. Give the client one".to_owned());
+        }
+        let (missing, cure) = match self.unread_patch() {
+            Some(patch) => (format!("the patch '{patch}'"), "keep it with job.deprecated_patch"),
+            None => (label_of(*kind, name), "guard the change with job.patched"),
+        };
+        let problem = format!("its journal has {missing}, which the handler does not ask for");
+        Some(format!("the worker refused the run: {problem}. Run a worker with the code that wrote it, or {cure}"))
+    }
+
+    /// The answer of a patch. If there is none yet, the handler is woken when there is.
+    pub(super) fn patch(&mut self, journal: &Entries, name: &str, value: &'static str, awaited: Awaited) -> Option<bool> {
+        let marker = only_step(name);
+        self.take(&marker);
+        let answer = self.patches.get(name).copied().or(journal.position(&marker).map(|_| true));
+        if answer.is_none() {
+            self.unanswered.push((name.to_owned(), value, awaited));
+        }
+        answer
+    }
+}
+
+impl Run {
+    /// The handler asks for an entry. One that the journal has is not sent again.
+    pub(super) fn note_asked(&mut self, journal: &Entries, number: u64, id: &EntryId, stage: &mut Stage, origin: Option<&Origin>) {
+        let branch = origin.and_then(|origin| origin.branch.as_ref());
+        let (messages, is_restart) = match &stage {
+            Stage::Unsent(entry) => (messages_of(&id.1, entry), entry.restart.is_some()),
+            _ => (Vec::new(), false),
+        };
+        if (self.execution.take(id) || journal.position(id).is_some()) && matches!(stage, Stage::Unsent(_)) {
+            *stage = Stage::Open;
+        }
+        // `join!` and `select!` look alike. After a race, the wait that has lost would take a message that nobody reads.
+        let is_beside = |other: Option<&Arc<Branch>>| !other.is_some_and(|other| other.has_lost()) && !are_in_one_group(branch, other);
+        let is_pending = |other: &Request| !matches!(other.stage, Stage::Taken) && is_beside(other.branch());
+        let is_doubtful = !messages.is_empty() && self.any(is_pending);
+        let Execution { lone_waits, doubtful, .. } = &mut self.execution;
+        lone_waits.retain(|_, (messages, other)| {
+            let is_lone = !is_beside(other.as_ref());
+            if !is_lone {
+                doubtful.extend(messages.drain(..));
+            }
+            is_lone
+        });
+        let missed = if is_restart { doubtful.first() } else { messages.iter().find(|message| doubtful.contains(*message)) };
+        if let Some(missed) = missed {
+            let problem = format!("the message {missed} was awaited beside another operation, so an abandoned wait may take it");
+            self.stop(format!("the worker refused {}: {problem}. Use job.race or job.all for the two", label_of(id.0, &id.1)), false);
+        } else if is_doubtful {
+            doubtful.extend(messages);
+        } else if !messages.is_empty() {
+            lone_waits.insert(number, (messages, branch.cloned()));
+        }
+    }
+
+    /// The handler has its entry, or has dropped the use. The broker withdraws only the losers of `race`.
+    pub(super) fn note_withdrawn(&mut self, number: u64, request: &Request) {
+        let is_withdrawn = request.branch().is_some_and(|branch| branch.is_withdrawn());
+        if let Some((messages, _)) = self.execution.lone_waits.remove(&number)
+            && !(matches!(request.stage, Stage::Taken) || is_withdrawn)
+        {
+            self.execution.doubtful.extend(messages);
+        }
+        if request.has_undo && request.is_running() {
+            self.warnings.insert(("worker-step-dropped", format!("check {}: {DROPPED}", label_of(request.id.0, &request.id.1))));
+        }
+    }
+
+    /// A false answer is not written. It stays false, because the entries that show it stay.
+    fn answer_patches(&mut self, journal: &Entries) -> Option<Action> {
+        // After a lost lease, the step that follows may have run without an entry.
+        let may_have_passed = self.rules.is_interrupted && self.given <= self.replayed;
+        let is_at_end = !self.execution.has_unread() && !journal.is_undoing;
+        let mut woken = Vec::new();
+        for (name, value, awaited) in std::mem::take(&mut self.execution.unanswered) {
+            woken.push(awaited);
+            if !self.execution.patches.contains_key(&name) {
+                let is_new = is_at_end && (!may_have_passed || value == DEPRECATED_PATCH);
+                let marker = new_step(JournalEntry { value: value.to_owned(), ..entry_of(only_step(&name)) }, 0);
+                self.unsent.extend(is_new.then_some(NewEntry { began_after: Some(self.given as u32), ..marker }));
+                self.execution.patches.insert(name, is_new || value == DEPRECATED_PATCH);
+            }
+        }
+        (!woken.is_empty()).then_some(Action::Wake(woken))
+    }
+
+    /// Gives the handler what it has asked for. `None` when the journal has nothing more for it.
+    pub(super) fn follow_journal(&mut self, journal: &Entries) -> Option<Action> {
+        self.execution.note_settled(journal);
+        if let Some(action) = self.answer_patches(journal) {
+            return Some(action);
+        }
+        let aborted = self.abort(|step| step.is_running() && !step.has_undo && step.branch().is_some_and(|branch| branch.is_withdrawn()));
+        if !aborted.is_empty() {
+            return Some(Action::Wake(aborted));
+        }
+        // `all` and `race` return when such a step has ended. In a replay they return at once, so no result may come before.
+        if self.any(|step| {
+            step.is_running() && step.has_lost() && !step.branch().is_some_and(|branch| branch.is_detached()) && self.is_polled(step)
+        }) {
+            return None;
+        }
+        let next = self.first_settled(journal, |_| true)?;
+        // What follows the last entry may never have run, and need not be in a step.
+        let is_last = next.0 + 1 == self.replayed && journal.open.is_empty() && !self.execution.has_unread();
+        Some(if self.rules.is_dry && is_last { Action::Finish } else { self.hand_over_settled(journal, next) })
+    }
+
+    /// `None` if the run ends instead.
+    pub(super) fn go_on(&mut self, journal: &mut Entries, idle: &Idle) -> Option<Action> {
+        if journal.is_writing {
+            return Some(Action::Wait(None));
+        }
+        if let Some(action) = self.follow_journal(journal) {
+            return Some(action);
+        }
+        if let Some(problem) = self.execution.misfit(journal) {
+            // A handler that waits for nothing of ours is busy with its own code, and has the time limits of its task.
+            let stuck_at = (!self.requests.is_empty()).then(|| idle.since + idle.time);
+            if stuck_at.is_none_or(|at| Instant::now() < at) {
+                return Some(Action::Wait(stuck_at));
+            }
+            self.stop(problem, true);
+            return None;
+        }
+        if self.rules.is_dry {
+            return Some(Action::Finish);
+        }
+        if !self.any(|request| self.may_begin(request)) {
+            return Some(self.write_or_wait(journal, idle, Instant::now()));
+        }
+        // A step may cause the message of a wait, or depend on a patch. Results need not hold it up.
+        let has_patch = self.unsent.iter().any(|entry| entry.name.starts_with(PATCH_PREFIX));
+        if has_patch || !journal.takes_edition || self.any(|request| self.may_send(request)) {
+            let entries = self.take_unsent();
+            return Some(Action::Write(self.write(journal, entries)));
+        }
+        self.begin_steps(journal, idle)
+    }
+
+    /// What becomes of the job when its handler has ended so, unless the run is stopped.
+    pub(super) fn ended_under_edition(&mut self, journal: &Entries, result: Result<String, JobError>) -> Result<String, JobError> {
+        if let Some(problem) = self.execution.misfit(journal) {
+            let error = result.as_ref().err();
+            // An error that may pass uses an attempt.
+            if !error.is_some_and(JobError::may_pass) || self.execution.unread_patch().is_some() {
+                self.stop(error.map_or(problem.clone(), |error| format!("{problem}. The handler has failed: {error}")), true);
+            }
+            return result;
+        }
+        result.map_err(|error| {
+            // A manual retry depends on what began after this failure.
+            self.failed.extend(error.step_failure().map(|failed| failed.entry.clone()));
+            error.uncaught()
+        })
+    }
+}

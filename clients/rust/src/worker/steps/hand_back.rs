@@ -1,0 +1,69 @@
+//! Keeps a bad release from ending or undoing a run: the run is left to another worker, or gets an incident.
+
+use std::sync::Arc;
+
+use tokio::time::sleep;
+use tonic::Code;
+use tracing::warn;
+
+use super::journal::is_refusal;
+use crate::contract::millrace::v1::latest::WriteJournalRequest;
+use crate::worker::health::backoff_after;
+use crate::worker::held::Claim;
+use crate::worker::session::Session;
+use crate::{JobError, StopReason};
+
+impl Claim {
+    /// Whether the job gets an incident if this error has used its last attempt. `None` stands for an outcome that was refused.
+    pub(in crate::worker) fn needs_incident(&self, error: Option<&JobError>) -> bool {
+        let Some(journal) = self.journal.get().map(|journal| journal.lock()) else { return false };
+        let Some(error) = error else { return !journal.settled.is_empty() };
+        let may_undo = || journal.has_edition == Some(true) && journal.settled.iter().any(|entry| entry.has_undo());
+        (journal.has_unread && error.may_pass()) || (!error.starts_undo() && may_undo())
+    }
+}
+
+impl Session {
+    /// For an error that has kept the handler from a job, which another version of the worker may have begun.
+    pub(in crate::worker) async fn unreadable(self: &Arc<Self>, claim: &Claim, error: JobError) -> JobError {
+        if !claim.has_journal {
+            return error;
+        }
+        claim.journal().lock().has_unread = true;
+        if error.may_pass() { error } else { self.hand_back(claim, JobError::stopped(&error.to_string())).await }
+    }
+
+    /// Leaves a run of the edition to a worker that fits its journal. That ends the attempt; otherwise the error counts.
+    pub(super) async fn hand_back(self: &Arc<Self>, claim: &Claim, error: JobError) -> JobError {
+        let known = {
+            let journal = claim.journal().lock();
+            (journal.has_edition == Some(true)).then_some(journal.settled.len() as u32)
+        };
+        let Some(known) = known else { return error };
+        let (job_key, problem, mut failures) = (claim.key, claim.coding.redact(&error.to_string()), 0);
+        claim.checkpoints.flush().await;
+        claim.flush_log(false).await;
+        while let Some(token) = self.token_of_attempt(claim) {
+            let hand_back = Some(problem.clone());
+            match self
+                .call_journal(WriteJournalRequest { job_key, lease_token: token.clone(), known, hand_back, ..Default::default() })
+                .await
+            {
+                Ok(answer) => {
+                    warn!(code = "worker-run-handed-back", r#type = self.tasks[claim.task].job_type, job_key, problem, "run handed back");
+                    // The job may have come again before this answer.
+                    if !(answer.parked && self.stop_holder(claim, &token, StopReason::Parked)) {
+                        self.lock().claimed(claim).into_iter().for_each(|held| self.stop(held, StopReason::Closing));
+                    }
+                }
+                Err(problem) if problem.code() == Code::NotFound => _ = self.stop_holder(claim, &token, StopReason::Gone),
+                Err(problem) if is_refusal(&problem) => break,
+                Err(_) => {
+                    failures += 1;
+                    sleep(backoff_after(failures)).await;
+                }
+            }
+        }
+        error
+    }
+}
