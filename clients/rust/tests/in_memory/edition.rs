@@ -33,6 +33,12 @@ fn done(job: &Job<Count>, name: &str) -> impl Future<Output = Result<(), JobErro
     job.step(name.to_owned(), |_| async { Ok(()) })
 }
 
+/// The code of a slow step.
+async fn take(time: Duration) -> Result<(), JobError> {
+    sleep(time).await;
+    Ok(())
+}
+
 async fn mail(job: &Job<Count>, name: &str) -> Result<u32, JobError> {
     Ok(job.receive::<Count>([name], None).await?.expect("it has no timeout").data.n)
 }
@@ -48,7 +54,7 @@ async fn code_that_can_be_called_once_has_the_attempts_of_the_job() {
     static TRIES: AtomicU32 = AtomicU32::new(0);
     let mut run = run_of(|job| async move {
         let flaky = job.step("flaky", |_| async { if TRIES.fetch_add(1, SeqCst) < 2 { panic!("down") } else { Ok(7) } });
-        let slow = job.step("slow", |_| async { Ok(sleep(5 * SECOND).await) });
+        let slow = job.step("slow", |_| take(5 * SECOND));
         Ok(job.both(flaky, slow).await?.0)
     });
     assert_eq!((run.attempt().await.unwrap(), TRIES.load(SeqCst)), (7, 3));
@@ -109,7 +115,7 @@ async fn after_a_failure_in_all_running_steps_finish_and_nothing_begins() {
     let mut run = run_of(|job| async move {
         let pay = job.step::<(), _, _>("pay", |_| async { Err(JobError::permanent("declined")) });
         let ship = async {
-            job.step("pack", |_| async { Ok(sleep(SECOND).await) }).await?;
+            job.step("pack", |_| take(SECOND)).await?;
             done(&job, "ship").await
         };
         assert!(job.both(pay, ship).await.is_err());
@@ -165,7 +171,7 @@ async fn the_new_calls_also_serve_a_journal_without_the_edition() {
 async fn a_detached_race_goes_on_beside_its_loser_and_the_run_ends_after_it() {
     let mut run = run_of(|job| async move {
         let (one, other) = (job.clone(), job.clone());
-        let book = |_| async { Ok(sleep(9 * SECOND).await) };
+        let book = |_| take(9 * SECOND);
         let book = async move { one.step_with_undo("book", Tries::default(), book, |(), _| async { Ok(()) }).await };
         job.race().detached().branch("book", book).operation("quick", async move { done(&other, "quick").await }).await?;
         let seats = [1, 2];

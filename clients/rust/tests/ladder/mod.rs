@@ -103,7 +103,7 @@ async fn jobs_steps_and_schedules() {
     #[cfg(feature = "codec")]
     codec::no_plain_value_reaches_the_broker(broker.address()).await;
     #[cfg(feature = "codec")]
-    boxed(|| runs::sealed(broker.address())).await;
+    tokio::join!(boxed(|| runs::sealed(broker.address(), None)), boxed(|| runs::sealed(broker.address(), Some(millrace::Edition::E2027))));
     // It ends the leases of all others.
     steps::the_clock_of_the_test_ends_sleeps_and_waits(&broker).await;
 }

@@ -153,11 +153,12 @@ async fn changed_code(broker: &Broker) {
 
 /// A message goes through a fan-out, a restart and an enqueued job, and is never plain on the wire.
 #[cfg(feature = "codec")]
-pub async fn sealed(broker: &str) {
+pub async fn sealed(broker: &str, edition: Option<millrace::Edition>) {
     use super::codec::{IBAN, record};
     use millrace::codec::{Codec, FolderKeys};
 
-    const SEALED: JobDefinition<Value, Value> = JobDefinition::new("sealed-echo");
+    let (child, parent) = if edition.is_some() { ("edition-echo", "edition-run") } else { ("sealed-echo", "sealed-run") };
+    let child = JobDefinition::<Value, Value>::new(child);
     let (listener, sent) = (tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap(), Trace::default());
     let address = listener.local_addr().unwrap();
     tokio::spawn(record(listener, broker.to_owned(), sent.clone()));
@@ -165,16 +166,19 @@ pub async fn sealed(broker: &str) {
     std::fs::create_dir(&folder).unwrap();
     let codec = Codec::new().encrypt(FolderKeys::new(&folder), "customerId", ["iban"]).seal_texts();
     let client = Client::builder().address(format!("grpc://{address}")).auth(millrace::Auth::none()).codec(codec).build().unwrap();
-    start(strict(&client).handle_job(SEALED, echo).handle("sealed-run", |job: Job<Value>| async move {
-        job.step_with_undo(keyed("hold", "Lovelace"), Tries::new(1), |_| async { Ok(()) }, |(), _| async { Ok(()) }).await?;
-        if job.variables["iban"].is_string() {
-            return Ok(json!({ "key": job.enqueue("last", SEALED.job(&job.variables)).await?.key }));
-        }
-        let inputs = job.receive::<Value>(["account"], None).await?.map(|mail| mail.data);
-        job.restart(job.call_all("all", SEALED, inputs, CallOptions::new()).await.remove(0)?).await
-    }));
+    start(edition.into_iter().fold(strict(&client), Worker::edition).handle_job(child, echo).handle(
+        parent,
+        move |job: Job<Value>| async move {
+            job.step_with_undo(keyed("hold", "Lovelace"), Tries::new(1), |_| async { Ok(()) }, |(), _| async { Ok(()) }).await?;
+            if job.variables["iban"].is_string() {
+                return Ok(json!({ "key": job.enqueue("last", child.job(&job.variables)).await?.key }));
+            }
+            let inputs = job.receive::<Value>(["account"], None).await?.map(|mail| mail.data);
+            job.restart(job.call_all("all", child, inputs, CallOptions::new()).await.remove(0)?).await
+        },
+    ));
     let secret = json!({ "customerId": 7, "iban": IBAN });
-    let job = NewJob::of("sealed-run").id("one").variables(&json!({ "customerId": 7 }));
+    let job = NewJob::of(parent).id("one").variables(&json!({ "customerId": 7 }));
     let result = client.result_of(&client.send_or_enqueue(job, "account", &secret).await.unwrap(), WAIT_MAX).await.unwrap();
     assert_eq!(client.result::<Value>(result["key"].as_i64().unwrap(), WAIT_MAX).await.unwrap(), secret);
     let sent = sent.all().concat();

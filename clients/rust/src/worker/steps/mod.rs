@@ -67,7 +67,7 @@ impl<T> Job<T> {
     ///
     /// The name has 1 to 256 characters. In a loop, give it the [key](keyed) of its item. Steps that overlap need different names.
     ///
-    /// Under the [edition](crate::Edition) the step has [the job's attempts](Tries::default), and the handler gets only its
+    /// Under the [edition](crate::Edition) the step has [the job's attempts](Tries), and the handler gets only its
     /// [final failure](JobError::step_failure). `code` can be called once, so each further try needs a replay of the handler.
     /// Without the edition, an error that the handler returns acts as the original would, and the next attempt runs the step again.
     /// If the handler goes on instead, the journal keeps the failure.

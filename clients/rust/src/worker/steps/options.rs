@@ -17,20 +17,14 @@ pub struct Step {
     pub signal: Signal,
 }
 
-/// How often a step is tried before the handler gets its failure.
-#[derive(Debug, Clone, Copy)]
+/// How often a step is tried before the handler gets its failure. Default: under the [edition](crate::Edition), the attempts and the
+/// backoff of the job; without it, once.
+#[derive(Debug, Clone, Copy, Default)]
 #[must_use]
 pub struct Tries {
     pub(super) attempts: Option<u32>,
     pub(super) backoff: Option<(Duration, Duration)>,
     pub(super) timeout: Option<Duration>,
-}
-
-/// Under the [edition](crate::Edition), the attempts and the backoff of the job. Without it, one try.
-impl Default for Tries {
-    fn default() -> Self {
-        Self { attempts: None, backoff: None, timeout: None }
-    }
 }
 
 impl Tries {
