@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 _RETRYABLE_CODES = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXCEEDED"})
 
 _reads: WeakKeyDictionary[StepFailedError, set[str]] = WeakKeyDictionary()
+"""What was read of the errors that a replay without an edition watches."""
 
 
 def _reduce(error: Exception) -> tuple[Any, ...]:
@@ -166,6 +167,8 @@ class RetryableError(Exception):
 
     _is_of_step = False
     """It stands for an ordinary error of a step, which only the journal makes permanent."""
+    _is_unfit = False
+    """It only says that this worker cannot read a value, which another one may."""
 
     def __init__(
         self,
@@ -186,6 +189,12 @@ class NonRetryableError(RetryableError):
 
     def __init__(self, message: str, *, variables: Mapping[str, Any] | None = None) -> None:
         super().__init__(message, retries=0, variables=variables)
+
+
+def _unfit(error: RetryableError) -> RetryableError:
+    """Mark an error as one that says nothing about the run, and so must not undo it."""
+    error._is_unfit = True
+    return error
 
 
 class StepFailedError(Exception):
@@ -213,9 +222,5 @@ class StepFailedError(Exception):
 
         def __getattribute__(self, name):
             if name in {"__cause__", "__suppress_context__"} and type(self) is StepFailedError:
-                _reads.setdefault(self, set()).add(name)
+                _reads.get(self, set()).add(name)
             return super().__getattribute__(name)
-
-    def _was_cause_read(self) -> bool:
-        """Return whether code may have decided by it. Printing a traceback reads both names."""
-        return _reads.get(self) == {"__cause__"}

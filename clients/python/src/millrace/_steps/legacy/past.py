@@ -8,22 +8,38 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING
 
-from millrace._steps import names
 from millrace._steps.entries import ends_tries, retry_mark_of
-from millrace._steps.names import CALL, PATCH_PREFIX, EntryId, id_of, rerun_mark_of, sequel_of
+from millrace._steps.names import (
+    CALL,
+    DEPRECATED_PATCH,
+    PATCH_PREFIX,
+    RERUN_NAME,
+    SLEEP,
+    EntryId,
+    id_of,
+    is_of_handler,
+    sequel_of,
+)
+from millrace.errors import StepFailedError, _reads
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping, Sequence
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
 
-_OWN_NAMES = {names.UNDO.name, names.UNDOING.name, rerun_mark_of(0).name}
+
+def rerun_mark_of(position: int) -> EntryId:
+    """Return the entry that says that the failure at this position has ended an attempt."""
+    return EntryId(SLEEP, RERUN_NAME, position + 1)
 
 
-def is_of_handler(entry: EntryId) -> bool:
-    """Return False for the entries of the worker and the codec, for which no handler asks."""
-    is_note = entry.occurrence >= names.NOTE_OCCURRENCE_MIN or entry.name.startswith("<sealed>")
-    return not is_note and entry.name not in _OWN_NAMES
+def _family(entry: EntryId) -> tuple[int, str]:
+    """Return the kind, and the name without its key."""
+    return entry.kind, entry.name.partition("[")[0] if entry.name.endswith("]") else entry.name
+
+
+def _key(entry: EntryId) -> str:
+    return entry.name[:-1].partition("[")[2] if entry.name.endswith("]") else ""
 
 
 class Past:
@@ -41,13 +57,26 @@ class Past:
         self._unasked = {at: entry for entry, at in known if is_of_handler(entry)}
         self._unasked_open = {one: None for one in opened if one not in positions}
         self._open = frozenset(self._unasked_open)
-        self._families = {one.family for one in (*self._unasked.values(), *self._open)}
+        self._families = {_family(one) for one in (*self._unasked.values(), *self._open)}
         self.without_undo: EntryId | None = None
         """A step that had an undo, and that the handler has made without one."""
         self.place = -1
         """The position of the entry that the handler got last."""
-        self.replayed_error: BaseException | None = None
-        """What it got for that entry, if an earlier run had written it as failed."""
+        self._reads: set[str] = set()
+        """What it has read of the error for that entry, if an earlier run had written it."""
+
+    def move_to(self, position: int) -> None:
+        """Note that the handler gets the entry at this position."""
+        self.place, self._reads = position, set()
+
+    def watch(self, error: StepFailedError) -> None:
+        """Note what the handler reads of a replayed failure."""
+        _reads[error] = self._reads
+
+    @property
+    def was_cause_read(self) -> bool:
+        """Whether code may have decided by it. Printing a traceback reads both names."""
+        return self._reads == {"__cause__"}
 
     def has(self, entry: EntryId) -> bool:
         """Return whether the entry had settled before this run."""
@@ -69,9 +98,14 @@ class Past:
         undoable = (one for at, one in self._unasked.items() if self._settled[at].has_undo)
         return next(undoable, None) or next(iter(self._unasked_open), None)
 
-    def move_to(self, position: int) -> None:
-        """Note that the handler gets the entry at this position."""
-        self.place, self.replayed_error = position, None
+    def ignored_patch(self) -> str | None:
+        """Return a patch that an earlier run has taken before this place, and this one has not."""
+        for at, entry in self._unasked.items():
+            if at > self.place:
+                break
+            if entry.name.startswith(PATCH_PREFIX) and self._settled[at].value != DEPRECATED_PATCH:
+                return entry.name.removeprefix(PATCH_PREFIX)
+        return None
 
     def has_ahead(self) -> bool:
         """Return whether the handler has yet to ask for a settled or an open entry."""
@@ -95,18 +129,18 @@ class Past:
         # Marks alone are those of a patch that was removed before its code had ended.
         if (first := next((e for e in ahead if not e.name.startswith(PATCH_PREFIX)), None)) is None:
             return None
-        key = use.key
-        if not ((key or use.occurrence > 1) and use.family in self._families):
+        key = _key(use)
+        if not ((key or use.occurrence > 1) and _family(use) in self._families):
             return first
         # A loop with keys may come in another order, so the entries of other items say nothing.
         for entry in self.ahead(place, with_open=False):
-            if entry.name.startswith(PATCH_PREFIX) or (key and entry.key == key):
+            if entry.name.startswith(PATCH_PREFIX) or (key and _key(entry) == key):
                 return entry
         return None
 
     def lacks_key_of(self, use: EntryId) -> bool:
         """Return whether an earlier run has made this use without its key."""
-        bare = use.family
+        bare = _family(use)
         return any(entry[:2] == bare for entry in self.ahead(self.place, with_open=True))
 
     def latest_of(self, step: EntryId) -> EntryId:
