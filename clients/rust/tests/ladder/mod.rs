@@ -1,5 +1,6 @@
 //! Jobs, durable steps and schedules. The scenarios share one broker, whose start takes longer than all of them.
 
+mod all_journals;
 #[cfg(feature = "codec")]
 mod codec;
 #[cfg(feature = "codec")]
@@ -96,13 +97,13 @@ fn boxed<Fut>(make: impl FnOnce() -> Fut) -> std::pin::Pin<Box<Fut>> {
 async fn jobs_steps_and_schedules() {
     let (broker, client) = start_broker().await;
     tokio::join!(enqueued::run(&client, broker.address()), steps::run(&client), failures::run(&client));
-    tokio::join!(boxed(|| habits::run(&client)), boxed(|| runs::run(&broker)));
+    tokio::join!(boxed(|| habits::run(&client)), boxed(|| all_journals::run(&client)), boxed(|| runs::run(&broker)));
     #[cfg(feature = "codec")]
     codec_names::run(broker.address()).await;
     #[cfg(feature = "codec")]
     codec::no_plain_value_reaches_the_broker(broker.address()).await;
     #[cfg(feature = "codec")]
-    boxed(|| runs::sealed(broker.address())).await;
+    tokio::join!(boxed(|| runs::sealed(broker.address(), None)), boxed(|| runs::sealed(broker.address(), Some(millrace::Edition::E2027))));
     // It ends the leases of all others.
     steps::the_clock_of_the_test_ends_sleeps_and_waits(&broker).await;
 }
