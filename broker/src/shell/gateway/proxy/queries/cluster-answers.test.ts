@@ -49,7 +49,9 @@ function fleetOf(...kinds: readonly Kind[]): MergedReadModel {
     all.splice(0, all.length, ...whole);
     return refuse(status.NOT_FOUND, 'no such cluster');
   };
-  return new MergedReadModel(new ClusterAnswers({ all, home: () => all[0], lookUp } as unknown as Clusters, {} as ChangeNotices));
+  const noneAvailable = () => refuse(status.UNAVAILABLE, 'the proxy does not know its clusters yet');
+  const clusters = { all, home: () => all[0], lookUp, noneAvailable } as unknown as Clusters;
+  return new MergedReadModel(new ClusterAnswers(clusters, {} as ChangeNotices));
 }
 
 const keyIn = (clusterId: number): string => String(wireKey(partitionNumber(clusterId, 1), 7));
@@ -76,6 +78,11 @@ test.each(['down', 'without history', 'cut off'] as const)('a cluster that is %s
 test('a search covers a cluster of which the proxy learns from an answer, and is answered if that has left', async () => {
   expect(await fleetOf('aware of cluster 1', 'unknown').search('jobs', {})).toMatchObject({ totalItems: 2 });
   expect(await fleetOf('aware of cluster 1').search('jobs', {})).toMatchObject({ totalItems: 1 });
+});
+
+test('a proxy that has no list yet does not say that nothing was found', async () => {
+  const refused = { kind: 'unavailable', problem: 'the proxy does not know its clusters yet' };
+  expect([await fleetOf().search('jobs', {}), await fleetOf().get('jobs', keyIn(0))]).toEqual([refused, refused]);
 });
 
 test('the caller is told which clusters have answered', async () => {

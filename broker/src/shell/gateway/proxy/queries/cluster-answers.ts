@@ -42,6 +42,7 @@ export class ClusterAnswers implements AnswerSource {
     const problem = patternProblem(question);
     if (problem !== undefined) return problem;
     if (isAboutDeployed(question)) return await this.#askAny(question, options);
+    if (this.#clusters.all.length === 0) return { kind: 'unavailable', problem: this.#clusters.noneAvailable().problem };
     const only = onlyClusterOf(question);
     const named = options.partitions?.map(clusterOfPartition) ?? (only === undefined ? undefined : [only]);
     const awaited = options.after?.map(({ partitionId }) => clusterOfPartition(partitionId)) ?? [];
