@@ -84,6 +84,11 @@ export class ReplicaChecks implements Part {
   }
 
   #hashes(id: number): Promise<readonly Awaited<ReturnType<Partition['stateHash']>>[]> {
-    return this.#world.settled(Promise.all(this.of(id).map((replica) => replica.stateHash())), this.problem('every replica follows'));
+    const hashOf = async (replica: Partition): ReturnType<Partition['stateHash']> => {
+      const done = doneUpTo(replica.status());
+      const found = await replica.stateHash();
+      return { ...found, position: Math.max(found.position, done) };
+    };
+    return this.#world.settled(Promise.all(this.of(id).map(hashOf)), this.problem('every replica follows'));
   }
 }
