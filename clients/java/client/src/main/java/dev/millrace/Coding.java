@@ -103,6 +103,15 @@ final class Coding {
     return subjects().secrets.redact(text);
   }
 
+  /** The worker lacks a codec, which says nothing against the run. */
+  static final class Unopened extends IllegalArgumentException {
+    private static final long serialVersionUID = 1;
+
+    Unopened(String message) {
+      super(message);
+    }
+  }
+
   /** For a worker without a codec: fails if this type would get an envelope of the text. */
   static void refuseEnvelopes(JsonMapping mapper, String text, Type type) {
     if (!text.contains(Envelope.MEMBER)) {
@@ -113,7 +122,7 @@ final class Coding {
     var isRead = mapper.namesOf(isNamed ? type : Object.class);
     for (var member : (isNamed ? (Map<?, ?>) tree : Map.of("result", tree)).entrySet()) {
       if (isRead.test((String) member.getKey()) && hasEnvelope(member.getValue())) {
-        throw new IllegalArgumentException(
+        throw new Unopened(
             "the value of '"
                 + member.getKey()
                 + "' is sealed, stored or binary, and only a codec can read it. Give the client one");

@@ -10,6 +10,7 @@ import dev.millrace.contract.v1.ReceiveEntry;
 import dev.millrace.contract.v1.RestartEntry;
 import dev.millrace.contract.v1.SleepEntry;
 import dev.millrace.contract.v1.StepEntry;
+import dev.millrace.contract.v1.StepRef;
 import dev.millrace.contract.v1.UndoEntry;
 import dev.millrace.contract.v1.WaitEntry;
 import java.lang.reflect.Type;
@@ -43,6 +44,10 @@ final class Entries {
       return "the " + word + " '" + name + "'";
     }
 
+    StepRef mark() {
+      return StepRef.newBuilder().setName(name).setOccurrence(occurrence).build();
+    }
+
     NewEntry named(NewEntry.Builder entry) {
       return entry.setName(name).setOccurrence(occurrence).build();
     }
@@ -57,6 +62,10 @@ final class Entries {
   /** The value of a failed try. With it, other attempts in the code do not change the past. */
   static String retryMark(boolean isRetried) {
     return "{\"retried\":" + isRetried + "}";
+  }
+
+  static boolean isRetried(JournalEntry entry) {
+    return entry.hasFailure() && retryMark(true).equals(entry.getValue());
   }
 
   static NewEntry.Builder sleep(Duration time) {

@@ -2,7 +2,13 @@ package dev.millrace;
 
 import dev.millrace.contract.v1.EntryKind;
 import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.temporal.TemporalAccessor;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.UUID;
 
 /**
@@ -65,6 +71,29 @@ final class EntryNames {
     return key.toString();
   }
 
+  /** The names of messages in the order of all SDKs. */
+  static List<String> sorted(List<String> messages) {
+    return List.copyOf(messages).stream()
+        .distinct()
+        .sorted(Comparator.comparing(name -> name.codePoints().toArray(), Arrays::compare))
+        .toList();
+  }
+
+  /** A hash stands for a list that is too long. */
+  static String receive(List<String> sorted) {
+    var whole = "receive:" + String.join(",", sorted);
+    if (whole.length() <= LENGTH_MAX) {
+      return of(whole, null);
+    }
+    try {
+      var hash =
+          MessageDigest.getInstance("SHA-256").digest(whole.getBytes(StandardCharsets.UTF_8));
+      return "receive:#" + HexFormat.of().formatHex(hash);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
   static String baseOf(String name) {
     var at = name.endsWith("]") ? name.indexOf('[') : -1;
     return at < 0 ? name : name.substring(0, at);
@@ -88,6 +117,10 @@ final class EntryNames {
 
   static Entries.Id undo(String name, int position) {
     return step(suffixed(name, " (undo)"), position + 1);
+  }
+
+  static Entries.Id failedUndo(String name, int position) {
+    return step(suffixed(name, " (undo failed)"), position + 1);
   }
 
   /** Holds the Java type of a step's result. A name that must be cut keeps a hash of the rest. */

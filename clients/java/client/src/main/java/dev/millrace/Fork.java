@@ -46,7 +46,10 @@ final class Fork<T> {
     } finally {
       replay.uses.stream()
           .filter(
-              use -> use.isRunning && started.stream().anyMatch(one -> one.contains(use.branch)))
+              use ->
+                  use.isRunning
+                      && !use.isStarting
+                      && started.stream().anyMatch(one -> one.contains(use.branch)))
           .forEach(use -> use.thread.interrupt());
     }
   }

@@ -34,6 +34,10 @@ final class HandlerEnd {
               && !journal.session.options.isDry
               && !journal.isUndoing
               && replay.reruns.mark(thrown);
+      if (replay.end == Replay.End.THREW || replay.end == Replay.End.GIVEN_BACK) {
+        replay.writer.markFailures();
+      }
+      replay.hasThrownEarly = !(thrown instanceof StepFailed) && replay.past.next().isPresent();
       awaitWhile(() -> replay.writer.isActive);
     } finally {
       replay.moveTo(StepState.ENDED);

@@ -28,7 +28,7 @@ final class Held {
   /** The handler has ended or is abandoned, and the broker is being told. */
   boolean isReporting;
 
-  /** Above 0 if a circuit gives it back for so long. */
+  /** Above 0 if a circuit or a failed undo gives it back for so long. */
   volatile long postponedMs;
 
   /** The same job, if it came again before the result of its last outcome. */

@@ -161,8 +161,11 @@ public final class Job {
   public <T> T variables(Type type) {
     try {
       return json.decode(wire.getVariables(), type, true);
+    } catch (Coding.Unopened e) {
+      throw JobFailure.stopped(e);
     } catch (IllegalArgumentException e) {
-      throw JobFailure.permanent(e);
+      // Other code has read them before, so this release is at fault, and not the run.
+      throw run != null && run.isReplay() ? JobFailure.stopped(e) : JobFailure.permanent(e);
     }
   }
 

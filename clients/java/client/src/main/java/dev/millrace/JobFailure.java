@@ -49,6 +49,14 @@ public final class JobFailure extends RuntimeException {
     return new JobFailure(reason, null, STOPPED, null);
   }
 
+  static JobFailure stopped(Throwable cause) {
+    return new JobFailure(textOf(cause), cause, STOPPED, null);
+  }
+
+  static boolean isPermanent(Throwable thrown) {
+    return thrown instanceof JobFailure known && known.retries != null;
+  }
+
   /** The job has one retry less, and the next attempt comes after this time. */
   public static JobFailure retryAfter(Duration backoff, Throwable cause) {
     return new JobFailure(textOf(cause), cause, null, backoff);

@@ -9,6 +9,8 @@ import dev.millrace.contract.v1.JournalGrpc;
 import dev.millrace.contract.v1.JournalState;
 import dev.millrace.contract.v1.NewEntry;
 import dev.millrace.contract.v1.ReadOutcomesRequest;
+import dev.millrace.contract.v1.StepMarks;
+import dev.millrace.contract.v1.StepRef;
 import dev.millrace.contract.v1.WriteJournalRequest;
 import dev.millrace.contract.v1.WriteJournalResponse;
 import java.time.Duration;
@@ -71,9 +73,14 @@ final class Journal {
     this.job = job;
   }
 
-  /** Whether the job has come with settled entries. */
+  /** Whether the job has come with entries. A journal that cannot be read counts as that. */
   static boolean hasEntries(ActivatedJob wire, Json json) {
-    return stateOf(wire, json).getSettledCount() > 0;
+    try {
+      var state = stateOf(wire, json);
+      return state.getSettledCount() + state.getOpen().getEntriesCount() > 0;
+    } catch (IllegalArgumentException e) {
+      return true;
+    }
   }
 
   /** Whether the job has come to be undone. A journal that cannot be read does not say so. */
@@ -155,6 +162,20 @@ final class Journal {
     return settled.get(id);
   }
 
+  /** Whether a cancellation would wait for this worker, which learns of it only by a write. */
+  boolean mayUndo() {
+    return get(EntryNames.UNDO) != null;
+  }
+
+  /** How many failed tries that others follow are the last entries. */
+  int retriesAtEnd() {
+    var at = inOrder.size();
+    while (at > 0 && Entries.isRetried(inOrder.get(at - 1).entry())) {
+      at--;
+    }
+    return inOrder.size() - at;
+  }
+
   int size() {
     return count;
   }
@@ -179,6 +200,12 @@ final class Journal {
       }
       part.addEntries(entry);
       size += entry.getSerializedSize();
+    }
+    if (request.hasMarks()) {
+      request.setMarks(
+          StepMarks.newBuilder()
+              .addAllStarted(hiddenMarks(request.getMarks().getStartedList()))
+              .addAllFailed(hiddenMarks(request.getMarks().getFailedList())));
     }
     // Only the last part parks. Its answer has all that has settled beyond what is known.
     return writePart(request.clearEntries().addAllEntries(part.getEntriesList()));
@@ -223,6 +250,17 @@ final class Journal {
 
   private List<NewEntry> hidden(List<NewEntry> plain) {
     return texts == null ? plain : plain.stream().map(texts::hide).flatMap(List::stream).toList();
+  }
+
+  /** A mark has the name that the entry of its step will have. */
+  private List<StepRef> hiddenMarks(List<StepRef> marks) {
+    return marks.stream()
+        .map(mark -> mark.toBuilder().setName(hiddenName(mark.getName())).build())
+        .toList();
+  }
+
+  private String hiddenName(String step) {
+    return hidden(List.of(Entries.step("").setName(step).build())).get(0).getName();
   }
 
   private WriteJournalResponse writePart(WriteJournalRequest.Builder request)

@@ -2,10 +2,13 @@ package dev.millrace;
 
 import dev.millrace.contract.v1.EntryKind;
 import dev.millrace.contract.v1.NewEntry;
+import dev.millrace.contract.v1.StepMarks;
 import dev.millrace.contract.v1.WriteJournalRequest;
 import dev.millrace.contract.v1.WriteJournalResponse;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -49,7 +52,11 @@ final class JournalWriter {
   /** Failures that are written only if the handler goes on. */
   private final List<Failure> failures = new ArrayList<>();
 
-  private long askAt;
+  /** Steps whose failure has no entry. The broker learns of them if the attempt ends so. */
+  final Set<Entries.Id> failedSteps = new LinkedHashSet<>();
+
+  private final StepMarks.Builder marks = StepMarks.newBuilder();
+  private long askAt = System.nanoTime();
 
   JournalWriter(Replay replay) {
     this.replay = replay;
@@ -67,6 +74,34 @@ final class JournalWriter {
       barrier = added;
     }
     wake();
+  }
+
+  /** Returns how many must be confirmed before the step may run. */
+  long markStart(Entries.Id step) {
+    marks.addStarted(step.mark());
+    added++;
+    wake();
+    return added;
+  }
+
+  void markFailures() {
+    for (var step : failedSteps) {
+      if (journal.get(step) == null) {
+        marks.addFailed(step.mark());
+        wake();
+      }
+    }
+    failedSteps.clear();
+  }
+
+  private boolean hasNews() {
+    return !queue.isEmpty() || marks.getStartedCount() + marks.getFailedCount() > 0;
+  }
+
+  private boolean awaitsNews() {
+    return replay.end == null
+        && (parking.openUses().findAny().isPresent()
+            || journal.mayUndo() && replay.hasRunningStep());
   }
 
   /** Adds an entry that only Java reads. */
@@ -134,7 +169,7 @@ final class JournalWriter {
       if (isMissing) {
         journal.session.noteNoJournal();
       }
-      replay.refuse(isMissing ? NO_JOURNAL : e.getReason());
+      replay.fail(isMissing ? JobFailure.permanent(NO_JOURNAL) : JobFailure.stopped(e.getReason()));
     } catch (CodecException e) {
       replay.fail(e);
     } catch (RuntimeException e) {
@@ -149,9 +184,8 @@ final class JournalWriter {
 
   /** Returns false when there is nothing to write or to ask for. */
   private boolean awaitReason() throws InterruptedException {
-    while (!isClosed
-        && (!queue.isEmpty() || replay.end == null && parking.openUses().findAny().isPresent())) {
-      var left = queue.isEmpty() ? Math.min(askAt - System.nanoTime(), parking.nanosLeft()) : 0;
+    while (!isClosed && (hasNews() || awaitsNews())) {
+      var left = hasNews() ? 0 : Math.min(askAt - System.nanoTime(), parking.nanosLeft());
       if (journal.isWriting || holdsReceive()) {
         journal.changed.await();
       } else if (left > 0) {
@@ -205,14 +239,18 @@ final class JournalWriter {
     var isPark = beginPark();
     var request = WriteJournalRequest.newBuilder().setKnown(journal.size()).setPark(isPark);
     queue.stream().filter(this::isWanted).forEach(request::addEntries);
-    var count = queue.size();
     queue.clear();
+    if (hasNews()) {
+      request.setMarks(marks.build());
+      marks.clear();
+    }
+    var count = added;
     var answer = send(request);
     if (answer == null) {
       replay.stop();
       return;
     }
-    confirmed += count;
+    confirmed = count;
     journal.addAll(answer.getSettledList());
     var dueMs = answer.hasNextDueInMs() ? answer.getNextDueInMs() : ASK_MAX_MS;
     askAt =

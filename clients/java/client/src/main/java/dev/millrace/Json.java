@@ -183,6 +183,8 @@ final class Json {
     try {
       Coding.refuseEnvelopes(mapper, variables, Object.class);
       return variables;
+    } catch (Coding.Unopened e) {
+      throw JobFailure.stopped(e);
     } catch (IllegalArgumentException e) {
       throw JobFailure.permanent(e);
     }

@@ -90,7 +90,10 @@ final class Outcomes {
   }
 
   /** Only a failure can name a wait. It leaves the retries as they are. */
-  static Verdict postponed(Held job) {
+  static Verdict givenBack(Held job) {
+    if (job.postponedMs == 0) {
+      return givenBack();
+    }
     var fields =
         FailOutcome.newBuilder()
             .setRetries(job.wire.getRetries())
@@ -102,6 +105,10 @@ final class Outcomes {
   static Verdict failed(ActivatedJob job, TaskOptions options, Throwable cause) {
     var failure = cause instanceof JobFailure known ? known : null;
     if (failure != null && Objects.equals(failure.retries, JobFailure.STOPPED)) {
+      return failure(cause, JobFailure.STOPPED, 0);
+    }
+    if (cause instanceof CodecException coded
+        && coded.failure() == CodecException.Failure.NOT_CONFIGURED) {
       return failure(cause, JobFailure.STOPPED, 0);
     }
     var retries =

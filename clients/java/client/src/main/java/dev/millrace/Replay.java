@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -65,6 +66,18 @@ final class Replay {
     /** The thread of that code, which is another one for a step with a timeout. */
     volatile Thread runner = thread;
 
+    /** A cancellation lets its step finish. */
+    boolean hasUndo;
+
+    /** Its step runs as soon as the broker has the mark of its start, whatever its branch does. */
+    boolean isStarting;
+
+    /** A cancellation has interrupted its step. */
+    boolean isAborted;
+
+    /** Its code runs, and may be interrupted. */
+    boolean isInCode;
+
     /** It is new, and may not begin yet. */
     boolean isHeld;
 
@@ -108,6 +121,9 @@ final class Replay {
 
   /** What the job fails with after {@link End#REFUSED}. */
   Exception refusal;
+
+  /** The handler has thrown outside of its steps before it had read the journal. */
+  volatile boolean hasThrownEarly;
 
   /** The handler has got to what no earlier run has done. */
   volatile boolean isCaughtUp;
@@ -177,6 +193,12 @@ final class Replay {
     if (state != StepState.UNDOING
         && (journal.isUndoing || journal.get(EntryNames.UNDOING) != null)) {
       endWith(End.GIVEN_BACK);
+      for (var use : uses) {
+        if (use.isInCode && !use.hasUndo && !use.isAborted) {
+          use.isAborted = true;
+          use.thread.interrupt();
+        }
+      }
     }
   }
 
@@ -432,6 +454,15 @@ final class Replay {
 
   /** Bad arguments and values are no failure that a handler could catch. */
   <T> T orRefuse(String name, Supplier<T> make) {
+    return orFail(name, make, JobFailure::permanent);
+  }
+
+  /** A result that this worker cannot write or read says nothing against the run. */
+  <T> T orStop(String name, Supplier<T> make) {
+    return orFail(name, make, JobFailure::stopped);
+  }
+
+  private <T> T orFail(String name, Supplier<T> make, Function<String, JobFailure> refusalOf) {
     try {
       return make.get();
     } catch (RuntimeException e) {
@@ -445,7 +476,7 @@ final class Replay {
           throw fail(failure); // NOPMD - The end of the run throws it.
         }
         var reason = "'" + name + "': " + JobFailure.textOf(e);
-        throw refuse(reason); // NOPMD - The reason says all.
+        throw fail(refusalOf.apply(reason)); // NOPMD - The reason says all.
       } finally {
         journal.lock.unlock();
       }

@@ -51,17 +51,17 @@ final class Reruns {
     var first = Integer.MAX_VALUE;
     for (var part : partsOf(thrown)) {
       var isTimeout = part instanceof TimeoutException && !interrupted.isEmpty();
-      var position =
-          positionOf(isTimeout ? interrupted.get(interrupted.size() - 1) : steps.get(part));
+      var step = isTimeout ? interrupted.get(interrupted.size() - 1) : steps.get(part);
+      var position = positionOf(step);
       if (position >= 0 && (mayRepeat || !(part instanceof StepFailed))) {
-        markAt(position);
+        mark(step);
         first = Math.min(first, position);
       }
     }
     // A pool that is shut down after a failure interrupts its other steps.
     for (var step : interrupted) {
       if (positionOf(step) > first) {
-        markAt(positionOf(step));
+        mark(step);
       }
     }
     return positionOf(steps.get(thrown)) >= 0;
@@ -85,7 +85,9 @@ final class Reruns {
     return step != null && replay.past.hasFailed(step) ? replay.journal.get(step).position() : -1;
   }
 
-  private void markAt(int position) {
+  private void mark(Entries.Id step) {
+    var position = positionOf(step);
     replay.writer.add(EntryNames.rerunMark(position).named(Entries.sleep(Duration.ZERO)));
+    replay.writer.failedSteps.add(EntryNames.rerun(step.name(), position));
   }
 }

@@ -60,7 +60,7 @@ final class Run {
 
   private volatile Reporter reporter;
 
-  /** Whether the job has come with settled entries; null until a log line asks. */
+  /** Whether the job has come with entries; null until somebody asks. */
   private volatile Boolean hasEntries;
 
   /** Gives back what an abandoned handler occupies, when it returns at last. */
@@ -289,7 +289,7 @@ final class Run {
     }
   }
 
-  private boolean isReplay() {
+  boolean isReplay() {
     if (hasEntries == null) {
       hasEntries = Journal.hasEntries(job.wire, session.client.json);
     }
@@ -473,7 +473,12 @@ final class Run {
     }
     var verdict = own;
     if (job.lost == Lost.CLOSING && !isWorkDone) {
-      verdict = earlierTimeout == null ? Outcomes.givenBack() : timedOut(earlierTimeout);
+      verdict = earlierTimeout == null ? Outcomes.givenBack(job) : timedOut(earlierTimeout);
+    }
+    if (verdict.failure() != null
+        && verdict.outcome().getFail().getRetries() == 0
+        && isCodeAtFault(verdict.failure())) {
+      verdict.outcome().getFailBuilder().setRetries(JobFailure.STOPPED);
     }
     var outcome = verdict.redacted(json).of(job.wire);
     if (verdict.failure() != null) {
@@ -481,6 +486,13 @@ final class Run {
       session.failures.write(job.wire, outcome.getFail(), verdict.failure());
     }
     session.report.begin(job, outcome, job.endsAt);
+  }
+
+  /** Whether a last failure says nothing against the run, which must then not end or be undone. */
+  private boolean isCodeAtFault(Throwable failure) {
+    var steps = latest == null ? null : latest.steps;
+    return !JobFailure.isPermanent(failure)
+        && (steps == null ? isReplay() : steps.replay.hasThrownEarly);
   }
 
   /**

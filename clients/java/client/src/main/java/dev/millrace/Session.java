@@ -275,8 +275,7 @@ final class Session {
     if (job.run != null) {
       job.run.work();
     } else if (job.lost == null || job.lost == Lost.CLOSING) {
-      var verdict = job.postponedMs > 0 ? Outcomes.postponed(job) : Outcomes.givenBack();
-      report.begin(job, verdict.of(job.wire), job.endsAt);
+      report.begin(job, Outcomes.givenBack(job).of(job.wire), job.endsAt);
     } else {
       finish(job, Ending.GONE, null, false);
     }

@@ -26,6 +26,7 @@ final class StepCode {
   static Object run(Replay replay, Replay.Use use, Duration timeout, Callable<?> code)
       throws Exception {
     use.isRunning = true;
+    use.isInCode = true;
     replay.journal.lock.unlock();
     try {
       return timeout == null
@@ -34,6 +35,11 @@ final class StepCode {
     } finally {
       replay.journal.lock.lock();
       use.isRunning = false;
+      use.isInCode = false;
+      if (use.isAborted) {
+        Thread.interrupted();
+        throw replay.ended(); // NOPMD - What the code has done since its interrupt does not count.
+      }
     }
   }
 

@@ -89,6 +89,7 @@ final class StepTries<T> {
       count++;
       thrown = null;
       isLast = count >= call.options().tries || isRerun;
+      use.hasUndo = call.undo() != null;
       replay.undos.note(use, call, key);
       if (replay.checks.admit(use, count == 1 && !isRerun)) {
         awaitTurn(use);
@@ -106,9 +107,6 @@ final class StepTries<T> {
           "worker-step-future",
           use.id.label(),
           "Its code or undo drops a future, whose failure nobody would see. Call join() on it");
-    }
-    if (call.undo() != null) {
-      replay.undos.announce();
     }
     var barrier = replay.writer.barrier;
     // A result that waits may end the fork, and then a replay must not begin the step of a dropped
@@ -128,8 +126,33 @@ final class StepTries<T> {
     }
   }
 
+  /** A mark whose step never ran would be a lost outcome, so only the end of the job stops it. */
+  private void markStart(Replay.Use use) throws InterruptedException {
+    var writer = replay.writer;
+    replay.undos.announce();
+    var mark = writer.markStart(use.id);
+    use.isRunning = true;
+    use.isStarting = true;
+    try {
+      while (writer.confirmed < mark && writer.isActive) {
+        journal.changed.await();
+      }
+    } finally {
+      use.isRunning = false;
+      use.isStarting = false;
+    }
+    if (writer.confirmed < mark || writer.isClosed || journal.get(EntryNames.UNDOING) != null) {
+      replay.check();
+    }
+  }
+
   private void run(Replay.Use use) throws InterruptedException {
     var onSuccess = replay.uncommitted.check(use.id);
+    if (use.hasUndo) {
+      markStart(use);
+    } else if (journal.mayUndo()) {
+      replay.writer.wake();
+    }
     var beganAt = System.nanoTime();
     steps.hasRunCode = true;
     Object value;
@@ -140,6 +163,9 @@ final class StepTries<T> {
       noteEscape(use, e, beganAt);
       throw e;
     } catch (Exception e) {
+      if (Branch.isLive(use.branch)) {
+        replay.writer.failedSteps.add(use.id);
+      }
       replay.check();
       thrown = Futures.unwrapped(e);
       fail(use, beganAt);
@@ -150,7 +176,10 @@ final class StepTries<T> {
   }
 
   private void succeed(Replay.Use use, Object value, long beganAt) {
-    var result = replay.coded(use, () -> StepResults.of(json, value, call.type()));
+    var result =
+        replay.coded(
+            use,
+            () -> replay.orStop(use.id.name(), () -> StepResults.of(json, value, call.type())));
     if (result.change() != null) {
       replay.checks.doubt(
           "worker-step-result-changed",
@@ -203,6 +232,7 @@ final class StepTries<T> {
     }
     replay.writer.withhold(
         use, entryOf(use, Entries.failure(json, escaped, true), beganAt), escaped, false);
+    replay.writer.failedSteps.add(use.id);
     replay.reruns.note(escaped, use.id);
     if (escaped instanceof InterruptedException) {
       replay.reruns.noteInterrupted(use.id);

@@ -5,8 +5,6 @@ import dev.millrace.contract.v1.JournalEntry;
 import dev.millrace.contract.v1.NewEntry;
 import java.lang.reflect.Type;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -96,14 +94,8 @@ final class Steps {
 
   Optional<ReceivedMessage> receive(List<String> names, Duration timeout)
       throws InterruptedException {
-    Comparator<String> byCodePoint =
-        Comparator.comparing(name -> name.codePoints().toArray(), Arrays::compare);
-    var sorted =
-        replay.orRefuse(
-            "receive", () -> List.copyOf(names).stream().distinct().sorted(byCodePoint).toList());
-    var name =
-        replay.orRefuse(
-            "receive", () -> EntryNames.of("receive:" + String.join(",", sorted), null));
+    var sorted = replay.orRefuse("receive", () -> EntryNames.sorted(names));
+    var name = replay.orRefuse("receive", () -> EntryNames.receive(sorted));
     JournalEntry entry;
     journal.lock.lock();
     try {
@@ -212,7 +204,7 @@ final class Steps {
       }
       var entry = replay.handOver(use);
       if ("JournalFull".equals(entry.getFailure().getType())) {
-        throw replay.refuse(entry.getFailure().getMessage());
+        throw replay.fail(JobFailure.stopped(entry.getFailure().getMessage()));
       }
       return entry;
     } finally {
@@ -224,7 +216,7 @@ final class Steps {
     if (entry.hasFailure()) {
       throw errorOf(name, entry);
     }
-    return replay.orRefuse(name, () -> Entries.<T>valueOf(json, entry, type, edition()));
+    return replay.orStop(name, () -> Entries.<T>valueOf(json, entry, type, edition()));
   }
 
   RuntimeException errorOf(String name, JournalEntry entry) {

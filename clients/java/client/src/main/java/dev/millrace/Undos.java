@@ -1,6 +1,7 @@
 package dev.millrace;
 
 import dev.millrace.contract.v1.JournalEntry;
+import dev.millrace.contract.v1.NewEntry;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -110,13 +111,27 @@ final class Undos {
           });
     } catch (Exception
         | Error e) { // NOPMD - The handler must not take it for a failure of the step.
-      throw replay.fail(failureOf(id, e));
+      throw afterFailure(one, failureOf(id, e), e);
     }
     replay.writer.add(id.named(Entries.step("")));
     while (replay.writer.isActive) {
       journal.changed.await();
     }
     replay.check();
+  }
+
+  /** The journal counts the tries of a step with several. Those of the job follow them. */
+  private RunEnded afterFailure(Noted one, Exception failure, Throwable thrown) {
+    var options = one.call().options();
+    var count = journal.retriesAtEnd() + 1;
+    var step = Entries.failure(journal.json, thrown, false);
+    if (count >= options.tries || Entries.endsTries(step.getFailure()) || replay.end != null) {
+      return replay.fail(failure);
+    }
+    var id = EntryNames.failedUndo(one.entry().getName(), journal.size());
+    replay.writer.add(id.named(NewEntry.newBuilder().setStep(step)));
+    journal.job.postponedMs = options.pauseAfter(count, thrown).toMillis();
+    return replay.giveBack();
   }
 
   private static Exception failureOf(Entries.Id id, Throwable thrown) {
