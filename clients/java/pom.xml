@@ -119,6 +119,9 @@
           <version>3.11.0</version>
           <configuration>
             <java>
+              <includes>
+                <include>src/**/*.java</include>
+              </includes>
               <!-- Generated code. -->
               <excludes>
                 <exclude>**/dev/millrace/api/*.java</exclude>

@@ -92,8 +92,7 @@ final class DryReplays {
 
   /** Code outside of steps must not run here for the first time. */
   private static boolean hasPast(JournalState journal) {
-    return !journal.getUndoing()
-        && journal.getSettledCount() + journal.getOpen().getEntriesCount() > 0;
+    return !journal.getUndoing() && Delivery.hasEntries(journal);
   }
 
   /** Null if the run has ended meanwhile. */

@@ -29,6 +29,9 @@ final class Entries {
   /** The type of the failure of a step that the handler has interrupted. */
   static final String INTERRUPTED = "InterruptedException";
 
+  /** The value of the marker of a patch that a worker need not know. */
+  static final String DEPRECATED_PATCH = "\"deprecated\"";
+
   /** What identifies an entry. */
   record Id(EntryKind kind, String name, int occurrence) {
     static Id of(JournalEntry entry) {
@@ -57,6 +60,10 @@ final class Entries {
 
   static NewEntry.Builder step(String value) {
     return NewEntry.newBuilder().setStep(StepEntry.newBuilder().setValue(value));
+  }
+
+  static NewEntry.Builder patch(boolean isDeprecated) {
+    return step(isDeprecated ? DEPRECATED_PATCH : "true");
   }
 
   /** The value of a failed try. With it, other attempts in the code do not change the past. */
@@ -216,6 +223,10 @@ final class Entries {
     return entry.getKind() == EntryKind.ENTRY_KIND_STEP
         ? json.decode(entry.getValue(), type)
         : RunResults.read(entry.getValue(), Types.of(type), edition, json::decode);
+  }
+
+  static RuntimeException errorOf(Json json, String name, JournalEntry entry) {
+    return errorOf(json, name, entry.getFailure(), entry.getValue(), StepFailed.Origin.ofBroker());
   }
 
   /** What the handler gets for a failure. */

@@ -161,8 +161,6 @@ public final class Job {
   public <T> T variables(Type type) {
     try {
       return json.decode(wire.getVariables(), type, true);
-    } catch (Coding.Unopened e) {
-      throw JobFailure.stopped(e);
     } catch (IllegalArgumentException e) {
       // Other code has read them before, so this release is at fault, and not the run.
       throw run != null && run.isReplay() ? JobFailure.stopped(e) : JobFailure.permanent(e);
@@ -327,7 +325,7 @@ public final class Job {
    * otherwise true.
    */
   public boolean patched(String name) throws InterruptedException {
-    return steps().patched(name);
+    return steps().patched(name, itemKey, false);
   }
 
   /**
@@ -359,7 +357,7 @@ public final class Job {
   public <T> T step(
       String name, Class<T> resultType, StepOptions options, Step.Code<T> code, Step.Undo<T> undo)
       throws InterruptedException {
-    return steps().step(StepCall.of(name, itemKey, resultType, options, code, undo));
+    return steps().step(new StepCall<>(name, itemKey, resultType, options, code, undo));
   }
 
   /** A step whose result has a generic type, such as {@code new TypeReference<List<Long>>() {}}. */
@@ -383,7 +381,7 @@ public final class Job {
       Step.Code<T> code,
       Step.Undo<T> undo)
       throws InterruptedException {
-    return steps().step(StepCall.of(name, itemKey, resultType.getType(), options, code, undo));
+    return steps().step(new StepCall<>(name, itemKey, resultType.getType(), options, code, undo));
   }
 
   /** A step without a result. */
@@ -479,7 +477,12 @@ public final class Job {
    * @throws StepFailed if the broker refuses it
    */
   public <O> JobRun<O> enqueue(String name, NewJob<O> job) throws InterruptedException {
-    return steps().enqueue(name, itemKey, job);
+    var steps = steps();
+    var filled = run.edition().fill(job);
+    Step.Code<Object> code = step -> Map.of("key", Long.toString(run.enqueueOnce(filled, step)));
+    var made = steps.step(new StepCall<>(name, itemKey, Map.class, StepOptions.ONCE, code, null));
+    var key = Long.parseLong(((Map<?, ?>) made).get("key").toString());
+    return new JobRun<>(key, false, job.resultType);
   }
 
   /**
@@ -498,13 +501,13 @@ public final class Job {
    * @param timeout null for none; any other needs feature level 4
    */
   public <O> O call(String name, NewJob<O> job, Duration timeout) throws InterruptedException {
-    var steps = steps();
-    return steps.await(
-        EntryKind.ENTRY_KIND_CALL,
-        name,
-        itemKey,
-        job.resultType,
-        () -> Entries.call(json, steps.edition().fill(job), timeout));
+    return steps()
+        .await(
+            EntryKind.ENTRY_KIND_CALL,
+            name,
+            itemKey,
+            job.resultType,
+            () -> Entries.call(json, run.edition().fill(job), timeout));
   }
 
   /** Calls the latest version of a process, whose result is its variables. */
@@ -555,7 +558,7 @@ public final class Job {
       each.failWhenExhausted(true);
     }
     options.accept(each);
-    return new CallAll<>(steps(), each, inputs, concurrency).outcomes(name, itemKey);
+    return steps().callAll(name, itemKey, new CallAll<>(json, each, inputs, concurrency));
   }
 
   /**
@@ -586,7 +589,7 @@ public final class Job {
     return run != null && run.isParked(attempt);
   }
 
-  private Steps steps() throws InterruptedException {
+  private StepMachine steps() throws InterruptedException {
     if (attempt == null) {
       throw JobFailure.permanent(
           "expected a step in the handler of a worker, not in an interceptor. In tests, use MemoryBroker or MillraceBroker");

@@ -53,6 +53,14 @@ public final class JobFailure extends RuntimeException {
     return new JobFailure(textOf(cause), cause, STOPPED, null);
   }
 
+  /** Whether it only says that this worker lacks a codec, or one of its stores. */
+  static boolean lacksCodec(Throwable thrown) {
+    var inner = thrown instanceof JobFailure ? thrown.getCause() : thrown;
+    return inner instanceof Coding.Unopened
+        || inner instanceof CodecException coded
+            && coded.failure() == CodecException.Failure.NOT_CONFIGURED;
+  }
+
   static boolean isPermanent(Throwable thrown) {
     return thrown instanceof JobFailure known && known.retries != null;
   }

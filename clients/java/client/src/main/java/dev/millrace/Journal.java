@@ -1,12 +1,10 @@
 package dev.millrace;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.millrace.contract.gateway.ActivatedJob;
 import dev.millrace.contract.v1.FanOut;
 import dev.millrace.contract.v1.FanOutsGrpc;
 import dev.millrace.contract.v1.JournalEntry;
 import dev.millrace.contract.v1.JournalGrpc;
-import dev.millrace.contract.v1.JournalState;
 import dev.millrace.contract.v1.NewEntry;
 import dev.millrace.contract.v1.ReadOutcomesRequest;
 import dev.millrace.contract.v1.StepMarks;
@@ -15,7 +13,6 @@ import dev.millrace.contract.v1.WriteJournalRequest;
 import dev.millrace.contract.v1.WriteJournalResponse;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,10 +25,11 @@ import java.util.function.Function;
  */
 final class Journal {
   static final String HEADER = "millrace:journal";
+  static final String MISSING =
+      "expected a broker with a journal for durable steps, but this one has none. "
+          + "Use Millrace at feature level 3 (millrace admin finalize)";
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration RESUME_TIMEOUT = Duration.ofMinutes(10);
-  private static final Duration PARK_DELAY_MAX = Duration.ofHours(1);
 
   /** Most bytes of the entries in one request, unless it has only one. A gateway takes 4 MiB. */
   private static final int PART_BYTES_MAX = 1_000_000;
@@ -50,7 +48,13 @@ final class Journal {
   /** The job was enqueued, scheduled or called. */
   final boolean isOfRun;
 
-  /** The calls that were open at the latest delivery. */
+  /** Whose rules it keeps. */
+  final Edition edition;
+
+  /** Another worker has written the first entry meanwhile, by other rules. */
+  boolean hasOtherRules;
+
+  /** The calls that were open at the latest delivery; under an edition, all such entries. */
   List<Entries.Id> open = List.of();
 
   boolean isUndoing;
@@ -65,7 +69,8 @@ final class Journal {
   /** Null without a codec. */
   private final JobTexts texts;
 
-  Journal(Session session, Held job, Json json) {
+  Journal(Session session, Held job, Json json, Edition edition) {
+    this.edition = edition;
     this.json = json;
     this.texts = json.texts();
     this.isOfRun = Outcomes.hasStoredBackoff(job.wire);
@@ -73,31 +78,24 @@ final class Journal {
     this.job = job;
   }
 
-  /** Whether the job has come with entries. A journal that cannot be read counts as that. */
-  static boolean hasEntries(ActivatedJob wire, Json json) {
-    try {
-      var state = stateOf(wire, json);
-      return state.getSettledCount() + state.getOpen().getEntriesCount() > 0;
-    } catch (IllegalArgumentException e) {
-      return true;
-    }
+  /** Whether the broker is known to keep none. */
+  boolean isMissing() {
+    return job.wire.getJobLeaseToken().isEmpty() && !session.options.isDry
+        || session.lacksJournal();
   }
 
-  /** Whether the job has come to be undone. A journal that cannot be read does not say so. */
-  static boolean wantsUndo(ActivatedJob wire, Json json) {
-    try {
-      return wire.getCustomHeaders().contains(HEADER) && stateOf(wire, json).getUndoing();
-    } catch (IllegalArgumentException e) {
-      return false;
+  /** The failure of a job whose write the broker has refused. */
+  JobFailure refusalOf(MillraceException problem) {
+    if (problem.code() != ErrorCode.UNIMPLEMENTED) {
+      return JobFailure.stopped(problem.getReason());
     }
+    session.noteNoJournal();
+    return JobFailure.permanent(MISSING);
   }
 
-  private static JournalState stateOf(ActivatedJob wire, Json json) {
-    try {
-      return JournalState.parseFrom(Base64.getDecoder().decode(Job.header(wire, json, HEADER)));
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalArgumentException("expected a journal that can be read", e);
-    }
+  /** Whether the run was cancelled or has failed for good. */
+  boolean isRunOver() {
+    return isUndoing || get(EntryNames.UNDOING) != null;
   }
 
   /** Takes in the header of the latest delivery. */
@@ -106,7 +104,8 @@ final class Journal {
     if (wire.getJobLeaseToken().equals(decodedToken)) {
       return;
     }
-    var state = stateOf(wire, session.client.json);
+    var state = Delivery.stateOf(wire, session.client.json);
+    hasOtherRules |= Delivery.editionOf(wire, state, edition) != edition;
     addAll(state.getSettledList());
     if (texts != null && wire.getCustomHeaders().contains(HEADER)) {
       texts.continueJournal();
@@ -287,7 +286,7 @@ final class Journal {
     return null;
   }
 
-  private WriteJournalResponse send(WriteJournalRequest.Builder request, ActivatedJob wire) {
+  WriteJournalResponse send(WriteJournalRequest.Builder request, ActivatedJob wire) {
     request.setJobKey(wire.getKey()).setLeaseToken(wire.getJobLeaseToken());
     return session.client.callOnce(
         JournalGrpc.getWriteJournalMethod(),
@@ -295,7 +294,7 @@ final class Journal {
         CALL_TIMEOUT.plusMillis(request.getStayMs()));
   }
 
-  private static boolean isFinal(MillraceException problem) {
+  static boolean isFinal(MillraceException problem) {
     return problem.isTooLarge()
         || problem.code() == ErrorCode.CLOSED
         || problem.code().concernsOneCall() && problem.code() != ErrorCode.CANCELLED;
@@ -311,43 +310,5 @@ final class Journal {
           job.isParked = wire.getJobLeaseToken().equals(job.wire.getJobLeaseToken());
         });
     return job.isParked ? answer : answer.toBuilder().setParked(false).setNextDueInMs(0).build();
-  }
-
-  /** Wakes a job whose handler has gone on after it was parked. */
-  void resume(long idleMs) {
-    var delayMs = (int) Math.min(2 * idleMs + 100, PARK_DELAY_MAX.toMillis());
-    var request =
-        WriteJournalRequest.newBuilder().setKnown(size()).setResumeWithParkDelayMs(delayMs);
-    session
-        .about(job, session.warn("worker-parked-early"))
-        .addKeyValue("parkDelayMs", delayMs)
-        .log("handler went on after its job was parked");
-    session.threads.execute(
-        () -> {
-          if (!sendResume(request)) {
-            session
-                .about(job, session.error("worker-resume-failed"))
-                .addKeyValue("parkDelayMs", delayMs)
-                .log("parked job not resumed");
-          }
-        });
-  }
-
-  private boolean sendResume(WriteJournalRequest.Builder request) {
-    var endsAt = System.nanoTime() + RESUME_TIMEOUT.toNanos();
-    for (var failures = 1;
-        System.nanoTime() - endsAt < 0 && !Thread.currentThread().isInterrupted();
-        failures++) {
-      try {
-        send(request, job.wire);
-        return true;
-      } catch (MillraceException e) {
-        if (isFinal(e)) {
-          return e.code() == ErrorCode.NOT_FOUND;
-        }
-        new Stop().pause(Backoff.afterMs(failures, e.isUnsent()));
-      }
-    }
-    return false;
   }
 }

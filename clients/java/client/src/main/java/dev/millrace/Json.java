@@ -183,8 +183,6 @@ final class Json {
     try {
       Coding.refuseEnvelopes(mapper, variables, Object.class);
       return variables;
-    } catch (Coding.Unopened e) {
-      throw JobFailure.stopped(e);
     } catch (IllegalArgumentException e) {
       throw JobFailure.permanent(e);
     }

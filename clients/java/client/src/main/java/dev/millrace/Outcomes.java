@@ -107,10 +107,6 @@ final class Outcomes {
     if (failure != null && Objects.equals(failure.retries, JobFailure.STOPPED)) {
       return failure(cause, JobFailure.STOPPED, 0);
     }
-    if (cause instanceof CodecException coded
-        && coded.failure() == CodecException.Failure.NOT_CONFIGURED) {
-      return failure(cause, JobFailure.STOPPED, 0);
-    }
     var retries =
         failure == null || failure.retries == null ? job.getRetries() - 1 : failure.retries;
     if (retries <= 0 || cause instanceof CodecException coded && coded.isFinal()) {

@@ -21,7 +21,7 @@ final class Run {
   /** One call of the handler. An interceptor that retries makes several. */
   static final class Attempt {
     private final Thread thread = Thread.currentThread();
-    private final StartedThreads started = new StartedThreads();
+    private final LegacyRules legacy = new LegacyRules();
     private volatile boolean isRunning = true;
 
     /** The failure of an attempt whose time-out has passed, else null. */
@@ -31,7 +31,7 @@ final class Run {
     private volatile Object finishedWith = UNFINISHED;
 
     /** Null until the handler makes a step. */
-    private volatile Steps steps;
+    private volatile StepMachine steps;
   }
 
   private static final Object UNFINISHED = new Object();
@@ -60,8 +60,8 @@ final class Run {
 
   private volatile Reporter reporter;
 
-  /** Whether the job has come with entries; null until somebody asks. */
-  private volatile Boolean hasEntries;
+  /** It is set before any code of the user runs. */
+  private volatile Delivery delivery;
 
   /** Gives back what an abandoned handler occupies, when it returns at last. */
   private Runnable onReturn = () -> {};
@@ -114,6 +114,7 @@ final class Run {
   /** Returns null if the handler was told to stop, because it then decides nothing. */
   private Verdict verdict() {
     DefinitionCheck.warn(session, task, job.wire);
+    delivery = Delivery.of(job.wire, session);
     Job delivered;
     try {
       var variables = job.wire.getVariables();
@@ -201,7 +202,7 @@ final class Run {
   private Object handle(Attempt attempt, Job fresh) throws Exception {
     Object result;
     try {
-      result = attempt.started.watch(task.handler(), fresh);
+      result = attempt.legacy.call(task.handler(), fresh);
     } catch (Exception | Error e) {
       finishSteps(attempt, fresh, e);
       throw e;
@@ -211,10 +212,8 @@ final class Run {
   }
 
   private void finishSteps(Attempt attempt, Job fresh, Throwable thrown) throws Exception {
-    if (attempt.steps != null
-        || session.options.isDry
-        || Journal.wantsUndo(job.wire, session.client.json)) {
-      new HandlerEnd(steps(attempt, fresh).replay, thrown).finish();
+    if (attempt.steps != null || session.options.isDry || delivery.isUndoing()) {
+      steps(attempt, fresh).finish(thrown);
     }
   }
 
@@ -222,20 +221,18 @@ final class Run {
   Optional<String> check() {
     var verdict = verdictSafely();
     var problem =
-        latest == null
-            ? verdict.failure()
-            : latest.steps == null ? null : latest.steps.replay.refusal;
+        latest == null ? verdict.failure() : latest.steps == null ? null : latest.steps.refusal();
     return Optional.ofNullable(problem).map(JobFailure::textOf);
   }
 
   private static void stopSteps(Attempt attempt) {
     if (attempt != null && attempt.steps != null) {
-      attempt.steps.replay.stop();
+      attempt.steps.stop();
     }
   }
 
   /** The steps of an attempt, which begin with the first one. */
-  Steps steps(Attempt attempt, Job caller) throws InterruptedException {
+  StepMachine steps(Attempt attempt, Job caller) throws InterruptedException {
     if (attempt.steps != null) {
       return attempt.steps;
     }
@@ -243,25 +240,24 @@ final class Run {
     session.lock.lock();
     try {
       if (!attempt.isRunning) {
-        Replay.dropped(session, job);
+        session.warnOfDroppedStep(job);
       }
       if (!attempt.isRunning || job.lost != null || attempt.timeout != null) {
         throw stopped(null);
       }
       if (journal == null) {
-        journal = new Journal(session, job, json);
+        journal = new Journal(session, job, json, delivery.edition());
       }
       if (attempt.steps == null) {
         var handler =
-            new Replay.Handler(
+            new StepMachine.Handler(
                 attempt.thread,
-                attempt.started,
                 id,
                 caller.wireVariables(),
                 text -> sendLine(attempt, LogLevel.LOG_LEVEL_WARN, text),
                 text -> sendLine(attempt, LogLevel.LOG_LEVEL_INFO, text),
                 this::flushReports);
-        attempt.steps = new Steps(new Replay(journal, handler));
+        attempt.steps = attempt.legacy.machine(journal, handler);
       }
       return attempt.steps;
     } finally {
@@ -281,19 +277,23 @@ final class Run {
   void sendLine(Attempt attempt, LogLevel level, String text) {
     var steps = attempt.steps;
     var isRepeated =
-        level == LogLevel.LOG_LEVEL_INFO
-            && (steps == null || !steps.replay.isCaughtUp)
-            && isReplay();
+        level == LogLevel.LOG_LEVEL_INFO && (steps == null || !steps.isCaughtUp()) && isReplay();
     if (session.options.sendsLogs && attempt.isRunning && !isRepeated) {
       reporter().add(level, json.conceal(text, SealedTexts.LINE_BYTES_MAX));
     }
   }
 
   boolean isReplay() {
-    if (hasEntries == null) {
-      hasEntries = Journal.hasEntries(job.wire, session.client.json);
-    }
-    return hasEntries;
+    return delivery != null && delivery.hasEntries();
+  }
+
+  /** That of the worker, which its journal may lack. */
+  Edition edition() {
+    return session.options.edition;
+  }
+
+  long enqueueOnce(NewJob<?> child, Step step) {
+    return new Enqueuer(session.client).enqueueOnce(child, step, json, job.wire);
   }
 
   private void flushReports() {
@@ -491,8 +491,12 @@ final class Run {
   /** Whether a last failure says nothing against the run, which must then not end or be undone. */
   private boolean isCodeAtFault(Throwable failure) {
     var steps = latest == null ? null : latest.steps;
-    return !JobFailure.isPermanent(failure)
-        && (steps == null ? isReplay() : steps.replay.hasThrownEarly);
+    if (JobFailure.lacksCodec(failure)) {
+      return steps != null || isReplay();
+    }
+    return steps == null
+        ? isReplay() && !JobFailure.isPermanent(failure)
+        : steps.isCodeAtFault(failure);
   }
 
   /**
@@ -546,8 +550,8 @@ final class Run {
   }
 
   Lost lost() {
-    var end = latest == null || latest.steps == null ? null : latest.steps.replay.end;
-    return job.isParked || job.lost == null && end == Replay.End.GIVEN_BACK
+    var steps = latest == null ? null : latest.steps;
+    return job.isParked || job.lost == null && steps != null && steps.isGivenBack()
         ? Lost.CLOSING
         : job.lost;
   }
@@ -557,9 +561,7 @@ final class Run {
     var steps = attempt == null ? null : attempt.steps;
     return job.isParked
         || steps != null
-            && (steps.replay.isPaused()
-                || job.lost == Lost.CLOSING
-                || job.lost == Lost.LEASE_ENDED);
+            && (steps.isPaused() || job.lost == Lost.CLOSING || job.lost == Lost.LEASE_ENDED);
   }
 
   /** Saves a checkpoint, unless a later attempt has begun. */

@@ -123,6 +123,15 @@ final class Session {
     return line.addKeyValue("type", job.wire.getType()).addKeyValue("jobKey", job.wire.getKey());
   }
 
+  void warnOfDroppedStep(Held job) {
+    about(job, warn("worker-step-dropped")).log("step after the end of the handler");
+  }
+
+  void warnOfCaughtPark(Held job) {
+    about(job, warn("worker-park-caught"))
+        .log("handler has swallowed the error that parks it; its outcome is dropped");
+  }
+
   void noteNoJournal() {
     noJournalUntil = System.nanoTime() + NO_JOURNAL.toNanos();
   }

@@ -88,7 +88,7 @@ final class Slots {
     line.add(job.slot.stay == null ? line.size() : stayers, job);
     session.lock.unlock();
     try {
-      session.demand.await(granted, Math.min(WAIT_MAX_MS, limitMs / Parking.STAY_PARTS));
+      session.demand.await(granted, Math.min(WAIT_MAX_MS, limitMs / Staying.PARTS));
     } finally {
       session.lock.lock();
     }

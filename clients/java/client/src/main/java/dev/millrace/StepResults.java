@@ -32,7 +32,13 @@ final class StepResults {
    *     result; else null
    * @param change how it differs when it is read, or null
    */
-  record Written(String text, String exactType, String change) {}
+  record Written(String text, String exactType, String change) {
+    String problem() {
+      return "It does not read back equal: "
+          + change
+          + ". Use a record, a TypeReference for a generic type, @JsonTypeInfo for subclasses, or @JsonIgnore on the field";
+    }
+  }
 
   private StepResults() {}
 

@@ -16,6 +16,9 @@ final class Threads implements Executor {
   /** The wait after the system had no thread to give, in ms. */
   private static final long NO_THREAD_WAIT_MS = 100;
 
+  /** Set while the present thread may create one for the worker. */
+  static final ThreadLocal<Boolean> IS_STARTING = new ThreadLocal<>();
+
   private final ExecutorService pool;
   private final ScheduledExecutorService timer;
 
@@ -46,7 +49,7 @@ final class Threads implements Executor {
    */
   @Override
   public void execute(Runnable task) {
-    StartedThreads.pause();
+    IS_STARTING.set(true);
     try {
       pool.execute(task);
     } catch (OutOfMemoryError | RejectedExecutionException e) {
@@ -54,7 +57,7 @@ final class Threads implements Executor {
         timer.schedule(() -> execute(task), NO_THREAD_WAIT_MS, TimeUnit.MILLISECONDS);
       }
     } finally {
-      StartedThreads.resume();
+      IS_STARTING.remove();
     }
   }
 

@@ -38,6 +38,11 @@ final class WorkerOptions {
     return strictSteps == null ? edition != Edition.NONE : strictSteps;
   }
 
+  /** That of the journals whose first entry this worker writes. */
+  Edition journalEdition() {
+    return hasStrictSteps() ? edition : Edition.NONE;
+  }
+
   private static String hostName() {
     try {
       return InetAddress.getLocalHost().getHostName();

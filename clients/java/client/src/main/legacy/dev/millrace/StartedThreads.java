@@ -14,7 +14,7 @@ final class StartedThreads {
       new InheritableThreadLocal<>() {
         @Override
         protected StartedThreads childValue(StartedThreads parent) {
-          if (parent != null && parent.pauses == 0) {
+          if (parent != null && parent.pauses == 0 && Threads.IS_STARTING.get() == null) {
             parent.count.incrementAndGet();
           }
           return null;

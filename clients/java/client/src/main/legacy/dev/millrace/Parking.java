@@ -7,14 +7,6 @@ import java.util.stream.Stream;
 
 /** Decides when a waiting handler is parked, and how long it may stay in the worker before that. */
 final class Parking {
-  private static final long STAY_MS = 2_000;
-
-  /** A shorter journal is cheap to replay. */
-  private static final int STAY_ENTRIES_MIN = 16;
-
-  /** Staying may use up one in so many parts of the task's timeout and lifetime. */
-  static final int STAY_PARTS = 10;
-
   /** How long a timeout of the handler's own, as in {@code Future.get}, puts parking off. */
   private static final long TIMED_WAIT_MAX_MS = 15_000;
 
@@ -73,11 +65,13 @@ final class Parking {
   private long unseenThreadMs() {
     var session = journal.session;
     var isWorthIt =
-        replay.handler.started().hasUnseen()
+        replay.started.hasUnseen()
             && needsMessage()
             && session.slots.hasFree(journal.job.task)
             && !session.demand.isDone();
-    return isWorthIt ? Math.min(UNSEEN_THREAD_MS, limitMs() / STAY_PARTS - journal.job.ageMs()) : 0;
+    return isWorthIt
+        ? Math.min(UNSEEN_THREAD_MS, limitMs() / Staying.PARTS - journal.job.ageMs())
+        : 0;
   }
 
   private long timedWaitMs() {
@@ -155,7 +149,7 @@ final class Parking {
     var session = journal.session;
     var text = "only a message ends " + use.id.label() + ". " + UNWINDS;
     var hasWarned =
-        replay.handler.started().hasUnseen()
+        replay.started.hasUnseen()
             && replay.checks.warnOnce(
                 UNSURE_CODE, "the handler has started a thread that has made no step, and " + text);
     if (!hasWarned && task.warned().add(MESSAGE_CODE)) {
@@ -176,51 +170,27 @@ final class Parking {
 
   /** 0 if the handler may not stay. It is called without the lock of the journal. */
   int beginStay(int settled) {
-    var session = journal.session;
-    var job = journal.job;
     // A timeout or an interceptor would notice that the run takes longer.
-    if (settled < STAY_ENTRIES_MIN
-        || !replay.checks.isStrict
-            && (!journal.isOfRun
-                || task.options().timeout != null
-                || !task.interceptors().isEmpty())) {
-      return 0;
-    }
-    session.lock.lock();
-    try {
-      var ms = Math.min(STAY_MS, limitMs() / STAY_PARTS - job.ageMs());
-      return ms > 0 && job.mayRenew(System.nanoTime()) && session.slots.beginStay(job)
-          ? (int) ms
-          : 0;
-    } finally {
-      session.lock.unlock();
-    }
+    var isNoticed =
+        !journal.isOfRun || task.options().timeout != null || !task.interceptors().isEmpty();
+    return isNoticed && !replay.checks.isStrict
+        ? 0
+        : Staying.begin(journal.session, journal.job, settled);
   }
 
   /**
    * False if the handler needs a slot and gets none. It is called without the lock of the journal.
    */
   boolean returnFromStay() {
-    var session = journal.session;
-    var job = journal.job;
-    session.lock.lock();
-    try {
-      if (job.isParked || job.lost != null || session.slots.returnFromStay(job, limitMs())) {
-        return true;
-      }
-      if (replay.end != null) {
-        // An interceptor must not call the handler again.
-        job.abort(Lost.CLOSING);
-      }
-      return false;
-    } finally {
-      session.lock.unlock();
+    var hasSlot = Staying.end(journal.session, journal.job);
+    if (!hasSlot && replay.end != null) {
+      // An interceptor must not call the handler again.
+      journal.session.locked(() -> journal.job.abort(Lost.CLOSING));
     }
+    return hasSlot;
   }
 
   private long limitMs() {
-    var options = task.options();
-    var isShorter = options.timeout != null && options.timeout.compareTo(options.maxLifetime) < 0;
-    return (isShorter ? options.timeout : options.maxLifetime).toMillis();
+    return Staying.limitMs(journal.session, journal.job);
   }
 }

@@ -102,7 +102,7 @@ final class StepTries<T> {
   }
 
   private void awaitTurn(Replay.Use use) throws InterruptedException {
-    if (call.dropsFuture()) {
+    if (StepCode.dropsFuture(call)) {
       replay.checks.doubt(
           "worker-step-future",
           use.id.label(),
@@ -158,7 +158,8 @@ final class StepTries<T> {
     Object value;
     try {
       value =
-          StepCode.run(replay, use, call.options().timeout, () -> call.code().run(new Step(key)));
+          StepCode.run(
+              replay, use, call.options().timeout, () -> StepCode.call(call, new Step(key)));
     } catch (InterruptedException | Error e) { // NOPMD - It is thrown on.
       noteEscape(use, e, beganAt);
       throw e;
@@ -182,11 +183,7 @@ final class StepTries<T> {
             () -> replay.orStop(use.id.name(), () -> StepResults.of(json, value, call.type())));
     if (result.change() != null) {
       replay.checks.doubt(
-          "worker-step-result-changed",
-          "the result of " + use.id.label(),
-          "It does not read back equal: "
-              + result.change()
-              + ". Use a record, a TypeReference for a generic type, @JsonTypeInfo for subclasses, or @JsonIgnore on the field");
+          "worker-step-result-changed", "the result of " + use.id.label(), result.problem());
     }
     if (result.exactType() != null) {
       replay.writer.addNote(EntryNames.typeNote(use.id), result.exactType());

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -22,22 +21,6 @@ import java.util.function.Supplier;
 final class Replay {
   /** How long the handler's own threads must have made no use before they count as idle. */
   static final long OWN_THREADS_MS = 1_000;
-
-  /**
-   * The call of the handler.
-   *
-   * @param variables those that it began with
-   * @param warn adds a warning to the log of the job
-   * @param inform adds information to it
-   */
-  record Handler(
-      Thread thread,
-      StartedThreads started,
-      String jobId,
-      String variables,
-      Consumer<String> warn,
-      Consumer<String> inform,
-      Runnable beforePark) {}
 
   /** Why no use begins any more. */
   enum End {
@@ -94,7 +77,8 @@ final class Replay {
   }
 
   final Journal journal;
-  final Handler handler;
+  final StepMachine.Handler handler;
+  final StartedThreads started;
   final JournalWriter writer;
   final ReplayChecks checks;
   final Parking parking;
@@ -139,7 +123,8 @@ final class Replay {
   private StepState state = StepState.REPLAYING;
   private boolean hasGoneOn;
 
-  Replay(Journal journal, Handler handler) {
+  Replay(Journal journal, StepMachine.Handler handler, StartedThreads started) {
+    this.started = started;
     this.journal = journal;
     this.handler = handler;
     checks = new ReplayChecks(this);
@@ -190,8 +175,7 @@ final class Replay {
         undos.begin();
       }
     }
-    if (state != StepState.UNDOING
-        && (journal.isUndoing || journal.get(EntryNames.UNDOING) != null)) {
+    if (journal.hasOtherRules || state != StepState.UNDOING && journal.isRunOver()) {
       endWith(End.GIVEN_BACK);
       for (var use : uses) {
         if (use.isInCode && !use.hasUndo && !use.isAborted) {
@@ -211,19 +195,18 @@ final class Replay {
     if (end == End.PARKED) {
       goOn();
     } else if (end == End.RETURNED && Branch.isLive(Branch.CURRENT.get())) {
-      dropped(journal.session, journal.job);
+      journal.session.warnOfDroppedStep(journal.job);
     }
     check();
     if (uses.stream().anyMatch(use -> use.isRunning && use.runner.equals(thread))) {
       throw refuse("expected no step, sleep, wait or call inside a step. Move it to the handler");
     }
-    if (journal.job.wire.getJobLeaseToken().isEmpty() && !journal.session.options.isDry
-        || journal.session.lacksJournal()) {
-      throw refuse(JournalWriter.NO_JOURNAL);
+    if (journal.isMissing()) {
+      throw refuse(Journal.MISSING);
     }
     if (isInOwnThread()) {
       hasOwnThreads = true;
-      handler.started().noteUse(thread);
+      started.noteUse(thread);
     }
     readJournal();
     check();
@@ -231,12 +214,6 @@ final class Replay {
 
   boolean isInOwnThread() {
     return Branch.CURRENT.get() == null && !Thread.currentThread().equals(handler.thread());
-  }
-
-  static void dropped(Session session, Held job) {
-    session
-        .about(job, session.warn("worker-step-dropped"))
-        .log("step after the end of the handler");
   }
 
   /** Counts a use whose name no other may have at the same time. */
@@ -490,12 +467,9 @@ final class Replay {
     }
     hasGoneOn = true;
     if (told.contains(Thread.currentThread())) {
-      journal
-          .session
-          .about(journal.job, journal.session.warn("worker-park-caught"))
-          .log("handler has swallowed the error that parks it; its outcome is dropped");
+      journal.session.warnOfCaughtPark(journal.job);
     } else {
-      journal.resume(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - writer.idleAt));
+      new Resume(journal).send(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - writer.idleAt));
     }
   }
 

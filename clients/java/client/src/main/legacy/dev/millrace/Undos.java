@@ -106,7 +106,10 @@ final class Undos {
           use,
           one.call().options().timeout,
           () -> {
-            one.call().runUndo(new Step(one.key() + ":undo"), journal.json, one.entry(), type);
+            StepCode.undo(
+                one.call().undo(),
+                new Step(one.key() + ":undo"),
+                Entries.valueOf(journal.json, one.entry(), type, Edition.NONE));
             return null;
           });
     } catch (Exception

@@ -1,12 +1,12 @@
 package dev.millrace;
 
 import dev.millrace.contract.v1.EntryKind;
+import dev.millrace.contract.v1.FanOut;
 import dev.millrace.contract.v1.JournalEntry;
 import dev.millrace.contract.v1.NewEntry;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 /**
  * Runs the steps, sleeps, waits and calls of one run of a handler, in the threads that make them.
  */
-final class Steps {
+final class Steps implements StepMachine {
   final Replay replay;
 
   /** The code of a step has begun in this run. The journal locks it. */
@@ -30,26 +30,13 @@ final class Steps {
     this.json = journal.json;
   }
 
-  <T> T step(StepCall<T> call) throws InterruptedException {
+  @Override
+  public <T> T step(StepCall<T> call) throws InterruptedException {
     return new StepTries<>(this, call).result();
   }
 
-  Edition edition() {
-    return journal.session.options.edition;
-  }
-
-  <O> JobRun<O> enqueue(String name, String key, NewJob<O> job) throws InterruptedException {
-    var filled = edition().fill(job);
-    var enqueuer = new Enqueuer(journal.session.client);
-    Step.Code<Object> code =
-        step ->
-            Map.of(
-                "key", Long.toString(enqueuer.enqueueOnce(filled, step, json, journal.job.wire)));
-    var run = (Map<?, ?>) step(StepCall.of(name, key, Map.class, StepOptions.ONCE, code, null));
-    return new JobRun<>(Long.parseLong(run.get("key").toString()), false, job.resultType);
-  }
-
-  <T> T race(List<Callable<? extends T>> branches) throws Exception {
+  @Override
+  public <T> T race(List<Callable<? extends T>> branches) throws Exception {
     journal.lock.lock();
     try {
       replay.enter();
@@ -62,7 +49,8 @@ final class Steps {
     }
   }
 
-  <T> List<T> all(List<Callable<? extends T>> branches) throws Exception {
+  @Override
+  public <T> List<T> all(List<Callable<? extends T>> branches) throws Exception {
     journal.lock.lock();
     try {
       replay.enter();
@@ -72,8 +60,9 @@ final class Steps {
     }
   }
 
-  /** A sleep, a wait or a call. */
-  <T> T await(EntryKind kind, String name, String key, Type type, Supplier<NewEntry.Builder> make)
+  @Override
+  public <T> T await(
+      EntryKind kind, String name, String key, Type type, Supplier<NewEntry.Builder> make)
       throws InterruptedException {
     // A replay must not store the variables of a call again.
     var isCoded = kind == EntryKind.ENTRY_KIND_CALL && json.hasCodec();
@@ -92,7 +81,8 @@ final class Steps {
     return valueOf(name, entry, type);
   }
 
-  Optional<ReceivedMessage> receive(List<String> names, Duration timeout)
+  @Override
+  public Optional<ReceivedMessage> receive(List<String> names, Duration timeout)
       throws InterruptedException {
     var sorted = replay.orRefuse("receive", () -> EntryNames.sorted(names));
     var name = replay.orRefuse("receive", () -> EntryNames.receive(sorted));
@@ -118,8 +108,11 @@ final class Steps {
 
   /**
    * Only a true answer is written. A false one stays false, because the entries that show it stay.
+   * Each call has its own answer, so the key is not needed.
    */
-  boolean patched(String patch) throws InterruptedException {
+  @Override
+  public boolean patched(String patch, String key, boolean isDeprecated)
+      throws InterruptedException {
     var name =
         replay.orRefuse(
             patch, () -> EntryNames.of(EntryNames.PATCH + EntryNames.of(patch, null), null));
@@ -128,9 +121,9 @@ final class Steps {
       replay.enter();
       var id = replay.count(EntryKind.ENTRY_KIND_STEP, name);
       if (!replay.past.has(id) && replay.past.next().isPresent()) {
-        return false;
+        return isDeprecated;
       }
-      settle(id, false, use -> List.of(Entries.step("true")));
+      settle(id, false, use -> List.of(Entries.patch(isDeprecated)));
       return true;
     } finally {
       journal.lock.unlock();
@@ -138,7 +131,8 @@ final class Steps {
   }
 
   /** Returns what unwinds the handler. Steps of other branches end first. */
-  RunEnded restart(Object input) throws InterruptedException {
+  @Override
+  public RunEnded restart(Object input) throws InterruptedException {
     journal.lock.lock();
     try {
       replay.enter();
@@ -162,8 +156,8 @@ final class Steps {
     }
   }
 
-  /** The answer to a checkpoint that is not to be saved. */
-  Optional<Boolean> answerCheckpoint(Object variables) {
+  @Override
+  public Optional<Boolean> answerCheckpoint(Object variables) {
     journal.lock.lock();
     try {
       return replay.checks.answerCheckpoint(() -> json.write(variables));
@@ -216,14 +210,85 @@ final class Steps {
     if (entry.hasFailure()) {
       throw errorOf(name, entry);
     }
-    return replay.orStop(name, () -> Entries.<T>valueOf(json, entry, type, edition()));
+    return replay.orStop(
+        name, () -> Entries.<T>valueOf(json, entry, type, journal.session.options.edition));
   }
 
-  RuntimeException errorOf(String name, JournalEntry entry) {
-    return replay.orRefuse(
-        name,
-        () ->
-            Entries.errorOf(
-                json, name, entry.getFailure(), entry.getValue(), StepFailed.Origin.ofBroker()));
+  private RuntimeException errorOf(String name, JournalEntry entry) {
+    return replay.orRefuse(name, () -> Entries.errorOf(json, name, entry));
+  }
+
+  @Override
+  public <O> List<CallOutcome<O>> callAll(String name, String key, CallAll<O> call)
+      throws InterruptedException {
+    int digest = replay.orRefuse(name, call::digest);
+    List<JournalEntry> entries;
+    journal.lock.lock();
+    try {
+      var id = begin(EntryKind.ENTRY_KIND_CALL, name, key);
+      var entry =
+          settle(
+              id,
+              true,
+              use -> replay.past.has(id) ? List.of() : replay.coded(use, () -> call.parts(digest)));
+      if (entry.hasFailure()) {
+        throw errorOf(name, entry);
+      }
+      if (!call.fits(entry, digest)) {
+        throw replay.checks.stop(id.label(), CallAll.CHANGED);
+      }
+      entries = read(entry.getFanOut());
+    } finally {
+      journal.lock.unlock();
+    }
+    return replay.orStop(
+        name, () -> entries.stream().map(entry -> call.outcomeOf(journal, name, entry)).toList());
+  }
+
+  private List<JournalEntry> read(FanOut fanOut) throws InterruptedException {
+    replay.holds++;
+    try {
+      return journal.readOutcomes(fanOut);
+    } catch (MillraceException e) {
+      throw replay.fail(e);
+    } finally {
+      replay.holds--;
+      replay.touch();
+    }
+  }
+
+  @Override
+  public void finish(Throwable thrown) throws Exception {
+    new HandlerEnd(replay, thrown).finish();
+  }
+
+  @Override
+  public void stop() {
+    replay.stop();
+  }
+
+  @Override
+  public boolean isCaughtUp() {
+    return replay.isCaughtUp;
+  }
+
+  @Override
+  public boolean isPaused() {
+    return replay.isPaused();
+  }
+
+  @Override
+  public boolean isGivenBack() {
+    return replay.end == Replay.End.GIVEN_BACK;
+  }
+
+  @Override
+  public Exception refusal() {
+    return replay.refusal;
+  }
+
+  @Override
+  public boolean isCodeAtFault(Throwable failure) {
+    return replay.hasThrownEarly && !JobFailure.isPermanent(failure);
   }
 }

@@ -16,10 +16,6 @@ import java.util.concurrent.TimeUnit;
  * its own, which no interrupt of the handler reaches. Callers hold the lock of the journal.
  */
 final class JournalWriter {
-  static final String NO_JOURNAL =
-      "expected a broker with a journal for durable steps, but this one has none. "
-          + "Use Millrace at feature level 3 (millrace admin finalize)";
-
   private static final long ASK_MIN_MS = 10;
   private static final long ASK_MAX_MS = 1_000;
 
@@ -165,11 +161,7 @@ final class JournalWriter {
     } catch (InterruptedException e) {
       replay.stop();
     } catch (MillraceException e) {
-      var isMissing = e.code() == ErrorCode.UNIMPLEMENTED;
-      if (isMissing) {
-        journal.session.noteNoJournal();
-      }
-      replay.fail(isMissing ? JobFailure.permanent(NO_JOURNAL) : JobFailure.stopped(e.getReason()));
+      replay.fail(journal.refusalOf(e));
     } catch (CodecException e) {
       replay.fail(e);
     } catch (RuntimeException e) {
