@@ -21,7 +21,7 @@ class DroppedFuturesTest {
   }
 
   private static StepCall<Void> callOf(Step.Action action) {
-    return StepCall.ofAction("send", null, StepOptions.ONCE, action, null);
+    return StepCall.ofAction("send", null, StepOptions.once(), action, null);
   }
 
   @Test
@@ -34,21 +34,20 @@ class DroppedFuturesTest {
             step -> send(number == 0 ? "a" : "b").thenRun(() -> sent.add("never")),
             step -> CompletableFuture.failedFuture(new IOException("it is down")));
     for (var action : actions) {
-      assertThrows(IOException.class, () -> callOf(action).code().run(new Step("id")));
+      assertThrows(IOException.class, () -> StepCode.call(callOf(action), new Step("id")));
     }
     assertEquals(List.of("id0", new Step("id"), "a"), sent);
   }
 
   @Test
   void oneThatCannotBeAwaitedIsReported() {
-    assertTrue(
-        callOf(
-                step -> {
-                  if (sent.isEmpty()) {
-                    send("a");
-                  }
-                })
-            .dropsFuture());
-    assertFalse(callOf(step -> send("a").toCompletableFuture().join()).dropsFuture());
+    Step.Action withSeveralEnds =
+        step -> {
+          if (sent.isEmpty()) {
+            send("a");
+          }
+        };
+    assertTrue(StepCode.dropsFuture(callOf(withSeveralEnds)));
+    assertFalse(StepCode.dropsFuture(callOf(step -> send("a").toCompletableFuture().join())));
   }
 }
