@@ -21,7 +21,7 @@ const { values, positionals } = parseArgs({
 });
 const PARTS = ['transitions', 'edits', 'relay'];
 /** The others skip the cases of the edition. */
-const LANGUAGES_WITH_EDITION = ['typescript'];
+const LANGUAGES_WITH_EDITION = ['typescript', 'java'];
 const only = values.only ?? (values.case === undefined ? undefined : 'transitions');
 const parts = PARTS.filter((part) => part === (only ?? part));
 const seeds = Number(values.seeds);

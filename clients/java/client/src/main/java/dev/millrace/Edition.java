@@ -8,6 +8,9 @@ enum Edition {
   NONE,
   E2027;
 
+  /** The latest that this SDK knows. */
+  static final int YEAR = 2027;
+
   /** {@code name} says where the year was set. */
   static Edition of(String name, Object year) {
     if (!"2027".equals(year.toString())) {
@@ -23,7 +26,7 @@ enum Edition {
       return options;
     }
     var fails = !options.hasFailWhenExhausted() || options.getFailWhenExhausted();
-    return options.toBuilder().setFailWhenExhausted(fails).setEdition(2027).build();
+    return options.toBuilder().setFailWhenExhausted(fails).setEdition(YEAR).build();
   }
 
   /** Leaves the given job as it is, because a program may pass it to several clients. */

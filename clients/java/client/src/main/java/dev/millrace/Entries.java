@@ -105,6 +105,16 @@ final class Entries {
     return NewEntry.newBuilder().setReceive(receive);
   }
 
+  /** The messages that an entry can take. */
+  static List<String> messagesOf(Id id, NewEntry.Builder entry) {
+    if (!entry.hasWait()) {
+      return entry.getReceive().getNamesList().stream().map(name -> "'" + name + "'").toList();
+    }
+    var wait = entry.getWait();
+    var name = wait.getMessageName().isEmpty() ? id.name() : wait.getMessageName();
+    return List.of("'" + name + "' with the key '" + wait.getCorrelationKey() + "'");
+  }
+
   static NewEntry.Builder restart(Json json, Object input) {
     return NewEntry.newBuilder()
         .setRestart(RestartEntry.newBuilder().setVariables(json.encodeCall(input)));

@@ -136,11 +136,8 @@ final class EntryNames {
   }
 
   /** Whether no handler asks for this entry. */
-  static boolean isInternal(Entries.Id id) {
-    return id.occurrence() >= NOTE_OCCURRENCE
-        || id.name().startsWith(Secrets.MARK)
-        || UNDO.equals(id)
-        || UNDOING.equals(id);
+  static boolean isOptional(Entries.Id id) {
+    return id.occurrence() >= NOTE_OCCURRENCE || UNDO.equals(id) || UNDOING.equals(id);
   }
 
   private static Entries.Id step(String name, int occurrence) {

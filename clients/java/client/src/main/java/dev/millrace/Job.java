@@ -23,7 +23,12 @@ public final class Job {
 
   /** Hidden from handlers. */
   private static final List<String> BROKER_HEADERS =
-      List.of(ID_HEADER, "millrace:attempt", "millrace:backoff", "millrace:journal");
+      List.of(
+          ID_HEADER,
+          "millrace:attempt",
+          "millrace:backoff",
+          Journal.HEADER,
+          Journal.INTERRUPTED_HEADER);
 
   private final ActivatedJob wire;
   private final Json json;
@@ -317,15 +322,28 @@ public final class Job {
    * @throws JobFailure a permanent one, for any other key
    */
   public Job withKey(Object key) {
-    return new Job(this, (itemKey == null ? "" : itemKey + "/") + EntryNames.keyText(key));
+    try {
+      return new Job(this, (itemKey == null ? "" : itemKey + "/") + EntryNames.keyText(key));
+    } catch (JobFailure e) {
+      throw run != null && run.hasRulesOfEdition() ? JobFailure.stopped(e) : e;
+    }
   }
 
   /**
    * Guards a change of the code: false where this run had passed this place before the change, and
-   * otherwise true.
+   * otherwise true. Under the edition a run has one answer for each name and {@linkplain #withKey
+   * key}, and a worker that lacks a patch of the run hands it back.
    */
   public boolean patched(String name) throws InterruptedException {
     return steps().patched(name, itemKey, false);
+  }
+
+  /**
+   * Takes the place of {@link #patched} once the runs of the old code have ended. Delete it when
+   * those that began before that have ended too.
+   */
+  public void deprecatePatch(String name) throws InterruptedException {
+    steps().patched(name, itemKey, true);
   }
 
   /**
@@ -338,7 +356,7 @@ public final class Job {
    */
   public <T> T step(String name, Class<T> resultType, Step.Code<T> code)
       throws InterruptedException {
-    return step(name, resultType, StepOptions.ONCE, code);
+    return step(name, resultType, StepOptions.DEFAULTS, code);
   }
 
   /** A step that is tried several times before the handler sees its failure. */
@@ -363,7 +381,7 @@ public final class Job {
   /** A step whose result has a generic type, such as {@code new TypeReference<List<Long>>() {}}. */
   public <T> T step(String name, TypeReference<T> resultType, Step.Code<T> code)
       throws InterruptedException {
-    return step(name, resultType, StepOptions.ONCE, code);
+    return step(name, resultType, StepOptions.DEFAULTS, code);
   }
 
   /** The same with tries or a timeout. */
@@ -386,7 +404,7 @@ public final class Job {
 
   /** A step without a result. */
   public void step(String name, Step.Action action) throws InterruptedException {
-    step(name, StepOptions.ONCE, action);
+    step(name, StepOptions.DEFAULTS, action);
   }
 
   /** The same with tries or a timeout. */
@@ -454,7 +472,8 @@ public final class Job {
    * if it loses a race. It needs feature level 4.
    *
    * @param timeout null for none
-   * @throws StepFailed of the type {@code Lost} if another branch goes on first
+   * @throws StepFailed of the type {@code Lost} if another branch goes on first, without the
+   *     edition
    */
   public Optional<ReceivedMessage> receive(List<String> names, Duration timeout)
       throws InterruptedException {
@@ -480,7 +499,8 @@ public final class Job {
     var steps = steps();
     var filled = run.edition().fill(job);
     Step.Code<Object> code = step -> Map.of("key", Long.toString(run.enqueueOnce(filled, step)));
-    var made = steps.step(new StepCall<>(name, itemKey, Map.class, StepOptions.ONCE, code, null));
+    var made =
+        steps.step(new StepCall<>(name, itemKey, Map.class, StepOptions.DEFAULTS, code, null));
     var key = Long.parseLong(((Map<?, ?>) made).get("key").toString());
     return new JobRun<>(key, false, job.resultType);
   }
@@ -573,7 +593,8 @@ public final class Job {
   /**
    * Runs branches as {@link #all} does. The first one that ends gives the result or the exception,
    * and the others are interrupted. Branches get their results in the order of the journal, so each
-   * replay has the same winner.
+   * replay has the same winner. Under the edition, the sleeps, waits and calls of the losers are
+   * withdrawn, and their steps with an undo finish; see {@link Operand}.
    */
   public <T> T race(List<Callable<? extends T>> branches) throws Exception {
     return steps().race(branches);

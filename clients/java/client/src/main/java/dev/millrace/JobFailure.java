@@ -49,6 +49,23 @@ public final class JobFailure extends RuntimeException {
     return new JobFailure(reason, null, STOPPED, null);
   }
 
+  static JobFailure refused(String subject, String problem) {
+    return stopped("the worker refused " + subject + ". " + problem);
+  }
+
+  /** A store of a codec that is down only fails the attempt. */
+  static Exception refused(String subject, Throwable cause) {
+    return cause instanceof CodecException coded && !coded.isFinal()
+        ? coded
+        : refused(subject, textOf(cause));
+  }
+
+  /** One that is not final uses an attempt of the job. */
+  static JobFailure ofUndo(String reason, Throwable cause, boolean isFinal) {
+    var backoff = cause instanceof JobFailure known ? known.backoff : null;
+    return new JobFailure(reason, cause, isFinal ? Integer.valueOf(0) : null, backoff);
+  }
+
   static JobFailure stopped(Throwable cause) {
     return new JobFailure(textOf(cause), cause, STOPPED, null);
   }

@@ -112,6 +112,9 @@ final class JobTexts {
       return List.of(hidden);
     }
     var holder = NewEntry.newBuilder().setName(name).setOccurrence(HOLDER_OCCURRENCE);
+    if (entry.hasBeganAfter()) {
+      holder.setBeganAfter(entry.getBeganAfter());
+    }
     return List.of(hideStep(holder).build(), hidden);
   }
 

@@ -25,6 +25,7 @@ import java.util.function.Function;
  */
 final class Journal {
   static final String HEADER = "millrace:journal";
+  static final String INTERRUPTED_HEADER = "millrace:interrupted";
   static final String MISSING =
       "expected a broker with a journal for durable steps, but this one has none. "
           + "Use Millrace at feature level 3 (millrace admin finalize)";
@@ -51,6 +52,9 @@ final class Journal {
   /** Whose rules it keeps. */
   final Edition edition;
 
+  /** The last lease was lost, so a step may have run that has no entry. */
+  final boolean isInterrupted;
+
   /** Another worker has written the first entry meanwhile, by other rules. */
   boolean hasOtherRules;
 
@@ -71,11 +75,21 @@ final class Journal {
 
   Journal(Session session, Held job, Json json, Edition edition) {
     this.edition = edition;
+    this.isInterrupted = job.wire.getCustomHeaders().contains("\"" + INTERRUPTED_HEADER + "\":");
     this.json = json;
     this.texts = json.texts();
     this.isOfRun = Outcomes.hasStoredBackoff(job.wire);
     this.session = session;
     this.job = job;
+  }
+
+  void locked(Runnable action) {
+    lock.lock();
+    try {
+      action.run();
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** Whether the broker is known to keep none. */
@@ -197,7 +211,8 @@ final class Journal {
         part.clearEntries();
         size = 0;
       }
-      part.addEntries(entry);
+      part.addEntries(
+          edition == Edition.NONE ? entry : entry.toBuilder().setEdition(Edition.YEAR).build());
       size += entry.getSerializedSize();
     }
     if (request.hasMarks()) {

@@ -458,8 +458,9 @@ public final class MillraceClient implements AutoCloseable {
 
   /**
    * Replays the open runs of a job type against a handler, and names those that a strict worker
-   * would stop. No step runs and nothing is written, but code outside of steps does run. Each run
-   * gets 30 s. It needs feature level 4, and the permission to read.
+   * would stop or hand back. Run it with the old code too, to check a rollback. No step runs and
+   * nothing is written, but code outside of steps does run. Each run gets 30 s. It needs feature
+   * level 4, and the permission to read.
    */
   public ReplayReport checkReplay(String type, JobHandler handler) throws InterruptedException {
     return DryReplays.check(this, type, handler);

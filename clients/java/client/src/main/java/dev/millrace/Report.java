@@ -117,7 +117,12 @@ final class Report {
     if (result.how == Ending.REFUSED && isLast(outcome)) {
       // Only this outcome is impossible. Without a failure the job would come again for ever.
       var reason = "the broker refused the outcome: " + result.problem.getMessage();
-      var fail = FailOutcome.newBuilder().setMessage(reason).build();
+      var isAtFault = job.run != null && job.run.isCodeAtFault(result.problem);
+      var fail =
+          FailOutcome.newBuilder()
+              .setMessage(reason)
+              .setRetries(isAtFault ? JobFailure.STOPPED : 0)
+              .build();
       job.failure = new Observers.Failure(result.problem, true);
       session.failures.write(job.wire, fail, result.problem);
       var failed = Outcomes.addressed(Outcome.newBuilder().setFail(fail), job.wire);

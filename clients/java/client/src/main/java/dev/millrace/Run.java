@@ -21,7 +21,7 @@ final class Run {
   /** One call of the handler. An interceptor that retries makes several. */
   static final class Attempt {
     private final Thread thread = Thread.currentThread();
-    private final LegacyRules legacy = new LegacyRules();
+
     private volatile boolean isRunning = true;
 
     /** The failure of an attempt whose time-out has passed, else null. */
@@ -32,6 +32,13 @@ final class Run {
 
     /** Null until the handler makes a step. */
     private volatile StepMachine steps;
+
+    /** Null under the edition. */
+    private final LegacyRules legacy;
+
+    private Attempt(Edition rules) {
+      legacy = rules == Edition.NONE ? new LegacyRules() : null;
+    }
   }
 
   private static final Object UNFINISHED = new Object();
@@ -202,7 +209,10 @@ final class Run {
   private Object handle(Attempt attempt, Job fresh) throws Exception {
     Object result;
     try {
-      result = attempt.legacy.call(task.handler(), fresh);
+      result =
+          attempt.legacy == null
+              ? task.handler().handle(fresh)
+              : attempt.legacy.call(task.handler(), fresh);
     } catch (Exception | Error e) {
       finishSteps(attempt, fresh, e);
       throw e;
@@ -212,7 +222,9 @@ final class Run {
   }
 
   private void finishSteps(Attempt attempt, Job fresh, Throwable thrown) throws Exception {
-    if (attempt.steps != null || session.options.isDry || delivery.isUndoing()) {
+    // A handler must account for a journal of the edition, even if it has no steps any more.
+    var mustAccount = attempt.legacy == null && isReplay();
+    if (attempt.steps != null || session.options.isDry || delivery.isUndoing() || mustAccount) {
       steps(attempt, fresh).finish(thrown);
     }
   }
@@ -257,7 +269,10 @@ final class Run {
                 text -> sendLine(attempt, LogLevel.LOG_LEVEL_WARN, text),
                 text -> sendLine(attempt, LogLevel.LOG_LEVEL_INFO, text),
                 this::flushReports);
-        attempt.steps = attempt.legacy.machine(journal, handler);
+        attempt.steps =
+            attempt.legacy == null
+                ? new Operations(journal, handler)
+                : attempt.legacy.machine(journal, handler);
       }
       return attempt.steps;
     } finally {
@@ -285,6 +300,10 @@ final class Run {
 
   boolean isReplay() {
     return delivery != null && delivery.hasEntries();
+  }
+
+  boolean hasRulesOfEdition() {
+    return delivery.edition() != Edition.NONE;
   }
 
   /** That of the worker, which its journal may lack. */
@@ -318,7 +337,7 @@ final class Run {
         throw stopped(null);
       }
       stopSteps(latest);
-      latest = new Attempt();
+      latest = new Attempt(delivery.edition());
       handedOverFor = Duration.ZERO;
       return latest;
     } finally {
@@ -489,7 +508,7 @@ final class Run {
   }
 
   /** Whether a last failure says nothing against the run, which must then not end or be undone. */
-  private boolean isCodeAtFault(Throwable failure) {
+  boolean isCodeAtFault(Throwable failure) {
     var steps = latest == null ? null : latest.steps;
     if (JobFailure.lacksCodec(failure)) {
       return steps != null || isReplay();

@@ -78,6 +78,9 @@ final class Session {
 
   private boolean isTurnAwaited;
 
+  /** The broker is known to keep journals of the edition. */
+  volatile boolean keepsEdition;
+
   private volatile long noJournalUntil = System.nanoTime();
 
   Session(

@@ -20,9 +20,9 @@ public record Step(String id) {
   }
 
   /**
-   * The code of a step without a result. If a lambda or method reference ends with a call that
-   * returns a future, that is awaited. It is {@code Serializable} only so that the worker can find
-   * its code.
+   * The code of a step without a result. In a journal without the edition, a future that a lambda
+   * or method reference ends with is awaited. Under the edition, call {@code join()} on it. It is
+   * {@code Serializable} only so that the worker can find its code.
    */
   @FunctionalInterface
   public interface Action extends Serializable {

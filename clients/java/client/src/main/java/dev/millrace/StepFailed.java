@@ -5,9 +5,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A step or a call has failed. Decide by {@link #getType} and {@link #getCode}, which are the same
- * in each replay. Uncaught, it acts as the original would. If the handler has made another step
- * since, the failure is in the journal and raises an incident; with strict steps, the next attempt
- * runs a step with one try again.
+ * in each replay. Under the edition it is final, and uncaught it makes the job fail for good.
+ * Otherwise it then acts as the original would. If the handler has made another step since, the
+ * failure is in the journal and raises an incident; with strict steps, the next attempt runs a step
+ * with one try again.
  */
 public final class StepFailed extends RuntimeException {
   private static final long serialVersionUID = 1;

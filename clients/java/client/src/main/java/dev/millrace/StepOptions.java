@@ -4,9 +4,14 @@ import java.time.Duration;
 
 /** How often and how long a step is tried before the handler sees its failure. It is immutable. */
 public final class StepOptions {
-  static final StepOptions ONCE = attempts(1);
+  static final StepOptions DEFAULTS =
+      new StepOptions(null, Duration.ofSeconds(1), Duration.ofMinutes(1), false, null);
 
+  /** 1 unless it has its own. */
   final int tries;
+
+  final boolean hasOwnTries;
+  final boolean hasOwnBackoff;
 
   /** Null for none. */
   final Duration timeout;
@@ -14,21 +19,32 @@ public final class StepOptions {
   private final Duration from;
   private final Duration to;
 
-  private StepOptions(int tries, Duration from, Duration to, Duration timeout) {
+  private StepOptions(
+      Integer ownTries, Duration from, Duration to, boolean hasOwnBackoff, Duration timeout) {
+    this.hasOwnTries = ownTries != null;
+    this.hasOwnBackoff = hasOwnBackoff;
+    this.tries = hasOwnTries ? ownTries : 1;
     if (tries < 1 || from.toMillis() < 1 || to.compareTo(from) < 0) {
       throw new IllegalArgumentException(
           "expected at least 1 attempt, and a backoff that grows from at least 1 ms, but got %d, from %s to %s"
               .formatted(tries, from, to));
     }
-    this.tries = tries;
     this.from = from;
     this.to = to;
     this.timeout = timeout;
   }
 
-  /** One try without a timeout, which is the default. */
+  /**
+   * Those of a step without options: under the edition the attempts and the backoff of its job, and
+   * else one try. It has no timeout.
+   */
+  public static StepOptions defaults() {
+    return DEFAULTS;
+  }
+
+  /** One try without a timeout. */
   public static StepOptions once() {
-    return ONCE;
+    return attempts(1);
   }
 
   /**
@@ -37,16 +53,17 @@ public final class StepOptions {
    * @throws IllegalArgumentException if it is below 1
    */
   public static StepOptions attempts(int attempts) {
-    return new StepOptions(attempts, Duration.ofSeconds(1), Duration.ofMinutes(1), null);
+    return new StepOptions(attempts, DEFAULTS.from, DEFAULTS.to, false, null);
   }
 
   /**
-   * The durable pause between two tries, which doubles. Default: from 1 s to 1 minute.
+   * The durable pause between two tries, which doubles. Default: that of the job if the step has
+   * its attempts, and else from 1 s to 1 minute.
    *
    * @throws IllegalArgumentException unless it grows from at least 1 ms
    */
   public StepOptions backoff(Duration from, Duration to) {
-    return new StepOptions(tries, from, to, timeout);
+    return new StepOptions(ownTries(), from, to, true, timeout);
   }
 
   /**
@@ -60,7 +77,11 @@ public final class StepOptions {
     if (limit.toMillis() < 1) {
       throw new IllegalArgumentException("expected a timeout of at least 1 ms, but got " + limit);
     }
-    return new StepOptions(tries, from, to, limit);
+    return new StepOptions(ownTries(), from, to, hasOwnBackoff, limit);
+  }
+
+  private Integer ownTries() {
+    return hasOwnTries ? tries : null;
   }
 
   Duration pauseAfter(int failures, Throwable cause) {

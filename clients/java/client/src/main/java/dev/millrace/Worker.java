@@ -191,7 +191,8 @@ public final class Worker implements AutoCloseable {
     /**
      * Whether a run stops with an incident, before the effect, where its replay cannot be known to
      * be right: at a name that repeats without {@link Job#withKey}, or new code without {@link
-     * Job#patched}. Default: true under the edition, else false, which warns once.
+     * Job#patched}. Default: true under the edition, else false, which warns once. With false, new
+     * journals do not get the rules of the edition.
      */
     public Builder strictSteps(boolean isStrict) {
       options.strictSteps = isStrict;

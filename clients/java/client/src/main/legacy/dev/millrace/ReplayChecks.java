@@ -52,7 +52,7 @@ final class ReplayChecks {
 
   /** Ends the run with an incident, also if the job would otherwise fail for good. */
   RunEnded stop(String subject, String problem) {
-    return replay.fail(JobFailure.stopped("the worker refused " + subject + ". " + problem));
+    return replay.fail(JobFailure.refused(subject, problem));
   }
 
   /** Logs once for each job type, and returns whether it has. */

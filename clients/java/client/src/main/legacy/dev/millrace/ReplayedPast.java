@@ -30,7 +30,7 @@ final class ReplayedPast {
     length = journal.size();
     for (var settled : journal.entries()) {
       var id = Entries.Id.of(settled.entry());
-      if (!EntryNames.isInternal(id)) {
+      if (!EntryNames.isOptional(id) && !id.name().startsWith(Secrets.MARK)) {
         unasked.put(settled.position(), id);
         families.add(familyOf(id));
       }

@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
 
 /** The variables of a job of the conformance tests that has a plan of durable steps. */
 record ConformancePlan(List<Action> plan, String planFile) {
   private static final int RETRIES = 3;
+  private static final boolean HAS_EDITION = System.getenv("MILLRACE_EDITION") != null;
   private static final Json JSON = new Json(Json.defaultMapper());
 
   /** Made at the first request, since most scenarios have none. */
@@ -36,6 +38,7 @@ record ConformancePlan(List<Action> plan, String planFile) {
       boolean fail,
       int attempts,
       boolean caught,
+      boolean deprecated,
       List<List<Action>> branches,
       String key,
       String url,
@@ -49,6 +52,10 @@ record ConformancePlan(List<Action> plan, String planFile) {
       Integer concurrency) {
     Duration time() {
       return ms == null ? null : Duration.ofMillis(ms);
+    }
+
+    boolean isRace() {
+      return "race".equals(op) || "ctxRace".equals(op);
     }
 
     Job keyed(Job given) {
@@ -90,7 +97,7 @@ record ConformancePlan(List<Action> plan, String planFile) {
                   ? NewJob.of("other", Map.of("n", 1))
                   : NewJob.of(action.job, action.variables));
       case "callAll" -> callAll(keyed, action);
-      case "patched" -> follow(job, action.branches.get(job.patched(action.name) ? 0 : 1));
+      case "patched" -> follow(job, action.branches.get(isPatched(keyed, action) ? 0 : 1));
       case "catch" -> withFallback(job, action);
       case "finally" -> withCleanUp(job, action);
       case "loop" -> loop(job, action);
@@ -99,7 +106,9 @@ record ConformancePlan(List<Action> plan, String planFile) {
               .map(one -> Map.of("name", one.name(), "data", one.data(Object.class)))
               .orElse(null);
       case "restart" -> job.restart(action.variables);
-      case "all", "race" -> fork(job, action);
+      case "all", "ctxAll", "ctxRace" -> fork(job, action);
+      case "race" -> HAS_EDITION ? raceInThreads(job, action) : fork(job, action);
+      case "throw" -> throw new IllegalStateException(action.name);
       case "attempt" -> job.attempt();
       default -> {
         actWithoutValue(keyed, action);
@@ -109,7 +118,8 @@ record ConformancePlan(List<Action> plan, String planFile) {
   }
 
   private static Object step(Job job, Action action) throws InterruptedException {
-    var options = StepOptions.attempts(Math.max(1, action.attempts));
+    var options =
+        action.attempts > 0 ? StepOptions.attempts(action.attempts) : StepOptions.defaults();
     if (action.timeoutMs != null) {
       options = options.timeout(Duration.ofMillis(action.timeoutMs));
     }
@@ -125,6 +135,13 @@ record ConformancePlan(List<Action> plan, String planFile) {
         action.undoUrl == null
             ? null
             : (step, value) -> get(action.undoUrl + hex(step.id()) + "/" + hex(value)));
+  }
+
+  private static boolean isPatched(Job job, Action action) throws InterruptedException {
+    if (action.deprecated) {
+      job.deprecatePatch(action.name);
+    }
+    return action.deprecated || job.patched(action.name);
   }
 
   private static String hex(String text) {
@@ -200,18 +217,34 @@ record ConformancePlan(List<Action> plan, String planFile) {
     }
   }
 
-  private static Object fork(Job job, Action action) throws Exception {
-    var isRace = "race".equals(action.op);
+  private static List<Callable<?>> branchesOf(Job job, Action action) {
     List<Callable<?>> branches = new ArrayList<>();
     for (var branch : action.branches) {
       var index = branches.size();
-      branches.add(
+      Callable<?> code =
           () -> {
             var values = follow(job, branch);
-            return isRace ? index : values;
-          });
+            return action.isRace() ? index : values;
+          };
+      branches.add("ctxRace".equals(action.op) ? Operand.single(code) : code);
     }
-    return isRace ? job.<Object>race(branches) : job.<Object>all(branches);
+    return branches;
+  }
+
+  private static Object fork(Job job, Action action) throws Exception {
+    var branches = branchesOf(job, action);
+    return action.isRace() ? job.<Object>race(branches) : job.<Object>all(branches);
+  }
+
+  /** The race of the language itself. */
+  private static Object raceInThreads(Job job, Action action) throws Exception {
+    var pool = Executors.newCachedThreadPool(); // NOPMD - Java 17 cannot close it.
+    try {
+      return pool.invokeAny(
+          branchesOf(job, action).stream().<Callable<Object>>map(code -> code::call).toList());
+    } finally {
+      pool.shutdownNow();
+    }
   }
 
   private static void failAtFirst(Job job) {

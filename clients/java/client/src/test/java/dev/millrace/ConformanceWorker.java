@@ -135,11 +135,13 @@ public final class ConformanceWorker {
         builder.handle(type, ConformanceWorker::handle);
       }
     }
+    if ("strict".equals(setting("STEPS"))) {
+      builder.strictSteps(true);
+    }
     builder
         .max(Integer.parseInt(setting("MAX")))
         .lease(Duration.ofMillis(Long.parseLong(setting("LEASE_MS"))))
         .longPoll(Duration.ofMillis(Long.parseLong(setting("POLL_MS"))))
-        .strictSteps("strict".equals(setting("STEPS")))
         .drainTimeout(Duration.ofSeconds(5))
         .source(arguments.length == 0 ? Source.AUTO : Source.valueOf(arguments[0]))
         .handle(setting("TYPE"), ConformanceWorker::handle, ConformanceWorker::limit)

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  * <p>The client can {@code enqueue}, get a {@code result}, {@code publishMessage}, end a job, and
  * {@code send} to or {@code cancel} a run. Other calls, debounces, sequences and {@code ifExists}
  * fail with {@code UNIMPLEMENTED}. There are no priorities, limits or ends of leases, and ids stay
- * taken. Use {@link MillraceBroker} for those.
+ * taken. Use {@link MillraceBroker} for those. A run that the worker hands back gets an incident.
  */
 public final class MemoryBroker implements AutoCloseable {
   private final MemoryRuns runs = new MemoryRuns();

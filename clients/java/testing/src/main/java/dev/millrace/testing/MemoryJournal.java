@@ -27,6 +27,9 @@ final class MemoryJournal {
   private static final String INTERNAL = "millrace:";
   private static final JournalEntry NOTHING = JournalEntry.getDefaultInstance();
 
+  private static final JournalEntry LOST =
+      failed("Lost", "Another branch has won the race. This one has taken no message");
+
   private record Open(NewEntry entry, long dueMs) {}
 
   /** The first result that has come while a receive was open, and its {@link System#nanoTime}. */
@@ -43,6 +46,7 @@ final class MemoryJournal {
 
   private final Map<JournalEntry, Open> open = new LinkedHashMap<>();
   private final Map<JournalEntry, Overtaker> overtaken = new HashMap<>();
+  private final Set<String> decidedRaces = new HashSet<>();
   private boolean hasProgress;
   private boolean hasUndos;
 
@@ -69,11 +73,15 @@ final class MemoryJournal {
   Optional<String> header() {
     var whole = state.clone();
     open.keySet().stream()
-        .filter(id -> id.getKind() == EntryKind.ENTRY_KIND_CALL)
+        .filter(id -> hasEdition() || id.getKind() == EntryKind.ENTRY_KIND_CALL)
         .forEach(id -> whole.getOpenBuilder().addEntries(id));
     return ids.isEmpty()
         ? Optional.empty()
         : Optional.of(Base64.getEncoder().encodeToString(whole.build().toByteArray()));
+  }
+
+  private boolean hasEdition() {
+    return state.getEdition() != 0;
   }
 
   WriteJournalResponse.Builder write(WriteJournalRequest request) {
@@ -92,6 +100,7 @@ final class MemoryJournal {
     state.setParkDelayMs(Math.max(state.getParkDelayMs(), request.getResumeWithParkDelayMs()));
     var news = state.getSettledList().subList(known, state.getSettledCount());
     return WriteJournalResponse.newBuilder()
+        .setEdition(state.getEdition())
         .addAllSettled(news)
         .setParked(request.getPark() && news.isEmpty());
   }
@@ -113,6 +122,9 @@ final class MemoryJournal {
   }
 
   private void add(JournalEntry id, NewEntry entry) {
+    if (ids.isEmpty()) {
+      state.setEdition(entry.getEdition());
+    }
     ids.add(id);
     open.put(id, new Open(entry, dueMsOf(entry)));
     var step = entry.getStep();
@@ -121,6 +133,8 @@ final class MemoryJournal {
     if (id.getKind() == EntryKind.ENTRY_KIND_STEP) {
       var end = JournalEntry.newBuilder().setValue(step.getValue()).setHasUndo(step.getHasUndo());
       settle(id, (step.hasFailure() ? end.setFailure(step.getFailure()) : end).build());
+    } else if (hasLostRace(entry)) {
+      settle(id, LOST);
     } else if (entry.hasWait()) {
       runs.offerKept(this::offer);
     } else if (entry.hasCall()) {
@@ -212,13 +226,29 @@ final class MemoryJournal {
             });
   }
 
+  private boolean hasLostRace(NewEntry entry) {
+    return entry.getRace().getNamesList().stream().anyMatch(decidedRaces::contains);
+  }
+
+  private void withdrawLosers(NewEntry settled) {
+    var race = settled.getRace();
+    if (race.getDecides() && decidedRaces.add(race.getNames(race.getNamesCount() - 1))) {
+      for (var id : openIds(one -> hasLostRace(one.entry()))) {
+        settle(id, LOST);
+        calls.cancel(id);
+      }
+    }
+  }
+
   private void settle(JournalEntry id, JournalEntry end) {
-    if (open.remove(id) == null) {
+    var opened = open.remove(id);
+    if (opened == null) {
       return;
     }
     overtaken.remove(id);
     var isRetried = end.hasFailure() && "{\"retried\":true}".equals(end.getValue());
-    if (!isRetried
+    if (!hasEdition()
+        && !isRetried
         && !isRetrying
         && !id.getName().startsWith(INTERNAL)
         && !"Lost".equals(end.getFailure().getType())) {
@@ -228,6 +258,7 @@ final class MemoryJournal {
     }
     isRetrying = isRetried;
     state.addSettled(id.toBuilder().mergeFrom(end));
+    withdrawLosers(opened.entry());
     onSettled.run();
   }
 

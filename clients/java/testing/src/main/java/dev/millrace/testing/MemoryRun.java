@@ -134,7 +134,7 @@ final class MemoryRun {
     var headers =
         JSON.createObjectNode()
             .put("millrace:attempt", Integer.toString(attempt))
-            .put("millrace:backoff", "");
+            .put("millrace:backoff", backoffFromMs() + "-" + backoffToMs());
     journal.header().ifPresent(header -> headers.put("millrace:journal", header));
     return ActivatedJob.newBuilder()
         .setKey(jobKey)
@@ -156,6 +156,11 @@ final class MemoryRun {
   }
 
   WriteJournalResponse write(WriteJournalRequest write) {
+    if (write.hasHandBack()) {
+      // No other worker will come.
+      raise(write.getHandBack());
+      return WriteJournalResponse.newBuilder().setParked(true).build();
+    }
     var answer = journal.write(write);
     if (answer.getParked()) {
       phase = Phase.PARKED;
@@ -215,15 +220,8 @@ final class MemoryRun {
     } else if (failure.getRetries() > 0) {
       retries = journal.takeProgress() ? attempts - 1 : failure.getRetries();
       attempt++;
-      var doubled =
-          (long)
-              Math.scalb(
-                  (double) or(options.getBackoffFromMs(), BACKOFF_FROM_MS), attempts - retries - 1);
-      dueMs =
-          runs.nowMs()
-              + Math.max(
-                  failure.getRetryBackOff(),
-                  Math.min(doubled, or(options.getBackoffToMs(), BACKOFF_TO_MS)));
+      var doubled = (long) Math.scalb((double) backoffFromMs(), attempts - retries - 1);
+      dueMs = runs.nowMs() + Math.max(failure.getRetryBackOff(), Math.min(doubled, backoffToMs()));
       phase = Phase.WAITING;
     } else if (failure.getRetries() == 0 && options.getFailWhenExhausted() && isOpen()) {
       undoAndEnd(MemoryJournal.failed("Failed", failure.getErrorMessage()));
@@ -307,6 +305,14 @@ final class MemoryRun {
       default -> answer.setState(ResultState.RESULT_STATE_CANCELED);
     }
     return answer.build();
+  }
+
+  private long backoffFromMs() {
+    return or(request.getOptions().getBackoffFromMs(), BACKOFF_FROM_MS);
+  }
+
+  private long backoffToMs() {
+    return or(request.getOptions().getBackoffToMs(), BACKOFF_TO_MS);
   }
 
   private static long or(long given, long usual) {

@@ -78,6 +78,34 @@ class RunsTest {
   }
 
   @Test
+  void checkReplayFindsBothDirectionsOfARolloutUnderTheEdition() throws InterruptedException {
+    JobHandler patched = job -> order(job, job.patched("fee"));
+    one.deploy(Worker.builder(BROKER.client()).edition(2027), patched);
+    BROKER.awaitSleeping(one.run);
+    assertEquals(new ReplayReport(1, List.of()), BROKER.client().checkReplay(one.type, patched));
+    JobHandler longer = job -> note(job, "new") == null ? patched.handle(job) : null;
+    for (var handler : List.<JobHandler>of(job -> order(job, true), longer, job -> null)) {
+      var departure = BROKER.client().checkReplay(one.type, handler).departures().get(0);
+      assertTrue(departure.problem().contains("the patch 'fee'"), departure.problem());
+    }
+    // It has no edition, and follows the journal.
+    one.lenient(patched);
+    one.assertEffects("fee", "ship");
+  }
+
+  @Test
+  void aReleaseThatCannotReadTheInputOfARunDoesNotEndIt() throws InterruptedException {
+    one.run =
+        BROKER
+            .client()
+            .enqueue(NewJob.of(one.type, Map.of("value", "a")).id("id").failWhenExhausted(true));
+    one.lenient(job -> order(job, false));
+    BROKER.awaitSleeping(one.run);
+    one.lenient(job -> job.variables(Count.class));
+    one.assertNoResult("incident");
+  }
+
+  @Test
   void theEditionOfTheCallerDecides() {
     var bad = NewJob.of("bad-" + one.type, null);
     JobHandler decline =
@@ -137,7 +165,9 @@ class RunsTest {
     one.deploy(Worker.builder(BROKER.client()).edition(2027), twice);
     one.assertNoResult("same");
     one.deploy(Worker.builder(BROKER.client()).strictSteps(false).edition(2027), twice);
-    BROKER.client().runs().retry(one.address());
+    // The first journal keeps its rules.
+    seen.clear();
+    one.run = BROKER.client().enqueue(NewJob.of(one.type, null));
     one.assertEffects("same", "same");
   }
 

@@ -1,0 +1,101 @@
+package dev.millrace;
+
+import dev.millrace.Execution.End;
+import java.util.Map;
+
+/** Ends an execution of the edition after its handler, and decides its outcome. */
+final class Conclusion {
+  /** Causes can form a cycle. */
+  private static final int CAUSES_MAX = 16;
+
+  private final Execution execution;
+  private final Journal journal;
+
+  /** The entries of the errors that the handler has got. */
+  private final Map<Throwable, Entries.Id> failures;
+
+  Conclusion(Execution execution, Map<Throwable, Entries.Id> failures) {
+    this.execution = execution;
+    this.journal = execution.journal;
+    this.failures = failures;
+  }
+
+  /** {@code thrown} is null after a return. Throws any other outcome. */
+  void finish(Throwable thrown) throws Exception {
+    journal.lock.lock();
+    try {
+      execution.open();
+      if (execution.end == End.PARKED && thrown == null) {
+        journal.session.warnOfCaughtPark(journal.job);
+      } else if (execution.end == null && execution.undoing == null) {
+        endWithHandler(thrown);
+      }
+      awaitEnd();
+    } finally {
+      journal.lock.unlock();
+    }
+    if (execution.refusal != null) {
+      throw execution.refusal;
+    }
+    if (execution.isPaused()) {
+      journal.session.locked(() -> journal.job.abort(Lost.CLOSING));
+    } else if (thrown instanceof StepFailed failed) {
+      var text =
+          "the step or call '%s' failed: %s. It is not tried again: catch the failure, or retry the run";
+      throw JobFailure.ofStep(failed, text.formatted(failed.getStep(), failed.getMessage()));
+    }
+  }
+
+  private void endWithHandler(Throwable thrown) {
+    if (!execution.unread.isEmpty()) {
+      endUnread(thrown);
+      return;
+    }
+    if (thrown == null) {
+      // A cancellation may still come, and needs the results of the steps with an undo.
+      execution.drop(step -> !step.hasUndo);
+      execution.outgoing.entries.removeIf(entry -> entry.getName().startsWith(EntryNames.PATCH));
+    }
+    // A manual retry depends on what began after the failure that ends the run.
+    var cause = thrown instanceof BpmnError ? null : thrown;
+    for (var depth = 0; cause != null && depth < CAUSES_MAX; depth++) {
+      if (failures.containsKey(cause)) {
+        execution.outgoing.marks.addFailed(failures.get(cause).mark());
+        break;
+      }
+      cause = cause.getCause();
+    }
+    execution.endWith(End.HANDLER, null);
+  }
+
+  private void endUnread(Throwable thrown) {
+    var isFinal =
+        thrown == null
+            || thrown instanceof BpmnError
+            || thrown instanceof StepFailed
+            || JobFailure.isPermanent(thrown)
+            || JobFailure.lacksCodec(thrown);
+    execution.isAtStake = true;
+    if (isFinal || execution.unread.hasPatch() || journal.session.options.isDry) {
+      var more = thrown == null ? "" : ". The handler has failed: " + JobFailure.textOf(thrown);
+      execution.endWith(
+          End.UNFIT, JobFailure.refused("the run", execution.unread.describe() + more));
+    } else {
+      // The error may pass, so it uses an attempt.
+      execution.endWith(End.HANDLER, null);
+    }
+  }
+
+  /** Runs the undos if they are due. */
+  private void awaitEnd() {
+    try {
+      execution.rest(execution.strands.root, null);
+    } catch (RunEnded | InterruptedException ignored) {
+      // The execution has its end, and no handler is left to unwind.
+    }
+    // The next attempt should not run beside code of this one. The worker limits this wait.
+    while (execution.end == End.STOPPED && !execution.running.isEmpty()) {
+      journal.changed.awaitUninterruptibly();
+    }
+  }
+}

@@ -1,0 +1,208 @@
+package dev.millrace;
+
+import dev.millrace.Execution.End;
+import dev.millrace.contract.v1.WriteJournalRequest;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Drives an execution, one action at a time and only while its handler is idle. It has a thread of
+ * its own, which no interrupt of the handler reaches, and holds the lock of the journal.
+ */
+final class Driver {
+  private final Execution execution;
+  private final Journal journal;
+  private final Session session;
+  private final Outgoing outgoing;
+
+  /** Steps whose start mark was sent. */
+  private final List<Request> marked = new ArrayList<>();
+
+  /** A write has failed, so no other is tried. */
+  private boolean isBroken;
+
+  Driver(Execution execution) {
+    this.execution = execution;
+    journal = execution.journal;
+    session = journal.session;
+    outgoing = execution.outgoing;
+  }
+
+  void run() {
+    journal.lock.lock();
+    try {
+      while (!execution.hasEnded) {
+        advance();
+      }
+    } catch (InterruptedException e) {
+      execution.stop();
+    } finally {
+      execution.close();
+      journal.lock.unlock();
+    }
+  }
+
+  private void advance() throws InterruptedException {
+    if (journal.isWriting || execution.end == null && !execution.strands.isIdle()) {
+      journal.changed.await();
+      return;
+    }
+    execution.takeNews();
+    if (!marked.isEmpty()) {
+      if (!isBroken && !journal.isRunOver() && !journal.hasOtherRules && !journal.job.isParked) {
+        // Another worker may have finished one meanwhile.
+        marked.stream().filter(step -> journal.get(step.id) == null).forEach(execution::start);
+      }
+      marked.clear();
+    } else if (execution.end != null) {
+      windDown();
+    } else if (!execution.handOver()) {
+      afterReplay();
+    }
+  }
+
+  private void afterReplay() throws InterruptedException {
+    if (execution.undoing != null && execution.undoing.isReady()) {
+      execution.undoing.isDue = true;
+      execution.strands.give(execution.strands.root);
+    } else if (execution.undoing != null) {
+      execution.endWith(End.UNFIT, execution.undoing.refusal());
+    } else if (!execution.unread.isEmpty()) {
+      execution.endWith(End.UNFIT, JobFailure.refused("the run", execution.unread.describe()));
+    } else if (session.options.isDry) {
+      execution.endWith(End.GIVEN_BACK, null);
+    } else {
+      begin();
+    }
+  }
+
+  /** Opens what is new, and then starts the steps. */
+  private void begin() throws InterruptedException {
+    var fresh = execution.fresh;
+    if (fresh.stream().anyMatch(Request::isStep) && mustStopBeforeStep()) {
+      execution.endWith(End.GIVEN_BACK, null);
+      return;
+    }
+    // A cancellation may still come, and needs the results of the steps with an undo.
+    if (fresh.stream().anyMatch(Request::isRestart)
+        && execution.running.stream().anyMatch(step -> step.hasUndo)) {
+      writeOrWait();
+      return;
+    }
+    for (var request : fresh) {
+      request.parts.forEach(part -> outgoing.entries.add(request.stamped(request.id.named(part))));
+      outgoing.holdsSteps |= !request.isStep();
+    }
+    fresh.removeIf(request -> !request.isStep());
+    if (fresh.isEmpty()) {
+      writeOrWait();
+    } else if (outgoing.holdsSteps || !outgoing.isEditionConfirmed()) {
+      write(false);
+    } else {
+      startSteps(fresh);
+    }
+  }
+
+  /** Another worker can go on from here, so no step is cut off at the deadline of a drain. */
+  private boolean mustStopBeforeStep() {
+    return session.demand.isDone()
+        || execution.needsReplay
+        || session.options.replaysEachStep
+            && execution.running.isEmpty()
+            && execution.hasNewResult();
+  }
+
+  private void startSteps(List<Request> steps) throws InterruptedException {
+    steps.stream().filter(step -> step.hasUndo).forEach(marked::add);
+    if (marked.isEmpty()) {
+      steps.forEach(execution::start);
+      steps.clear();
+      return;
+    }
+    steps.removeIf(step -> step.hasUndo);
+    if (!journal.mayUndo()) {
+      outgoing.entries.add(EntryNames.UNDO.named(Entries.undo(false)));
+    }
+    marked.forEach(step -> outgoing.marks.addStarted(step.id.mark()));
+    write(false);
+  }
+
+  private void writeOrWait() throws InterruptedException {
+    var isWaiting = execution.waiting.values().stream().anyMatch(request -> !request.isStep());
+    var hasResults = outgoing.entries.stream().anyMatch(entry -> entry.hasStep());
+    var parks = isWaiting && execution.running.isEmpty() && !hasResults;
+    if (parks || !outgoing.isEmpty()) {
+      write(parks);
+    } else {
+      awaitNews(isWaiting);
+    }
+  }
+
+  /** Only a write tells of entries that have settled, and of a cancellation that needs an undo. */
+  private void awaitNews(boolean isWaiting) throws InterruptedException {
+    var left = outgoing.pollAt - System.nanoTime();
+    if (isBroken || !isWaiting && (!journal.mayUndo() || journal.isRunOver())) {
+      journal.changed.await();
+    } else if (left > 0) {
+      journal.changed.awaitNanos(left);
+    } else {
+      write(false);
+    }
+  }
+
+  private void windDown() throws InterruptedException {
+    var isOver = journal.job.isParked;
+    if (!outgoing.isEmpty() && !isBroken && !isOver && !session.options.isDry) {
+      write(false);
+    } else if (!execution.running.isEmpty() && !isOver) {
+      awaitNews(false);
+    } else {
+      if (execution.end == End.UNFIT) {
+        handBack();
+      }
+      execution.close();
+    }
+  }
+
+  /** A journal without an entry fits every worker, so its refusal stays an incident. */
+  private void handBack() throws InterruptedException {
+    if (isBroken || session.options.isDry || journal.size() + journal.open.size() == 0) {
+      return;
+    }
+    var problem = Outcomes.shortened(JobFailure.textOf(execution.refusal));
+    var concealed = journal.json.conceal(problem, SealedTexts.MESSAGE_BYTES_MAX);
+    if (send(WriteJournalRequest.newBuilder().setHandBack(concealed))) {
+      execution.refusal = null;
+      session
+          .about(journal.job, session.warn("worker-run-handed-back"))
+          .addKeyValue("problem", journal.json.redact(problem))
+          .log("run handed back");
+    }
+  }
+
+  /** Returns whether the broker has taken the write. */
+  boolean write(boolean parks) throws InterruptedException {
+    return send(WriteJournalRequest.newBuilder().setPark(parks));
+  }
+
+  private boolean send(WriteJournalRequest.Builder request) throws InterruptedException {
+    try {
+      var answer = outgoing.write(request);
+      if (answer == null) {
+        execution.stop();
+      } else if (answer.getParked()) {
+        execution.abort(step -> true);
+        execution.endWith(End.PARKED, null);
+      } else if (outgoing.lacksSlot) {
+        execution.endWith(End.GIVEN_BACK, null);
+      }
+      return answer != null;
+    } catch (RuntimeException e) {
+      // Codecs, authentication and interceptors of calls are code of the user.
+      isBroken = true;
+      execution.endWith(
+          End.REFUSED, e instanceof JobFailure ? e : JobFailure.refused("a write", e));
+      return false;
+    }
+  }
+}

@@ -1,0 +1,337 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.JournalEntry;
+import dev.millrace.contract.v1.NewEntry;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * One call of a handler over a journal of the edition: what its strands wait for, and how it ends.
+ * "Rules of the edition" in docs/reference/steps.md has the rules. Callers hold the lock of the
+ * journal.
+ */
+final class Execution {
+  /** Why nothing begins any more. Running steps and writes are still awaited. */
+  enum End {
+    /** The handler has returned or thrown, and that is the outcome. */
+    HANDLER,
+    /** The job is lost, or the attempt has timed out. */
+    STOPPED,
+    PARKED,
+    GIVEN_BACK,
+    REFUSED,
+    /** The fault may be this worker's alone, so the run is handed back. */
+    UNFIT
+  }
+
+  final Journal journal;
+  final Strands strands;
+  final Outgoing outgoing;
+  final Driver driver;
+  final UnreadEntries unread = new UnreadEntries();
+
+  /** Requests whose entries have not settled. */
+  final Map<Entries.Id, Request> waiting = new HashMap<>();
+
+  /** Those of them that the journal does not have, and that have not begun. */
+  final List<Request> fresh = new ArrayList<>();
+
+  final Set<Request> running = new LinkedHashSet<>();
+
+  /** Messages that a wait may take which nobody reads. */
+  final Set<String> abandoned = new HashSet<>();
+
+  /** Null unless the job has come to be undone. */
+  Undoing undoing;
+
+  /** Only a new delivery brings the last checkpoint. */
+  boolean needsReplay;
+
+  boolean hasEnded;
+  volatile End end;
+
+  /** What the job fails with in place of the outcome of its handler, or null. */
+  volatile Exception refusal;
+
+  volatile boolean isCaughtUp;
+
+  /** A step can be undone, or the handler has ended while an entry was unread. */
+  volatile boolean isAtStake;
+
+  /** Requests whose entries have settled, by position. */
+  private final NavigableMap<Integer, Request> ready = new TreeMap<>();
+
+  /** How many settled entries were compared with the requests. */
+  private int seen;
+
+  /** How many the journal had at the start; -1 before it. */
+  private int replayed = -1;
+
+  private int given;
+
+  Execution(Journal journal, StepMachine.Handler handler) {
+    this.journal = journal;
+    strands = new Strands(journal, handler.thread());
+    outgoing = new Outgoing(journal, handler.beforePark());
+    driver = new Driver(this);
+  }
+
+  /** Reads the journal, unless that is done. It may ask the stores of a codec. */
+  void open() {
+    if (replayed >= 0 || hasEnded) {
+      return;
+    }
+    refresh();
+    undoing = journal.isUndoing ? new Undoing(this) : null;
+    replayed = journal.size();
+    takeNews();
+    isCaughtUp = unread.isEmpty();
+    journal.open.stream().filter(id -> journal.get(id) == null).forEach(unread::add);
+    if (journal.isMissing()) {
+      endWith(End.REFUSED, JobFailure.permanent(Journal.MISSING));
+    }
+    journal.session.threads.execute(driver::run);
+  }
+
+  private void refresh() {
+    try {
+      journal.refresh();
+    } catch (IllegalArgumentException | CodecException e) {
+      endWith(End.REFUSED, JobFailure.refused("the journal", e));
+    }
+  }
+
+  /** How many settled entries lie behind the handler. */
+  int given() {
+    return given;
+  }
+
+  /** Whether the handler has got a result that the journal did not have at the start. */
+  boolean hasNewResult() {
+    return given > replayed;
+  }
+
+  /** Whether a request for this entry could be sent or run. */
+  boolean isNew(Entries.Id id) {
+    return journal.get(id) == null
+        && !unread.has(id)
+        && undoing == null
+        && !journal.session.options.isDry;
+  }
+
+  /** Waits for the turn of its entry, and meanwhile runs its step if that is due. */
+  JournalEntry await(Request request) throws InterruptedException {
+    check(request.strand);
+    var isOpen = unread.take(request.id);
+    var settled = journal.get(request.id);
+    if (settled == null) {
+      waiting.put(request.id, request);
+    } else {
+      ready.put(settled.position(), request);
+    }
+    if (settled == null && !isOpen) {
+      fresh.add(request);
+    }
+    rest(request.strand, request);
+    return journal.get(request.id).entry();
+  }
+
+  /** Ends the turn of a strand, and waits for its next one. The request may be null. */
+  void rest(Strand strand, Request request) throws InterruptedException {
+    strands.pass(strand);
+    while (true) {
+      if (request != null && request.isDue) {
+        run(request);
+      } else if (hasEnded || !strand.isLive()) {
+        check(strand);
+      } else if (end != null || !strands.hasTurn(strand)) {
+        // A stop signals it. Any other interrupt must not let it run out of turn.
+        strand.signal.awaitUninterruptibly();
+      } else if (undoing != null && undoing.isDue) {
+        undoing.run();
+      } else {
+        return;
+      }
+    }
+  }
+
+  /** Throws if the strand must not go on. */
+  void check(Strand strand) throws InterruptedException {
+    if (end == End.STOPPED) {
+      throw new InterruptedException("this call of the handler is not needed any more");
+    }
+    if (end != null || !strand.isLive()) {
+      throw unwinding();
+    }
+  }
+
+  /** Whether the worker has ended it, and a later one may go on from the journal. */
+  boolean isPaused() {
+    return end != null && end != End.HANDLER && end != End.STOPPED;
+  }
+
+  RunEnded unwinding() {
+    var reason = end == null ? "this branch is not needed any more" : end.name();
+    return new RunEnded(refusal == null ? reason : refusal.getMessage());
+  }
+
+  void start(Request step) {
+    isCaughtUp = true;
+    running.add(step);
+    step.isDue = true;
+    step.strand.signal.signal();
+  }
+
+  private void run(Request step) {
+    step.isDue = false;
+    try {
+      var entries = step.isAborted ? List.<NewEntry>of() : inStep(step.strand, step.code);
+      if (!step.isAborted) {
+        entries.forEach(entry -> outgoing.entries.add(step.stamped(entry)));
+      }
+    } catch (RuntimeException | Error e) { // NOPMD - The driver must not wait for ever.
+      if (!step.isAborted) {
+        endWith(End.REFUSED, JobFailure.refused(step.id.label(), e));
+      }
+    } finally {
+      if (step.isAborted) {
+        Thread.interrupted();
+      }
+      running.remove(step);
+      journal.changed.signalAll();
+    }
+  }
+
+  /** Runs code without the lock. It can make no operation. */
+  <T> T inStep(Strand strand, Supplier<T> code) {
+    strand.isInStep = true;
+    journal.lock.unlock();
+    try {
+      return code.get();
+    } finally {
+      journal.lock.lock();
+      strand.isInStep = false;
+    }
+  }
+
+  /** Whether the run takes the new way at a patch. A new marker precedes the next step. */
+  boolean takesPatch(Entries.Id marker, boolean isDeprecated) {
+    unread.take(marker);
+    if (journal.get(marker) != null) {
+      return true;
+    }
+    // A step of the old way may have run without an entry.
+    var isUnsure = journal.isInterrupted && !hasNewResult() && !isDeprecated;
+    if (isUnsure || !unread.isEmpty() || undoing != null) {
+      return isDeprecated;
+    }
+    outgoing.entries.add(marker.named(Entries.patch(isDeprecated).setBeganAfter(given)));
+    outgoing.holdsSteps = true;
+    return true;
+  }
+
+  /** Drops what losers have not begun, and aborts the steps without an undo that lost a race. */
+  void dropLosers() {
+    fresh.stream().filter(one -> !one.strand.isLive()).forEach(one -> waiting.remove(one.id));
+    fresh.removeIf(one -> !one.strand.isLive());
+    var begun = new ArrayList<>(waiting.values());
+    begun.addAll(ready.values());
+    for (var request : begun) {
+      var settled = journal.get(request.id);
+      var isWithdrawn = settled != null && "Lost".equals(settled.entry().getFailure().getType());
+      if (!request.strand.isLive() && !isWithdrawn) {
+        abandoned.addAll(request.messages);
+      }
+    }
+    waiting.values().removeIf(one -> !one.strand.isLive());
+    ready.values().removeIf(one -> !one.strand.isLive());
+    drop(step -> step.strand.hasLostRace() && !step.hasUndo);
+    strands.signalAll();
+  }
+
+  void abort(Predicate<Request> isMeant) {
+    running.stream().filter(isMeant).forEach(Request::abort);
+  }
+
+  /** Aborts steps, and does not wait for their end. */
+  void drop(Predicate<Request> isMeant) {
+    abort(isMeant);
+    running.removeIf(isMeant);
+  }
+
+  /** Takes in what deliveries and writes have brought. */
+  void takeNews() {
+    refresh();
+    for (var entries = journal.entries(); seen < entries.size(); seen++) {
+      var settled = entries.get(seen);
+      var request = waiting.remove(Entries.Id.of(settled.entry()));
+      isAtStake |= settled.entry().getHasUndo();
+      if (request == null) {
+        unread.add(settled.entry());
+      } else {
+        // Another worker may have written it.
+        fresh.remove(request);
+        ready.put(settled.position(), request);
+      }
+    }
+    if (journal.hasOtherRules || undoing == null && journal.isRunOver()) {
+      abort(step -> !step.hasUndo);
+      endWith(End.GIVEN_BACK, null);
+    }
+  }
+
+  /** Gives the turn to the strand whose entry is first. Returns false if none has settled. */
+  boolean handOver() {
+    var first = ready.firstEntry();
+    if (first == null) {
+      return false;
+    }
+    var isLast = first.getKey() >= replayed - 1;
+    if (isLast && journal.session.options.isDry && journal.open.isEmpty() && unread.isEmpty()) {
+      // What follows the last entry may never have run, and need not be in a step.
+      endWith(End.GIVEN_BACK, null);
+      return true;
+    }
+    ready.pollFirstEntry();
+    given = Math.max(given, first.getKey() + 1);
+    isCaughtUp |= isLast;
+    strands.give(first.getValue().strand);
+    return true;
+  }
+
+  /** The first end counts, unless a write fails after that of the handler. */
+  void endWith(End how, Exception failure) {
+    if (end == null || end == End.HANDLER && how == End.REFUSED) {
+      end = how;
+      refusal = failure;
+    }
+    strands.close();
+    journal.changed.signalAll();
+  }
+
+  /** Interrupts the steps, and writes nothing more. */
+  void stop() {
+    abort(step -> true);
+    endWith(journal.job.isParked ? End.PARKED : End.STOPPED, null);
+    close();
+  }
+
+  /** Unwinds the strands. */
+  void close() {
+    if (end == null) {
+      endWith(End.GIVEN_BACK, null);
+    }
+    hasEnded = true;
+    strands.signalAll();
+    journal.changed.signalAll();
+  }
+}

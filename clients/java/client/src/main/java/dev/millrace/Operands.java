@@ -1,0 +1,168 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.EntryKind;
+import dev.millrace.contract.v1.NewEntry;
+import dev.millrace.contract.v1.StepEntry;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.slf4j.MDC;
+
+/**
+ * One call of {@link Job#all} or {@link Job#race} under the edition.
+ *
+ * @param <T> the type of their results
+ */
+final class Operands<T> {
+  /** A label is part of the name of an entry. */
+  private static final int LABEL_LENGTH_MAX = 200;
+
+  /** As many as the broker takes. */
+  private static final int RACE_DEPTH_MAX = 16;
+
+  private final Execution execution;
+  private final Journal journal;
+  private final Strand parent;
+  private final List<Callable<? extends T>> codes;
+
+  /** Its name in the journal; null for {@code all}. */
+  private final String race;
+
+  private final int beganAfter;
+  private final Map<String, String> logContext = MDC.getCopyOfContextMap();
+  private final List<Strand> strands = new ArrayList<>();
+  private final List<T> results;
+  private int missing;
+  private Throwable thrown;
+
+  Operands(Execution execution, Strand parent, List<Callable<? extends T>> codes, String race) {
+    this.execution = execution;
+    this.journal = execution.journal;
+    this.parent = parent;
+    this.codes = List.copyOf(codes);
+    this.race = race;
+    beganAfter = execution.given();
+    missing = race == null ? codes.size() : 1;
+    results = new ArrayList<>(Collections.nCopies(missing, null));
+  }
+
+  /** Throws for a race that cannot be. */
+  Operands<T> checked() {
+    if (race == null) {
+      return this;
+    }
+    if (codes.isEmpty() || parent.races().size() >= RACE_DEPTH_MAX) {
+      throw new IllegalArgumentException(
+          "expected at least one branch, and at most " + RACE_DEPTH_MAX + " nested races");
+    }
+    var labels = new HashSet<String>();
+    for (var index = 0; index < codes.size(); index++) {
+      if (!labels.add(labelOf(index)) || labelOf(index).length() > LABEL_LENGTH_MAX) {
+        throw new IllegalArgumentException(
+            "expected different labels of up to " + LABEL_LENGTH_MAX + " characters");
+      }
+    }
+    return this;
+  }
+
+  /** The result of each operand, or that of the winner. */
+  List<T> run() throws Exception {
+    if (missing == 0) {
+      return results;
+    }
+    journal.lock.lock();
+    try {
+      for (var code : codes) {
+        var index = strands.size();
+        var strand = new Strand(parent, race, formOf(code), journal.lock.newCondition());
+        strand.start = () -> work(strand, index);
+        strands.add(strand);
+      }
+      execution.strands.putFirst(strands);
+      execution.rest(parent, null);
+    } finally {
+      journal.lock.unlock();
+    }
+    if (thrown != null) {
+      throw Futures.rethrown(thrown);
+    }
+    return results;
+  }
+
+  private Strand.Form formOf(Callable<?> code) {
+    if (race == null) {
+      return Strand.Form.FUNCTION;
+    }
+    if (code instanceof Operand<?> operand) {
+      return operand.label == null ? Strand.Form.SINGLE : Strand.Form.FUNCTION;
+    }
+    return Strand.Form.UNDECLARED;
+  }
+
+  private String labelOf(int index) {
+    return codes.get(index) instanceof Operand<?> operand && operand.label != null
+        ? operand.label
+        : Integer.toString(index);
+  }
+
+  private void work(Strand strand, int index) {
+    journal.locked(() -> execution.strands.add(strand, Thread.currentThread()));
+    T result = null;
+    Throwable failure = null;
+    try {
+      result = Threads.withLogContext(logContext, codes.get(index));
+    } catch (Throwable e) { // NOPMD - The strand that waits for the operands throws it.
+      failure = e;
+    }
+    journal.lock.lock();
+    try {
+      execution.check(strand);
+      end(strand, index, result, failure);
+    } catch (RunEnded | InterruptedException ignored) {
+      // It has lost, or the execution has ended.
+    } finally {
+      execution.strands.remove(strand);
+      journal.lock.unlock();
+    }
+  }
+
+  private void end(Strand strand, int index, T result, Throwable failure)
+      throws InterruptedException {
+    var isDecided = strand.form == Strand.Form.SINGLE && strand.hasOperation;
+    // Any other error may be gone in the next attempt, so it must not decide the race for good.
+    var mayWin = failure == null || failure instanceof StepFailed || failure instanceof BpmnError;
+    var wins = race != null && (isDecided || mayWin);
+    if (wins && !isDecided) {
+      execution.await(endOf(strand, index, failure));
+    }
+    results.set(race == null ? index : 0, result);
+    thrown = failure;
+    missing--;
+    if (missing == 0 || failure != null) {
+      for (var other : strands) {
+        other.isDropped = true;
+        other.isBeaten = wins && !other.equals(strand);
+      }
+      execution.dropLosers();
+      execution.strands.putFirst(List.of(parent));
+    }
+  }
+
+  /** The entry that says that a function has ended. The first in the journal wins. */
+  private Request endOf(Strand strand, int index, Throwable failure) {
+    var id = new Entries.Id(EntryKind.ENTRY_KIND_STEP, race + "[" + labelOf(index) + "]", 1);
+    var step = StepEntry.newBuilder();
+    if (failure != null) {
+      // The variables of a BPMN error are in the entry that it has come from.
+      var bare = failure instanceof BpmnError error ? new BpmnError(error.getCode()) : failure;
+      step.setFailure(Entries.failure(journal.json, bare, true).getFailure());
+    }
+    var request = new Request(strand, id, beganAfter);
+    request.decides = true;
+    request.parts = List.of(NewEntry.newBuilder().setStep(step));
+    return request;
+  }
+}

@@ -1,0 +1,431 @@
+package dev.millrace;
+
+import dev.millrace.Execution.End;
+import dev.millrace.contract.v1.EntryKind;
+import dev.millrace.contract.v1.JournalEntry;
+import dev.millrace.contract.v1.NewEntry;
+import java.lang.reflect.Type;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+
+/**
+ * The calls of one execution of a handler under the edition. Only the strand whose turn it is gets
+ * past {@link #enter}, so it reads and writes values without the lock of the journal.
+ */
+final class Operations implements StepMachine {
+  private static final String NESTED =
+      "Expected no step, sleep, wait, call or patch inside a step. Move it to the handler";
+  private static final String OWN_THREAD =
+      "Expected it outside of steps, in the thread of the handler or in a branch of job.all or job.race. "
+          + "A replay cannot order other threads, so use those two in place of a pool or a future";
+  private static final String UNDECLARED =
+      "A branch of job.race keeps a message that it has got, even if it loses. Wrap the branch in "
+          + "Operand.single, so that it takes none unless it wins, or in Operand.function";
+  private static final String CHECKPOINT_CODE = "worker-checkpoint-ignored";
+
+  private final Journal journal;
+  private final Json json;
+  private final Handler handler;
+  private final Execution execution;
+
+  /** How often each kind and name was used. */
+  private final Map<Entries.Id, Integer> counts = new HashMap<>();
+
+  private final Map<Entries.Id, Boolean> patches = new HashMap<>();
+
+  /** The entries of the errors that the handler has got. */
+  private final Map<Throwable, Entries.Id> failures = new IdentityHashMap<>();
+
+  private volatile boolean hasStepCheckpoint;
+  private volatile boolean hasReturned;
+
+  /** Work that holds the lock of the journal. */
+  private interface Locked<T> {
+    T get() throws InterruptedException;
+  }
+
+  Operations(Journal journal, Handler handler) {
+    this.journal = journal;
+    this.handler = handler;
+    json = journal.json;
+    execution = new Execution(journal, handler);
+  }
+
+  @Override
+  public <T> T step(StepCall<T> call) throws InterruptedException {
+    var label = "the step '" + call.name() + "'";
+    var strand = operation(label);
+    var first = unique(label, EntryKind.ENTRY_KIND_STEP, call.name(), call.key());
+    var tries = new Tries<>(journal, call, handler.jobId() + ":" + first.name() + ":1");
+    var beganAfter = execution.given();
+    var entry = tryOnce(new Request(strand, first, beganAfter), tries);
+    // The journal says whether another try follows, so other attempts do not change the past.
+    while (Entries.isRetried(entry)) {
+      pause(
+          new Request(strand, next(EntryKind.ENTRY_KIND_SLEEP, first.name()), beganAfter),
+          entry,
+          tries);
+      entry = tryOnce(new Request(strand, Entries.Id.of(entry).plus(1), beganAfter), tries);
+    }
+    if (entry.hasFailure()) {
+      var error = errorOf(call.name(), entry);
+      if (tries.thrown != null) {
+        error.setStackTrace(tries.thrown.getStackTrace());
+      }
+      throw error;
+    }
+    var last = entry;
+    return valueOf(call.name(), last, locked(() -> StepResults.typeOf(journal, last, call.type())));
+  }
+
+  private JournalEntry tryOnce(Request request, Tries<?> tries) throws InterruptedException {
+    request.code = () -> tries.run(request.id);
+    request.hasUndo = tries.call.undo() != null;
+    if (isNew(request.id) && journal.session.options.transactions.current().isPresent()) {
+      throw refuse(JobFailure.refused(request.id.label(), Tries.IN_TRANSACTION), false);
+    }
+    return locked(
+        () -> {
+          if (request.hasUndo && execution.undoing != null) {
+            execution.undoing.note(request.id, tries);
+          }
+          return execution.await(request);
+        });
+  }
+
+  private void pause(Request sleep, JournalEntry failed, Tries<?> tries)
+      throws InterruptedException {
+    var time = checked(sleep.id.label(), () -> tries.pauseAfter(failed.getOccurrence()));
+    if (tries.thrown != null) {
+      var text = "step '%s' failed in attempt %d, and is tried again in %d ms: %s";
+      warn(
+          "worker-step-retried",
+          text.formatted(
+              failed.getName(),
+              failed.getOccurrence(),
+              time.toMillis(),
+              failed.getFailure().getMessage()));
+    }
+    sleep.decides = false;
+    sleep.parts = List.of(Entries.sleep(time));
+    locked(
+        () -> {
+          execution.needsReplay |= hasStepCheckpoint;
+          return execution.await(sleep);
+        });
+  }
+
+  @Override
+  public <T> T await(
+      EntryKind kind, String name, String key, Type type, Supplier<NewEntry.Builder> make)
+      throws InterruptedException {
+    var label = new Entries.Id(kind, name, 0).label();
+    var strand = operation(label);
+    var id =
+        kind == EntryKind.ENTRY_KIND_SLEEP
+            ? next(kind, checked(label, () -> EntryNames.of(name, key)))
+            : unique(label, kind, name, key);
+    return valueOf(name, open(strand, id, () -> List.of(make.get())), type);
+  }
+
+  @Override
+  public Optional<ReceivedMessage> receive(List<String> names, Duration timeout)
+      throws InterruptedException {
+    var label = "a receive";
+    var strand = operation(label);
+    var sorted = checked(label, () -> EntryNames.sorted(names));
+    var id = next(EntryKind.ENTRY_KIND_WAIT, checked(label, () -> EntryNames.receive(sorted)));
+    var entry = open(strand, id, () -> List.of(Entries.receive(sorted, timeout)));
+    if (entry.hasFailure()) {
+      throw errorOf(id.name(), entry);
+    }
+    return Optional.of(entry.getValue())
+        .filter(value -> !value.isEmpty())
+        .map(value -> new ReceivedMessage(json, value));
+  }
+
+  @Override
+  public <O> List<CallOutcome<O>> callAll(String name, String key, CallAll<O> call)
+      throws InterruptedException {
+    var label = "the call '" + name + "'";
+    var strand = operation(label);
+    var id = unique(label, EntryKind.ENTRY_KIND_CALL, name, key);
+    int digest = checked(label, call::digest);
+    var entry = open(strand, id, () -> call.parts(digest));
+    if (entry.hasFailure()) {
+      throw errorOf(name, entry);
+    }
+    if (!call.fits(entry, digest)) {
+      throw refuse(JobFailure.refused(label, CallAll.CHANGED), true);
+    }
+    List<JournalEntry> stored;
+    try {
+      stored = locked(() -> journal.readOutcomes(entry.getFanOut()));
+    } catch (MillraceException e) {
+      throw refuse(e, false); // NOPMD - The end of the execution throws it.
+    }
+    var outcomes =
+        read(name, () -> stored.stream().map(one -> call.outcomeOf(journal, name, one)).toList());
+    outcomes.stream()
+        .filter(one -> one.error() != null)
+        .forEach(one -> failures.put(one.error(), id));
+    return outcomes;
+  }
+
+  @Override
+  public RunEnded restart(Object input) throws InterruptedException {
+    var id = new Entries.Id(EntryKind.ENTRY_KIND_CALL, EntryNames.RESTART, 1);
+    open(operation("a restart"), id, () -> List.of(Entries.restart(json, input)));
+    return execution.unwinding();
+  }
+
+  /** A false answer is not written. It stays false, because the entries that show it stay. */
+  @Override
+  public boolean patched(String name, String key, boolean isDeprecated)
+      throws InterruptedException {
+    var label = "the patch '" + name + "'";
+    enter(label);
+    var whole =
+        checked(label, () -> EntryNames.of(EntryNames.PATCH + EntryNames.of(name, key), null));
+    var marker = new Entries.Id(EntryKind.ENTRY_KIND_STEP, whole, 1);
+    return locked(
+        () -> patches.computeIfAbsent(marker, id -> execution.takesPatch(id, isDeprecated)));
+  }
+
+  @Override
+  public <T> List<T> all(List<Callable<? extends T>> branches) throws Exception {
+    var strand = fork("job.all");
+    return checked("job.all", () -> new Operands<T>(execution, strand, branches, null).checked())
+        .run();
+  }
+
+  @Override
+  public <T> T race(List<Callable<? extends T>> branches) throws Exception {
+    var strand = fork("job.race");
+    // Unlike a count of all races, its place stays when the code before it changes.
+    var place = "millrace:race:" + execution.given();
+    var race = place + "." + next(EntryKind.ENTRY_KIND_STEP, place).occurrence();
+    return checked("job.race", () -> new Operands<T>(execution, strand, branches, race).checked())
+        .run()
+        .get(0);
+  }
+
+  /** Sends a sleep, wait or call unless the journal has it, and waits for its turn. */
+  private JournalEntry open(Strand strand, Entries.Id id, Supplier<List<NewEntry.Builder>> make)
+      throws InterruptedException {
+    var request = new Request(strand, id, execution.given());
+    // A replay must not store the variables of a call again.
+    if (id.kind() != EntryKind.ENTRY_KIND_CALL || isNew(id)) {
+      request.parts = checked(id.label(), make);
+      request.messages = Entries.messagesOf(id, request.parts.get(0));
+    }
+    if (!request.messages.isEmpty() && strand.isUndeclared()) {
+      throw refuse(JobFailure.refused(id.label(), UNDECLARED), false);
+    }
+    var missed =
+        execution.abandoned.stream()
+            .filter(message -> request.isRestart() || request.messages.contains(message))
+            .findFirst();
+    if (missed.isPresent()) {
+      var problem =
+          "An abandoned wait may take the message %s. Let that wait end, or lose in job.race, before its job.all fails";
+      throw refuse(JobFailure.refused(id.label(), problem.formatted(missed.get())), false);
+    }
+    var entry = locked(() -> execution.await(request));
+    if ("JournalFull".equals(entry.getFailure().getType())) {
+      throw refuse(JobFailure.refused(id.label(), entry.getFailure().getMessage()), false);
+    }
+    return entry;
+  }
+
+  private Strand operation(String label) throws InterruptedException {
+    var strand = enter(label);
+    refuseInSingle(label, strand, strand.hasOperation);
+    strand.hasOperation = true;
+    return strand;
+  }
+
+  private Strand fork(String label) throws InterruptedException {
+    var strand = enter(label);
+    refuseInSingle(label, strand, true);
+    return strand;
+  }
+
+  private void refuseInSingle(String label, Strand strand, boolean isMoreThanOne) {
+    if (strand.form == Strand.Form.SINGLE && isMoreThanOne) {
+      var problem = "Operand.single makes one step, sleep, wait or call. Use Operand.function";
+      throw refuse(JobFailure.refused(label, problem), false);
+    }
+  }
+
+  /** Returns the strand of this thread, if that may go on. */
+  private Strand enter(String label) throws InterruptedException {
+    journal.lock.lock();
+    try {
+      execution.open();
+      var strand = execution.strands.current();
+      // A step of a branch that stands still goes on, and its misuse must not become its failure.
+      execution.check(strand == null || strand.isInStep ? execution.strands.root : strand);
+      if (strand == null || strand.isInStep) {
+        execution.drop(step -> true);
+        throw refuse(JobFailure.refused(label, strand == null ? OWN_THREAD : NESTED), false);
+      }
+      return strand;
+    } finally {
+      journal.lock.unlock();
+    }
+  }
+
+  private Entries.Id next(EntryKind kind, String name) {
+    var base = new Entries.Id(kind, name, 0);
+    return base.plus(counts.merge(base, 1, Integer::sum));
+  }
+
+  private Entries.Id unique(String label, EntryKind kind, String name, String key) {
+    var id = next(kind, checked(label, () -> EntryNames.of(name, key)));
+    if (id.occurrence() > 1) {
+      var problem =
+          "The run has used this name before. Give each use its own name, or use job.withKey(id)";
+      throw refuse(JobFailure.refused(id.label(), problem), false);
+    }
+    return id;
+  }
+
+  private boolean isNew(Entries.Id id) throws InterruptedException {
+    return locked(() -> execution.isNew(id));
+  }
+
+  private <T> T valueOf(String name, JournalEntry entry, Type type) {
+    if (entry.hasFailure()) {
+      throw errorOf(name, entry);
+    }
+    return read(name, () -> Entries.<T>valueOf(json, entry, type, journal.session.options.edition));
+  }
+
+  private RuntimeException errorOf(String name, JournalEntry entry) {
+    var error = read(name, () -> Entries.errorOf(json, name, entry));
+    failures.put(error, Entries.Id.of(entry));
+    return error;
+  }
+
+  /** Another worker may be able to read a stored result. */
+  private <T> T read(String name, Supplier<T> make) {
+    return orRefuse("the result of '" + name + "'", make, true);
+  }
+
+  private <T> T checked(String label, Supplier<T> make) {
+    return orRefuse(label, make, false);
+  }
+
+  private <T> T orRefuse(String label, Supplier<T> make, boolean isUnfit) {
+    try {
+      return make.get();
+    } catch (RuntimeException e) {
+      throw refuse(JobFailure.refused(label, e), isUnfit); // NOPMD - The end throws it.
+    }
+  }
+
+  /** The handler does not get the failure: it would take it for that of a step. */
+  private RunEnded refuse(Exception failure, boolean isUnfit) {
+    journal.locked(
+        () -> {
+          var undoing = execution.undoing;
+          if (undoing == null || !undoing.isReady()) {
+            var mayFitOthers = isUnfit || !execution.unread.isEmpty();
+            execution.endWith(mayFitOthers ? End.UNFIT : End.REFUSED, failure);
+          } else if (undoing.isDue) {
+            // Once all undos are known, only their own code can end the run.
+            execution.endWith(End.REFUSED, failure);
+          }
+        });
+    return execution.unwinding();
+  }
+
+  private <T> T locked(Locked<T> work) throws InterruptedException {
+    journal.lock.lock();
+    try {
+      return work.get();
+    } finally {
+      journal.lock.unlock();
+    }
+  }
+
+  private void warn(String code, String message) {
+    var session = journal.session;
+    session.about(journal.job, session.warn(code)).log(json.redact(message));
+    handler.warn().accept(message + " code=" + code);
+  }
+
+  /** One of a running step is that step's own position. */
+  @Override
+  public Optional<Boolean> answerCheckpoint(Object variables) {
+    journal.lock.lock();
+    try {
+      if (!execution.running.isEmpty() || execution.undoing != null && execution.undoing.isDue) {
+        hasStepCheckpoint = true;
+        return Optional.empty();
+      }
+      if (counts.isEmpty()) {
+        return Optional.empty();
+      }
+    } finally {
+      journal.lock.unlock();
+    }
+    var session = journal.session;
+    if (!session.options.isDry
+        && session.tasks.get(journal.job.task).warned().add(CHECKPOINT_CODE)) {
+      warn(
+          CHECKPOINT_CODE,
+          "checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step");
+    }
+    return Optional.of(false);
+  }
+
+  @Override
+  public void finish(Throwable thrown) throws Exception {
+    hasReturned = thrown == null;
+    new Conclusion(execution, failures).finish(thrown);
+  }
+
+  @Override
+  public void stop() {
+    journal.locked(execution::stop);
+  }
+
+  @Override
+  public boolean isCaughtUp() {
+    return execution.isCaughtUp;
+  }
+
+  @Override
+  public boolean isPaused() {
+    journal.lock.lock();
+    try {
+      var strand = execution.strands.current();
+      return strand != null && !strand.isLive() || execution.isPaused();
+    } finally {
+      journal.lock.unlock();
+    }
+  }
+
+  @Override
+  public boolean isGivenBack() {
+    return execution.end == End.GIVEN_BACK;
+  }
+
+  @Override
+  public Exception refusal() {
+    return execution.refusal;
+  }
+
+  @Override
+  public boolean isCodeAtFault(Throwable failure) {
+    return execution.isAtStake && (hasReturned || !JobFailure.isPermanent(failure));
+  }
+}

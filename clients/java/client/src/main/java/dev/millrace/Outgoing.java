@@ -1,0 +1,106 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.NewEntry;
+import dev.millrace.contract.v1.StepMarks;
+import dev.millrace.contract.v1.WriteJournalRequest;
+import dev.millrace.contract.v1.WriteJournalResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** What an execution has yet to write, and its writes. Callers hold the lock of the journal. */
+final class Outgoing {
+  private static final long POLL_MIN_MS = 10;
+  private static final long POLL_MAX_MS = 1_000;
+
+  private static final String NO_EDITION =
+      "expected a broker at feature level 5 for durable steps under the edition. Upgrade the "
+          + "brokers and finalize (millrace admin finalize), or leave the edition out until then";
+
+  final List<NewEntry> entries = new ArrayList<>();
+  final StepMarks.Builder marks = StepMarks.newBuilder();
+
+  /** A step may cause the message of a wait, or depend on a patch, so it starts after the write. */
+  boolean holdsSteps;
+
+  /** When a worker that waits for news writes again. */
+  long pollAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(POLL_MAX_MS);
+
+  /** The handler has stayed, and has got no slot to go on in. */
+  boolean lacksSlot;
+
+  private final Journal journal;
+  private final Runnable beforePark;
+
+  Outgoing(Journal journal, Runnable beforePark) {
+    this.journal = journal;
+    this.beforePark = beforePark;
+  }
+
+  boolean isEmpty() {
+    return entries.isEmpty() && !hasMarks();
+  }
+
+  private boolean hasMarks() {
+    return marks.getStartedCount() + marks.getFailedCount() > 0;
+  }
+
+  /** Whether the broker is known to take the entries of the edition. A level never falls. */
+  boolean isEditionConfirmed() {
+    return journal.size() + journal.open.size() > 0 || journal.session.keepsEdition;
+  }
+
+  /**
+   * Sends all with this request, and takes in the answer. Returns null if the job is lost.
+   *
+   * @throws JobFailure if the broker refuses it
+   */
+  WriteJournalResponse write(WriteJournalRequest.Builder request) throws InterruptedException {
+    request.setKnown(journal.size()).addAllEntries(entries);
+    if (hasMarks()) {
+      request.setMarks(marks.build());
+    }
+    entries.clear();
+    marks.clear();
+    holdsSteps = false;
+    var answer = send(request);
+    if (answer == null) {
+      return null;
+    }
+    if (answer.hasEdition()) {
+      journal.session.keepsEdition = true;
+    } else if (!answer.getParked()) {
+      throw JobFailure.stopped(NO_EDITION);
+    }
+    journal.addAll(answer.getSettledList());
+    var dueMs = answer.hasNextDueInMs() ? answer.getNextDueInMs() : POLL_MAX_MS;
+    var pauseMs = Math.max(POLL_MIN_MS, Math.min(POLL_MAX_MS, dueMs));
+    pollAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMs);
+    return answer;
+  }
+
+  private WriteJournalResponse send(WriteJournalRequest.Builder request)
+      throws InterruptedException {
+    journal.isWriting = true;
+    journal.lock.unlock();
+    try {
+      var isLast =
+          request.getEntriesList().stream()
+              .anyMatch(entry -> entry.hasRestart() || entry.getUndo().getFinished());
+      if (request.getPark() || request.hasHandBack() || isLast) {
+        beforePark.run();
+      }
+      var stayMs =
+          request.getPark() ? Staying.begin(journal.session, journal.job, request.getKnown()) : 0;
+      return journal.write(stayMs > 0 ? request.setStayMs(stayMs) : request);
+    } catch (MillraceException e) {
+      throw journal.refusalOf(e);
+    } finally {
+      var hasSlot = !request.hasStayMs() || Staying.end(journal.session, journal.job);
+      journal.lock.lock();
+      lacksSlot = !hasSlot;
+      journal.isWriting = false;
+      journal.changed.signalAll();
+    }
+  }
+}

@@ -1,0 +1,129 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.JournalEntry;
+import dev.millrace.contract.v1.NewEntry;
+import dev.millrace.contract.v1.StepEntry;
+import java.lang.reflect.Type;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+
+/**
+ * Runs the code of one step under the edition, without the lock of the journal.
+ *
+ * @param <T> the type of its result
+ */
+final class Tries<T> {
+  static final String IN_TRANSACTION =
+      "It is inside an open transaction, so a pause, a failure or a crash would lose its work. "
+          + "Open the transaction inside the step, and remove @Transactional from around it";
+
+  private static final Pattern STORED_BACKOFF =
+      Pattern.compile("\"millrace:backoff\":\"(\\d{1,18})-(\\d{1,18})\"");
+
+  final StepCall<T> call;
+
+  /** What the latest try has thrown in this execution, or null. */
+  Throwable thrown;
+
+  private final Journal journal;
+  private final String idempotencyKey;
+
+  Tries(Journal journal, StepCall<T> call, String idempotencyKey) {
+    this.journal = journal;
+    this.call = call;
+    this.idempotencyKey = idempotencyKey;
+  }
+
+  private int attempts() {
+    var wire = journal.job.wire;
+    var ofJob = wire.hasRunEnqueuedAt() ? wire.getRunAttempts() : wire.getRetries();
+    return call.options().hasOwnTries ? call.options().tries : ofJob;
+  }
+
+  /** A step that has the attempts of its job also has its backoff, unless it names one. */
+  Duration pauseAfter(int failures) {
+    var options = call.options();
+    if (options.hasOwnTries || options.hasOwnBackoff) {
+      return options.pauseAfter(failures, thrown);
+    }
+    var task = journal.session.tasks.get(journal.job.task).options();
+    var stored = STORED_BACKOFF.matcher(journal.job.wire.getCustomHeaders());
+    if (task.hasOwnBackoff) {
+      var ms = task.backoff.apply(Math.max(1, attempts() - failures)).toMillis();
+      options = withBackoff(ms, ms);
+    } else if (stored.find()) {
+      options = withBackoff(Long.parseLong(stored.group(1)), Long.parseLong(stored.group(2)));
+    }
+    return options.pauseAfter(failures, thrown);
+  }
+
+  private StepOptions withBackoff(long fromMs, long toMs) {
+    var from = Math.max(1, fromMs);
+    return call.options().backoff(Duration.ofMillis(from), Duration.ofMillis(Math.max(from, toMs)));
+  }
+
+  /** Returns the entry of a try behind its notes. Throws for what cannot be written. */
+  List<NewEntry> run(Entries.Id id) {
+    var beganAt = System.nanoTime();
+    Object value = null;
+    thrown = null;
+    try {
+      value = limited(() -> call.code().run(new Step(idempotencyKey)));
+    } catch (Throwable e) { // NOPMD - Whatever the code throws is its failure.
+      thrown = e instanceof Exception exception ? Futures.unwrapped(exception) : e;
+    }
+    var durationMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganAt);
+    var entries = new ArrayList<NewEntry>();
+    var step = thrown == null ? success(id, value, entries) : failure(id);
+    entries.add(id.named(NewEntry.newBuilder().setStep(step.setDurationMs(durationMs))));
+    return entries;
+  }
+
+  private StepEntry.Builder success(Entries.Id id, Object value, List<NewEntry> notes) {
+    var result = StepResults.of(journal.json, value, call.type());
+    if (result.change() != null) {
+      throw new IllegalArgumentException("Its result cannot be stored. " + result.problem());
+    }
+    if (result.exactType() != null) {
+      notes.add(EntryNames.typeNote(id).named(Entries.step(Tree.text(result.exactType()))));
+    }
+    var step = StepEntry.newBuilder().setValue(result.text());
+    return call.undo() == null ? step : step.setHasUndo(true);
+  }
+
+  private StepEntry.Builder failure(Entries.Id id) {
+    if (JobFailure.lacksCodec(thrown)) {
+      throw JobFailure.stopped(thrown);
+    }
+    return Entries.failure(journal.json, thrown, id.occurrence() >= attempts());
+  }
+
+  /** Returns what the undo has thrown, or null. */
+  Throwable undo(JournalEntry entry, Type type) {
+    if (journal.session.options.transactions.current().isPresent()) {
+      return JobFailure.stopped(IN_TRANSACTION);
+    }
+    try {
+      T result = Entries.valueOf(journal.json, entry, type, Edition.NONE);
+      limited(
+          () -> {
+            call.undo().run(new Step(idempotencyKey + ":undo"), result);
+            return null;
+          });
+      return null;
+    } catch (Throwable e) { // NOPMD - The handler must not take it for a failure of a step.
+      return e instanceof Exception exception ? Futures.unwrapped(exception) : e;
+    }
+  }
+
+  private Object limited(Callable<?> code) throws Exception {
+    var timeout = call.options().timeout;
+    return timeout == null
+        ? code.call()
+        : StepTimeout.call(journal.session.threads, timeout, code, () -> {});
+  }
+}

@@ -1,0 +1,63 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.JournalEntry;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/** The entries that the handler has not asked for. With one, it cannot account for the journal. */
+final class UnreadEntries {
+  private final Set<Entries.Id> unread = new LinkedHashSet<>();
+  private final Set<Entries.Id> asked = new HashSet<>();
+
+  boolean isEmpty() {
+    return unread.isEmpty();
+  }
+
+  boolean hasPatch() {
+    return unread.stream().anyMatch(UnreadEntries::isPatch);
+  }
+
+  void add(JournalEntry settled) {
+    var id = Entries.Id.of(settled);
+    if (!isPatch(id) || !Entries.DEPRECATED_PATCH.equals(settled.getValue())) {
+      add(id);
+    }
+  }
+
+  void add(Entries.Id id) {
+    if (!asked.contains(id) && !EntryNames.isOptional(id)) {
+      unread.add(id);
+    }
+  }
+
+  boolean has(Entries.Id id) {
+    return unread.contains(id);
+  }
+
+  /** The handler asks for an entry. Returns whether that was unread. */
+  boolean take(Entries.Id id) {
+    asked.add(id);
+    return unread.remove(id);
+  }
+
+  /** Says what is missing, and what to do about it. */
+  String describe() {
+    var id =
+        unread.stream().filter(UnreadEntries::isPatch).findFirst().orElse(unread.iterator().next());
+    if (id.name().startsWith(Secrets.MARK)) {
+      return "Its journal is sealed, and only a codec can read it. Give the client one";
+    }
+    var text =
+        "Its journal has %s, which the handler does not ask for. Run a worker with the code that wrote it, or %s";
+    return isPatch(id)
+        ? text.formatted(
+            "the patch '" + id.name().substring(EntryNames.PATCH.length()) + "'",
+            "keep it with job.deprecatePatch")
+        : text.formatted(id.label(), "guard the change with job.patched");
+  }
+
+  private static boolean isPatch(Entries.Id id) {
+    return id.name().startsWith(EntryNames.PATCH);
+  }
+}
