@@ -22,7 +22,7 @@ from millrace._lazy import api
 from millrace._names import names
 from millrace._numbers import read_exactly
 from millrace._program import reader_for
-from millrace._steps.uses import Uses
+from millrace._steps.legacy.uses import LegacyUses
 from millrace._testing.answers import Answers
 from millrace._testing.idle import until_idle
 from millrace._testing.instant import InstantDriver
@@ -64,11 +64,11 @@ class _FixedLease:
 
     def __init__(self, answers: Answers) -> None:
         self._answers = answers
-        self._uses: Uses | None = None
+        self._uses: LegacyUses | None = None
 
-    def uses(self, job: Job[Any]) -> Uses:
+    def uses(self, job: Job[Any]) -> LegacyUses:
         """Return durable steps that need no broker."""
-        self._uses = self._uses or Uses(InstantDriver(self._answers), job, read_exactly)
+        self._uses = self._uses or LegacyUses(InstantDriver(self._answers), job, read_exactly)
         return self._uses
 
     async def extend(self, duration: float) -> None:
@@ -112,6 +112,7 @@ async def run_handler(
     variables: Record | None = None,
     *,
     strict: bool = True,
+    edition: Edition | None = None,
     on_wait: Callable[[str, str], object] | None = None,
     on_call: Callable[[str, dict[str, Any]], object] | None = None,
     on_enqueue: Callable[[NewJob], object] | None = None,
@@ -125,19 +126,20 @@ async def run_handler(
     The job has one attempt. If that fails, the undos run, and this raises the `BpmnError`, or
     `NonRetryableError` with the message of the failure.
 
-    With `MILLRACE_EDITION`, the results of calls have their declared types.
+    With `edition` or `MILLRACE_EDITION`, the results of calls have their declared types, and strict
+    steps follow its rules. What a worker would hand back raises `NonRetryableError`.
 
     In Django's `TestCase`, the handler works in the transaction of the test.
     """
     answers = Answers(on_wait, on_call, on_enqueue, list(messages))
     run = MemoryRun(dump_variables(variables), answers)
     async with sharing_with_test():
-        return await run.result_of(handler, is_strict=strict)
+        return await run.result_of(handler, resolve_edition(edition), is_strict=strict)
 
 
 @dataclass(frozen=True)
 class Departure:
-    """A run that a worker with strict steps would stop."""
+    """A run that a worker would hand back, or that one with strict steps would stop."""
 
     key: int
     id: str | None

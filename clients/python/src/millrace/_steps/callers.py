@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from millrace._loops import in_loop
 from millrace._worker.django_connections import is_in_transaction
 from millrace._worker.handlers import is_async, resolved
-from millrace._worker.threads import in_thread
+from millrace._worker.threads import cancellable, in_thread
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine
@@ -23,9 +23,6 @@ if TYPE_CHECKING:
 
 inside_step: contextvars.ContextVar[object] = contextvars.ContextVar("inside_step", default=None)
 """The run whose step this code belongs to."""
-
-_REACTION_MAX = 0.2
-"""A thread that acts so soon after the parking was woken by it, in seconds."""
 
 Ended = tuple[Any, BaseException | None]
 """What the code of a step has returned, or raised."""
@@ -37,9 +34,6 @@ class Caller(Protocol):
     identity: object
     """Its task or thread."""
     is_in_transaction: bool
-
-    def was_busy_at(self, parked_at: float) -> bool:
-        """Return whether it comes from work that the parking has not reached."""
 
     async def run(self, code: Callable[..., object], step: RunningStep) -> Ended:
         """Run the code of a step. This is called in the loop of the worker."""
@@ -53,10 +47,6 @@ class LoopCaller:
         self.identity: object = asyncio.current_task()
         self.is_in_transaction = False
 
-    def was_busy_at(self, parked_at: float) -> bool:
-        """Return False: parking cancels the task of a handler."""
-        return False
-
     def wait(self, use: Coroutine[Any, Any, Any]) -> Awaitable[Any]:
         """Run the use in the loop of the worker."""
         return use if self._loop is self._home else in_loop(self._home, use)
@@ -64,7 +54,7 @@ class LoopCaller:
     async def run(self, code: Callable[..., object], step: RunningStep) -> Ended:
         """Run an `async` function in the loop of the caller, and any other in a thread."""
         call = _bound(code, step)
-        work = _ended(call if is_async(code) else lambda: asyncio.shield(in_thread(call)), step)
+        work = _ended(call if is_async(code) else lambda: cancellable(in_thread(call)), step)
         return await (work if self._loop is self._home else in_loop(self._loop, work))
 
 
@@ -75,25 +65,28 @@ class ThreadCaller:
         self._home = home
         self.identity = thread
         self._calls: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
-        self._is_handling_error = sys.exc_info()[1] is not None
+        self._has_left = False
+        self.is_handling_error = sys.exc_info()[1] is not None
         self.is_in_transaction = is_in_transaction()
-
-    def was_busy_at(self, parked_at: float) -> bool:
-        """Return whether it comes late, and from no clean-up."""
-        return not self._is_handling_error and self._home.time() > parked_at + _REACTION_MAX
 
     def wait(self, use: Coroutine[Any, Any, Any]) -> Any:
         """Run the use in the loop of the worker, and block until its end."""
         result = asyncio.run_coroutine_threadsafe(use, self._home)
-        result.add_done_callback(lambda _: self._calls.put(None))
+        result.add_done_callback(self._leave)
         while (call := self._calls.get()) is not None:
             call()
         if result.cancelled():
             raise asyncio.CancelledError  # That of `concurrent.futures` is an `Exception`.
         return result.result()
 
+    def _leave(self, _: object) -> None:
+        self._has_left = True
+        self._calls.put(None)
+
     async def run(self, code: Callable[..., object], step: RunningStep) -> Ended:
         """Pass the code to the thread. A coroutine that it returns runs in the worker's loop."""
+        if self._has_left:  # Its branch has lost a race since the step was admitted.
+            return await LoopCaller(self._home).run(code, step)
         result: concurrent.futures.Future[Ended] = concurrent.futures.Future()
         context, bound = contextvars.copy_context(), _bound(code, step)
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NoReturn
 
 from millrace._loops import process
 from millrace._steps.entries import settled_of
-from millrace._steps.past import Past
+from millrace._steps.legacy.past import Past
 from millrace._steps.rules import StepRules
 from millrace._testing.answers import end_ms, missing_answer, unanswered
 from millrace.errors import NonRetryableError
@@ -16,7 +16,8 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
-    from millrace._steps.driver import RunStep, Use
+    from millrace._steps.groups import Branch
+    from millrace._steps.legacy.driver import RunStep, Use
     from millrace._testing.answers import Answers
     from millrace._worker.outcome import Failed
     from millrace.jobs import NewJob
@@ -46,6 +47,9 @@ class InstantDriver:
         if settled is None and end_ms(entry, 0) is None:
             raise NonRetryableError(missing_answer(entry, "make_job"))
         return settled or unanswered(entry)
+
+    def watch_thread(self, branch: Branch) -> None:
+        """Do nothing: there is no replay."""
 
     def outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
         """Return those of a fan-out."""
