@@ -197,12 +197,17 @@ final class Driver {
         execution.endWith(End.GIVEN_BACK, null);
       }
       return answer != null;
+    } catch (JobFailure e) {
+      breakWith(e);
     } catch (RuntimeException e) {
       // Codecs, authentication and interceptors of calls are code of the user.
-      isBroken = true;
-      execution.endWith(
-          End.REFUSED, e instanceof JobFailure ? e : JobFailure.refused("a write", e));
-      return false;
+      breakWith(JobFailure.refused("a write", e));
     }
+    return false;
+  }
+
+  private void breakWith(Exception failure) {
+    isBroken = true;
+    execution.endWith(End.REFUSED, failure);
   }
 }

@@ -104,7 +104,7 @@ final class Operations implements StepMachine {
     var time = checked(sleep.id.label(), () -> tries.pauseAfter(failed.getOccurrence()));
     if (tries.thrown != null) {
       var text = "step '%s' failed in attempt %d, and is tried again in %d ms: %s";
-      warn(
+      tell(
           "worker-step-retried",
           text.formatted(
               failed.getName(),
@@ -356,7 +356,7 @@ final class Operations implements StepMachine {
     }
   }
 
-  private void warn(String code, String message) {
+  private void tell(String code, String message) {
     var session = journal.session;
     session.about(journal.job, session.warn(code)).log(json.redact(message));
     handler.warn().accept(message + " code=" + code);
@@ -380,7 +380,7 @@ final class Operations implements StepMachine {
     var session = journal.session;
     if (!session.options.isDry
         && session.tasks.get(journal.job.task).warned().add(CHECKPOINT_CODE)) {
-      warn(
+      tell(
           CHECKPOINT_CODE,
           "checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step");
     }

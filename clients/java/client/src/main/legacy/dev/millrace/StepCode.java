@@ -69,7 +69,10 @@ final class StepCode {
           }
         };
     // Code that goes on regardless can make no use.
-    Runnable drop = () -> branch.isDropped = true;
+    Runnable drop =
+        () -> {
+          branch.isDropped = true;
+        };
     return StepTimeout.call(replay.journal.session.threads, timeout, inBranch, drop);
   }
 }
