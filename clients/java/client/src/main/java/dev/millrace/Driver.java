@@ -1,6 +1,7 @@
 package dev.millrace;
 
 import dev.millrace.Execution.End;
+import dev.millrace.contract.v1.NewEntry;
 import dev.millrace.contract.v1.WriteJournalRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -129,7 +130,7 @@ final class Driver {
 
   private void writeOrWait() throws InterruptedException {
     var isWaiting = execution.waiting.values().stream().anyMatch(request -> !request.isStep());
-    var hasResults = outgoing.entries.stream().anyMatch(entry -> entry.hasStep());
+    var hasResults = outgoing.entries.stream().anyMatch(NewEntry::hasStep);
     var parks = isWaiting && execution.running.isEmpty() && !hasResults;
     if (parks || !outgoing.isEmpty()) {
       write(parks);
