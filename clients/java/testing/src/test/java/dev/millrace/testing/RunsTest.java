@@ -15,6 +15,7 @@ import dev.millrace.NewSchedule;
 import dev.millrace.NoResult;
 import dev.millrace.ReplayReport;
 import dev.millrace.RunAddress;
+import dev.millrace.Step;
 import dev.millrace.StepFailed;
 import dev.millrace.StepOptions;
 import dev.millrace.SubjectKeyStore;
@@ -103,6 +104,49 @@ class RunsTest {
     BROKER.awaitSleeping(one.run);
     one.lenient(job -> job.variables(Count.class));
     one.assertNoResult("incident");
+  }
+
+  @Test
+  void stepsWithNewNamesDoNotRenewTheAttemptsOfAStepThatFails() {
+    one.lenient(
+        job -> {
+          job.step("quote " + job.attempt(), step -> {});
+          job.step(
+              "charge",
+              step -> {
+                seen.add("charge");
+                throw new IOException("it is declined");
+              });
+          return null;
+        });
+    one.assertNoResult("it is declined");
+    assertEquals(3, seen.size());
+  }
+
+  @Test
+  void aCancellationAbortsAStepWithoutAnUndoAndAnUndoHasItsAttempts() {
+    Step.Action release =
+        step -> {
+          seen.add("release");
+          if (seen.size() < 6) {
+            throw new IOException("it is down");
+          }
+        };
+    one.lenient(
+        job -> {
+          job.step("hold", StepOptions.attempts(5), step -> {}, release);
+          job.step(
+              "work",
+              step -> {
+                seen.add("work");
+                Thread.sleep(OneRun.DAY.toMillis());
+              });
+          return null;
+        });
+    Conditions.until(() -> !seen.isEmpty());
+    BROKER.client().runs().cancel(one.address());
+    one.assertNoResult("cancelled");
+    assertEquals(6, seen.size());
   }
 
   @Test
