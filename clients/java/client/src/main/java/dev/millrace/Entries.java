@@ -10,6 +10,7 @@ import dev.millrace.contract.v1.ReceiveEntry;
 import dev.millrace.contract.v1.RestartEntry;
 import dev.millrace.contract.v1.SleepEntry;
 import dev.millrace.contract.v1.StepEntry;
+import dev.millrace.contract.v1.StepRef;
 import dev.millrace.contract.v1.UndoEntry;
 import dev.millrace.contract.v1.WaitEntry;
 import java.lang.reflect.Type;
@@ -28,6 +29,9 @@ final class Entries {
   /** The type of the failure of a step that the handler has interrupted. */
   static final String INTERRUPTED = "InterruptedException";
 
+  /** The value of the marker of a patch that a worker need not know. */
+  static final String DEPRECATED_PATCH = "\"deprecated\"";
+
   /** What identifies an entry. */
   record Id(EntryKind kind, String name, int occurrence) {
     static Id of(JournalEntry entry) {
@@ -43,6 +47,10 @@ final class Entries {
       return "the " + word + " '" + name + "'";
     }
 
+    StepRef mark() {
+      return StepRef.newBuilder().setName(name).setOccurrence(occurrence).build();
+    }
+
     NewEntry named(NewEntry.Builder entry) {
       return entry.setName(name).setOccurrence(occurrence).build();
     }
@@ -54,9 +62,17 @@ final class Entries {
     return NewEntry.newBuilder().setStep(StepEntry.newBuilder().setValue(value));
   }
 
+  static NewEntry.Builder patch(boolean isDeprecated) {
+    return step(isDeprecated ? DEPRECATED_PATCH : "true");
+  }
+
   /** The value of a failed try. With it, other attempts in the code do not change the past. */
   static String retryMark(boolean isRetried) {
     return "{\"retried\":" + isRetried + "}";
+  }
+
+  static boolean isRetried(JournalEntry entry) {
+    return entry.hasFailure() && retryMark(true).equals(entry.getValue());
   }
 
   static NewEntry.Builder sleep(Duration time) {
@@ -87,6 +103,16 @@ final class Entries {
       receive.setTimeoutMs(Math.max(0, timeout.toMillis()));
     }
     return NewEntry.newBuilder().setReceive(receive);
+  }
+
+  /** The messages that an entry can take. */
+  static List<String> messagesOf(Id id, NewEntry.Builder entry) {
+    if (!entry.hasWait()) {
+      return entry.getReceive().getNamesList().stream().map(name -> "'" + name + "'").toList();
+    }
+    var wait = entry.getWait();
+    var name = wait.getMessageName().isEmpty() ? id.name() : wait.getMessageName();
+    return List.of("'" + name + "' with the key '" + wait.getCorrelationKey() + "'");
   }
 
   static NewEntry.Builder restart(Json json, Object input) {
@@ -207,6 +233,10 @@ final class Entries {
     return entry.getKind() == EntryKind.ENTRY_KIND_STEP
         ? json.decode(entry.getValue(), type)
         : RunResults.read(entry.getValue(), Types.of(type), edition, json::decode);
+  }
+
+  static RuntimeException errorOf(Json json, String name, JournalEntry entry) {
+    return errorOf(json, name, entry.getFailure(), entry.getValue(), StepFailed.Origin.ofBroker());
   }
 
   /** What the handler gets for a failure. */

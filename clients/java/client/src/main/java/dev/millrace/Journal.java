@@ -1,19 +1,18 @@
 package dev.millrace;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.millrace.contract.gateway.ActivatedJob;
 import dev.millrace.contract.v1.FanOut;
 import dev.millrace.contract.v1.FanOutsGrpc;
 import dev.millrace.contract.v1.JournalEntry;
 import dev.millrace.contract.v1.JournalGrpc;
-import dev.millrace.contract.v1.JournalState;
 import dev.millrace.contract.v1.NewEntry;
 import dev.millrace.contract.v1.ReadOutcomesRequest;
+import dev.millrace.contract.v1.StepMarks;
+import dev.millrace.contract.v1.StepRef;
 import dev.millrace.contract.v1.WriteJournalRequest;
 import dev.millrace.contract.v1.WriteJournalResponse;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,10 +25,12 @@ import java.util.function.Function;
  */
 final class Journal {
   static final String HEADER = "millrace:journal";
+  static final String INTERRUPTED_HEADER = "millrace:interrupted";
+  static final String MISSING =
+      "expected a broker with a journal for durable steps, but this one has none. "
+          + "Use Millrace at feature level 3 (millrace admin finalize)";
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration RESUME_TIMEOUT = Duration.ofMinutes(10);
-  private static final Duration PARK_DELAY_MAX = Duration.ofHours(1);
 
   /** Most bytes of the entries in one request, unless it has only one. A gateway takes 4 MiB. */
   private static final int PART_BYTES_MAX = 1_000_000;
@@ -48,7 +49,16 @@ final class Journal {
   /** The job was enqueued, scheduled or called. */
   final boolean isOfRun;
 
-  /** The calls that were open at the latest delivery. */
+  /** Whose rules it keeps. */
+  final Edition edition;
+
+  /** The last lease was lost, so a step may have run that has no entry. */
+  final boolean isInterrupted;
+
+  /** Another worker has written the first entry meanwhile, by other rules. */
+  boolean hasOtherRules;
+
+  /** The calls that were open at the latest delivery; under an edition, all such entries. */
   List<Entries.Id> open = List.of();
 
   boolean isUndoing;
@@ -63,7 +73,9 @@ final class Journal {
   /** Null without a codec. */
   private final JobTexts texts;
 
-  Journal(Session session, Held job, Json json) {
+  Journal(Session session, Held job, Json json, Edition edition) {
+    this.edition = edition;
+    this.isInterrupted = job.wire.getCustomHeaders().contains("\"" + INTERRUPTED_HEADER + "\":");
     this.json = json;
     this.texts = json.texts();
     this.isOfRun = Outcomes.hasStoredBackoff(job.wire);
@@ -71,26 +83,33 @@ final class Journal {
     this.job = job;
   }
 
-  /** Whether the job has come with settled entries. */
-  static boolean hasEntries(ActivatedJob wire, Json json) {
-    return stateOf(wire, json).getSettledCount() > 0;
-  }
-
-  /** Whether the job has come to be undone. A journal that cannot be read does not say so. */
-  static boolean wantsUndo(ActivatedJob wire, Json json) {
+  void locked(Runnable action) {
+    lock.lock();
     try {
-      return wire.getCustomHeaders().contains(HEADER) && stateOf(wire, json).getUndoing();
-    } catch (IllegalArgumentException e) {
-      return false;
+      action.run();
+    } finally {
+      lock.unlock();
     }
   }
 
-  private static JournalState stateOf(ActivatedJob wire, Json json) {
-    try {
-      return JournalState.parseFrom(Base64.getDecoder().decode(Job.header(wire, json, HEADER)));
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalArgumentException("expected a journal that can be read", e);
+  /** Whether the broker is known to keep none. */
+  boolean isMissing() {
+    return job.wire.getJobLeaseToken().isEmpty() && !session.options.isDry
+        || session.lacksJournal();
+  }
+
+  /** The failure of a job whose write the broker has refused. */
+  JobFailure refusalOf(MillraceException problem) {
+    if (problem.code() != ErrorCode.UNIMPLEMENTED) {
+      return JobFailure.stopped(problem.getReason());
     }
+    session.noteNoJournal();
+    return JobFailure.permanent(MISSING);
+  }
+
+  /** Whether the run was cancelled or has failed for good. */
+  boolean isRunOver() {
+    return isUndoing || get(EntryNames.UNDOING) != null;
   }
 
   /** Takes in the header of the latest delivery. */
@@ -99,7 +118,8 @@ final class Journal {
     if (wire.getJobLeaseToken().equals(decodedToken)) {
       return;
     }
-    var state = stateOf(wire, session.client.json);
+    var state = Delivery.stateOf(wire, session.client.json);
+    hasOtherRules |= Delivery.editionOf(wire, state, edition) != edition;
     addAll(state.getSettledList());
     if (texts != null && wire.getCustomHeaders().contains(HEADER)) {
       texts.continueJournal();
@@ -155,6 +175,20 @@ final class Journal {
     return settled.get(id);
   }
 
+  /** Whether a cancellation would wait for this worker, which learns of it only by a write. */
+  boolean mayUndo() {
+    return get(EntryNames.UNDO) != null;
+  }
+
+  /** How many failed tries that others follow are the last entries. */
+  int retriesAtEnd() {
+    var at = inOrder.size();
+    while (at > 0 && Entries.isRetried(inOrder.get(at - 1).entry())) {
+      at--;
+    }
+    return inOrder.size() - at;
+  }
+
   int size() {
     return count;
   }
@@ -177,8 +211,15 @@ final class Journal {
         part.clearEntries();
         size = 0;
       }
-      part.addEntries(entry);
+      part.addEntries(
+          edition == Edition.NONE ? entry : entry.toBuilder().setEdition(Edition.YEAR).build());
       size += entry.getSerializedSize();
+    }
+    if (request.hasMarks()) {
+      request.setMarks(
+          StepMarks.newBuilder()
+              .addAllStarted(hiddenMarks(request.getMarks().getStartedList()))
+              .addAllFailed(hiddenMarks(request.getMarks().getFailedList())));
     }
     // Only the last part parks. Its answer has all that has settled beyond what is known.
     return writePart(request.clearEntries().addAllEntries(part.getEntriesList()));
@@ -225,6 +266,17 @@ final class Journal {
     return texts == null ? plain : plain.stream().map(texts::hide).flatMap(List::stream).toList();
   }
 
+  /** A mark has the name that the entry of its step will have. */
+  private List<StepRef> hiddenMarks(List<StepRef> marks) {
+    return marks.stream()
+        .map(mark -> mark.toBuilder().setName(hiddenName(mark.getName())).build())
+        .toList();
+  }
+
+  private String hiddenName(String step) {
+    return hidden(List.of(Entries.step("").setName(step).build())).get(0).getName();
+  }
+
   private WriteJournalResponse writePart(WriteJournalRequest.Builder request)
       throws InterruptedException {
     return untilAnswered(wire -> noteParking(wire, send(request, wire)));
@@ -249,7 +301,7 @@ final class Journal {
     return null;
   }
 
-  private WriteJournalResponse send(WriteJournalRequest.Builder request, ActivatedJob wire) {
+  WriteJournalResponse send(WriteJournalRequest.Builder request, ActivatedJob wire) {
     request.setJobKey(wire.getKey()).setLeaseToken(wire.getJobLeaseToken());
     return session.client.callOnce(
         JournalGrpc.getWriteJournalMethod(),
@@ -257,7 +309,7 @@ final class Journal {
         CALL_TIMEOUT.plusMillis(request.getStayMs()));
   }
 
-  private static boolean isFinal(MillraceException problem) {
+  static boolean isFinal(MillraceException problem) {
     return problem.isTooLarge()
         || problem.code() == ErrorCode.CLOSED
         || problem.code().concernsOneCall() && problem.code() != ErrorCode.CANCELLED;
@@ -273,43 +325,5 @@ final class Journal {
           job.isParked = wire.getJobLeaseToken().equals(job.wire.getJobLeaseToken());
         });
     return job.isParked ? answer : answer.toBuilder().setParked(false).setNextDueInMs(0).build();
-  }
-
-  /** Wakes a job whose handler has gone on after it was parked. */
-  void resume(long idleMs) {
-    var delayMs = (int) Math.min(2 * idleMs + 100, PARK_DELAY_MAX.toMillis());
-    var request =
-        WriteJournalRequest.newBuilder().setKnown(size()).setResumeWithParkDelayMs(delayMs);
-    session
-        .about(job, session.warn("worker-parked-early"))
-        .addKeyValue("parkDelayMs", delayMs)
-        .log("handler went on after its job was parked");
-    session.threads.execute(
-        () -> {
-          if (!sendResume(request)) {
-            session
-                .about(job, session.error("worker-resume-failed"))
-                .addKeyValue("parkDelayMs", delayMs)
-                .log("parked job not resumed");
-          }
-        });
-  }
-
-  private boolean sendResume(WriteJournalRequest.Builder request) {
-    var endsAt = System.nanoTime() + RESUME_TIMEOUT.toNanos();
-    for (var failures = 1;
-        System.nanoTime() - endsAt < 0 && !Thread.currentThread().isInterrupted();
-        failures++) {
-      try {
-        send(request, job.wire);
-        return true;
-      } catch (MillraceException e) {
-        if (isFinal(e)) {
-          return e.code() == ErrorCode.NOT_FOUND;
-        }
-        new Stop().pause(Backoff.afterMs(failures, e.isUnsent()));
-      }
-    }
-    return false;
   }
 }

@@ -90,7 +90,10 @@ final class Outcomes {
   }
 
   /** Only a failure can name a wait. It leaves the retries as they are. */
-  static Verdict postponed(Held job) {
+  static Verdict givenBack(Held job) {
+    if (job.postponedMs == 0) {
+      return givenBack();
+    }
     var fields =
         FailOutcome.newBuilder()
             .setRetries(job.wire.getRetries())

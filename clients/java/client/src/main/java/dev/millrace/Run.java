@@ -21,7 +21,7 @@ final class Run {
   /** One call of the handler. An interceptor that retries makes several. */
   static final class Attempt {
     private final Thread thread = Thread.currentThread();
-    private final StartedThreads started = new StartedThreads();
+
     private volatile boolean isRunning = true;
 
     /** The failure of an attempt whose time-out has passed, else null. */
@@ -31,7 +31,14 @@ final class Run {
     private volatile Object finishedWith = UNFINISHED;
 
     /** Null until the handler makes a step. */
-    private volatile Steps steps;
+    private volatile StepMachine steps;
+
+    /** Null under the edition. */
+    private final LegacyRules legacy;
+
+    private Attempt(Edition rules) {
+      legacy = rules == Edition.NONE ? new LegacyRules() : null;
+    }
   }
 
   private static final Object UNFINISHED = new Object();
@@ -60,8 +67,8 @@ final class Run {
 
   private volatile Reporter reporter;
 
-  /** Whether the job has come with settled entries; null until a log line asks. */
-  private volatile Boolean hasEntries;
+  /** It is set before any code of the user runs. */
+  private volatile Delivery delivery;
 
   /** Gives back what an abandoned handler occupies, when it returns at last. */
   private Runnable onReturn = () -> {};
@@ -114,6 +121,7 @@ final class Run {
   /** Returns null if the handler was told to stop, because it then decides nothing. */
   private Verdict verdict() {
     DefinitionCheck.warn(session, task, job.wire);
+    delivery = Delivery.of(job.wire, session);
     Job delivered;
     try {
       var variables = job.wire.getVariables();
@@ -201,7 +209,10 @@ final class Run {
   private Object handle(Attempt attempt, Job fresh) throws Exception {
     Object result;
     try {
-      result = attempt.started.watch(task.handler(), fresh);
+      result =
+          attempt.legacy == null
+              ? task.handler().handle(fresh)
+              : attempt.legacy.call(task.handler(), fresh);
     } catch (Exception | Error e) {
       finishSteps(attempt, fresh, e);
       throw e;
@@ -211,10 +222,10 @@ final class Run {
   }
 
   private void finishSteps(Attempt attempt, Job fresh, Throwable thrown) throws Exception {
-    if (attempt.steps != null
-        || session.options.isDry
-        || Journal.wantsUndo(job.wire, session.client.json)) {
-      new HandlerEnd(steps(attempt, fresh).replay, thrown).finish();
+    // A handler must account for a journal of the edition, even if it has no steps any more.
+    var mustAccount = attempt.legacy == null && isReplay();
+    if (attempt.steps != null || session.options.isDry || delivery.isUndoing() || mustAccount) {
+      steps(attempt, fresh).finish(thrown);
     }
   }
 
@@ -222,20 +233,18 @@ final class Run {
   Optional<String> check() {
     var verdict = verdictSafely();
     var problem =
-        latest == null
-            ? verdict.failure()
-            : latest.steps == null ? null : latest.steps.replay.refusal;
+        latest == null ? verdict.failure() : latest.steps == null ? null : latest.steps.refusal();
     return Optional.ofNullable(problem).map(JobFailure::textOf);
   }
 
   private static void stopSteps(Attempt attempt) {
     if (attempt != null && attempt.steps != null) {
-      attempt.steps.replay.stop();
+      attempt.steps.stop();
     }
   }
 
   /** The steps of an attempt, which begin with the first one. */
-  Steps steps(Attempt attempt, Job caller) throws InterruptedException {
+  StepMachine steps(Attempt attempt, Job caller) throws InterruptedException {
     if (attempt.steps != null) {
       return attempt.steps;
     }
@@ -243,25 +252,27 @@ final class Run {
     session.lock.lock();
     try {
       if (!attempt.isRunning) {
-        Replay.dropped(session, job);
+        session.warnOfDroppedStep(job);
       }
       if (!attempt.isRunning || job.lost != null || attempt.timeout != null) {
         throw stopped(null);
       }
       if (journal == null) {
-        journal = new Journal(session, job, json);
+        journal = new Journal(session, job, json, delivery.edition());
       }
       if (attempt.steps == null) {
         var handler =
-            new Replay.Handler(
+            new StepMachine.Handler(
                 attempt.thread,
-                attempt.started,
                 id,
                 caller.wireVariables(),
                 text -> sendLine(attempt, LogLevel.LOG_LEVEL_WARN, text),
                 text -> sendLine(attempt, LogLevel.LOG_LEVEL_INFO, text),
                 this::flushReports);
-        attempt.steps = new Steps(new Replay(journal, handler));
+        attempt.steps =
+            attempt.legacy == null
+                ? new Operations(journal, handler)
+                : attempt.legacy.machine(journal, handler);
       }
       return attempt.steps;
     } finally {
@@ -281,19 +292,27 @@ final class Run {
   void sendLine(Attempt attempt, LogLevel level, String text) {
     var steps = attempt.steps;
     var isRepeated =
-        level == LogLevel.LOG_LEVEL_INFO
-            && (steps == null || !steps.replay.isCaughtUp)
-            && isReplay();
+        level == LogLevel.LOG_LEVEL_INFO && (steps == null || !steps.isCaughtUp()) && isReplay();
     if (session.options.sendsLogs && attempt.isRunning && !isRepeated) {
       reporter().add(level, json.conceal(text, SealedTexts.LINE_BYTES_MAX));
     }
   }
 
-  private boolean isReplay() {
-    if (hasEntries == null) {
-      hasEntries = Journal.hasEntries(job.wire, session.client.json);
-    }
-    return hasEntries;
+  boolean isReplay() {
+    return delivery != null && delivery.hasEntries();
+  }
+
+  boolean hasRulesOfEdition() {
+    return delivery.edition() != Edition.NONE;
+  }
+
+  /** That of the worker, which its journal may lack. */
+  Edition edition() {
+    return session.options.edition;
+  }
+
+  long enqueueOnce(NewJob<?> child, Step step) {
+    return new Enqueuer(session.client).enqueueOnce(child, step, json, job.wire);
   }
 
   private void flushReports() {
@@ -318,7 +337,7 @@ final class Run {
         throw stopped(null);
       }
       stopSteps(latest);
-      latest = new Attempt();
+      latest = new Attempt(delivery.edition());
       handedOverFor = Duration.ZERO;
       return latest;
     } finally {
@@ -473,7 +492,12 @@ final class Run {
     }
     var verdict = own;
     if (job.lost == Lost.CLOSING && !isWorkDone) {
-      verdict = earlierTimeout == null ? Outcomes.givenBack() : timedOut(earlierTimeout);
+      verdict = earlierTimeout == null ? Outcomes.givenBack(job) : timedOut(earlierTimeout);
+    }
+    if (verdict.failure() != null
+        && verdict.outcome().getFail().getRetries() == 0
+        && isCodeAtFault(verdict.failure())) {
+      verdict.outcome().getFailBuilder().setRetries(JobFailure.STOPPED);
     }
     var outcome = verdict.redacted(json).of(job.wire);
     if (verdict.failure() != null) {
@@ -481,6 +505,17 @@ final class Run {
       session.failures.write(job.wire, outcome.getFail(), verdict.failure());
     }
     session.report.begin(job, outcome, job.endsAt);
+  }
+
+  /** Whether a last failure says nothing against the run, which must then not end or be undone. */
+  boolean isCodeAtFault(Throwable failure) {
+    var steps = latest == null ? null : latest.steps;
+    if (JobFailure.lacksCodec(failure)) {
+      return steps != null || isReplay();
+    }
+    return steps == null
+        ? isReplay() && !JobFailure.isPermanent(failure)
+        : steps.isCodeAtFault(failure);
   }
 
   /**
@@ -534,8 +569,8 @@ final class Run {
   }
 
   Lost lost() {
-    var end = latest == null || latest.steps == null ? null : latest.steps.replay.end;
-    return job.isParked || job.lost == null && end == Replay.End.GIVEN_BACK
+    var steps = latest == null ? null : latest.steps;
+    return job.isParked || job.lost == null && steps != null && steps.isGivenBack()
         ? Lost.CLOSING
         : job.lost;
   }
@@ -545,9 +580,7 @@ final class Run {
     var steps = attempt == null ? null : attempt.steps;
     return job.isParked
         || steps != null
-            && (steps.replay.isPaused()
-                || job.lost == Lost.CLOSING
-                || job.lost == Lost.LEASE_ENDED);
+            && (steps.isPaused() || job.lost == Lost.CLOSING || job.lost == Lost.LEASE_ENDED);
   }
 
   /** Saves a checkpoint, unless a later attempt has begun. */

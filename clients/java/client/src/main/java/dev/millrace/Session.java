@@ -78,6 +78,9 @@ final class Session {
 
   private boolean isTurnAwaited;
 
+  /** The broker is known to keep journals of the edition. */
+  volatile boolean keepsEdition;
+
   private volatile long noJournalUntil = System.nanoTime();
 
   Session(
@@ -121,6 +124,15 @@ final class Session {
 
   LogLine about(Held job, LogLine line) {
     return line.addKeyValue("type", job.wire.getType()).addKeyValue("jobKey", job.wire.getKey());
+  }
+
+  void warnOfDroppedStep(Held job) {
+    about(job, warn("worker-step-dropped")).log("step after the end of the handler");
+  }
+
+  void warnOfCaughtPark(Held job) {
+    about(job, warn("worker-park-caught"))
+        .log("handler has swallowed the error that parks it; its outcome is dropped");
   }
 
   void noteNoJournal() {
@@ -275,8 +287,7 @@ final class Session {
     if (job.run != null) {
       job.run.work();
     } else if (job.lost == null || job.lost == Lost.CLOSING) {
-      var verdict = job.postponedMs > 0 ? Outcomes.postponed(job) : Outcomes.givenBack();
-      report.begin(job, verdict.of(job.wire), job.endsAt);
+      report.begin(job, Outcomes.givenBack(job).of(job.wire), job.endsAt);
     } else {
       finish(job, Ending.GONE, null, false);
     }

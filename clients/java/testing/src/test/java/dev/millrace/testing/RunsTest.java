@@ -15,6 +15,7 @@ import dev.millrace.NewSchedule;
 import dev.millrace.NoResult;
 import dev.millrace.ReplayReport;
 import dev.millrace.RunAddress;
+import dev.millrace.Step;
 import dev.millrace.StepFailed;
 import dev.millrace.StepOptions;
 import dev.millrace.SubjectKeyStore;
@@ -78,6 +79,77 @@ class RunsTest {
   }
 
   @Test
+  void checkReplayFindsBothDirectionsOfARolloutUnderTheEdition() throws InterruptedException {
+    JobHandler patched = job -> order(job, job.patched("fee"));
+    one.deploy(Worker.builder(BROKER.client()).edition(2027), patched);
+    BROKER.awaitSleeping(one.run);
+    assertEquals(new ReplayReport(1, List.of()), BROKER.client().checkReplay(one.type, patched));
+    JobHandler longer = job -> note(job, "new") == null ? patched.handle(job) : null;
+    for (var handler : List.<JobHandler>of(job -> order(job, true), longer, job -> null)) {
+      var departure = BROKER.client().checkReplay(one.type, handler).departures().get(0);
+      assertTrue(departure.problem().contains("the patch 'fee'"), departure.problem());
+    }
+    // It has no edition, and follows the journal.
+    one.lenient(patched);
+    one.assertEffects("fee", "ship");
+  }
+
+  @Test
+  void aReleaseThatCannotReadTheInputOfARunDoesNotEndIt() throws InterruptedException {
+    one.run =
+        BROKER
+            .client()
+            .enqueue(NewJob.of(one.type, Map.of("value", "a")).id("id").failWhenExhausted(true));
+    one.lenient(job -> order(job, false));
+    BROKER.awaitSleeping(one.run);
+    one.lenient(job -> job.variables(Count.class));
+    one.assertNoResult("incident");
+  }
+
+  @Test
+  void stepsWithNewNamesDoNotRenewTheAttemptsOfAStepThatFails() {
+    one.lenient(
+        job -> {
+          job.step("quote " + job.attempt(), step -> {});
+          job.step(
+              "charge",
+              step -> {
+                seen.add("charge");
+                throw new IOException("it is declined");
+              });
+          return null;
+        });
+    one.assertNoResult("it is declined");
+    assertEquals(3, seen.size());
+  }
+
+  @Test
+  void aCancellationAbortsAStepWithoutAnUndoAndAnUndoHasItsAttempts() {
+    Step.Action release =
+        step -> {
+          seen.add("release");
+          if (seen.size() < 6) {
+            throw new IOException("it is down");
+          }
+        };
+    one.lenient(
+        job -> {
+          job.step("hold", StepOptions.attempts(5), step -> {}, release);
+          job.step(
+              "work",
+              step -> {
+                seen.add("work");
+                Thread.sleep(OneRun.DAY.toMillis());
+              });
+          return null;
+        });
+    Conditions.until(() -> !seen.isEmpty());
+    BROKER.client().runs().cancel(one.address());
+    one.assertNoResult("cancelled");
+    assertEquals(6, seen.size());
+  }
+
+  @Test
   void theEditionOfTheCallerDecides() {
     var bad = NewJob.of("bad-" + one.type, null);
     JobHandler decline =
@@ -137,7 +209,9 @@ class RunsTest {
     one.deploy(Worker.builder(BROKER.client()).edition(2027), twice);
     one.assertNoResult("same");
     one.deploy(Worker.builder(BROKER.client()).strictSteps(false).edition(2027), twice);
-    BROKER.client().runs().retry(one.address());
+    // The first journal keeps its rules.
+    seen.clear();
+    one.run = BROKER.client().enqueue(NewJob.of(one.type, null));
     one.assertEffects("same", "same");
   }
 

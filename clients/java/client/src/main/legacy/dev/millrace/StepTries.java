@@ -89,6 +89,7 @@ final class StepTries<T> {
       count++;
       thrown = null;
       isLast = count >= call.options().tries || isRerun;
+      use.hasUndo = call.undo() != null;
       replay.undos.note(use, call, key);
       if (replay.checks.admit(use, count == 1 && !isRerun)) {
         awaitTurn(use);
@@ -101,14 +102,11 @@ final class StepTries<T> {
   }
 
   private void awaitTurn(Replay.Use use) throws InterruptedException {
-    if (call.dropsFuture()) {
+    if (StepCode.dropsFuture(call)) {
       replay.checks.doubt(
           "worker-step-future",
           use.id.label(),
           "Its code or undo drops a future, whose failure nobody would see. Call join() on it");
-    }
-    if (call.undo() != null) {
-      replay.undos.announce();
     }
     var barrier = replay.writer.barrier;
     // A result that waits may end the fork, and then a replay must not begin the step of a dropped
@@ -128,18 +126,47 @@ final class StepTries<T> {
     }
   }
 
+  /** A mark whose step never ran would be a lost outcome, so only the end of the job stops it. */
+  private void markStart(Replay.Use use) throws InterruptedException {
+    var writer = replay.writer;
+    replay.undos.announce();
+    var mark = writer.markStart(use.id);
+    use.isRunning = true;
+    use.isStarting = true;
+    try {
+      while (writer.confirmed < mark && writer.isActive) {
+        journal.changed.await();
+      }
+    } finally {
+      use.isRunning = false;
+      use.isStarting = false;
+    }
+    if (writer.confirmed < mark || writer.isClosed || journal.get(EntryNames.UNDOING) != null) {
+      replay.check();
+    }
+  }
+
   private void run(Replay.Use use) throws InterruptedException {
     var onSuccess = replay.uncommitted.check(use.id);
+    if (use.hasUndo) {
+      markStart(use);
+    } else if (journal.mayUndo()) {
+      replay.writer.wake();
+    }
     var beganAt = System.nanoTime();
     steps.hasRunCode = true;
     Object value;
     try {
       value =
-          StepCode.run(replay, use, call.options().timeout, () -> call.code().run(new Step(key)));
+          StepCode.run(
+              replay, use, call.options().timeout, () -> StepCode.call(call, new Step(key)));
     } catch (InterruptedException | Error e) { // NOPMD - It is thrown on.
       noteEscape(use, e, beganAt);
       throw e;
     } catch (Exception e) {
+      if (Branch.isLive(use.branch)) {
+        replay.writer.failedSteps.add(use.id);
+      }
       replay.check();
       thrown = Futures.unwrapped(e);
       fail(use, beganAt);
@@ -150,14 +177,13 @@ final class StepTries<T> {
   }
 
   private void succeed(Replay.Use use, Object value, long beganAt) {
-    var result = replay.coded(use, () -> StepResults.of(json, value, call.type()));
+    var result =
+        replay.coded(
+            use,
+            () -> replay.orStop(use.id.name(), () -> StepResults.of(json, value, call.type())));
     if (result.change() != null) {
       replay.checks.doubt(
-          "worker-step-result-changed",
-          "the result of " + use.id.label(),
-          "It does not read back equal: "
-              + result.change()
-              + ". Use a record, a TypeReference for a generic type, @JsonTypeInfo for subclasses, or @JsonIgnore on the field");
+          "worker-step-result-changed", "the result of " + use.id.label(), result.problem());
     }
     if (result.exactType() != null) {
       replay.writer.addNote(EntryNames.typeNote(use.id), result.exactType());
@@ -203,6 +229,7 @@ final class StepTries<T> {
     }
     replay.writer.withhold(
         use, entryOf(use, Entries.failure(json, escaped, true), beganAt), escaped, false);
+    replay.writer.failedSteps.add(use.id);
     replay.reruns.note(escaped, use.id);
     if (escaped instanceof InterruptedException) {
       replay.reruns.noteInterrupted(use.id);
