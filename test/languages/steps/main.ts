@@ -21,8 +21,6 @@ const { values, positionals } = parseArgs({
   },
 });
 const PARTS = ['transitions', 'edits', 'relay'];
-/** The others skip the cases of the edition. */
-const LANGUAGES_WITH_EDITION = ['typescript', 'python', 'go', 'rust', 'java'];
 const only = values.only ?? (values.case === undefined ? undefined : 'transitions');
 const parts = PARTS.filter((part) => part === (only ?? part));
 const seeds = Number(values.seeds);
@@ -53,8 +51,7 @@ try {
 }
 
 async function testLanguage(language: string, command: string): Promise<void> {
-  const own = cases.filter(({ hasEdition }) => !hasEdition || LANGUAGES_WITH_EDITION.includes(language));
-  if (parts.includes('transitions')) report(language, `${own.length} cases`, await runCases(stage, command, own));
+  if (parts.includes('transitions')) report(language, `${cases.length} cases`, await runCases(stage, command, cases));
   if (parts.includes('edits')) {
     const chosen = Array.from({ length: seeds }, (_, index) => from + index);
     const ends = await runSeeds(stage, command, chosen, values.edition);
@@ -67,10 +64,9 @@ async function testLanguage(language: string, command: string): Promise<void> {
 }
 
 async function testRelays(): Promise<void> {
-  const withEdition = new Map([...commands].filter(([language]) => LANGUAGES_WITH_EDITION.includes(language)));
-  const relays = [commands, withEdition].map(async (workers) => {
-    const [command] = workers.values();
-    const relay = relayOf(workers, workers === withEdition);
+  const [command] = commands.values();
+  const relays = [false, true].map(async (hasEdition) => {
+    const relay = relayOf(commands, hasEdition);
     if (command !== undefined) report('relay', relay.title, await runCases(stage, command, [relay]));
   });
   await Promise.all(relays);
