@@ -271,3 +271,20 @@ test('a retry takes an id in a sequence from the former owner, so its cancellati
   await client.runs.cancel(first);
   expect((await enqueue()).repeated).toBe(false);
 });
+
+test('a cluster is not removed while it keeps a failed run of the edition', { timeout: 240_000 }, async () => {
+  const fleet = await Fleet.start(inProcess(), 2);
+  onTestFinished(() => fleet.stop());
+  const client = connect(fleet.proxy, { deadline: '1m', edition: 2027 });
+  const run = await until(async () => {
+    const enqueued = await client.enqueue('work', {});
+    const { key: jobKey, leaseToken } = await next(client, 'work');
+    await client.failJob({ jobKey, leaseToken, retries: 0 });
+    return placeOf(enqueued) > 64n ? enqueued : undefined;
+  }, WAIT_MS);
+  const command = (...words: string[]) => millraceAt(fleet.proxy.gatewayAddress, 'clusters', ...words).then((end) => JSON.stringify(end));
+  await command('drain', '1', '--timeout', '1ms');
+  expect(await command('remove', '1')).toContain('failed runs to retry or delete: 1');
+  await client.runs.delete(run);
+  expect(await command('remove', '1')).not.toContain('failed runs');
+});

@@ -57,6 +57,8 @@ export interface PartitionReport extends MessagesReport {
   readonly arrivals?: readonly Arrival[];
   readonly scheduleCount?: number;
   readonly scheduleNames?: readonly string[];
+  /** 0 unless one is of an edition. Others may be dropped, as in earlier releases. */
+  readonly failedRuns?: number;
 }
 
 /** Each goes on with its search from one report to the next. */
@@ -89,6 +91,7 @@ export function partitionReport(state: State, config: EngineConfig, nowMs: numbe
     ),
     scheduleCount: state.schedules.size,
     scheduleNames: firstScheduleNames(state),
+    failedRuns: state.failedRuns.totals.types > 0 ? state.failedRuns.totals.count : 0,
     ...left,
     ...(asked.withKeys && { releasedMoves: releasedMovesOf(state, config), arrivals: arrivalsOf(state, config) }),
   };

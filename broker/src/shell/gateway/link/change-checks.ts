@@ -36,6 +36,7 @@ export function refuseRemoval(survey: Survey, entry: FleetEntry, isConfirmedEmpt
     const count = left?.[member as keyof ClusterRemainder] ?? 0n;
     return count > 0n ? `${name}: ${count}` : [];
   });
+  if (seen.failedRuns > 0) found.push(`failed runs to retry or delete: ${seen.failedRuns}`);
   if (found.length > 0) return precondition(`${nameOf(entry)} is not empty (${found.join(', ')}): wait until these have ended, ${giveUp}`);
   if (silentPartitions.length > 0)
     return refuse(

@@ -89,6 +89,7 @@ export class OwnCluster implements MemberCluster {
       businessIds: withinLimits(reports.flatMap(({ businessIds = [] }) => businessIds)),
       scheduleCount: reports.reduce((total, { scheduleCount = 0 }) => total + scheduleCount, 0),
       scheduleNames: reports.flatMap(({ scheduleNames = [] }) => scheduleNames).slice(0, SCHEDULE_NAMES_MAX),
+      failedRuns: reports.reduce((total, { failedRuns = 0 }) => total + failedRuns, 0),
       keys,
       definitions,
       digest,

@@ -62,6 +62,7 @@ export interface Inspection
   readonly senderProblem?: string;
   readonly scheduleCount: number;
   readonly scheduleNames: readonly string[];
+  readonly failedRuns: number;
 }
 
 /** A cluster as the work on a fleet uses it, whether it is the own one or another. */
