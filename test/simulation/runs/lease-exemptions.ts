@@ -1,10 +1,11 @@
 /** When a walk may lose a job. The leases of its worker outlast the seed, so only a failure on the job's way can take one. */
 import type { ActivatedJob } from '@millrace/proto/gateway';
+import { entryOf, isNewerList } from '../../../broker/src/core/protocol/fleet-list.ts';
 import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import type { Channel } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import type { Actors } from '../fleet/actors.ts';
 import { hostOfChannel } from '../fleet/sim-grpc.ts';
-import { JOB_NOT_PASSED_ON, JOB_OF_GATEWAY, JOB_OF_PROXY } from '../world/exemptions.ts';
+import { HISTORY_REMOVED, JOB_NOT_PASSED_ON, JOB_OF_GATEWAY, JOB_OF_PROXY } from '../world/exemptions.ts';
 import { hostOf } from '../world/sim-brokers.ts';
 import type { Span } from '../world/world.ts';
 import type { Cluster } from './stages.ts';
@@ -31,6 +32,8 @@ export interface LeaseExemptions {
   coversSecondOffer(delivery: Delivery): boolean;
   /** A job of this type is leased, and none of the polls since `fromMs` has got it. */
   coversMissingJob(type: string, fromMs: number): boolean;
+  /** This run has ended, and the way from its key leads through a cluster that is out of the fleet now. */
+  coversEndedRun?(key: bigint): boolean;
 }
 
 const lasting = ({ fromMs, untilMs }: Span): Span => ({ fromMs, untilMs: untilMs + RECONNECT_MS_MAX });
@@ -52,7 +55,11 @@ export function clusterExemptions({ world, faults }: Cluster): LeaseExemptions {
 }
 
 /** A cluster offers a job again if the proxy's confirmation of its delivery does not arrive. */
-export function fleetExemptions({ world, fleet, faults }: Actors): LeaseExemptions {
+export function fleetExemptions({ world, fleet, faults, mover }: Actors): LeaseExemptions {
+  const keysFrom = (key: bigint): bigint[] => [
+    key,
+    ...[...mover.formerKeys].flatMap(([later, former]) => (former === key ? keysFrom(later) : [])),
+  ];
   return {
     offerMs: PROXY_OFFER_MS,
     coversSecondOffer({ job, channel, atMs }) {
@@ -60,6 +67,13 @@ export function fleetExemptions({ world, fleet, faults }: Actors): LeaseExemptio
       const failures = faults.outages.filter(({ hosts }) => hosts.some((host) => way.includes(host)));
       const passing = { fromMs: atMs - PASSING_MS_MAX, untilMs: atMs + PASSING_MS_MAX };
       return world.exempts(JOB_OF_PROXY, `job ${job.key}`, [passing], failures);
+    },
+    coversEndedRun(key) {
+      const lists = fleet.leaders.flatMap((replica) => replica.state().fleet.list ?? []);
+      const newest = lists.find((list) => !lists.some((other) => isNewerList(other, list)));
+      const isOut = keysFrom(key).some((one) => newest && entryOf(newest, clusterOfKey(one)) === undefined);
+      const whileOut = isOut ? [{ fromMs: world.nowMs, untilMs: world.nowMs }] : [];
+      return world.exempts(HISTORY_REMOVED, `run ${key}`, world.nowMs, whileOut);
     },
     coversMissingJob: (type, fromMs) =>
       world.exempts(JOB_NOT_PASSED_ON, `a job of ${type}`, [{ fromMs, untilMs: world.nowMs }], faults.outages),

@@ -2,7 +2,7 @@
  * One walk through the table, with an id or a sequence of its own. It brings a run into the state of its first cell and makes that call, takes random
  * steps, and then works all runs off. Each step is awaited and checked, so the model knows every state exactly.
  */
-import { IdModel, type ModelRun, type Outcome } from './id-model.ts';
+import { IdModel, isOpen, type ModelRun, type Outcome } from './id-model.ts';
 import type { LeaseExemptions } from './lease-exemptions.ts';
 import { type Call, type Cell, nameOf, type State } from './table.ts';
 import { WalkCaller } from './walk-caller.ts';
@@ -142,6 +142,7 @@ export class Walk {
       });
       await walk.check(this.#model, this.step);
     } catch (error) {
+      if (this.#model.runs.some((run) => !isOpen(run) && this.#plan.exemptions?.coversEndedRun?.(run.key))) throw new InDoubt();
       if (!(error instanceof LostLease)) await this.#worker.endIfTakenBack(leased);
       throw error;
     }

@@ -21,6 +21,11 @@ export const JOB_NOT_PASSED_ON: Exemption = {
   sentence: 'A job that it was passing on can wait for its lease',
 };
 
+export const HISTORY_REMOVED: Exemption = {
+  name: 'historyRemoved',
+  sentence: 'A removed cluster takes its history with it',
+};
+
 export const ARCHIVE_BEHIND: Exemption = {
   name: 'archiveBehind',
   sentence: 'All that is not archived yet, if the disks are lost, too',
