@@ -11,7 +11,7 @@ test.each([
   ['has got it', { key: 1 }, { key: 1 }],
   ['is late', LACKING, { code: status.UNAVAILABLE, isUnwritten: true, reason: { name: 'NOT_WRITTEN' } }],
 ])('after the deployment, the partition %s', async (_, second, expected) => {
-  const submit: ServiceContext['submit'] = (_rpc, _request, caller) => caller.answer({} as never, undefined);
+  const submit: ServiceContext['submit'] = (_rpc, _request, caller) => caller.answer({} as never, undefined, 0);
   const answers = [LACKING, second];
   const result = await withJobDefinition({ submit }, { type: 'mail', tenantId: '' }, () => Promise.resolve(answers.shift()));
   expect(result).toMatchObject(expected);
