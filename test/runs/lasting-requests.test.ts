@@ -204,6 +204,16 @@ describe('partitions', () => {
     expect(cluster.enqueue(3, 1, { businessId, enqueued, requestId })).toContain('the partitions or clusters have changed');
   });
 
+  test.each(['KEEP', 'FAIL', 'REPLACE'] as const)('know a brief request with %s whose id has gone to an added partition', (ifExists) => {
+    const cluster = new Partitions(1);
+    const n = numbers.find((one) => one % 2 === 0 && partitionOfMessage(`text-${one}`, 2) === 2) ?? 0;
+    const call = () => cluster.enqueue(n, 1, { lastingDigest: '', enqueued: jobOptions.complete({ idScope: 'job.mail', ifExists }) });
+    const first = call();
+    cluster.addPartitions(2);
+    cluster.pass(30);
+    expect([cluster.engines[1]?.state.runIds.use.total, call()]).toEqual([1, first]);
+  });
+
   test('repeat the end of a run as soon as its id has reached an added partition', () => {
     const cluster = new Partitions(1);
     const n = numbers.find((one) => one % 2 === 0 && partitionOfMessage(`text-${one}`, 2) === 2) ?? 0;

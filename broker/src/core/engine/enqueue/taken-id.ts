@@ -11,6 +11,7 @@ import { endRun } from '../lifecycle/run-end.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
 import { isBlocked, isDelayed, type JobRow } from '../state/jobs.ts';
+import { notesRequest } from '../state/requests.ts';
 import { holderOf } from './held-ids.ts';
 import { frozenOfLine, isAway, joinsAway, lineOfId } from './lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
@@ -57,10 +58,23 @@ function lastRunning(p: Processing, value: Creation): number | undefined {
 
 /** Answers a repeat of the request that has taken the id, and returns true, if the command is one. */
 function answerHolder(p: Processing, value: Creation, holder: Hold | undefined): boolean {
-  if (value.requestId === '' || holder?.requestId !== value.requestId) return false;
-  const first = { ...joined(value, holder.runKey), processInstanceKey: counterOfKey(holder.runKey) };
+  if (value.requestId === '') return false;
+  const runKey = holder === undefined ? openRunOfRequest(p, value) : holder.requestId === value.requestId ? holder.runKey : undefined;
+  if (runKey === undefined) return false;
+  const first = { ...joined(value, runKey), processInstanceKey: counterOfKey(runKey) };
   p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'CREATED', -1, first));
   return true;
+}
+
+/** A hold takes its request along to a new owner, but a repeat comes to the run first. The request of a sequence has a row of its own. */
+function openRunOfRequest(p: Processing, value: Creation): bigint | undefined {
+  const { creations } = p.state;
+  const keys = isInSequence(value) ? [] : creations.runningWith(value);
+  const key = keys.find((one) => {
+    const first = creations.get(one)?.value;
+    return first?.requestId === value.requestId && notesRequest(first, p.state.partition.level);
+  });
+  return key === undefined ? undefined : wireKey(p.config.partition, key);
 }
 
 function keep(p: Processing, value: Creation, runKey: bigint, running: number | undefined): Admission {

@@ -2,7 +2,9 @@
  * Appliers of PROCESS_INSTANCE and VARIABLE: element instances and their variables come, change and
  * go.
  */
+
 import { documentOfVariables } from '../../protocol/document.ts';
+import { LINES_LEVEL } from '../../protocol/job-definition.ts';
 import { counterOfKey } from '../../protocol/key.ts';
 import type { RecordOf } from '../../protocol/record.ts';
 import { JOINING_GATEWAYS } from '../../protocol/values/process-instance.ts';
@@ -84,9 +86,10 @@ function newRow(state: State, record: Record): ElementInstanceRow {
 export function instanceCreated(state: State, record: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {
   const { value } = record;
   if (!value.isCalled) state.failedRuns.supersede(idOfCreation(value));
-  if (notesRequest(value, state.partition.level)) return state.creations.add(value.processInstanceKey, { ...value, requestId: '' });
-  state.creations.add(value.processInstanceKey, value);
-  (value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);
+  const { level } = state.partition;
+  const isNoted = notesRequest(value, level);
+  state.creations.add(value.processInstanceKey, isNoted && level < LINES_LEVEL ? { ...value, requestId: '' } : value);
+  if (!isNoted) (value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);
 }
 
 /** Applies PROCESS_INSTANCE_CREATION JOINED. */

@@ -128,9 +128,10 @@ export async function sendToRun(request: SendToRunRequest, context: ServiceConte
   });
 }
 
-/** A failed run stays where it is when its id gets another owner, which does not know of it. */
-function mayBeAway({ nameUnderEdition }: SendToRunRequest, { id }: Target, { repairs }: ServiceContext): boolean {
-  return nameUnderEdition !== undefined && id !== undefined && repairs.partitionNumbers().length > 1;
+/** A failed run stays where it is when its id gets another owner, which does not know of it. A proxy may learn of one during the call. */
+function mayBeAway({ nameUnderEdition }: SendToRunRequest, { id }: Target, context: ServiceContext): boolean {
+  const isAlone = 'router' in context && context.repairs.partitionNumbers().length === 1;
+  return nameUnderEdition !== undefined && id !== undefined && !isAlone;
 }
 
 /** NOT_FOUND: the id names no such run. */
@@ -139,7 +140,8 @@ async function sendToFailedAway(request: SendToRunRequest, target: Target, conte
   if (isProblem(held)) return held;
   const kept = held.run === undefined ? await new FailedRuns(context, operations.sendToRun, requester).find(target) : undefined;
   if (isProblem<Refusal>(kept)) return kept;
-  if (kept?.isAway !== true) return NO_RUN;
+  // Also if it is at the owner of its id, which may change before the message gets there.
+  if (kept === undefined) return NO_RUN;
   // Any later run takes the id, also one that was canceled.
   const superseded = await isSuperseded(kept, operations.sendToRun, context, requester, { nextKey: { $exists: false } });
   if (superseded !== false) return isProblem(superseded) ? superseded : NO_RUN;
