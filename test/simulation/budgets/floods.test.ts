@@ -113,7 +113,8 @@ async function recover(trial: TrialPartition, cures: readonly AnyCommand[], witn
   await trial.restart();
   await trial.complete(witness);
   for (const cure of cures) {
-    const options = { exempt: cure.intent === 'CANCEL' };
+    // As the gateway submits them: see `endsWork` in its operations.
+    const options = { exempt: cure.intent === 'CANCEL' || cure.intent === 'REMOVE' };
     if (typeof (await trial.give(cure, options)) !== 'string') continue;
     // The events of earlier cures repeat large rows, and fill the log until the next flush.
     await trial.pass(6_000);
