@@ -28,7 +28,7 @@ function noRows(numbers: string, texts: string): string {
 const PLACEHOLDERS = [
   // These come first, because they name other placeholders.
   [':runState', HAS_RUN_STATES, LEGACY_STATE_OF_RUN, `o.run_state % ${LACKS_WORKER}`],
-  [':lacksWorker', HAS_RUN_STATES, 'FALSE', `coalesce(j.run_state, 0) >= ${LACKS_WORKER}`],
+  [':lacksWorker', HAS_RUN_STATES, 'FALSE', `coalesce(o.run_state, 0) >= ${LACKS_WORKER}`],
   [':parkedRunState', HAS_RUN_STATES, LEGACY_STATE_OF_JOB, 'o.run_state'],
   [':stackTrace', HAS_CAUSES, NO_TEXT, 'x.stack_trace'],
   [':hasStackTrace', HAS_CAUSES, 'FALSE', 'traced_failure = failures'],

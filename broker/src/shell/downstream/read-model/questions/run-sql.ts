@@ -21,7 +21,9 @@ const IS_OPEN_JOB = `o.state NOT IN (${JOB_STATES.indexOf('COMPLETED')}, ${JOB_S
 
 /** A modification can give a run several jobs. As in the engine, the latest open one counts. */
 const JOB = `(SELECT coalesce(max(CASE WHEN ${IS_OPEN_JOB} THEN o.key END), max(o.key)) FROM job o WHERE o.instance = x.key)`;
-const STATE_OF_OPEN_RUN = `coalesce((SELECT :runState FROM job o WHERE o.instance = x.key AND ${IS_OPEN_JOB} ORDER BY o.key DESC LIMIT 1),
+const ofOpenJob = (column: string): string =>
+  `(SELECT ${column} FROM job o WHERE o.instance = x.key AND ${IS_OPEN_JOB} ORDER BY o.key DESC LIMIT 1)`;
+const STATE_OF_OPEN_RUN = `coalesce(${ofOpenJob(':runState')},
   CASE WHEN ${INCIDENT} IS NULL THEN ${numberOf(runStateWithoutJob(false))} ELSE ${numberOf(runStateWithoutJob(true))} END)`;
 
 /** The row of a job has only its last phase. A run that restarts has several jobs. */
@@ -49,7 +51,7 @@ export const runSource = {
     isEndUnknown: 'x.end_unknown = 1',
     hasLostId: `coalesce(${ofRun('superseded')}, 0) > 0`,
     isSuperseded: `coalesce(${ofRun('superseded')}, 0) = 1`,
-    lacksWorker: '(x.state = 0 AND :lacksWorker)',
+    lacksWorker: `(x.state = 0 AND coalesce(${ofOpenJob(':lacksWorker')}, FALSE))`,
     attempt: 'coalesce(j.:runAttempt, 1)',
     tags: 'x.tags',
     queue: ofRun('queue'),
