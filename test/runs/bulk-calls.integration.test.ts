@@ -1,7 +1,7 @@
 /** Tests that calls which cancel or retry many runs change no more than they were told to, through a proxy with two clusters. */
 import { type Client, createClient, type EnqueueOptions, type RunFilter } from '@millrace/client';
 import { worker } from '@millrace/worker';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { millraceAt } from '../../broker/src/cli/clusters/printed.suite.ts';
 import { runCommand } from '../../broker/src/cli/run-command.ts';
@@ -125,7 +125,13 @@ describe('a bulk retry', () => {
   }
 
   async function waiting(job: string): Promise<unknown[]> {
-    const runs = (await all(client.runs.list({ job, state: 'waiting' }))).reverse();
+    // Just after a poll of `play`, the proxy may hold a job for the next one. It gives that back.
+    const listed = await vi.waitFor(async () => {
+      const found = await all(client.runs.list({ job }));
+      expect(found.map(({ state }) => state)).not.toContain('running');
+      return found;
+    }, PATIENT);
+    const runs = listed.filter(({ state }) => state === 'waiting').reverse();
     return await Promise.all(runs.map(async ({ key }) => (await client.runs.get(key))?.input));
   }
 
