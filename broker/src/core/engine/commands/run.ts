@@ -67,6 +67,12 @@ export const runCommands: Processors<'RUN'> = {
     p.emit('HISTORY_DELETION', 'DELETED', p.nextKey(), { processInstanceKey: key });
     return undefined;
   },
+  SUPERSEDE(p, { key, value }) {
+    const { tenantId, bpmnProcessId, states } = value;
+    const refused = refuseCaller(value);
+    if (refused === undefined) p.answer(p.emit('RUN', 'SUPERSEDED', key, { processInstanceKey: key, tenantId, bpmnProcessId, states }));
+    return refused;
+  },
   ADVANCE(p, { value }) {
     advanceLine(p, value);
     return undefined;

@@ -2,6 +2,7 @@
 import { documentOfVariables } from '../../protocol/document.ts';
 import { failedRun } from '../../protocol/values/failed-run.ts';
 import { EDITION } from '../../protocol/values/job-options.ts';
+import { isOutdatedBy } from '../../protocol/values/run.ts';
 import { packOutcomes } from '../state/fan-out-outcomes.ts';
 import type { Entry } from '../state/journals.ts';
 import { taskOfRun } from '../state/run-state.ts';
@@ -48,6 +49,11 @@ export const failedRunEvents: Appliers<'FAILED_RUN'> = {
   },
   DROPPED: ({ failedRuns }, { key }) => failedRuns.replace(key),
   ANSWERED: noStateChange,
+};
+
+export const supersedeFailedRun: Appliers<'RUN'>['SUPERSEDED'] = ({ failedRuns }, { key, value: { states } }) => {
+  const run = failedRuns.ofRun(key)?.value;
+  if (run !== undefined) failedRuns.replace(key, { ...run, isSuperseded: true, isOutdated: run.isOutdated || isOutdatedBy(states) });
 };
 
 function keptEntryOf({ journals }: State, entryKey: number): (typeof failedRun.codec.initial.entries)[number] {

@@ -14,7 +14,7 @@ import {
   processEvents,
   resourceEvents,
 } from './deployment.ts';
-import { failedRunEvents } from './failed-run.ts';
+import { failedRunEvents, supersedeFailedRun } from './failed-run.ts';
 import { fleetEvents } from './fleet.ts';
 import { instanceMoveEvents } from './instance-move.ts';
 import { incidentEvents, jobBatchEvents, jobEvents, userTaskEvents } from './job.ts';
@@ -113,6 +113,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     FAILED: noStateChange,
     INHERITED: inheritMailbox,
     DELETED: noStateChange,
+    SUPERSEDED: supersedeFailedRun,
     RESTARTED: noStateChange,
     SENT: (state, record) => state.enqueueRequests.rememberSent(record),
   },

@@ -25,6 +25,9 @@ import { scopes } from './schedule.ts';
 export const RUN_STATES = ['DELAYED', 'WAITING', 'RUNNING', 'SLEEPING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELED'] as const;
 export type RunState = (typeof RUN_STATES)[number];
 
+/** Of RUN SUPERSEDED: whether the later run has completed or failed, so that a bulk retry must skip the earlier one. */
+export const isOutdatedBy = (states: readonly RunState[]): boolean => !states.includes('CANCELED');
+
 const view = shape({
   type: text(),
   businessId: text(),
@@ -54,7 +57,7 @@ export const runView: Field<RunView> & ShapeValues<RunView> = view;
  * answered like GET. RESTARTED follows the creation of its next job. With INHERITED, it gets the mailbox of `processInstanceKey`.
  * REFER asks for the key to which the enqueue `requestId` is forwarded. A command with a key and an id is for the id's runs at that key.
  * DELETE deletes a run that has ended, and DELETED precedes the deletion of its history. SEAL begins the retry `requestId` of a failed
- * run, and UNSEAL ends one that has started no run.
+ * run, and UNSEAL ends one that has started no run. SUPERSEDE and SUPERSEDED say that another partition deletes a later run of its id.
  */
 export const run = valueType({
   number: 247,
@@ -79,14 +82,16 @@ export const run = valueType({
     SEAL: 16,
     REFER: 30,
     UNSEAL: 31,
+    SUPERSEDE: 32,
+    SUPERSEDED: 33,
   },
-  intentLevels: { DELETE: 5, DELETED: 5, SEAL: 5, UNSEAL: 5, REFER: LINES_LEVEL },
+  intentLevels: { DELETE: 5, DELETED: 5, SEAL: 5, UNSEAL: 5, SUPERSEDE: 5, SUPERSEDED: 5, REFER: LINES_LEVEL },
   fields: {
     processInstanceKey: key(),
     tenantId: text('<default>'),
     bpmnProcessId: text(),
     businessId: text(),
-    /** If there are any, a run in another state is not found. */
+    /** If there are any, a run in another state is not found. Of SUPERSEDE: the state of the later run. */
     states: list(word(RUN_STATES, 'WAITING')),
     fromStep: text(),
     /** Of an answer without a key: the run that holds the id. Of ADVANCE: the key in the hold of its sequence. */

@@ -147,14 +147,26 @@ export function supersedeEarlierRuns(dialect: Dialect, keys: readonly number[]):
     `(+${run}.state = 1 OR EXISTS (SELECT 1 FROM run r WHERE r.key = ${run}.key AND (r.failed = 1 OR r.superseded = ${work})))`;
   const mark = (value: number, counts: (run: string) => string): Statement =>
     change(
-      `INSERT INTO run (key, instance, superseded) SELECT key, key, ${value} FROM instance WHERE key IN (
-        SELECT (SELECT o.key FROM instance o WHERE o.business = i.business AND o.key < i.key
+      markSuperseded(
+        value,
+        `SELECT (SELECT o.key FROM instance o WHERE o.business = i.business AND o.key < i.key
           AND +o.definition = i.definition AND +o.root IS NULL AND +o.ended IS NOT NULL AND ${counts('o')} ORDER BY o.key DESC LIMIT 1)
-        FROM instance i WHERE ${isAmong(dialect, 'i.key')} AND +i.root IS NULL AND ${counts('i')})
-      ON CONFLICT (key) DO UPDATE SET superseded = CASE WHEN run.superseded = ${work} THEN ${work} ELSE ${value} END`,
+        FROM instance i WHERE ${isAmong(dialect, 'i.key')} AND +i.root IS NULL AND ${counts('i')}`,
+      ),
       [JSON.stringify(keys)],
     );
   return [mark(id, () => '1 = 1'), mark(work, standsForWork)];
+}
+
+/** The same for one run, whose successor is in another partition. */
+export function supersedeRun(key: number, isOutdated: boolean): Statement {
+  return change(markSuperseded(SUPERSEDED_IN[isOutdated ? 'work' : 'id'], '?'), [key]);
+}
+
+function markSuperseded(value: number, keys: string): string {
+  const { work } = SUPERSEDED_IN;
+  return `INSERT INTO run (key, instance, superseded) SELECT key, key, ${value} FROM instance WHERE key IN (${keys})
+    ON CONFLICT (key) DO UPDATE SET superseded = CASE WHEN run.superseded = ${work} THEN ${work} ELSE ${value} END`;
 }
 
 /** Deletes one slice of instances with what they have called. Returns when the last root that is gone had ended; 0 if none is. */

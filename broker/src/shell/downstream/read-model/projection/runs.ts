@@ -6,8 +6,9 @@ import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { isUntried } from '../../../../core/protocol/values/job.ts';
 import { hasRunDefaults, jobOptions, RUN_KEEP_MS_MIN } from '../../../../core/protocol/values/job-options.ts';
+import { isOutdatedBy } from '../../../../core/protocol/values/run.ts';
 import { HAS_RUNS } from '../meta.ts';
-import { supersedeEarlierRuns } from '../retention.ts';
+import { supersedeEarlierRuns, supersedeRun } from '../retention.ts';
 import type { StoredRunOptions } from '../run-collection.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
@@ -58,6 +59,10 @@ export const runs: Projection<'RUN'> = {
     // Otherwise its id would name an earlier run, which a bulk retry would repeat, and a repeated deletion would delete.
     needTable(tables);
     tables.addFor((dialect) => supersedeEarlierRuns(dialect, [key]));
+  },
+  SUPERSEDED(tables, { key, value }) {
+    needTable(tables);
+    tables.add(supersedeRun(key, isOutdatedBy(value.states)));
   },
   LINKED(tables, { key, value }) {
     needTable(tables);

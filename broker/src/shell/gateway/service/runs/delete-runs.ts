@@ -11,11 +11,13 @@ import { operations } from '../operations.ts';
 import { NO_HISTORY } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
+import { type EndedRun, supersedeElsewhere } from './earlier-runs.ts';
 import type { KeptRun } from './failed-runs.ts';
 import { CHANGED, changeEach, filterToChange, refusalOfReadable, refuseUnconditional } from './many-runs.ts';
 import { KEYS_MAX, reach, targetOf } from './one-run.ts';
 import { deleteByKey } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
+import { idInSequenceOf } from './run-messages.ts';
 import { cursorBehind, NEWEST_FIRST, ROOTS } from './run-pages.ts';
 import { hasHistory, includesFailed, type Narrowed, OF_STATE, stateOnlyRuns } from './state-only-runs.ts';
 
@@ -24,7 +26,6 @@ const ENDS: readonly wire.RunState[] = [RUN_STATE_COMPLETED, RUN_STATE_FAILED, R
 /** Most runs that one question finds beside those of a page. */
 const RELATED_MAX = 100_000;
 
-type Ended = Pick<Item<'runs'>, 'processInstanceKey' | 'type' | 'tenantId'>;
 type Done = Pick<wire.DeleteRunsResponse, 'count' | 'skipped'>;
 
 export async function deleteRun(
@@ -40,16 +41,17 @@ export async function deleteRun(
   const reached = isHidden ? await look(operations.getRun) : own;
   if (isProblem(reached)) return reached === NO_HISTORY ? { deleted: false } : reached;
   const { open, ended, kept } = reached;
-  const run = ended ?? (kept && endedOf(kept)) ?? (open && { ...open, processInstanceKey: String(open.key) });
+  const over = ended === undefined ? kept && endedOf(kept) : endedOfItem(ended);
+  const run = over ?? (open && { ...open, processInstanceKey: String(open.key) });
   if (run === undefined) return { deleted: false };
   const denied = refusalOfScope(operations.deleteRun, requester.caller, run.tenantId, jobProcessId(run.type));
   if (denied !== undefined) return denied;
   const cannot = (cause: string): Refusal =>
     refuse(status.FAILED_PRECONDITION, `Expected to delete run ${run.processInstanceKey}, but ${cause}`);
-  if (open !== undefined) return cannot('it has not ended: cancel it first');
+  if (over === undefined) return cannot('it has not ended: cancel it first');
   if (ended?.parentProcessInstanceKey)
     return cannot(`${ended.parentProcessInstanceKey} has called it, and it goes with that: delete that one`);
-  const done = await deleteEnded([run], context, requester);
+  const done = await deleteEnded([over], context, requester);
   if (isProblem(done)) return done;
   return done.count === 0 ? cannot('a job that it has called has not ended: wait for that, or cancel it') : { deleted: true };
 }
@@ -91,16 +93,20 @@ async function deleteInHistory(
   if (isProblem<Refusal>(found)) return found;
   const isNone = found.items.length === 0 && page.after === undefined;
   const denied = isNone ? await refusalOfReadable(filter, operations.deleteRuns, context, requester) : undefined;
-  const done = denied ?? (await deleteEnded(found.items, context, requester));
+  const done = denied ?? (await deleteEnded(found.items.map(endedOfItem), context, requester));
   return isProblem(done) ? done : { ...done, nextPageToken: cursorBehind(found, page.limit) };
 }
 
-function endedOf({ key, view, tenantId }: KeptRun): Ended {
-  return { processInstanceKey: key, type: view.type, tenantId };
+function endedOf({ key, view, tenantId }: KeptRun): EndedRun {
+  return { ...view, processInstanceKey: key, tenantId, startDate: new Date(view.enqueuedAt).toISOString() };
+}
+
+function endedOfItem(item: Item<'runs'>): EndedRun {
+  return { ...item, idInSequence: idInSequenceOf(item) };
 }
 
 /** Skips a run with a child that is still open. What is left of its former keys goes first, so that a repeat of the call finds it. */
-async function deleteEnded(runs: readonly Ended[], context: ServiceContext, requester: Requester): Promise<Done | Refusal> {
+async function deleteEnded(runs: readonly EndedRun[], context: ServiceContext, requester: Requester): Promise<Done | Refusal> {
   if (runs.length === 0) return { count: 0, skipped: 0 };
   const history = new RunHistory(context, operations.deleteRuns, requester);
   const find = async (filter: Filter<'runs'>) => (hasHistory(context) ? await history.all(filter, RELATED_MAX) : []);
@@ -115,8 +121,10 @@ async function deleteEnded(runs: readonly Ended[], context: ServiceContext, requ
     if (isProblem<Refusal>(earlier)) return earlier;
     const later = lineOf;
     lineOf = new Map(earlier.map((run) => [run.processInstanceKey, later.get(run.nextKey ?? '') ?? []]));
-    for (const run of earlier) lineOf.get(run.processInstanceKey)?.unshift(run);
+    for (const run of earlier) lineOf.get(run.processInstanceKey)?.unshift(endedOfItem(run));
   }
+  const unmarked = hasHistory(context) ? await supersedeElsewhere(lines.flat(), history, context, requester) : undefined;
+  if (unmarked !== undefined) return unmarked;
   const done = await changeEach(
     lines.map((line) => [line]),
     CHANGED.atOnce,

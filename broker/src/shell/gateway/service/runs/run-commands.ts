@@ -18,7 +18,7 @@ import { checkedTenant } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { runOfView, stateWords } from './run-messages.ts';
 
-const INTENTS = ['GET', 'CANCEL', 'RETRY', 'RETRY_WITH', 'FREE', 'LINK', 'REFER', 'DELETE', 'SEAL', 'UNSEAL'] as const;
+const INTENTS = ['GET', 'CANCEL', 'RETRY', 'RETRY_WITH', 'FREE', 'LINK', 'REFER', 'DELETE', 'SEAL', 'UNSEAL', 'SUPERSEDE'] as const;
 
 /** A run by its key, or by its type and id. */
 export type Target = Partial<Omit<RunCommand, 'intent'>>;

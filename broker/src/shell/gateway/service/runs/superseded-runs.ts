@@ -18,7 +18,7 @@ import { hasHistory } from './state-only-runs.ts';
 
 /** Runs that are read with one question. */
 const READ_MAX = 1_000;
-const LATEST_FIRST = [
+export const LATEST_FIRST = [
   { field: 'startDate', order: 'DESC' },
   { field: 'processInstanceKey', order: 'DESC' },
 ] as const;
@@ -94,10 +94,14 @@ async function supersededInSequences(
   return superseded;
 }
 
-/** Whether the newest run of `filter` with an id within its sequence is another than `key`. No other option is stored as a text. */
+/** No other option is stored as a text. */
+export function withIdInSequence(id: string): Filter<'runs'> {
+  return { options: { $like: `*,${JSON.stringify(id).replace(/[*?\\]/g, '\\$&')}*` } };
+}
+
+/** Whether the newest run of `filter` with an id within its sequence is another than `key`. */
 async function hasLaterInSequence(history: RunHistory, filter: Filter<'runs'>, id: string, key: string): Promise<boolean | Refusal> {
-  const options = { $like: `*,${JSON.stringify(id).replace(/[*?\\]/g, '\\$&')}*` };
-  const page = await history.search({ filter: { ...filter, ...ROOTS, options }, sort: LATEST_FIRST, page: { limit: 1 } });
+  const page = await history.search({ filter: { ...filter, ...ROOTS, ...withIdInSequence(id) }, sort: LATEST_FIRST, page: { limit: 1 } });
   return isProblem<Refusal>(page) ? page : page.items.some(({ processInstanceKey }) => processInstanceKey !== key);
 }
 
@@ -147,10 +151,10 @@ async function beganBefore(key: bigint, kept: KeptRun, history: RunHistory | und
 }
 
 /** Each question leaves out the ids that are answered, so an id with very many runs fills only one page. */
-async function latestOfIds(
+export async function latestOfIds(
   history: RunHistory,
   filter: Filter<'runs'>,
-  runs: readonly Run[],
+  runs: readonly Pick<Run, 'businessId'>[],
   catchesUp: boolean,
 ): Promise<ReadonlyMap<string | null, Run> | Refusal> {
   const latest = new Map<string | null, Run>();
