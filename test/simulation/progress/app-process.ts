@@ -18,7 +18,7 @@ import { type PlantedMember, type Property, replacing, withProperties } from '..
 import { SdkChannel, withChannels } from './sdk-channel.ts';
 
 /** What the SDK keeps once for each process. */
-const PROCESS_GLOBALS = [Symbol.for('millrace.pipelines'), Symbol.for('millrace.shutdown')];
+const PROCESS_GLOBALS = [Symbol.for('millrace.pipelines'), Symbol.for('millrace.shutdownHooks')];
 /** Node runs timers of equal time in their order, and the scheduler does not. Each timer is due so much later than the last, ms. */
 const ORDER_MS = 1e-8;
 

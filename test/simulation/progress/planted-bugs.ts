@@ -81,7 +81,9 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'the calls of drainOnSignal do not know of each other',
     scenario: 'an idle and a busy worker share a process',
     breaks: /^(once|not-stranded):/,
-    member: method(AppProcess.prototype, 'globalOf', (sound, key) => (key === Symbol.for('millrace.shutdown') ? undefined : sound(key))),
+    member: method(AppProcess.prototype, 'globalOf', (sound, key) =>
+      key === Symbol.for('millrace.shutdownHooks') ? undefined : sound(key),
+    ),
   },
   { name: 'push has no credits', scenario: 'a burst for a small push worker', breaks: /^max:/, member: withoutSessions },
   {

@@ -27,7 +27,7 @@ interface Registry {
 }
 
 /** A program may load both the ES module and the CommonJS form of this package. */
-const registryKey = Symbol.for('millrace.shutdown');
+const registryKey = Symbol.for('millrace.shutdownHooks');
 
 function registry(): Registry {
   const shared = globalThis as { [registryKey]?: Registry };

@@ -18,7 +18,7 @@ export interface PipelineControl {
   readonly health: () => WorkerHealth;
 }
 
-export const controlKey: unique symbol = Symbol.for('millrace.control');
+export const controlKey: unique symbol = Symbol.for('millrace.pipelineControl');
 
 /**
  * The control of what `fromStream`, `fromPoll` or `mergeClusters` has returned. Throws a TypeError for any other Observable.

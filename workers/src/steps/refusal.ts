@@ -19,7 +19,7 @@ export async function handBack({ codec }: AttemptScope, journal: Journal, failur
 }
 
 /** It survives interceptors that copy an outcome, unlike the cause, which a codec replaces. */
-const finalMark = Symbol.for('millrace.final');
+const finalMark = Symbol.for('millrace.finalFailure');
 
 /** Marks an uncaught `NonRetryable`, or final failure of a step or call. */
 export const asFinal = (end: Outcome): Outcome => Object.assign(end, { [finalMark]: true });
