@@ -2,13 +2,14 @@
 import { NonRetryable } from '../../../workers/src/job/errors.ts';
 import type { Branches, DurableContext, RunningStep } from '../../../workers/src/steps/steps.ts';
 import { pause, realTiming } from '../../../workers/src/time/timing.ts';
-import { JOB_ATTEMPTS, type OrderLedger } from './order-ledger.ts';
+import { BAD_RELEASE, JOB_ATTEMPTS, type OrderLedger } from './order-ledger.ts';
 import {
   type Calls,
   type Operands,
   type Operation,
   type OrderProgram,
   type Patch,
+  patchId,
   perform,
   STAGES,
   type Step,
@@ -63,7 +64,7 @@ export class OrderHandler implements Calls {
     if (!isBad) return { value };
     const isAhead = [...this.#ledger.confirmed].some((name) => !name.includes('/') && !this.#read.has(name));
     this.#ledger.noteThrow({ cause: 'bad release', isAhead });
-    throw new TypeError('a bad release');
+    throw new TypeError(BAD_RELEASE);
   }
 
   async runChild({ calls }: OrderProgram): Promise<object> {
@@ -106,11 +107,16 @@ export class OrderHandler implements Calls {
     return won;
   }
 
-  patched({ name, key, oldStage }: Patch): Promise<boolean> | boolean {
+  patched(patch: Patch): Promise<boolean> | boolean {
+    const { name, key, oldStage } = patch;
     const stage = STAGES[oldStage + (this.#host.release === 'old' ? 0 : 1)];
     if (stage === 'absent' || stage === 'removed') return stage === 'removed';
     const answer = this.#ctx.patched(name, { ...(key !== undefined && { key }), deprecated: stage === 'deprecated' });
-    return stage === 'asked' ? answer : answer.then(() => true);
+    if (stage !== 'asked') return answer.then(() => true);
+    return answer.then((isNew) => {
+      if (!isNew && oldStage > 0) this.#ledger.oldWays.add(patchId(patch));
+      return isNew;
+    });
   }
 
   #hasBegunAfter(error: unknown): boolean {

@@ -5,6 +5,8 @@ import type { Step } from './order-program.ts';
 /** Those of each job, and so of each step that has none of its own. */
 export const JOB_ATTEMPTS = 3;
 
+export const BAD_RELEASE = 'a bad release';
+
 /** How the handler of an order has thrown. */
 export interface Throw {
   readonly cause: 'failure' | 'wrapped failure' | 'bad release';
@@ -32,6 +34,8 @@ export class OrderLedger implements Facts {
   readonly throws: Throw[] = [];
   /** An incident has said of these steps that their effect may be left. */
   readonly inDoubt = new Set<string>();
+  /** The patches that every release knows, but that have answered false. */
+  readonly oldWays = new Set<string>();
   readonly #witness: Witness;
   readonly #jobIds = new Map<string, string>();
   readonly #deedsByKey = new Map<string, string>();
@@ -41,11 +45,17 @@ export class OrderLedger implements Facts {
   #hasFailed = false;
   isRepaired = false;
   isCanceled = false;
+  /** The broker has taken the order's own job from a worker. */
+  hasLostLease = false;
   /** Crashes and ended attempts. Each may lose the record of one try of a step. */
   interruptions = 0;
 
   constructor(witness: Witness) {
     this.#witness = witness;
+  }
+
+  get doubtedPatches(): string[] {
+    return this.hasLostLease ? [...this.oldWays] : [];
   }
 
   /** A handler runs from its top. Only a job that was undone may start afresh. */
@@ -100,6 +110,13 @@ export class OrderLedger implements Facts {
   noteThrow(thrown: Throw): void {
     this.throws.push(thrown);
     this.#hasFailed ||= thrown.cause === 'failure';
+  }
+
+  /** The run has ended with this error. A bad release also throws in the replay for an undo, which ends nothing. */
+  noteEnd(error: string): void {
+    const isBlamed = error.includes(BAD_RELEASE);
+    const last = this.throws.findLastIndex(({ cause }) => cause !== 'bad release');
+    if (!isBlamed && last >= 0) this.throws.length = last + 1;
   }
 
   /** The undo of a step runs. Returns whether it succeeds. */

@@ -83,6 +83,7 @@ export class OrderOperator {
     const run = this.#runs.get(key) ?? { key, state: 'open' };
     this.#runs.set(key, run);
     if (record.valueType === 'INCIDENT') run.incident = record.intent === 'CREATED' ? record.value.errorMessage : undefined;
+    if (record.valueType === 'JOB' && record.value.type === 'order' && record.value.lostLeases > 0) this.ledger.hasLostLease = true;
     if (record.valueType === 'JOB' && record.intent === 'COMPLETED') run.result = JSON.parse(record.value.variables);
     if (record.valueType === 'FAILED_RUN' && record.intent === 'KEPT')
       Object.assign(run, { state: 'failed', error: record.value.view.error });
@@ -101,6 +102,7 @@ export class OrderOperator {
     if (open.some(({ incident }) => incident === undefined)) return;
     this.#desk.tell(`is ${root.incident === undefined ? root.state : `stopped: ${root.incident}`}`);
     this.#desk.mark(`ends.${root.state === 'open' ? 'incident' : root.state}`);
+    if (root.state === 'failed') this.ledger.noteEnd(root.error ?? '');
     await this.#compare(root);
     if (root.state === 'open') return this.#onIncident(root);
     this.ledger.checkUndos(root.state === 'completed');

@@ -1,5 +1,5 @@
 /** Runs the handler of an order as ordinary code in the world that its durable run has met, and compares their effects. */
-import { type Call, type Calls, type OrderProgram, type Patch, perform, scopesOf } from './order-program.ts';
+import { type Call, type Calls, type OrderProgram, patchId, perform, scopesOf } from './order-program.ts';
 import { mix } from './program.ts';
 
 export interface Effect {
@@ -17,13 +17,14 @@ export interface Facts {
   /** The failed tries of each deed. */
   readonly failures: ReadonlyMap<string, number>;
   readonly winners: ReadonlyMap<string, string>;
+  /** The patches that every release knows, but that have answered false after a lost lease. */
+  readonly doubtedPatches: readonly string[];
 }
 
 /** How a run has ended, as far as ordinary code must agree. One that was `cut short` may have stopped anywhere. */
 export type Ending = { readonly result: unknown } | 'threw' | 'cut short';
 
 const NEVER = new Promise<never>(() => {});
-const patchId = ({ name, key }: Patch): string => `${name}[${key}]`;
 
 export const resultOfStep = (deed: string, given: number): number => mix(deed, given);
 
@@ -73,7 +74,8 @@ class OrdinaryRun {
         failure.catch(() => {});
         return { winner, value: await running[Number(winner)] };
       },
-      patched: (patch) => patch.oldStage > 0 || this.#applied.includes(patchId(patch)),
+      patched: (patch) =>
+        (patch.oldStage > 0 && !this.#facts.doubtedPatches.includes(patchId(patch))) || this.#applied.includes(patchId(patch)),
     };
   }
 
@@ -96,7 +98,7 @@ class OrdinaryRun {
  * `idle` resolves when no promise is left to settle.
  */
 export async function differencesOf(program: OrderProgram, facts: Facts, ending: Ending, idle: () => Promise<void>): Promise<string[]> {
-  const added = new Set(program.patches.filter(({ oldStage }) => oldStage === 0).map(patchId));
+  const added = new Set([...program.patches.filter(({ oldStage }) => oldStage === 0).map(patchId), ...facts.doubtedPatches]);
   const choices = [...added].reduce<string[][]>((all, id) => all.flatMap((applied) => [applied, [...applied, id]]), [[]]);
   const runs = choices.map((applied) => new OrdinaryRun(program, facts, applied));
   await idle();

@@ -40,6 +40,8 @@ export interface Patch {
   readonly after?: Part;
 }
 
+export const patchId = ({ name, key }: Patch): string => `${name}[${key}]`;
+
 export type Part =
   | Operation
   | Patch

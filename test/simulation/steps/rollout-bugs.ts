@@ -4,6 +4,7 @@ import { NonRetryable } from '../../../workers/src/job/errors.ts';
 import { outcomeOfError } from '../../../workers/src/job/outcome.ts';
 import { Execution } from '../../../workers/src/steps/execution.ts';
 import { Journal } from '../../../workers/src/steps/journal.ts';
+import { UnreadEntries } from '../../../workers/src/steps/unread-entries.ts';
 import { method, type PlantedMember, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';
 import type { Feature } from './order-program.ts';
@@ -12,6 +13,13 @@ import { runSeed } from './rollout-world.ts';
 interface RolloutBug extends Bug {
   readonly features: readonly Feature[];
   readonly member?: PlantedMember;
+}
+
+function takingLeaseAsLost(isInterrupted: boolean): PlantedMember {
+  return method(Journal.prototype, 'merge', function (sound, headersJson) {
+    sound(headersJson);
+    this.isInterrupted = isInterrupted;
+  });
 }
 
 export const plantedBugs: readonly RolloutBug[] = [
@@ -34,6 +42,25 @@ export const plantedBugs: readonly RolloutBug[] = [
     member: method(Execution.prototype, 'handlerEnded', (sound, end, failed) =>
       sound(end.kind === 'fail' ? outcomeOfError(new NonRetryable(end.message)) : end, failed),
     ),
+  },
+  {
+    name: 'a bad release fails healthy orders',
+    features: ['bad release'],
+    breaks: /a bad release ends a run whose results it has not read/,
+    member: method(UnreadEntries.prototype, 'add', () => {}),
+  },
+  {
+    name: 'a patch ignores a lost lease',
+    features: ['patch', 'crash', 'rollback'],
+    seed: 62,
+    breaks: /but not in ordinary code/,
+    member: takingLeaseAsLost(false),
+  },
+  {
+    name: 'a patch takes the old way without a lost lease',
+    features: ['patch', 'rollback'],
+    breaks: /but not in ordinary code/,
+    member: takingLeaseAsLost(true),
   },
   {
     name: 'a cancellation after a crash skips an undo',

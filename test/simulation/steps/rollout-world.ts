@@ -104,6 +104,7 @@ class Rollout {
       await scheduler.runFor(LOOK_MS);
       await this.#brokers.readLogs((partition, record) => this.#note(partition, record));
       if (this.nowMs > beganAtMs + ROLLOUT_MS) for (const [index, order] of this.#orders.entries()) if (isCalm[index]) await order.look();
+      if (this.nowMs > beganAtMs + ROLLOUT_MS) this.#serveOldWays();
       if (this.nowMs > beganAtMs + END_MS) this.#fail(`order ${this.#orders.findIndex(({ isDone }) => !isDone)} never ends`);
     }
   }
@@ -127,6 +128,14 @@ class Rollout {
       order.enqueue(delayMs, ROLLOUT_MS - ENQUEUE_MS);
       if (features.includes('cancel') && random.integer(2) === 0) order.cancel(delayMs + random.integer(ROLLOUT_MS / 2));
     }
+  }
+
+  /** As the manual says, one worker keeps the old code of a retired patch for the runs that a lost lease has sent that way. */
+  #serveOldWays(): void {
+    const isNeeded = this.#orders.some(({ isDone, ledger }) => !isDone && ledger.doubtedPatches.length > 0);
+    if (!isNeeded || this.#workers[WORKERS] !== undefined) return;
+    this.#mark('old ways after a lost lease');
+    this.#deploy(WORKERS, 'old');
   }
 
   /** The worker that has served in this slot drains. */
