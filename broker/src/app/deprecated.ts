@@ -105,6 +105,8 @@ type LaterField =
   | 'keptUntilMs'
   | 'inSequence'
   | 'handBacks'
+  | 'wasCutOff'
+  | 'stepDueAt'
   | 'journalEdition'
   | 'leavesUnfit'
   | 'unfitCount'

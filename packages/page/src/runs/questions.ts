@@ -75,12 +75,12 @@ export async function countRuns(): Promise<readonly TypeCounts[]> {
         WAITING: open.waiting + open.suspended + own.inLine,
         RUNNING: open.running,
         SLEEPING: own.sleeping,
-        RETRYING: open.backingOff,
+        RETRYING: open.backingOff + own.retryingStep,
         FAILED: open.stopped + own.failed,
         COMPLETED: own.completed,
         CANCELED: own.canceled,
       };
-      const capped: RunState[] = own.hasMoreParked ? ['DELAYED', 'WAITING', 'SLEEPING'] : [];
+      const capped: RunState[] = own.hasMoreParked ? ['DELAYED', 'WAITING', 'SLEEPING', 'RETRYING'] : [];
       return { type, tenantId, counts, capped: own.hasMoreCanceled ? [...capped, 'CANCELED'] : capped };
     });
 }

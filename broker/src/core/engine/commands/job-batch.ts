@@ -5,6 +5,7 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import type { Value } from '../../protocol/value-types.ts';
 import { leasedJob, leaseTokenOf } from '../../protocol/values/job.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
+import { awaitChildren } from '../lifecycle/ending-children.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
 import { fencedHeaders, headersLength, withJournal } from '../lifecycle/job-headers.ts';
 import { leasePrefix } from '../lifecycle/lease-tokens.ts';
@@ -85,7 +86,8 @@ function collect(p: Processing, command: Command): Collected {
     p.state.jobs.requireFrom(keys, index);
     const row = p.state.jobs.get(key);
     if (row === undefined || holdJob(p, key, row.value) || passOver(p, command, key, row.value, collected)) continue;
-    if (row.value.lostLeases > 0 && (suspects ??= new Suspects(p, command.value)).postpone(key, row.value)) {
+    const isSuspect = row.value.lostLeases > 0;
+    if (awaitChildren(p, key, row.value) || (isSuspect && (suspects ??= new Suspects(p, command.value)).postpone(key, row.value))) {
       collected.truncated = true;
       continue;
     }

@@ -22,7 +22,7 @@ import { announceJob, NO_RETRIES, revokeJob } from '../lifecycle/jobs.ts';
 import { withdrawEntries } from '../lifecycle/journal.ts';
 import { instanceCalledByJob, throwToJob } from '../lifecycle/journal-calls.ts';
 import { isOfEndedAttempt, refuseStaleLease, tokenAfterAttempt } from '../lifecycle/lease-tokens.ts';
-import { isPostponed, loseLease } from '../lifecycle/lost-leases.ts';
+import { afterOutcome, asCutOff, isPostponed, loseLease } from '../lifecycle/lost-leases.ts';
 import { exhaustJob } from '../lifecycle/run-end.ts';
 import { canTrigger, storeTrigger, triggerEvent } from '../lifecycle/trigger.ts';
 import { beginUndo, isInterrupted, offerUndo, UNDO_UNKNOWN } from '../lifecycle/undo.ts';
@@ -152,7 +152,7 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
   const retryBackoff = storedMs > 0 ? Math.max(storedMs, command.value.retryBackoff) : command.value.retryBackoff;
   const backsOff = retries > 0 && retryBackoff > 0;
   const failed = {
-    ...row.value,
+    ...afterOutcome(p, command.key, row.value),
     retries,
     attempt,
     errorMessage: message,
@@ -214,7 +214,8 @@ function yieldJob(p: Processing, command: Command): Rejection | undefined {
   else {
     // Only a broker names the deadline. Then no worker has seen the job.
     const giveBacks = deadline < 0 ? countGiveBack(p, command.key, row) : 0;
-    const yielded = { ...row.value, deadline: -1, handBacks: 0 };
+    const ended = command.value.lostLeases > 0 ? asCutOff(p, row.value) : afterOutcome(p, command.key, row.value);
+    const yielded = { ...ended, deadline: -1, handBacks: 0 };
     p.answer(p.emit('JOB', 'YIELDED', command.key, yielded));
     offerGivenBack(p, command.key, yielded, giveBacks);
   }

@@ -17,6 +17,7 @@ import { addMark, markSteps, unmarkStep } from '../lifecycle/journal-marks.ts';
 import { isPostponed } from '../lifecycle/lost-leases.ts';
 import { deliverMessages, deliverTo, loseRaces, putBack } from '../lifecycle/mailbox.ts';
 import { addLost, hasLost, withdrawLosers } from '../lifecycle/races.ts';
+import { stepBackoffOf } from '../lifecycle/step-backoff.ts';
 import { openTimer, subscribeToMessage } from '../lifecycle/subscription-kinds.ts';
 import { finishUndo, isInterrupted, offerUndo, UNDO_UNKNOWN } from '../lifecycle/undo.ts';
 import { awaitFittingWorker } from '../lifecycle/unfit-workers.ts';
@@ -288,6 +289,6 @@ function park(p: Processing, command: Command): Answer | Rejection | 'stays' {
   // The worker learns of renewed attempts only with the next activation.
   if (retries === value.retries && mayStay(p, command, value)) return 'stays';
   if (retries > value.retries) p.emitWhole('JOB', 'RETRIES_UPDATED', key, { ...value, retries });
-  p.emitWhole('JOB', 'PARKED', key, { ...value, retries, deadline: -1, lostLeases: 0 });
+  p.emitWhole('JOB', 'PARKED', key, { ...value, ...stepBackoffOf(p, key), retries, deadline: -1, lostLeases: 0, wasCutOff: false });
   return { ...answer, isParked: true };
 }

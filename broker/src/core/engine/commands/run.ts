@@ -27,6 +27,7 @@ import { addMark, dropMarks } from '../lifecycle/journal-marks.ts';
 import { putBack } from '../lifecycle/mailbox.ts';
 import { redirectMessage } from '../lifecycle/routing.ts';
 import { endRun } from '../lifecycle/run-end.ts';
+import { endStepBackoffs } from '../lifecycle/step-backoff.ts';
 import { endUndoneRun } from '../lifecycle/undo.ts';
 import { replaceLocal, visibleVariables } from '../lifecycle/variables.ts';
 import type { Processing, Processor, Processors } from '../processing.ts';
@@ -229,6 +230,7 @@ function retry(p: Processing, asked: Asked, run: OpenRun): Rejection | undefined
     resolve(p, jobKey, job.value);
   } else if (job?.state === 'FAILED')
     announceJob(p, p.emit('JOB', 'RECURRED_AFTER_BACKOFF', jobKey, { ...job.value, recurringTime: -1 }).value);
+  if (job !== undefined) endStepBackoffs(p, jobKey, job.value.elementInstanceKey);
   return answer(p, run, viewFor(p, asked, { ...run, job: p.state.jobs.get(jobKey) }));
 }
 

@@ -66,7 +66,7 @@ export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunVi
       attempt: job.attempt,
       error: (incident ?? job).errorMessage,
       enqueuedAt: job.enqueuedAt,
-      dueAt: job.recurringTime,
+      dueAt: run.job?.state === 'PARKED' && state === 'RETRYING' ? job.stepDueAt : job.recurringTime,
       queue: job.run.queue,
       idInSequence: job.run.isInSequence ? job.run.id : '',
     }),

@@ -1,7 +1,7 @@
 /** Appliers of the entries of journals. */
 
 import type { RecordOf } from '../../protocol/record.ts';
-import type { EntryRow } from '../state/journals.ts';
+import type { Entry, EntryRow } from '../state/journals.ts';
 import type { State } from '../state/state.ts';
 import type { Appliers } from './applier.ts';
 
@@ -12,10 +12,9 @@ export const journalEntryEvents: Appliers<'JOURNAL_ENTRY'> = {
   },
   SETTLED(state, record) {
     putEntry(state, record);
-    const { kind, jobKey } = record.value;
-    const job = kind === 'STEP' ? state.jobs.get(jobKey) : undefined;
-    // A job that gets on is not the one that kills its workers.
-    if (job?.state === 'ACTIVATED' && job.value.lostLeases > 0) state.jobs.put(jobKey, job.state, { ...job.value, lostLeases: 0 });
+    if (record.value.kind !== 'STEP') return;
+    forgetLostLeases(state, record.value);
+    if (record.value.occurrence > 1) forgetEarlierFailure(state, record.value);
   },
   WITHDRAWN(state, { key, value }) {
     state.elements.require(value.processInstanceKey);
@@ -26,6 +25,22 @@ export const journalEntryEvents: Appliers<'JOURNAL_ENTRY'> = {
     if (value.form !== 'PLAIN') state.sizes.note(value.processInstanceKey);
   },
 };
+
+/** A job that gets on is not the one that kills its workers. Only a step of the handler takes it past the one that was cut off. */
+function forgetLostLeases({ jobs }: State, { jobKey, name, order }: Entry): void {
+  const job = jobs.get(jobKey);
+  if (job?.state !== 'ACTIVATED' || (job.value.lostLeases === 0 && !job.value.wasCutOff)) return;
+  const wasCutOff = job.value.wasCutOff && (order < 0 || name.startsWith('millrace:'));
+  jobs.put(jobKey, job.state, { ...job.value, lostLeases: 0, wasCutOff });
+}
+
+/** No replay reads the message of a try that another has followed, and a step that polls would fill the journal with them. */
+function forgetEarlierFailure({ journals }: State, { jobKey, kind, name, occurrence, order }: Entry): void {
+  const journal = journals.of(jobKey);
+  const key = journal.edition > 0 && order > 0 ? journal.keyOf({ kind, name, occurrence: occurrence - 1 }) : undefined;
+  const earlier = journals.entries.get(key ?? -1)?.value;
+  if (key !== undefined && earlier?.isFailed) journals.entries.put(key, { value: { ...earlier, failureMessage: '' } });
+}
 
 /** Applies RUN INHERITED. The messages keep their keys, and so their order. */
 export function inheritMailbox({ elements, jobs, journals }: State, { key: processInstanceKey, value: run }: RecordOf<'RUN'>): void {

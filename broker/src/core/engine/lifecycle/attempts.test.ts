@@ -277,7 +277,7 @@ describe('lost leases', () => {
 describe('a move to another cluster', () => {
   const MODEL = 'service-task';
 
-  function withLostLease(levels: readonly number[]) {
+  function asCutOff(levels: readonly number[]) {
     const fleet = new MovingFleet([1, 1], [MODEL]);
     for (const [id, level] of levels.entries())
       fleet.submit(id, 'PARTITION', 'RAISE_LEVEL', { ...fleet.engine(id).state.partition.configuration, level });
@@ -295,7 +295,7 @@ describe('a move to another cluster', () => {
   }
 
   test('keeps the token and the count', () => {
-    const { fleet, key, late, current } = withLostLease([3, 3]);
+    const { fleet, key, late, current } = asCutOff([3, 3]);
     expect(fleet.move(key, { clusterId: 1 })?.obstacle).toBe('NONE');
     const [job = -1n] = fleet.keysIn('jobs');
     expect(fleet.to(job, 'JOB', 'FAIL', { leaseToken: late })?.rejectionType).toBe('NOT_FOUND');
@@ -307,7 +307,7 @@ describe('a move to another cluster', () => {
   });
 
   test('is refused below level 3, and the instance goes on where it is', () => {
-    const { fleet, key, current } = withLostLease([3]);
+    const { fleet, key, current } = asCutOff([3]);
     expect(fleet.move(key, { clusterId: 1 })).toMatchObject({ obstacle: 'NO_TARGET', reason: expect.stringContaining('admin finalize') });
     expect(fleet.to(fleet.keysIn('jobs')[0] ?? -1n, 'JOB', 'COMPLETE', { leaseToken: current })?.intent).toBe('COMPLETED');
   });

@@ -22,7 +22,7 @@ const HEADER_OVERHEAD_BYTES = 6;
 /** The headers that a worker with fenced attempts gets. Only the answer has them, and only those that differ from their default. */
 export function fencedHeaders(job: Job, journal: ReturnType<Journals['of']>, servesEdition: boolean): Headers {
   let headers = job.customHeaders;
-  if (servesEdition && job.lostLeases > 0) headers = { ...headers, [INTERRUPTED_HEADER]: 'true' };
+  if (servesEdition && job.wasCutOff) headers = { ...headers, [INTERRUPTED_HEADER]: 'true' };
   if (job.attempt > 1) headers = { ...headers, [ATTEMPT_HEADER]: String(job.attempt) };
   if (job.backoffFromMs > 0) headers = withBackoff(headers, job);
   return withJournal(headers, job, journal);

@@ -8,6 +8,7 @@ import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import type { Entry } from '../state/journals.ts';
 import type { ElementContext } from './element-context.ts';
+import { noteEndOfChild } from './ending-children.ts';
 import { settleChild } from './fan-out.ts';
 import { cancelCalled, type Settlement, settleEntry } from './journal.ts';
 
@@ -30,11 +31,16 @@ export function settleCall(p: Processing, called: ElementInstanceRow, settlement
   if (awaiting !== undefined) (awaiting.entry.form === 'CHILD' ? settleChild : settleEntry)(p, awaiting.key, awaiting.entry, settlement());
 }
 
+function endCall(p: Processing, called: ElementInstanceRow, settlement: () => Settlement): void {
+  noteEndOfChild(p, called);
+  settleCall(p, called, settlement);
+}
+
 /** Must be called before a process completes, while it has its variables. */
 export function returnToJob(context: ElementContext): void {
   const { p, key } = context;
   context.isCalledByJob = p.state.journals.isCalled(key);
-  if (context.isCalledByJob) settleCall(p, context.instance, () => ({ value: resultOf(p, key, false) }));
+  if (context.isCalledByJob) endCall(p, context.instance, () => ({ value: resultOf(p, key, false) }));
 }
 
 /** Must be called before the termination of a process ends. */
@@ -42,7 +48,7 @@ export function tellJobOfCancellation(context: ElementContext): void {
   const { p, key, instance } = context;
   context.isCalledByJob = p.state.journals.isCalled(key);
   const failureMessage = `The called instance of '${instance.bpmnProcessId}' was canceled.`;
-  if (context.isCalledByJob) settleCall(p, instance, () => ({ isFailed: true, failureType: 'Canceled', failureMessage }));
+  if (context.isCalledByJob) endCall(p, instance, () => ({ isFailed: true, failureType: 'Canceled', failureMessage }));
 }
 
 /** The instance that hands an uncaught error of an element to the job which has called it; undefined if no job waits. */

@@ -1,7 +1,7 @@
 /**
  * Marks are rows of a journal that are no entries, so no worker replays them. EDITION has the rules of the journal. STARTED names a
  * step with an undo whose outcome is not known. FAILED names the failure that has ended the last attempt.
- * `enqueue/kept-children.ts` explains KEPT_CHILD.
+ * `enqueue/kept-children.ts` explains KEPT_CHILD, and `ending-children.ts` ENDING_CHILD.
  */
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing.ts';
@@ -30,6 +30,13 @@ export function needsUndo({ state: { jobs, journals } }: Processing, jobKey: num
   if (!journal.mayUndo) return false;
   const hasSteps = journal.undoableCount + journal.marks('STARTED').length > 0;
   return hasSteps || journal.undoing !== undefined || jobs.get(jobKey)?.state === 'ACTIVATED';
+}
+
+/** The code of the step's or call's failure that has ended the handler. Only under an edition does its mark name an entry. */
+export function failureCodeOf({ state: { journals } }: Processing, jobKey: number): string {
+  const journal = journals.of(jobKey);
+  const named = journal.marks('FAILED').flatMap(([, mark]) => [journal.keyOf(mark), journal.keyOf({ ...mark, kind: 'CALL' })]);
+  return named.map((key) => journals.entries.get(key ?? -1)?.value).find((entry) => entry?.isFailed)?.failureCode ?? '';
 }
 
 /** The step has an outcome. */

@@ -8,6 +8,7 @@ import { requireAll } from '../move/table-rows.ts';
 import type { Processing } from '../processing.ts';
 import { type Entry, entryBytes } from '../state/journals.ts';
 import { instanceValue } from './element-context.ts';
+import { noteCanceledChildren } from './ending-children.ts';
 import { announceJob } from './jobs.ts';
 import { timeOutDateOf } from './journal-waits.ts';
 import { timeOutReceive } from './mailbox.ts';
@@ -86,6 +87,7 @@ function timeOutCall(p: Processing, key: number, call: Entry): void {
   const failureMessage = `The called instance of '${call.target}' did not end within ${call.dueDate - call.startTime} ms, and was canceled.`;
   settleEntry(p, key, call, { isFailed: true, failureType: 'TimeoutError', failureMessage });
   cancelCalled(p, call.calledInstanceKey);
+  noteCanceledChildren(p, call.jobKey, [call.calledInstanceKey]);
 }
 
 /** A subscription of a wait has found no stored message. Ends the wait if its time-out was put off for that answer. */

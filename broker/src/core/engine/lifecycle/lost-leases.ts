@@ -5,6 +5,7 @@
 
 import { LOST_ITS_LEASE } from '../../protocol/legacy-texts.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { STEP_RULES_LEVEL } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing.ts';
 import { randomNumbersOf } from '../random-numbers.ts';
 import type { JobRow } from '../state/jobs.ts';
@@ -33,12 +34,13 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
   const context = isLast ? contextOf(p, job.elementInstanceKey) : undefined;
   const attempt = nextAttempt(p, job);
   if (context === undefined) {
-    const event = p.emit('JOB', intent, key, { ...job, attempt, lostLeases, handBacks: 0 });
+    const event = p.emit('JOB', intent, key, { ...asCutOff(p, job), attempt, lostLeases, handBacks: 0 });
     announceJob(p, job);
     return event;
   }
   // The count begins anew for the time after the incident.
-  const event = p.emit('JOB', intent, key, { ...job, attempt, lostLeases: 0, recurringTime: -1, leaseToken: tokenAfterAttempt(job) });
+  const ended = { attempt, lostLeases: 0, recurringTime: -1, leaseToken: tokenAfterAttempt(job) };
+  const event = p.emit('JOB', intent, key, { ...asCutOff(p, job), ...ended });
   const retry = job.run.failsWhenExhausted ? 'millrace runs retry' : 'millrace retry';
   // Incidents are grouped by their messages, so this one names neither the job nor the worker.
   const problem =
@@ -46,6 +48,16 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
     `The job may crash its worker, or need a longer lease. Check the worker's log and memory, remove the cause, then run '${retry}'.`;
   exhaustJob(context, failure(NO_RETRIES[job.jobKind], problem), key);
   return event;
+}
+
+/** Patches must know of a lost lease, also if it is not counted. */
+export function asCutOff(p: Processing, job: Job): Job {
+  return p.state.partition.level < STEP_RULES_LEVEL || job.leaseToken === '' ? job : { ...job, wasCutOff: true };
+}
+
+/** A timeout or the deadline of a drain may end an attempt inside a step. Only the start of a step with an undo is recorded. */
+export function afterOutcome(p: Processing, key: number, job: Job): Job {
+  return p.state.journals.of(key).marks('STARTED').length > 0 ? asCutOff(p, job) : job;
 }
 
 /**

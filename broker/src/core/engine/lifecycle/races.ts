@@ -3,6 +3,7 @@ import { LOST } from '../../protocol/values/journal.ts';
 import { requireAll } from '../move/table-rows.ts';
 import type { Processing } from '../processing.ts';
 import type { Entry } from '../state/journals.ts';
+import { noteCanceledChildren } from './ending-children.ts';
 import { cancelCalled, settleEntry } from './journal.ts';
 
 const LOSS = { isFailed: true, failureType: LOST } as const;
@@ -22,6 +23,7 @@ export function withdrawLosers(p: Processing, { jobKey, races, decidesRace }: En
       addLost(p, loser);
     } else settleEntry(p, key, { ...loser, decidesRace: false, messageNames: [] }, LOSS);
     for (const instanceKey of called.sort((one, other) => one - other)) cancelCalled(p, instanceKey);
+    noteCanceledChildren(p, jobKey, called);
   }
 }
 

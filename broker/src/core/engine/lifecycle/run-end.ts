@@ -13,6 +13,7 @@ import type { Entry } from '../state/journals.ts';
 import { contextOf, type ElementContext, type Failure } from './element-context.ts';
 import { raiseIncident } from './incident.ts';
 import { settleCall } from './journal-calls.ts';
+import { failureCodeOf } from './journal-marks.ts';
 import { loseRaces } from './mailbox.ts';
 import { terminateElement } from './termination.ts';
 import { beginUndo } from './undo.ts';
@@ -56,7 +57,12 @@ export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number,
   keepFailedRun(p, processInstanceKey, errorMessage);
   p.effects.push({ kind: 'runFailed', type, tenantId });
   keepChild(p, root, jobKey);
-  settleCall(p, root, () => ({ isFailed: true, failureType: 'Failed', failureMessage: errorMessage }));
+  settleCall(p, root, () => ({
+    isFailed: true,
+    failureType: 'Failed',
+    failureMessage: errorMessage,
+    failureCode: failureCodeOf(p, jobKey),
+  }));
   terminateRun(p, processInstanceKey);
 }
 

@@ -10,6 +10,7 @@ import type { JobRow } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
 import { allAttempts } from './attempt-numbers.ts';
 import { contextOf, failure } from './element-context.ts';
+import { noteCanceledChildren } from './ending-children.ts';
 import { raiseIncident, resolveIncidents } from './incident.ts';
 import { announceJob, NO_RETRIES } from './jobs.ts';
 import { entryOfJob, withdrawEntries } from './journal.ts';
@@ -35,7 +36,9 @@ export function beginUndo(p: Processing, key: number, ending: Ending = {}): bool
   if (job === undefined || !needsUndo(p, jobKey) || p.state.partition.isBanned(key)) return false;
   if (journal.undoing !== undefined) return true;
   const { value } = job;
+  const children = journal.calledKeys();
   withdrawEntries(p, jobKey);
+  noteCanceledChildren(p, jobKey, children);
   const entry = { ...entryOfJob(p, jobKey, value), ...ending, name: 'millrace:undoing', correlationKey: value.leaseToken };
   p.emit('JOURNAL_ENTRY', 'SETTLED', p.nextKey(), { ...entry, form: 'UNDOING', order: journal.settledCount + 1, endTime: p.nowMs });
   keepId(p, key, true);
@@ -53,6 +56,7 @@ function renew(p: Processing, jobKey: number, job: Value<'JOB'>): void {
     recurringTime: -1,
     lostLeases: 0,
     handBacks: 0,
+    stepDueAt: -1,
     run: { ...job.run, renewedIn: job.attempt },
   });
   if (state !== 'ACTIVATED') announceJob(p, job);

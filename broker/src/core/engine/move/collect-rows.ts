@@ -38,7 +38,8 @@ function elementsOf(state: State, rootKey: number): ElementInstanceRow[] | undef
       if (found.push(row) > MOVE_ELEMENTS_MAX || row.callDepth > MOVE_DEPTH_MAX) return undefined;
       for (const child of state.elements.children(key)) keys.push(child);
       if (row.calledInstanceKey >= 0) called.push(row.calledInstanceKey);
-      called.push(...state.journals.of(row.jobKey).calledKeys());
+      const journal = state.journals.of(row.jobKey);
+      called.push(...journal.calledKeys(), ...journal.endingKeys());
     }
     keys = called;
   }

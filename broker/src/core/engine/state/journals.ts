@@ -150,6 +150,11 @@ export class Journal {
       .sort((one, other) => one - other);
   }
 
+  /** The instances that it has canceled, and that its undo waits for. */
+  endingKeys(): number[] {
+    return this.marks('ENDING_CHILD').map(([, { calledInstanceKey }]) => calledInstanceKey);
+  }
+
   /** Those of {@link open} that are receives. */
   receives(): (readonly [number, Entry])[] {
     return this.#receiveCount === 0 ? [] : this.open().filter(([, { form }]) => form === 'RECEIVE');

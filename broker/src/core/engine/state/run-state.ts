@@ -32,7 +32,8 @@ export function runStateOf(job: JobRow): RunState {
     case 'REPORTED':
       return 'WAITING';
     case 'PARKED':
-      return isBlocked(job) ? 'WAITING' : 'SLEEPING';
+      if (isBlocked(job)) return 'WAITING';
+      return job.value.stepDueAt < 0 ? 'SLEEPING' : 'RETRYING';
     case 'ERROR_THROWN':
       return 'FAILED';
     case 'FAILED':

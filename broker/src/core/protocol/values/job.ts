@@ -94,6 +94,10 @@ export const jobFields = {
   run: since(4, runOptions),
   /** Workers in a row that could not continue its journal. */
   handBacks: since(5, int()),
+  /** A step may have run that has no entry: since the last one ended, a lease was lost, or an attempt has ended inside a step. */
+  wasCutOff: since(5, flag()),
+  /** Of a parked job: when a step that has failed is tried again. */
+  stepDueAt: since(5, int(-1)),
 };
 
 /** JOB: a unit of work for a worker, from its creation to its outcome. */

@@ -30,9 +30,10 @@ const ENTRY_FORMS = [
   'STARTED',
   'FAILED',
   'KEPT_CHILD',
+  'ENDING_CHILD',
 ] as const;
 export type EntryForm = (typeof ENTRY_FORMS)[number];
-export const form = since(4, word(ENTRY_FORMS, 'PLAIN', { EDITION: 5, STARTED: 5, FAILED: 5, KEPT_CHILD: 5 }));
+export const form = since(4, word(ENTRY_FORMS, 'PLAIN', { EDITION: 5, STARTED: 5, FAILED: 5, KEPT_CHILD: 5, ENDING_CHILD: 5 }));
 
 /** The failure of an entry that has lost a race. */
 export const LOST = 'Lost';
@@ -89,7 +90,7 @@ export const journalEntry = valueType({
     ...entryFields,
     /** Of an open sleep or wait: when its time is over. */
     dueDate: int(-1),
-    /** Of an open call. */
+    /** Of an open call, and of an ENDING_CHILD. */
     calledInstanceKey: key(),
     /** Of a wait: how many entries had settled when it was opened. Under an edition, of any entry: how many its handler had been given. */
     openedAfter: since(4, int(0)),

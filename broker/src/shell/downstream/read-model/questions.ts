@@ -368,9 +368,10 @@ export interface Statistics {
   readonly runTypes: {
     readonly about: Readonly<Record<string, never>>;
     readonly item: Pick<Item<'runs'>, 'type' | 'tenantId'> & {
-      /** These three are the `parked` of `jobs`, of which a partition tells 20,000 apart. `inLine`: waiting for another run. */
+      /** These four are the `parked` of `jobs`, of which a partition tells 20,000 apart. `inLine`: waiting for another run. */
       readonly delayed: number;
       readonly sleeping: number;
+      readonly retryingStep: number;
       readonly inLine: number;
       readonly hasMoreParked: boolean;
       /** Includes those that the history has deleted. */

@@ -121,7 +121,10 @@ export const jobs: Projection<'JOB'> = {
     backoffEnded(tables, record);
     offeredAgain(tables, record);
   },
-  PARKED: (tables, { key, timestampMs }) => tables.jobs.change(key, { state: PARKED_JOB, deadline: null, updated: timestampMs }),
+  PARKED(tables, { key, value, timestampMs }) {
+    tables.jobs.change(key, { state: PARKED_JOB, deadline: null, updated: timestampMs });
+    if (value.stepDueAt >= 0) tables.jobs.change(key, { error_message: textOrNull(value.errorMessage) });
+  },
   UNPARKED(tables, record) {
     pauseEnded(tables, record, 'SLEEPING');
     offeredAgain(tables, record);

@@ -26,7 +26,7 @@ const STATES: Readonly<Record<RunState, { readonly row: string; readonly keys?: 
   WAITING: { row: OPEN },
   RUNNING: { row: OPEN, keys: 'SELECT instance AS key FROM job WHERE ended IS NULL AND deadline IS NOT NULL' },
   SLEEPING: { row: OPEN, keys: openJobs(`o.state = ${PARKED_JOB}`) },
-  RETRYING: { row: OPEN, keys: openJobs(`o.state >= ${BACKING_OFF}`) },
+  RETRYING: { row: OPEN, keys: openJobs(`(o.state >= ${BACKING_OFF} OR o.state = ${PARKED_JOB})`) },
   COMPLETED: { row: 'x.state = 1' },
   FAILED: {
     row: 'x.state != 1',

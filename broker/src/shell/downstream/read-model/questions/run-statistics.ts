@@ -35,7 +35,7 @@ export function* runTypes(_numbers: PartitionNumbers, _about: Statistics['runTyp
   const terminated = new Map((yield query(TERMINATED)).map((row) => [row['definition'], row]));
   const isCut = [...terminated.values()].reduce((sum, { seen }) => sum + Number(seen), 0) >= COUNTED_MAX;
   const sql = `SELECT x.key, x.name, x.tenant, c.completed, c.canceled, (SELECT count(*) FROM ${PARKED}) AS parked,
-    ${parkedIn('DELAYED')} AS delayed, ${parkedIn('SLEEPING')} AS sleeping,
+    ${parkedIn('DELAYED')} AS delayed, ${parkedIn('SLEEPING')} AS sleeping, ${parkedIn('RETRYING')} AS retrying,
     (SELECT count(*) FROM :runRows r WHERE ${IS_UNRETRIED_FAILURE} AND r.definition = x.key) AS failed
     FROM definition x ${WITH_TASK} WHERE ${found.text}`;
   return (yield query(sql, found.parameters)).map((row) => ({
@@ -43,7 +43,8 @@ export function* runTypes(_numbers: PartitionNumbers, _about: Statistics['runTyp
     tenantId: String(row['tenant']),
     delayed: Number(row['delayed']),
     sleeping: Number(row['sleeping']),
-    inLine: Number(row['parked']) - Number(row['delayed']) - Number(row['sleeping']),
+    retryingStep: Number(row['retrying']),
+    inLine: Number(row['parked']) - Number(row['delayed']) - Number(row['sleeping']) - Number(row['retrying']),
     hasMoreParked: Number(row['parked']) >= COUNTED_MAX,
     completed: Number(row['completed']),
     failed: Number(row['failed']),

@@ -97,7 +97,7 @@ class PartitionSource implements JobSource<ActivatedJob> {
       const batch = new CommandBatch<object>(jobs.length, this.#context, {}, () => resolve());
       for (const job of jobs) {
         const { deadline, lostLeasesMax } = job.value;
-        batch.add(giveBackJob, { jobKey: this.keyOf(job), deadline, isLost: isDropped && lostLeasesMax > 0 });
+        batch.add(giveBackJob, { jobKey: this.keyOf(job), deadline, isLost: isDropped && lostLeasesMax >= 0 });
       }
     });
   }
