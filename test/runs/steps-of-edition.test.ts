@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createCodec } from '@millrace/codec';
 import { type Branches, type DurableContext, type Job, silentLogger, type WorkerOptions } from '@millrace/worker';
 import { checkReplay, createTestBroker, type TestBroker } from '@millrace/worker/testing';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 
 type Handler = (job: Job, ctx: DurableContext & Branches) => Promise<object | void>;
@@ -186,4 +186,48 @@ test('a manual retry gives a final failure all its attempts again', async () => 
   await broker.client.runs.retry(key);
   await broker.advance('1h');
   expect(tries).toBe(4);
+});
+
+test('lists a run between two attempts of a step as retrying, and a bulk retry starts the next', async () => {
+  let tries = 0;
+  const call = (): void => {
+    if (++tries === 1) throw new Error('down');
+  };
+  serve('backing-off', (_job, ctx) => ctx.step('call', call, { attempts: 2, backoff: { from: '1d', to: '1d' } }));
+  const { key, after } = await begin('backing-off');
+  expect(await after()).toMatchObject({ state: 'retrying', error: 'down', times: { dueAt: expect.any(String) } });
+  const filter = { job: 'backing-off', state: 'retrying' } as const;
+  const listed = async (): Promise<unknown> => (await broker.client.runs.list(filter)[Symbol.asyncIterator]().next()).value;
+  await vi.waitFor(async () => expect(await listed()).toMatchObject({ key, error: 'down' }), 20_000);
+  await broker.client.runs.retryAll(filter);
+  await vi.waitFor(async () => expect((await after())?.state).toBe('completed'), 20_000);
+});
+
+test('gives a caller the code and the cause of a failure two calls below it', async () => {
+  serve('bank', (_job, ctx) =>
+    ctx.step('pay', () => Promise.reject(Object.assign(new Error('declined'), { code: 'E42' })), { attempts: 1 }),
+  );
+  serve('till', (_job, ctx) => ctx.call('charge', { job: 'bank' }, {}));
+  serve('shop', (_job, ctx) => ctx.call('settle', { job: 'till' }, {}).catch(({ code, message }) => ({ code, message })));
+  const { after } = await begin('shop');
+  const message = "The step or call 'charge' failed: The step or call 'pay' failed: declined";
+  expect((await after())?.result).toEqual({ code: 'E42', message });
+});
+
+test('resumes each step from its own checkpoint, if that names the step', async () => {
+  const starts: string[] = [];
+  serve('copying', async (job, ctx) => {
+    const { saved } = job.variables as { saved?: { id: string; at: number } };
+    for (const key of ['a', 'b']) {
+      const copy = ({ id }: { id: string }): void => {
+        const from = saved?.id === id ? saved.at : 0;
+        starts.push(key + from);
+        ctx.checkpoint({ saved: { id, at: from + 5 } });
+        if (from === 0) throw new Error('down');
+      };
+      await ctx.step('copy', copy, { key });
+    }
+  });
+  const { after } = await begin('copying');
+  expect([(await after('1h'))?.state, starts]).toEqual(['completed', ['a0', 'a5', 'b0', 'b5']]);
 });

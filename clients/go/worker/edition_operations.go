@@ -378,7 +378,7 @@ func (r *editionRun) handlerEnded(hasResult bool, err error) {
 			r.failed = []entryKey{failed.key}
 		}
 		if !errors.As(err, new(*Failure)) {
-			err = Permanent(fmt.Errorf("%w. It is not tried again: handle the failure, or retry the run", err))
+			err = Permanent(err)
 		}
 		r.end(err)
 	default:

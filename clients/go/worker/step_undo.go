@@ -83,7 +83,7 @@ func undoEntry(key entryKey) *millracepb.NewEntry {
 func (e *execution) missingUndo() error {
 	step := keyOf(e.journal.settled[slices.Min(slices.Collect(maps.Keys(e.undos.missing)))])
 	return checkFailure("expected the replay to reach %s with its undo, but it did not. "+
-		"Deploy code that makes the same steps in the same order, with worker.StepUndo, and retry the run", step)
+		"Deploy code that makes the same steps in the same order, with worker.StepUndo, and retry the run if it has an incident", step)
 }
 
 // runUndos returns why the execution ends, which is never nil. write waits for the answer. The journal is not locked.

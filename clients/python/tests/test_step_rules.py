@@ -82,7 +82,7 @@ async def test_a_failure_is_final_and_the_same_in_each_replay(story: Story) -> N
             assert (kind, cause) == ("ValueError", None)
             raise
 
-    assert "'credit' failed: declined. It is not tried again" in await story.run(handler)
+    assert (await story.run(handler)).endswith("'credit' failed: declined")
     assert story.effects == ["credit", "credit", "refund"]
 
 

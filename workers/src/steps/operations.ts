@@ -150,9 +150,7 @@ export class Operations implements StepMachine {
 
   outcomeOfThrow(error: unknown): Outcome {
     if (!StepFailed.is(error)) return NonRetryable.is(error) ? asFinal(outcomeOfError(error)) : outcomeOfError(error);
-    const cure = 'It is not tried again: catch the failure, or retry the run';
-    const message = `The step or call '${error.step}' failed: ${failureOf(error).replace(/\.$/, '')}. ${cure}`;
-    return asFinal(outcome.fail(message, { retries: 0, cause: error }));
+    return asFinal(outcome.fail(`The step or call '${error.step}' failed: ${failureOf(error)}`, { retries: 0, cause: error }));
   }
 
   handlerEnded(end: Outcome): void {

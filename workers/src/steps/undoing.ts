@@ -46,7 +46,7 @@ export class Undoing {
   /** For a handler that gets no further before it is ready. */
   refusal(): FailOutcome {
     const [, missing] = [...this.#due].findLast(([id]) => !this.#supplied.has(id)) ?? [];
-    const cure = 'Deploy code that does, and retry the run; or cancel it again to end it without undo';
+    const cure = 'Deploy code that does. If the run has an incident, retry it, or cancel it again to end it without undo';
     return refusalOf('to end the run', `The handler does not reach the step '${missing?.name}' with its undo. ${cure}`);
   }
 

@@ -125,10 +125,7 @@ class Operations(Uses):
     def _as_final(self, error: BaseException) -> BaseException:
         if not isinstance(error, StepFailedError):
             return error
-        final = NonRetryableError(
-            f"The step or call {error.step!r} failed: {str(error).removesuffix('.')}. "
-            "It is not tried again: catch the failure, or retry the run"
-        )
+        final = NonRetryableError(f"The step or call {error.step!r} failed: {error}")
         final._is_of_step, final.__cause__ = error.type != "NonRetryable", error
         if error in self._failures:  # For the traceback. The handler has ended.
             error.__cause__ = self._raised.get(self._failures[error])

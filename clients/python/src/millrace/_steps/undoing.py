@@ -69,7 +69,8 @@ class Undoing:
         """Return the outcome for a handler that does not get to an undo."""
         problem = (
             f"The journal has {next(iter(self._missing))} with an undo, but the handler has not "
-            "made it with one. Restore it and retry the run, or cancel the run again to end it"
+            "made it with one. Restore it. If the run has an incident, retry it, or cancel it "
+            "again to end it"
         )
         return stopped("to undo the run", problem)
 

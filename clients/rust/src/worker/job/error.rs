@@ -124,12 +124,12 @@ impl JobError {
         self
     }
 
-    /// Adds the cure to the final failure of a step or call. The handler may have put its own words before it.
+    /// Says that the failure is that of a step or call, unless the handler has put its own words before it.
     pub(in crate::worker) fn uncaught(self) -> Self {
         let Some(failed) = self.step_failure() else { return self };
         let text = self.to_string();
         let subject = if text.starts_with(&format!("'{}'", failed.step)) { "The step or call " } else { "" };
-        self.reworded(format!("{subject}{}. It is not tried again: catch the failure, or retry the run", text.trim_end_matches('.')))
+        self.reworded(format!("{subject}{text}"))
     }
 
     /// The job keeps its retries, and comes again after the pause.

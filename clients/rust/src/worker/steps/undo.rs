@@ -96,7 +96,7 @@ impl Replay {
         }
         let cause = run.stopped.take().map(|stop| stop.problem).or(run.with_legacy(|legacy, _| legacy.take_refusal()).flatten());
         let cause = cause.unwrap_or_else(|| "the replay has not come to it with an undo".to_owned());
-        let cure = "Deploy code that has it, and retry the run. Or cancel the run again, which ends it without undo";
+        let cure = "Deploy code that has it. If the run has an incident, retry it, or cancel it again to end it without undo";
         let problem = format!("the worker cannot undo the step '{name}': {cause}. {cure}");
         run.stop(problem.clone(), true);
         Err(JobError::stopped(&problem))

@@ -40,8 +40,7 @@ final class Conclusion {
     if (execution.isPaused()) {
       journal.session.locked(() -> journal.job.abort(Lost.CLOSING));
     } else if (thrown instanceof StepFailed failed) {
-      var text =
-          "the step or call '%s' failed: %s. It is not tried again: catch the failure, or retry the run";
+      var text = "the step or call '%s' failed: %s";
       throw JobFailure.ofStep(failed, text.formatted(failed.getStep(), failed.getMessage()));
     }
   }

@@ -63,7 +63,8 @@ final class Undoing {
         "to end the run",
         "The handler does not reach "
             + missing().get(0).label()
-            + " with its undo. Deploy code that does, and retry the run; or cancel it again to end it without undo");
+            + " with its undo. Deploy code that does. If the run has an incident, retry it,"
+            + " or cancel it again to end it without undo");
   }
 
   /** Ends the execution. */
