@@ -231,3 +231,25 @@ test('resumes each step from its own checkpoint, if that names the step', async 
   const { after } = await begin('copying');
   expect([(await after('1h'))?.state, starts]).toEqual(['completed', ['a0', 'a5', 'b0', 'b5']]);
 });
+
+test('a retry continues the children of a fan-out that was open when another branch failed', async () => {
+  const sent: number[] = [];
+  let isDown = true;
+  serve('letter', async (job, ctx) => {
+    const { n } = job.variables as { n: number };
+    await ctx.step('send', () => sent.push(n));
+    if (n > 0) await ctx.sleep('settle', '1m');
+  });
+  serve('mailing', async (_job, ctx) => {
+    const bill = async (): Promise<unknown> => {
+      await ctx.sleep('first', '10s');
+      return ctx.step('bill', () => (isDown ? Promise.reject(new Error('down')) : 1), { attempts: 1 });
+    };
+    await ctx.all([ctx.callAll('letters', 'letter', [{ n: 0 }, { n: 1 }]), bill]);
+  });
+  const { key, after } = await begin('mailing');
+  expect((await after('1h'))?.state).toBe('failed');
+  isDown = false;
+  await broker.client.runs.retry(key);
+  expect([(await after('1h'))?.state, sent.sort()]).toEqual(['completed', [0, 1]]);
+});

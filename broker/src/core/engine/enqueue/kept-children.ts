@@ -8,7 +8,7 @@ import { wireKey } from '../../protocol/key.ts';
 import { isProblem, type Problem } from '../../protocol/problem.ts';
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
-import { type keptEntry, STEP_RULES_LEVEL } from '../../protocol/values/journal.ts';
+import { journalEntry, type keptEntry, STEP_RULES_LEVEL } from '../../protocol/values/journal.ts';
 import type { Settlement } from '../lifecycle/journal.ts';
 import { awaitingEntry } from '../lifecycle/journal-calls.ts';
 import { addMark, dropMark, needsUndo } from '../lifecycle/journal-marks.ts';
@@ -17,7 +17,7 @@ import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { packOutcomes } from '../state/fan-out-outcomes.ts';
 import type { JobRow } from '../state/jobs.ts';
-import type { Entry } from '../state/journals.ts';
+import { type Entry, entryBytes } from '../state/journals.ts';
 import { keptEntries, type Retried } from './kept-entries.ts';
 import { openRun } from './open-run.ts';
 
@@ -87,6 +87,15 @@ export function keepOpenChildren(p: Processing, failedJobKey: number): void {
   }
   // The mark of a child includes those of its own children.
   for (const { instance, jobKey } of children.toReversed()) keepChild(p, instance, jobKey);
+}
+
+/** Whether the marks of a failed run have every child that this open fan-out had started. */
+export function keepsChildrenOf(
+  call: Pick<Entry, 'name'>,
+  marks: readonly { readonly name: string; readonly value: string | null }[],
+): boolean {
+  const bytes = marks.reduce((sum, { name, value }) => sum + entryBytes(journalEntry.codec.complete({ name, value: value ?? '' })), 0);
+  return bytes <= KEPT_BYTES_MAX && marks.some(({ name }) => callOfKeptChild(name).name === call.name);
 }
 
 /** Keeps the outcomes that an open fan-out has so far, so that those children do not run again. */

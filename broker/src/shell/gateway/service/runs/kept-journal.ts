@@ -1,5 +1,6 @@
 /** What the retry of a run that has ended takes over: entries, outcomes and messages. */
 import { EntryKind, FanOut, type JournalEntry } from '@millrace/proto/v1/journal';
+import { keepsChildrenOf } from '../../../../core/engine/enqueue/kept-children.ts';
 import { isNamed, keptEntries, type Retried } from '../../../../core/engine/enqueue/kept-entries.ts';
 import { hasForm, markOf } from '../../../../core/protocol/entry-values.ts';
 import { outcomeMarks } from '../../../../core/protocol/kept-child.ts';
@@ -45,7 +46,7 @@ export function journalOf(run: Pick<Item<'runs'>, 'jobKey'>, entries: readonly S
     .filter(({ state, order }) => order !== null && state !== 'WITHDRAWN')
     .sort((one, other) => (one.order ?? 0) - (other.order ?? 0));
   const children = fromStep === '' && !wasUndone(own) ? own.filter((entry) => hasForm(entry, 'KEPT_CHILD')) : [];
-  const retried = keptOf(own, settled, fromStep, new Set(children.map(({ name }) => name)));
+  const retried = keptOf(own, settled, fromStep, children);
   if (isProblem<Refusal>(retried)) return retried;
   const { kept, childMarks } = retried;
   const staying = new Set(kept.map(({ entryKey }) => entryKey));
@@ -73,14 +74,17 @@ function keptOf(
   own: readonly Stored[],
   settled: readonly Stored[],
   fromStep: string,
-  children: ReadonlySet<string>,
+  childMarks: readonly Stored[],
 ): Retried<Timeless> | Refusal {
   if (wasUndone(own))
     return fromStep === ''
       ? { kept: [], childMarks: [] }
       : cannot('Expected steps to go on from, but those of the run were undone: retry it without a step');
   const isSettled = ({ name, occurrence }: Stored): boolean => settled.some((one) => one.name === name && one.occurrence === occurrence);
-  const stopped = own.find((entry) => hasForm(entry, 'FAN_OUT') && entry.order === null && !isSettled(entry));
+  const children = new Set(childMarks.map(({ name }) => name));
+  const stopped = own.find(
+    (entry) => hasForm(entry, 'FAN_OUT') && entry.order === null && !isSettled(entry) && !keepsChildrenOf(entry, childMarks),
+  );
   if (stopped !== undefined && fromStep === '')
     return cannot(
       `Expected the outcomes of '${stopped.name}', but the run ended before its last child: retry from that step to run all its children again`,
