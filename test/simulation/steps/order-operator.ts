@@ -150,7 +150,7 @@ export class OrderOperator {
     if (names.length === 0) return this.#desk.fail(`somebody has to retry a child: ${run.incident}`);
     for (const name of names) this.ledger.inDoubt.add(name);
     this.#desk.mark('lost outcomes');
-    this.#call(0, (client) => client.runs.retry(run.key));
+    this.#call(0, (client) => this.#retryRun(client, run.key));
   }
 
   /** The outage and the bad release are over, so one retry must do, unless the handler has acted on a failure. */
@@ -171,7 +171,7 @@ export class OrderOperator {
       if (isRepeat && hasEdition) fail('a retry was accepted after the repair, but the run fails again');
       this.isDone = isRepeat;
       if (isRepeat) return;
-      await client.runs.retry(this.#key).then(
+      await this.#retryRun(client, this.#key).then(
         ({ key }) => this.#follow(key),
         (error: Error) => (mayBeRefused && /fromStep/.test(error.message) ? this.#retryFromStart(client) : Promise.reject(error)),
       );
@@ -183,7 +183,16 @@ export class OrderOperator {
     this.#desk.tell('is retried from its first step');
     this.#desk.mark('retries from a step');
     this.ledger.forget('');
-    this.#follow((await client.runs.retry(this.#key, { fromStep: FIRST_STEP })).key);
+    this.#follow((await this.#retryRun(client, this.#key, { fromStep: FIRST_STEP })).key);
+  }
+
+  /** No client repeats a retry, which is not idempotent. So after a crash of the broker, the operator looks whether it has arrived. */
+  #retryRun(client: Client, key: string, options: { readonly fromStep?: string } = {}): Promise<{ readonly key: string }> {
+    return client.runs.retry(key, options).catch(async (error: MillraceError) => {
+      if (error.code !== 'UNAVAILABLE' || !this.#hasSeenCrash) throw error;
+      const run = await client.runs.get(key);
+      return run === undefined || run.state === 'failed' ? client.runs.retry(key, options) : run;
+    });
   }
 
   #follow(key: string): void {
