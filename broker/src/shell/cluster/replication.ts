@@ -154,7 +154,7 @@ export class Replication implements ReplicaHost {
       await this.#replicas.discard(id, 'outdated', outdated);
       return undefined;
     }
-    const problem = await this.#replicas.open(id, this.#links(id, firstNodes));
+    const problem = await this.#replicas.openReserved(id, () => this.#links(id, firstNodes));
     if (problem?.kind !== 'corrupt') return problem;
     if (!(hasOthers(this.#cluster.platform.disk, this.#folder.partition(id)) ?? this.#shape.replicationFactor > 1)) return problem;
     await this.#replicas.discard(id, 'damaged', problem.problem);

@@ -101,7 +101,7 @@ export class SingleBroker implements Member {
 
   async #open(first: readonly number[]): Promise<Problem | undefined> {
     const ids = this.replicas.reserve(first).filter((id) => !this.replicas.byId.has(id));
-    const problems = await Promise.all(ids.map((id) => this.replicas.open(id, this.#links())));
+    const problems = await Promise.all(ids.map((id) => this.replicas.openReserved(id, () => this.#links())));
     return problems.find((found) => found !== undefined);
   }
 

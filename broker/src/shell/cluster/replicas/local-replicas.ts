@@ -11,7 +11,7 @@ import { LeaseHolders } from '../../partition/replica/jobs/lease-holders.ts';
 import { TypeCounts } from '../../partition/replica/jobs/type-counts.ts';
 import type { OpenedPartition, OpenPartition, OpenPartitionOptions, OpenPartitionProblem } from '../../partition/replica/open-options.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
-import { hasReplica } from '../../partition/replica/raft/raft-file.ts';
+import { hasReplica, isUnused } from '../../partition/replica/raft/raft-file.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { ProvenanceStore } from '../peers/provenance.ts';
 import type { PartitionPlan } from '../plan/partition-plan.ts';
@@ -80,6 +80,9 @@ export interface ExportProgress {
 
 const NO_EXPORTERS: ExportProgress = { neededAfter: () => 0, durablePositions: () => ({}), learn: () => undefined };
 
+/** Time between two tries to open a replica that has found no space at the start, ms. */
+const NO_SPACE_PAUSE_MS = 5_000;
+
 export class LocalReplicas {
   /** Undefined for a gateway, which has no replicas. */
   readonly folder: ReplicaFolder | undefined;
@@ -102,6 +105,8 @@ export class LocalReplicas {
   readonly #changing = new Set<number>();
   #ids: readonly number[] = [];
   #isStopping = false;
+  /** Ends the waits of the replicas that have found no space, by their ids. */
+  readonly #postponed = new Map<number, () => void>();
 
   constructor(folder: ReplicaFolder | undefined, settings: ReplicaSettings, openPartition: OpenPartition) {
     this.folder = folder;
@@ -161,7 +166,7 @@ export class LocalReplicas {
 
   /**
    * Names the replicas that the start of the broker opens: `first`, and the stored ones of partitions that were added to
-   * the cluster. Returns their ids. Each must then be passed to {@link open} or {@link discard}.
+   * the cluster. Returns their ids. Each must then be passed to {@link openReserved} or {@link discard}.
    */
   reserve(first: readonly number[]): readonly number[] {
     const added = idsBetween(this.#settings.firstPartitionCount + 1, PARTITIONS_PER_CLUSTER - 1).filter((id) => this.isStored(id));
@@ -169,8 +174,38 @@ export class LocalReplicas {
     return this.#ids;
   }
 
-  /** Opens a reserved replica. Resolves with the reason if that is not possible. */
-  async open(id: number, links: ReplicaLinks): Promise<OpenPartitionProblem | undefined> {
+  /**
+   * Resolves with the reason if a replica cannot be opened. One that was being added when the disk filled up waits for space instead,
+   * because only the others can end work.
+   */
+  async openReserved(id: number, links: () => ReplicaLinks): Promise<OpenPartitionProblem | undefined> {
+    const problem = await this.#openReplica(id, links());
+    const isNew = (own: number): boolean => isUnused(this.#settings.platform.disk, this.#ownFolder().partition(own));
+    if (problem?.kind !== 'disk-full' || !isNew(id) || this.#ids.every(isNew)) return problem;
+    this.#ids = this.#ids.filter((own) => own !== id);
+    this.#logUnopened(id, problem);
+    this.#addLater(id, links);
+    return undefined;
+  }
+
+  #addLater(id: number, links: () => ReplicaLinks): void {
+    this.#postponed.delete(id);
+    if (this.#isStopping || this.#ids.includes(id) || !this.isStored(id)) return;
+    const again = async (): Promise<void> => {
+      if (this.isStored(id)) await this.add(id, links).catch((error: unknown) => this.#logUnopened(id, { problem: String(error) }));
+      this.#addLater(id, links);
+    };
+    this.#postponed.set(
+      id,
+      this.#settings.platform.timers.schedule(NO_SPACE_PAUSE_MS, () => void again()),
+    );
+  }
+
+  #logUnopened(id: number, { problem }: OpenPartitionProblem): void {
+    this.#log.error({ partition: id }, `a new replica cannot be opened: ${problem}`);
+  }
+
+  async #openReplica(id: number, links: ReplicaLinks): Promise<OpenPartitionProblem | undefined> {
     const folder = this.#ownFolder();
     const metrics: Record<string, number> = {};
     this.#metrics.set(id, metrics);
@@ -213,9 +248,9 @@ export class LocalReplicas {
   async add(id: number, links: () => ReplicaLinks): Promise<void> {
     if (this.#isStopping || this.#ids.includes(id) || this.#changing.has(id)) return;
     this.#changing.add(id);
-    const problem = await this.open(id, links()).finally(() => this.#changing.delete(id));
+    const problem = await this.#openReplica(id, links()).finally(() => this.#changing.delete(id));
     if (problem === undefined) this.#ids = [...this.#ids, id];
-    else this.#log.error({ partition: id }, `a new replica cannot be opened: ${problem.problem}`);
+    else this.#logUnopened(id, problem);
   }
 
   /** Closes a replica that was removed from its group, and deletes its data. */
@@ -255,6 +290,7 @@ export class LocalReplicas {
 
   async close(): Promise<void> {
     this.#isStopping = true;
+    for (const cancel of this.#postponed.values()) cancel();
     await Promise.all([...this.#open.values()].map((replica) => replica.close()));
     await this.featureLevel.close();
   }

@@ -81,6 +81,12 @@ export function hasVoted(disk: Disk, directory: string): boolean {
   return record !== undefined && record.hardState.term > 0;
 }
 
+/** Whether there is a replica in a folder that has neither cast a vote nor noted a commit. */
+export function isUnused(disk: Disk, directory: string): boolean {
+  const state = readRecord(disk, directory)?.hardState;
+  return state?.vote === 0 && state.commit === 0;
+}
+
 /** Whether other brokers have the partition, as the replica in a folder knows its group. Undefined: the file cannot be read. */
 export function hasOthers(disk: Disk, directory: string): boolean | undefined {
   const record = readRecord(disk, directory);
