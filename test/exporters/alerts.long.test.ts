@@ -53,6 +53,7 @@ test('all three alerts arrive, while a dead URL holds no record and is shown now
   await client.enqueue('hook');
   await client.completeJob({ jobKey: await nextJob() });
   await expect.poll(async () => (await client.statistics('jobs', { type: 'hook' })).items[0], WAIT).not.toHaveProperty('repeatedError');
+  expect((await client.statistics('jobs', { type: 'hook' })).items).toMatchObject([{ failing: 1, failingError: 'partner is down' }]);
 
   const ask = async (path: string): Promise<string> => (await fetch(`http://${broker.management}${path}`)).text();
   await expect.poll(() => log, WAIT).toContain('alerts cannot be posted');

@@ -28,8 +28,8 @@ export function workerAlerts(assembly: Assembly): void {
   async function failingTypes(): Promise<readonly FailingJobs[]> {
     const found = isWanted('failing') ? await context.readModel?.()?.statistics('jobs', {}) : undefined;
     if (isProblem(found)) throw new Error(found.problem);
-    return (found?.items ?? []).flatMap(({ type, tenantId, retrying, repeatedError: error }) =>
-      error === undefined ? [] : { type, tenantId, retrying, error },
+    return (found?.items ?? []).flatMap(({ type, tenantId, processDefinitionId, failing: retrying = 0, failingError: error }) =>
+      error === undefined ? [] : { type, tenantId, processDefinitionId, retrying, error },
     );
   }
 

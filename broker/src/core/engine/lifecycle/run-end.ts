@@ -2,6 +2,7 @@
 
 import { isJobDefinition } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { FAILED_RUNS_LEVEL } from '../../protocol/values/failed-run.ts';
 import { ENTRY_TEXT_LENGTH_MAX } from '../../protocol/values/journal.ts';
 import { keepFailedRun } from '../enqueue/failed-runs.ts';
 import { keepChild, keepOpenChildren } from '../enqueue/kept-children.ts';
@@ -48,12 +49,13 @@ export function exhaustJob(context: ElementContext, failure: Failure, jobKey: nu
 }
 
 export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number, errorMessage: string): void {
-  const { run, type, processInstanceKey, bpmnProcessId, tenantId } = (p.state.jobs.get(jobKey) as JobRow).value;
+  const { run, type, processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = (p.state.jobs.get(jobKey) as JobRow).value;
   // A retry would open them anew, and they would take a message.
   loseRaces(p, jobKey, Number.POSITIVE_INFINITY, p.nowMs);
   keepOpenChildren(p, jobKey);
   const failed = { jobKey, errorMessage, keepMs: run.keepFailedMs, longEntries: longEntriesOf(p, jobKey, processInstanceKey) };
-  p.emit('RUN', 'FAILED', processInstanceKey, { processInstanceKey, bpmnProcessId, tenantId, businessId: run.id, ...failed });
+  const later = p.state.partition.level >= FAILED_RUNS_LEVEL && { processDefinitionKey };
+  p.emit('RUN', 'FAILED', processInstanceKey, { processInstanceKey, bpmnProcessId, tenantId, businessId: run.id, ...failed, ...later });
   keepFailedRun(p, processInstanceKey, errorMessage);
   p.effects.push({ kind: 'runFailed', type, tenantId });
   keepChild(p, root, jobKey);

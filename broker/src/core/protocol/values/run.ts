@@ -1,6 +1,7 @@
 /** Records of runs. `engine/enqueue/README.md` explains them. */
 
 import {
+  definitionKey,
   type Field,
   type FieldValue,
   flag,
@@ -129,5 +130,7 @@ export const run = valueType({
     keepsId: since(5, flag()),
     /** Of FREE: this id within the sequence is meant. */
     idInSequence: since(5, text()),
+    /** Of FAILED. */
+    processDefinitionKey: since(5, definitionKey()),
   },
 });

@@ -154,7 +154,7 @@ test('a job type that keeps failing is reported again only after it has recovere
   ] as const) {
     chat.nowMs = minute * 60_000;
     exporter.failing([]);
-    exporter.failing([{ type: 'mail', tenantId: '<default>', retrying: 2, error }]);
+    exporter.failing([{ type: 'mail', tenantId: '<default>', processDefinitionId: 'job.mail', retrying: 2, error }]);
   }
   await exporter.close?.();
   const lines = ['down', 'down again'].map((error) => `\`mail\` keeps failing, with 2 jobs to retry: \`${error}\``);
@@ -171,4 +171,22 @@ test('runs that have ended as failed are one line for each outage', async () => 
   await exporter.export(testBatch([run('FAILED', 'ada@a.org'), run('FAILED', 'ben@b.org'), run('LINKED', '')]));
   await exporter.close?.();
   expect(chat.texts).toEqual(['Millrace\n• 2 runs of `send mail` failed: `503 for #`']);
+});
+
+test('a few jobs that keep failing do not hide an outage of their type', async () => {
+  const { chat, exporter } = await begin();
+  for (const [retrying, error] of [
+    [2, 'no such mailbox'],
+    [19, 'timed out'],
+    [20, 'down'],
+    [150, 'still down'],
+  ] as const)
+    exporter.failing([{ type: 'mail', tenantId: '<default>', processDefinitionId: 'job.mail', retrying, error }]);
+  await exporter.close?.();
+  expect(
+    chat.texts
+      .join()
+      .match(/with \d+ jobs to retry: `.*`/g)
+      ?.sort(),
+  ).toEqual(['with 2 jobs to retry: `no such mailbox`', 'with 20 jobs to retry: `down`']);
 });

@@ -9,8 +9,10 @@ import { AlertPoster } from './alert-poster.ts';
 import { AlertQueue } from './alert-queue.ts';
 
 const KINDS = ['incident', 'no-worker', 'schedule', 'failing', 'failed'];
-/** A job type is reported again only after it has not been failing for so long, because its jobs run between their failures. */
+/** A job type is reported again after it has not been failing for so long. */
 const RECOVERY_MS = 15 * 60_000;
+/** Or when so many times as many jobs fail, because a few that fail for hours must not hide an outage. */
+const GROWTH = 10;
 /** Schedules whose last failure is remembered. Beyond it, one may be reported twice. */
 const SCHEDULES_MAX = 10_000;
 const TIME_MS = { min: 1_000, max: 24 * 3_600_000 };
@@ -40,7 +42,7 @@ export function createExporter(
   const queue = new AlertQueue();
   const poster = new AlertPoster({ url: urlOf(options['url']), everyMs: timeOf('every', options['every']), queue, log, platform });
   const failedRuns = new Map<string, number>();
-  const lastFailingMs = new Map<string, number>();
+  const failingTypes = new Map<string, { readonly seenMs: number; readonly reported: number }>();
   let unserved = new Map<string, { readonly sinceMs: number; readonly isReported: boolean }>();
   return {
     async export(batch) {
@@ -68,10 +70,14 @@ export function createExporter(
     failing(types) {
       if (!kinds.includes('failing')) return;
       const nowMs = platform.clock.monotonicMs();
-      for (const [key, seenMs] of lastFailingMs) if (nowMs - seenMs > RECOVERY_MS) lastFailingMs.delete(key);
-      for (const { type, tenantId, retrying, error } of types.filter((one) => !lastFailingMs.has(`${one.tenantId} ${one.type}`)))
-        queue.add({ kind: 'failing', name: type, tenantId, error, count: retrying });
-      for (const { type, tenantId } of types) lastFailingMs.set(`${tenantId} ${type}`, nowMs);
+      for (const [key, { seenMs }] of failingTypes) if (nowMs - seenMs > RECOVERY_MS) failingTypes.delete(key);
+      for (const { type, tenantId, processDefinitionId, retrying: count, error } of types) {
+        const key = JSON.stringify([tenantId, type, processDefinitionId]);
+        const before = failingTypes.get(key)?.reported ?? 0;
+        const isNews = count >= GROWTH * before;
+        if (isNews) queue.add({ kind: 'failing', name: type, tenantId, error, count });
+        failingTypes.set(key, { seenMs: nowMs, reported: isNews ? count : before });
+      }
       poster.wake();
     },
     close: () => poster.close(),

@@ -21,10 +21,11 @@ export interface UnservedJobs {
   readonly waiting: number;
 }
 
-/** A job type whose jobs fail again and again, while none completes. */
+/** The jobs of a type and a process that fail again and again. */
 export interface FailingJobs {
   readonly type: string;
   readonly tenantId: string;
+  readonly processDefinitionId: string;
   readonly retrying: number;
   readonly error: string;
 }

@@ -1,5 +1,5 @@
 /** Below feature level 5, the history has no column for the state of a run, and pieces it together. Nothing else may do that. */
-import { BACKING_OFF, PARKED_JOB } from './collections.ts';
+import { BACKING_OFF, JOB_STATES, PARKED_JOB } from './collections.ts';
 import { runStateNumber as numberOf } from './run-collection.ts';
 
 /** Of the job `o`. A parked job is delayed if it has a timer of its own, and waits for its turn if its journal has no open entry. */
@@ -21,5 +21,6 @@ const STOPPED = 'SELECT job FROM incident WHERE state = 0 AND job IS NOT NULL';
 
 /** Gives a state to the jobs whose last change was below the level. One whose error nobody has caught counts as ended. */
 export const FILL_RUN_STATES = `UPDATE job AS o
-  SET run_state = CASE WHEN o.key IN (${STOPPED}) THEN ${numberOf('FAILED')} ELSE ${stateOfJob('journal_entry')} END
+  SET run_state = CASE WHEN o.key IN (${STOPPED}) THEN ${numberOf('FAILED')} ELSE ${stateOfJob('journal_entry')} END,
+    failing = CASE WHEN o.state % ${BACKING_OFF} = ${JOB_STATES.indexOf('FAILED')} THEN o.failures END
   WHERE o.run_state IS NULL AND o.key IN (SELECT key FROM job WHERE ended IS NULL UNION ALL ${STOPPED})`;

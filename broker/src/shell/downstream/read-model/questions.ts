@@ -331,6 +331,9 @@ export interface Statistics {
       readonly backingOff?: number;
       /** The error of a job that has failed three times and will be retried, if no job of its task has completed since. */
       readonly repeatedError?: string;
+      /** Jobs that have failed three times and have not gone on since, whatever others do, and the error of a new one. Absent: none. */
+      readonly failing?: number;
+      readonly failingError?: string;
       /** Those of `waiting`, and those of `suspended`, that are leased to a worker. */
       readonly leased?: number;
       readonly leasedSuspended?: number;
@@ -381,6 +384,8 @@ export interface Statistics {
       /** Among the newest 20,000 terminated instances of each partition. */
       readonly canceled: number;
       readonly hasMoreCanceled: boolean;
+      /** Those of the `backingOff` of `jobs` that wait for a fitting worker. */
+      readonly lackingWorker: number;
     };
   };
   /** Failed runs that were not retried, grouped by job type and error. See `errors` for what one error is. */
@@ -395,7 +400,7 @@ export interface Statistics {
       readonly count: number;
       /** Those of them that have not ended. */
       readonly incidentCount: number;
-      /** False if the latest that ended were all called, so that only their callers can be retried. */
+      /** False if the latest 1,000 that ended were all called, so that only their callers can be retried. */
       readonly isRetriable: boolean;
       readonly firstFailureTime: string;
       readonly lastFailureTime: string;

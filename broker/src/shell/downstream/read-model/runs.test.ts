@@ -203,3 +203,30 @@ test.each([10, 2_001])('a search by state finds exactly its runs among %i candid
       totalItems,
     });
 });
+
+test('a job counts as failing from its third failure until it has an incident, whatever others do', async () => {
+  const { cluster, enqueue, ask } = await begin();
+  const failing = async () => {
+    const [group] = (await ask({ kind: 'statistics', name: 'jobs', about: { type: 'mail' } })) as {
+      failing?: number;
+      failingError?: string;
+    }[];
+    return `${group?.failing} ${group?.failingError}`;
+  };
+  const fail = (retries: number): void => {
+    cluster.ask('JOB', 'FAIL', cluster.take('mail'), { retries, errorMessage: 'down' });
+    cluster.pass(60_000);
+  };
+  enqueue('bad', {});
+  for (const retries of [9, 8]) fail(retries);
+  expect(await failing()).toBe('undefined undefined');
+  fail(7);
+  const bad = cluster.take('mail');
+  enqueue('good', {});
+  cluster.ask('JOB', 'COMPLETE', cluster.take('mail'), {});
+  expect(await failing()).toBe('1 down');
+  cluster.ask('JOB', 'FAIL', bad, { retries: 0, errorMessage: 'down' });
+  expect(await failing()).toBe('undefined undefined');
+  cluster.ask('RUN', 'RETRY', -1, { bpmnProcessId: 'job.mail', businessId: 'bad' });
+  expect(await failing()).toBe('undefined undefined');
+});

@@ -285,9 +285,14 @@ CREATE INDEX run_document_of_instance ON run_document (instance);
 INSERT INTO meta VALUES ('${HAS_RUN_DOCUMENTS}', '1');
 `;
 
-/** The value says nothing once the job is completed or canceled. */
+/** With the default backoff, a job has failed so often after three seconds. */
+export const FAILURES_IN_A_ROW = 3;
+
+/** The values say nothing once the job is completed or canceled. `failing`: its failures since it last slept or had an incident. */
 const RUN_STATES_SCRIPT = `
 ALTER TABLE job ADD COLUMN run_state INTEGER;
+ALTER TABLE job ADD COLUMN failing INTEGER;
+CREATE INDEX job_failing ON job (definition, type, run_state, failing, ended) WHERE ended IS NULL AND failing >= ${FAILURES_IN_A_ROW};
 INSERT INTO meta VALUES ('${HAS_RUN_STATES}', '1');
 `;
 

@@ -14,6 +14,9 @@ type Projections = { readonly [T in ValueTypeName]?: Projection<T> };
 
 const RUN_STATES_LEVEL = 5;
 
+const COUNT_FAILURE = 'UPDATE job SET failing = coalesce(failing, 0) + 1 WHERE key = ?1';
+const FORGET_FAILURES = 'UPDATE job SET failing = NULL WHERE key = ?1 AND failing IS NOT NULL';
+
 /** Events of other value types do not have the job. They end its delay, if it had one. */
 function note(tables: Tables, jobKey: number, state: JobState, value: Value<'JOB'> = job.codec.initial): void {
   if (jobKey < 0 || !tables.marks.has(HAS_RUN_STATES)) return;
@@ -23,9 +26,18 @@ function note(tables: Tables, jobKey: number, state: JobState, value: Value<'JOB
   else created['run_state'] = run_state;
 }
 
+function countFailure(tables: Tables, jobKey: number, hasFailed: boolean): void {
+  if (jobKey >= 0 && tables.marks.has(HAS_RUN_STATES)) tables.add(change(hasFailed ? COUNT_FAILURE : FORGET_FAILURES, [jobKey]));
+}
+
 const ofJobs = Object.entries(JOB_STATE_AFTER).map(([intent, after]): [string, Project<'JOB'>] => [
   intent,
-  (tables, { key, value }) => note(tables, key, after(value), value),
+  (tables, { key, value }) => {
+    note(tables, key, after(value), value);
+    if (intent === 'FAILED') countFailure(tables, key, true);
+    // A job is also parked between the attempts of a step.
+    else if (intent === 'PARKED') countFailure(tables, key, runStateOf({ state: 'PARKED', value }) === 'RETRYING');
+  },
 ]);
 
 /** They must follow the projection that creates the row. */
@@ -38,7 +50,10 @@ export const runStates: Projections = {
   },
   INCIDENT: {
     CREATED: (tables, { value }) => note(tables, value.jobKey, 'FAILED'),
-    RESOLVED: (tables, { value }) => note(tables, value.jobKey, 'ACTIVATABLE'),
+    RESOLVED(tables, { value }) {
+      note(tables, value.jobKey, 'ACTIVATABLE');
+      countFailure(tables, value.jobKey, false);
+    },
   },
   HELD_COMMAND: { HELD: (tables, { value }) => note(tables, value.kind === 'OUTCOME' ? value.targetKey : -1, 'REPORTED') },
   PARTITION: {

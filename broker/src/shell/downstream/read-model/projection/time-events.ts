@@ -75,6 +75,11 @@ export const timeEvents: { readonly [T in ValueTypeName]?: Projection<T> } = {
     UNPARKED: jobChanged(EFFECTS.offered),
     MIGRATED: ({ sums }, { key, value, timestampMs }) => sums.stopwatches.migrated('job', key, value.processDefinitionKey, timestampMs),
   },
+  RUN: {
+    FAILED({ sums }, { value: { processDefinitionKey }, timestampMs }) {
+      if (processDefinitionKey >= 0) addTo(sums.additions.at(processDefinitionKey, null, timestampMs), COUNTERS.failedRuns, 1);
+    },
+  },
   JOB_BATCH: {
     ACTIVATED({ sums }, { value, timestampMs }) {
       for (const key of value.jobKeys) sums.stopwatches.note('job', key, EFFECTS.activated, timestampMs);

@@ -77,7 +77,7 @@ export const mergings: { readonly [S in keyof Statistics]: Merging } = {
     lowest: ['firstCreationTime', 'errorMessage'],
     highest: ['lastCreationTime', 'lastCompletionTime', 'lastErrorMessage'],
   },
-  jobs: { group: ['type', 'processDefinitionId', 'tenantId'], lowest: ['oldestCreationTime'], highest: ['repeatedError'] },
+  jobs: { group: ['type', 'processDefinitionId', 'tenantId'], lowest: ['oldestCreationTime'], highest: ['repeatedError', 'failingError'] },
   jobQueues: { group: ['queue'] },
   runs: { group: ['type', 'state'] },
   runTypes: { group: ['type', 'tenantId'] },

@@ -3,7 +3,7 @@ import { commonMessage, errorPattern } from '../../../../core/protocol/error-pat
 import { JOB_TASK_ID, JOB_VERSION_TAG } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { RunState } from '../../../../core/protocol/values/run.ts';
-import { PARKED_JOB } from '../collections.ts';
+import { BACKING_OFF, JOB_STATES, PARKED_JOB, UNPARKED_JOB } from '../collections.ts';
 import type { QuestionProblem, Statistics } from '../questions.ts';
 import { runStateNumber } from '../run-collection.ts';
 import { query, type SqlRow, type SqlValue, type Statements } from '../statements.ts';
@@ -20,10 +20,14 @@ const GROUPS_MAX = 500;
 const SAMPLES = 10;
 const MESSAGE_LENGTH_MAX = 1_000;
 
+const POSTPONED = [JOB_STATES.indexOf('CREATED'), JOB_STATES.indexOf('TIMED_OUT'), UNPARKED_JOB].map((state) => state + BACKING_OFF);
 const WITH_TASK = `LEFT JOIN element_count c ON c.definition = x.key AND c.element = '${JOB_TASK_ID}'`;
 const PARKED = `(SELECT o.key, :parkedRunState AS run_state FROM job o
   WHERE o.ended IS NULL AND o.type = x.name AND o.definition = x.key AND o.state = ${PARKED_JOB} LIMIT ${COUNTED_MAX}) p`;
 const parkedIn = (state: RunState): string => `(SELECT count(*) FROM ${PARKED} WHERE p.run_state = ${runStateNumber(state)})`;
+/** A job that was handed back is postponed, which the statistic `jobs` counts as a backoff. */
+const LACKING_WORKER = `(SELECT count(*) FROM (SELECT :lacksWorker AS lacks FROM job o WHERE o.ended IS NULL AND o.type = x.name
+  AND o.definition = x.key AND o.state IN (${POSTPONED.join()}) LIMIT ${COUNTED_MAX}) p WHERE lacks)`;
 const TERMINATED = `SELECT x.definition, count(*) AS seen,
   count(CASE WHEN coalesce(r.failed, 0) = 0 AND coalesce(x.moved, r.retried_as) IS NULL AND x.end_unknown = 0 THEN 1 END) AS canceled
   FROM (SELECT x.key, x.definition, x.end_unknown, :movedTo AS moved FROM instance x WHERE x.state = 2 ORDER BY x.started DESC LIMIT ${COUNTED_MAX}) x
@@ -36,7 +40,8 @@ export function* runTypes(_numbers: PartitionNumbers, _about: Statistics['runTyp
   const isCut = [...terminated.values()].reduce((sum, { seen }) => sum + Number(seen), 0) >= COUNTED_MAX;
   const sql = `SELECT x.key, x.name, x.tenant, c.completed, c.canceled, (SELECT count(*) FROM ${PARKED}) AS parked,
     ${parkedIn('DELAYED')} AS delayed, ${parkedIn('SLEEPING')} AS sleeping, ${parkedIn('RETRYING')} AS retrying,
-    (SELECT count(*) FROM :runRows r WHERE ${IS_UNRETRIED_FAILURE} AND r.definition = x.key) AS failed
+    (SELECT count(*) FROM :runRows r WHERE ${IS_UNRETRIED_FAILURE} AND r.definition = x.key) AS failed,
+    ${LACKING_WORKER} AS lacking
     FROM definition x ${WITH_TASK} WHERE ${found.text}`;
   return (yield query(sql, found.parameters)).map((row) => ({
     type: String(row['name']),
@@ -48,6 +53,7 @@ export function* runTypes(_numbers: PartitionNumbers, _about: Statistics['runTyp
     hasMoreParked: Number(row['parked']) >= COUNTED_MAX,
     completed: Number(row['completed']),
     failed: Number(row['failed']),
+    lackingWorker: Number(row['lacking']),
     canceled: Number(terminated.get(row['key'])?.['canceled'] ?? 0),
     hasMoreCanceled: isCut && Number(row['canceled']) > Number(row['failed']),
   }));
@@ -59,9 +65,14 @@ const ERRORS = `SELECT definition, hash, ${SUMS}, row_number() OVER (PARTITION B
     CAST(NULL AS TEXT) AS one, CAST(NULL AS TEXT) AS other FROM :runRows r WHERE ${IS_UNRETRIED_FAILURE} GROUP BY r.definition, r.error_hash
   UNION ALL SELECT definition, hash, count(*), count(*), min(created), max(created), min(message), max(message)
     FROM incident WHERE state = 0 AND element = '${JOB_TASK_ID}' GROUP BY definition, hash) u GROUP BY definition, hash`;
-const LATEST = `SELECT substr(j.error_message, 1, ${MESSAGE_LENGTH_MAX}) AS message, i.parent FROM (SELECT r.key FROM :runRows r
+const LATEST = `SELECT substr(j.error_message, 1, ${MESSAGE_LENGTH_MAX}) AS message FROM (SELECT r.key FROM :runRows r
   WHERE ${IS_UNRETRIED_FAILURE} AND r.definition = ? AND r.error_hash = ? ORDER BY r.ended DESC LIMIT ${SAMPLES}) s
-  JOIN instance i ON i.key = s.key JOIN job j ON j.key = (SELECT max(o.key) FROM job o WHERE o.instance = s.key)`;
+  JOIN job j ON j.key = (SELECT max(o.key) FROM job o WHERE o.instance = s.key)`;
+
+/** Of the latest runs with an error, so many are looked at for one that no other has called. */
+const ROOTS_LOOKED_FOR_MAX = 1_000;
+const ANY_ROOT = `SELECT 1 FROM (SELECT r.key FROM :runRows r WHERE ${IS_UNRETRIED_FAILURE} AND r.definition = ? AND r.error_hash = ?
+  ORDER BY r.ended DESC LIMIT ${ROOTS_LOOKED_FOR_MAX}) s JOIN instance i ON i.key = s.key WHERE i.parent IS NULL LIMIT 1`;
 
 export function* runErrors(
   _numbers: PartitionNumbers,
@@ -91,7 +102,7 @@ function* groupOf({ key = null, code = null, ...row }: SqlRow): Statements<Stati
     commonErrorMessage: others.reduce(commonMessage, first),
     count: Number(row['runs']),
     incidentCount: Number(row['incidents']),
-    isRetriable: latest.length === 0 || latest.some(({ parent }) => parent === null),
+    isRetriable: latest.length === 0 || (yield query(ANY_ROOT, [key, code])).length > 0,
     firstFailureTime: dateOf(row['first']),
     lastFailureTime: dateOf(row['last']),
     lastCompletionTime: row['last_completed'] === null ? null : dateOf(row['last_completed']),

@@ -6,8 +6,11 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { ERROR_TYPES } from '../../../../core/protocol/values/incident.ts';
 import { ELEMENT_TYPES } from '../../../../core/protocol/values/process-instance.ts';
 import { BACKING_OFF, collections, JOB_STATES, PARKED_JOB } from '../collections.ts';
+import { HAS_RUN_STATES, remembered } from '../meta.ts';
 import type { QuestionProblem, Statistics } from '../questions.ts';
-import { query, type SqlRow, type SqlValue } from '../statements.ts';
+import { runStateNumber } from '../run-collection.ts';
+import { FAILURES_IN_A_ROW } from '../schema.ts';
+import { query, type SqlRow, type SqlValue, type Statements } from '../statements.ts';
 import { sources } from './columns.ts';
 import { commonMessages } from './error-groups.ts';
 import { batchInstances, type Condition, type Items, instancesByError, jobEvents, messageSubscriptions, runs } from './grouped-counts.ts';
@@ -219,12 +222,26 @@ const OLDEST = `CASE WHEN ${IS_PAUSED} OR j.state = ${FAILED} AND j.retries <= 0
   WHEN j.state = ${JOB_STATES.indexOf('CREATED')} THEN (SELECT n.created ${FREE_JOBS} LIMIT 1)
   ELSE (SELECT min(o.updated) FROM (SELECT n.updated ${FREE_JOBS} LIMIT ${WAITS_LOOKED_AT_MAX}) o) END`;
 
-/** With the default backoff, a job has failed so often after three seconds. */
-const FAILURES_IN_A_ROW = 3;
-
 /** SQL: whether the job `j` has failed repeatedly, and none of its task has completed since. It stands for its kind. */
 const KEEPS_FAILING = `j.state % ${BACKING_OFF} = ${FAILED} AND j.retries > 0 AND j.failures >= ${FAILURES_IN_A_ROW}
   AND NOT EXISTS (SELECT 1 FROM element_count c WHERE c.definition = j.definition AND c.element = j.element AND c.last_completed >= j.updated)`;
+
+const FAILING = `SELECT f.type, x.process, x.tenant, sum(f.jobs) AS jobs, max(coalesce(j.error_message, '')) AS error
+  FROM (SELECT definition, type, count(*) AS jobs, max(key) AS newest FROM job
+    WHERE ended IS NULL AND failing >= ${FAILURES_IN_A_ROW} AND run_state != ${runStateNumber('FAILED')} GROUP BY definition, type) f
+  JOIN job j ON j.key = f.newest JOIN definition x ON x.key = f.definition GROUP BY f.type, x.process, x.tenant`;
+
+/** Finds the jobs of a group that fail again and again. Without the column, it has only those of a task that nothing passes. */
+function* failingJobs(): Statements<(group: SqlRow) => Pick<Statistics['jobs']['item'], 'failing' | 'failingError'>> {
+  const nameOf = ({ type, process, tenant }: SqlRow): string => JSON.stringify([type, process, tenant]);
+  const found = (yield* remembered()).has(HAS_RUN_STATES) && new Map((yield query(FAILING)).map((row) => [nameOf(row), row]));
+  return (group) => {
+    const { jobs: count, error = null } = found
+      ? (found.get(nameOf(group)) ?? {})
+      : { jobs: group['retrying'], error: group['repeated_error'] };
+    return error === null ? {} : { failing: Number(count), failingError: textOf(error) };
+  };
+}
 
 function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['jobs']['about'], condition: Condition): Items<'jobs'> {
   const found = yield* condition('processDefinitions', {});
@@ -253,6 +270,7 @@ function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['job
     max(CASE WHEN ${free} > 0 THEN repeated_error END) AS repeated_error
     FROM g JOIN definition x ON x.key = g.definition WHERE ${found.text} GROUP BY g.type, x.process, x.tenant ORDER BY oldest`;
   const rows = yield query(sql, [...(type === undefined ? [] : [type, type, type]), ...found.parameters]);
+  const failingOf = yield* failingJobs();
   return rows.map((row) => ({
     type: textOf(row['type']),
     processDefinitionId: textOf(row['process']),
@@ -264,6 +282,7 @@ function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['job
     ...(Number(row['parked']) > 0 && { parked: Number(row['parked']) }),
     ...(Number(row['backing_off']) > 0 && { backingOff: Number(row['backing_off']) }),
     ...(row['repeated_error'] !== null && { repeatedError: textOf(row['repeated_error']) }),
+    ...failingOf(row),
     oldestCreationTime: dateOf(row['oldest']),
     ...(withLeases === true && { leased: Number(row['leased']), leasedSuspended: Number(row['leases']) - Number(row['leased']) }),
   }));

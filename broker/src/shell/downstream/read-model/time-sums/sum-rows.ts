@@ -28,6 +28,7 @@ export const COUNTERS = {
   completedJobs: 6,
   failedJobs: 7,
   openJobs: 8,
+  failedRuns: 9,
 } as const;
 
 /** The stored number of the first bin of each histogram. */
