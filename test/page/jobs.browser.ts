@@ -97,20 +97,20 @@ test('a job is enqueued once, with all digits of its input, and its type tells t
   await operator.work('mail', 'no such mailbox');
 
   await page.keyboard.type('gj');
-  const row = page.getByRole('row', { name: /^mail 0 0 1 0 0 1 / });
+  const row = page.getByRole('row', { name: /^mail 1 0 0 0 0 1 / });
   await row.waitFor();
   await look(page, 'job-types');
   await row.click();
-  const [failed, sleeping] = [
+  const [failed, delayed] = [
     page.getByRole('row', { name: /^failed now job.mail 1 till-1 no such mailbox/ }),
-    page.getByRole('row', { name: /^sleeping / }),
+    page.getByRole('row', { name: /^delayed / }),
   ];
-  await sleeping.waitFor();
+  await delayed.waitFor();
   await page.getByText('Workers of the latest jobs').click();
   await page.locator('details').getByRole('cell', { name: 'till-1' }).waitFor();
   await look(page, 'job-type');
   await page.getByRole('link', { name: 'failed', exact: true }).click();
-  await sleeping.waitFor({ state: 'detached' });
+  await delayed.waitFor({ state: 'detached' });
   await failed.waitFor();
   await page.goto(new URL('/jobs?type=mail&to=2020-01-01T00:00:00Z', page.url()).href);
   await page.getByText('No such job.').waitFor();

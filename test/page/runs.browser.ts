@@ -114,8 +114,7 @@ test('on a phone, runs are found, run now and canceled, and their queue is empti
   await find('org=3');
   await listed().toEqual(['sync-3']);
   await find('sync-4');
-  await listed().toEqual(['sync-4']);
-  await page.getByRole('link', { name: 'sync-4' }).tap();
+  await page.getByRole('heading', { name: 'sync-4' }).waitFor();
   await act(page, 'Run now');
   await counts('sync').toMatchObject({ delayed: 2, waiting: 2 });
   await act(page, 'Cancel');
@@ -147,6 +146,68 @@ test('a run that has ended as failed says so, and is repeated from a step, by it
   await page.getByRole('link', { name: 'completed 1' }).click();
   await act(page, 'Run again', 'notify');
   await expect.poll(() => steps.join(' '), WAIT).toBe('hold charge notify charge notify notify');
+});
+
+test('the success of another run hides no trouble, and the views count alike', async () => {
+  const running = worker({ client, log: silentLogger })
+    .task<{ error?: string }>('hook', ({ variables: { error } }) => {
+      if (error !== undefined) throw new Error(error);
+    })
+    .run();
+  onTestFinished(async () => void (await running.drain()));
+  for (const _ of [1, 2]) await client.enqueue('hook', { error: 'the token is refused' }, { backoff: { from: '10m' } });
+  for (const isLast of [false, false, true]) {
+    await counts('hook').toMatchObject({ retrying: 2 });
+    if (!isLast) await client.runs.retryAll({ job: 'hook', state: 'retrying' });
+  }
+  await client.enqueue('hook', { error: 'no such receiver' }, { ...FOR_GOOD, id: 'hook-7' });
+  await client.enqueue('hook', {}, { delay: '1d' });
+  await counts('hook').toMatchObject({ failed: 1 });
+  await client.result((await client.enqueue('hook', {})).key);
+  const page = await open('/');
+  await page.getByRole('heading', { name: /2 jobs are failing repeatedly/ }).waitFor();
+  await page.getByRole('row', { name: /^no such receiver hook 1 .*last failed/ }).waitFor();
+  await page.getByText(/Failed runs\s*[1-9]/).waitFor();
+  await picture(page, 'trouble');
+  await page.getByRole('searchbox', { name: 'Search' }).fill('hook-7');
+  await page.keyboard.press('Enter');
+  await page.getByText('It has ended as failed.').waitFor();
+  await page.getByRole('link', { name: 'Runs', exact: true }).click();
+  await page.getByRole('row', { name: 'hook 1 0 0 0 2 1 1 0' }).waitFor();
+  await page.getByRole('link', { name: 'Jobs', exact: true }).click();
+  await page.getByRole('row', { name: /^hook 1 0 0 0 2 1 / }).waitFor();
+  await picture(page, 'job-states');
+});
+
+test('a failed run is corrected and retried, and others are dismissed, alone and in bulk', async () => {
+  const inputs: unknown[] = [];
+  const running = worker({ client, log: silentLogger })
+    .task<{ address: string }>('invoice', ({ variables }) => {
+      if (variables.address === '') throw new Error('no address');
+      inputs.push(variables);
+    })
+    .run();
+  onTestFinished(async () => void (await running.drain()));
+  const keys: string[] = [];
+  for (const no of [1, 2, 3, 4]) keys.push((await client.enqueue('invoice', { no, address: '' }, FOR_GOOD)).key);
+  await client.enqueue('invoice', { no: 5, address: '' }, { attempts: 1 });
+  await counts('invoice').toMatchObject({ failed: 5 });
+  const page = await open(`/runs/${keys[0]}`);
+  await page.getByRole('button', { name: 'Retry…' }).click();
+  const input = page.getByLabel('Input as JSON');
+  await input.fill((await input.inputValue()).replace('""', '"Elm Street 1"'));
+  await picture(page, 'correction');
+  await page.locator('dialog [type=submit]').click();
+  await expect.poll(() => inputs, WAIT).toEqual([{ no: 1, address: 'Elm Street 1' }]);
+  await page.goto(new URL(`/runs/${keys[1]}`, page.url()).href);
+  await act(page, 'Dismiss');
+  await page.getByRole('heading', { name: '3 runs', exact: true }).waitFor();
+  await page.getByRole('button', { name: 'Dismiss…' }).click();
+  // The run with an incident is open, so it stays.
+  await page.getByRole('dialog').getByText('all that match: 2 runs.').waitFor();
+  await page.locator('dialog [type=submit]').click();
+  await page.getByText('Done: 2 runs.').waitFor();
+  await counts('invoice').toMatchObject({ failed: 1, completed: 1 });
 });
 
 test('a named queue is emptied across its job types, and their other runs stay', async () => {

@@ -1,14 +1,11 @@
 /** The Chinese texts of job types and schedules. */
 export const chineseJobs = {
-  Waiting: '等待中',
-  Sleeping: '休眠中',
-  'Backing off': '退避中',
   'Longest wait': '最长等待',
   Limit: '限额',
   'All job types': '所有作业类型',
   'up to {age}': '最长 {age}',
   'Jobs created in this time': '此时间段内创建的作业',
-  'Open jobs by process': '按流程统计的未完成作业',
+  'Jobs by process': '按流程统计的作业',
   'the oldest {n}': '最早的 {n} 个',
   Attempt: '尝试',
   'Last error': '最近的错误',

@@ -46,7 +46,14 @@ export const chineseRuns = {
     '尚未结束的运行及其所有调用将被取消，其 ID 可再次使用。',
   'All delayed and waiting runs are cancelled. Those that are running, sleeping or retrying go on.':
     '所有延迟和等待中的运行将被取消。运行中、休眠中或重试中的不受影响。',
-  'This applies to all that match, also to those that are not listed.': '此操作适用于所有符合条件的运行，包括未列出的。',
+  'This applies to all that match: {n} runs.': '此操作适用于所有符合条件的运行：{n} 次。',
+  'This applies to all that match: more than {n} runs.': '此操作适用于所有符合条件的运行：超过 {n} 次。',
+  Dismiss: '删除',
+  'A run that has ended as failed is deleted for good, with its input, steps and log.':
+    '以失败结束的运行将被永久删除，包括其输入、步骤和日志。',
+  'It waits for a worker whose code fits its steps.': '正在等待代码与其步骤匹配的 Worker。',
+  'Failed runs': '失败的运行',
+  'or failed': '或失败',
   'The run has changed meanwhile, or cannot be retried.': '该运行已发生变化，或无法重试。',
   'Changes of runs': '运行的批量变更',
   'Done: {n} runs.': '已完成：{n} 次运行。',

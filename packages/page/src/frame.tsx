@@ -2,9 +2,10 @@
 
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { address, go, link } from './address.ts';
+import { address, go } from './address.ts';
 import { search, serverKind } from './api.ts';
 import { connection } from './connection.ts';
+import { addressOfSearch } from './find.ts';
 import { server } from './fleet.ts';
 import { followKeys, showKeys } from './keys.ts';
 import { later } from './later.ts';
@@ -113,8 +114,9 @@ function Search(): JSX.Element {
   const isAtRuns = address.value.path[0] === 'runs';
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
-    const find = document.querySelector<HTMLInputElement>('#find')?.value.trim();
-    go(isAtRuns ? link('/runs', { tenant: address.value.query['tenant'], find }) : link('/instances', { find }));
+    const find = document.querySelector<HTMLInputElement>('#find')?.value.trim() ?? '';
+    const from = address.value;
+    void addressOfSearch(find, isAtRuns ? { tenant: from.query['tenant'] } : undefined).then((to) => address.value === from && go(to));
   };
   return (
     <form class="search" role="search" onSubmit={submit}>

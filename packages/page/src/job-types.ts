@@ -1,35 +1,13 @@
 /** What is known of each job type: its open jobs, its workers, its limit and its suspension. */
 import { JOB_VERSION_TAG } from '../../../broker/src/core/protocol/job-definition.ts';
-import { type JobsByPhase, jobsByPhase } from '../../../broker/src/summaries/job-counts.ts';
-import { Refusal, read, type Statistics, search, statistics } from './api.ts';
+import { Refusal, read, search, statistics } from './api.ts';
 import { type JobLimitUse, limitsOf } from './limits.ts';
-import type { ShownState } from './parts/state.tsx';
+import { runTypes } from './runs/questions.ts';
+import { countByState, type JobGroup, type RunType, type StateCounts } from './state-counts.ts';
 import { t } from './words.ts';
 
 /** Most job types that are listed only because a job of theirs was once enqueued, or because they are suspended. */
 const IDLE_MAX = 1_000;
-
-export const PHASES = {
-  waiting: 'Waiting',
-  running: 'Running',
-  sleeping: 'Sleeping',
-  backingOff: 'Backing off',
-  suspended: 'Suspended',
-  stopped: 'Failed',
-} as const;
-export type Phase = keyof typeof PHASES;
-export const PHASE_NAMES = Object.keys(PHASES) as readonly Phase[];
-
-export const STATE_OF: Readonly<Record<Phase, ShownState>> = {
-  waiting: 'waiting',
-  running: 'running',
-  sleeping: 'sleeping',
-  backingOff: 'backing off',
-  suspended: 'suspended',
-  stopped: 'failed',
-};
-
-type JobGroup = Statistics['jobs']['item'];
 
 export interface Asked {
   readonly type: string;
@@ -69,7 +47,8 @@ export interface JobType {
   readonly type: string;
   /** Its open jobs, by process and tenant. */
   readonly groups: readonly JobGroup[];
-  readonly counts: JobsByPhase;
+  readonly runs: readonly RunType[];
+  readonly states: StateCounts;
   /** When the longest wait for a worker began. */
   readonly oldest: string | undefined;
   readonly workers: readonly Worker[];
@@ -96,15 +75,6 @@ function gapOf(error: unknown): readonly string[] {
   return [error.message];
 }
 
-export function countsOf(groups: readonly JobGroup[]): JobsByPhase {
-  const parts = groups.map(jobsByPhase);
-  return Object.fromEntries(PHASE_NAMES.map((phase) => [phase, parts.reduce((sum, part) => sum + part[phase], 0)])) as JobsByPhase;
-}
-
-export function openCount(counts: JobsByPhase): number {
-  return Object.values(counts).reduce((sum, part) => sum + part, 0);
-}
-
 async function enqueuedTypes(only: string | undefined): Promise<readonly Asked[]> {
   const { items } = await search('processDefinitions', { filter: { versionTag: JOB_VERSION_TAG, name: only }, page: { limit: IDLE_MAX } });
   return items.flatMap(({ name, state, tenantId }) =>
@@ -114,8 +84,9 @@ async function enqueuedTypes(only: string | undefined): Promise<readonly Asked[]
 
 /** With `only`: exactly that type, also if nothing is known of it. */
 export async function jobTypesOf(only?: string): Promise<JobTypes> {
-  const [groups, suspensions, enqueued, connected, limits] = await Promise.all([
+  const [groups, runs, suspensions, enqueued, connected, limits] = await Promise.all([
     statistics('jobs', { ...(only === undefined ? {} : { type: only }), withLeases: true }),
+    runTypes(),
     search('suspensions', { filter: { kind: 'JOB_TYPE', endDate: { $exists: false } }, page: { limit: IDLE_MAX } }),
     enqueuedTypes(only),
     read<WorkerList>(`/millrace/v1/workers?${new URLSearchParams({ type: only ?? '' })}`).catch(
@@ -126,15 +97,17 @@ export async function jobTypesOf(only?: string): Promise<JobTypes> {
   const asking = connected.workers.flatMap((worker) => worker.subscriptions.map((asked) => ({ ...asked, worker })));
   const byType = <T extends { readonly type: string }>(items: readonly T[]) => Map.groupBy(items, ({ type }) => type);
   const [groupsOf, askingFor, servicesOf, limitOf] = [byType(groups), byType(asking), byType(connected.jobTypes), byType(limits.items)];
+  const runsOf = byType(runs);
   const suspended = new Set(suspensions.items.map(({ name }) => name));
   const tenantsOf = byType([...asking, ...groups.map(({ type, tenantId }) => ({ type, tenantIds: [tenantId] })), ...enqueued]);
   const known = new Set([...tenantsOf.keys(), ...servicesOf.keys(), ...limitOf.keys(), ...suspended]);
   const types = (only === undefined ? [...known].sort() : [only]).map((type): JobType => {
-    const own = groupsOf.get(type) ?? [];
+    const [own, ownRuns] = [groupsOf.get(type) ?? [], runsOf.get(type) ?? []];
     return {
       type,
       groups: own,
-      counts: countsOf(own),
+      runs: ownRuns,
+      states: countByState(own, ownRuns),
       oldest: own.flatMap(({ oldestCreationTime }) => oldestCreationTime ?? []).sort()[0],
       workers: (askingFor.get(type) ?? []).map(({ worker }) => worker),
       services: servicesOf.get(type) ?? [],

@@ -49,7 +49,8 @@ const instances = counts(
   'Instances',
   total('Started', '--running', 'startedInstances'),
   total('Completed', '--good', 'completedInstances'),
-  total('Incidents', '--bad', 'incidents'),
+  total('Incidents', '--backoff', 'incidents'),
+  total('Failed runs', '--bad', 'failedRuns'),
 );
 const jobs = counts(
   'Jobs',

@@ -1,25 +1,30 @@
 /** What can be done with one run, with chosen ones, and with all that match. Each asks first. */
 import type { JSX } from 'preact';
 import { go } from '../address.ts';
-import { ownCommand, search } from '../api.ts';
+import { type Filter, ownCommand, type Page, search } from '../api.ts';
 import type { Text } from '../chinese.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask, attempt, type Field } from '../parts/dialog.tsx';
 import { mayOperateRuns } from '../permissions.ts';
 import { withTenants } from '../tenants.ts';
+import { checkedInput } from '../views/enqueue.tsx';
 import { t } from '../words.ts';
 import { changeRuns } from './bulk-changes.tsx';
-import { nameOfRun, type Run, type RunState, type Selection, STATE_WORDS } from './selection.ts';
+import { listRuns } from './questions.ts';
+import { nameOfRun, type Run, type RunState, runsAddress, type Selection, STATE_WORDS } from './selection.ts';
 
 /** Entries of a journal whose names are offered. */
 const STEPS_MAX = 1_000;
+/** An input with more members cannot be edited here. */
+const INPUT_MEMBERS_MAX = 1_000;
 
 interface Action {
   readonly word: Text;
   readonly effect: Text;
-  readonly verb: 'retry' | 'cancellation';
+  readonly verb: 'retry' | 'cancellation' | 'deletion';
   readonly states: readonly RunState[];
   readonly takesStep?: true;
+  readonly takesInput?: true;
 }
 
 const ACTIONS: readonly Action[] = [
@@ -30,6 +35,7 @@ const ACTIONS: readonly Action[] = [
     verb: 'retry',
     states: ['FAILED'],
     takesStep: true,
+    takesInput: true,
   },
   {
     word: 'Run again',
@@ -44,6 +50,12 @@ const ACTIONS: readonly Action[] = [
     verb: 'cancellation',
     states: ['DELAYED', 'WAITING', 'RUNNING', 'SLEEPING', 'RETRYING', 'FAILED'],
   },
+  {
+    word: 'Dismiss',
+    effect: 'A run that has ended as failed is deleted for good, with its input, steps and log.',
+    verb: 'deletion',
+    states: ['FAILED'],
+  },
 ];
 
 const EMPTY: Action = {
@@ -53,10 +65,29 @@ const EMPTY: Action = {
   states: ['DELAYED', 'WAITING'],
 };
 
+/** Nobody waits for a called run that has ended, and it is deleted with its caller. */
+const IS_ROOT = { parentProcessInstanceKey: { $exists: false } } as const;
+/** {@link fits} as a filter. */
+const FITTING: Readonly<Record<Action['verb'], Filter<'runs'>>> = {
+  retry: { $or: [{ isOpen: true }, IS_ROOT] },
+  cancellation: { isOpen: true },
+  deletion: { isOpen: false, ...IS_ROOT },
+};
+
 function fits({ verb, states }: Action, run: Run): boolean {
-  // Nobody waits for a called run that has ended.
-  const canRestart = verb === 'retry' && run.parentProcessInstanceKey === null && run.nextKey === null;
-  return states.includes(run.state) && (run.isOpen || canRestart) && mayOperateRuns(run);
+  const isLastOfRoot = run.parentProcessInstanceKey === null && run.nextKey === null;
+  const fitsEnd = run.isOpen ? verb !== 'deletion' : verb !== 'cancellation' && isLastOfRoot;
+  return states.includes(run.state) && fitsEnd && mayOperateRuns(run);
+}
+
+/** The input as it is stored, with all digits. */
+async function inputFields({ takesInput }: Action, { processInstanceKey }: Run): Promise<readonly Field[]> {
+  if (!takesInput) return [];
+  const filter = { processInstanceKey, scopeKey: processInstanceKey };
+  const { items, totalItems } = await search('variables', { filter, fullValues: true, page: { limit: INPUT_MEMBERS_MAX } });
+  if (totalItems > items.length) return [];
+  const members = items.map(({ name, value }) => `\n  ${JSON.stringify(name)}: ${value}`);
+  return [{ name: 'input', label: t('Input as JSON'), value: `{${members.join()}\n}`, isJson: true }];
 }
 
 /** Offers the finished steps of the first run, if all are of one type. */
@@ -80,20 +111,27 @@ function buttonOf({ word }: Action): string {
 }
 
 async function askForOne(action: Action, run: Run): Promise<void> {
+  const [steps, inputs] = await Promise.all([stepFields(action, [run]), inputFields(action, run)]);
   ask({
     title: `${t(action.word)}: ${nameOfRun(run)}`,
     preview: t(action.effect),
-    fields: await stepFields(action, [run]),
+    fields: [...steps, ...inputs],
     button: buttonOf(action),
-    async run({ fromStep }) {
-      const { processInstanceKey: key, tenantId, isOpen } = run;
-      if (isOpen && action.verb === 'retry' && !fromStep) {
+    async run({ fromStep, input }) {
+      const { processInstanceKey: key, tenantId, type, isOpen } = run;
+      if (action.verb === 'deletion') {
+        await ownCommand('/runs/deletion', { key });
+        return go(runsAddress({ tenantId, type, state: 'FAILED' }));
+      }
+      const corrected = input === undefined || input === inputs[0]?.value ? '' : `,"ifStates":["failed"],"input":${checkedInput(input)}`;
+      if (isOpen && action.verb === 'retry' && !fromStep && corrected === '') {
         // With its states, so that a run which has completed meanwhile does not start over.
         const { count } = await ownCommand('/runs/batch/retry', { filter: filterOf({ tenantId }, action.states), keys: [key] });
         if (count === 0) throw new Error(t('The run has changed meanwhile, or cannot be retried.'));
         return;
       }
-      const answer = (await ownCommand(`/runs/${action.verb}`, { key, fromStep })) as { readonly run?: { readonly key: string } };
+      const body = `${JSON.stringify({ key, fromStep }).slice(0, -1)}${corrected}}`;
+      const answer = (await ownCommand(`/runs/${action.verb}`, body)) as { readonly run?: { readonly key: string } };
       if (answer.run !== undefined && answer.run.key !== key) go(`/runs/${answer.run.key}`);
     },
   });
@@ -120,17 +158,23 @@ function scopeOf({ tenantId, type, queue, state, tags = [], errorHashCode }: Sel
   return withTenants(parts.filter(Boolean).join(' · '), tenantId);
 }
 
+function reachOf({ totalItems: n, hasMoreTotalItems }: Page<'runs'>): string {
+  return t(hasMoreTotalItems ? 'This applies to all that match: more than {n} runs.' : 'This applies to all that match: {n} runs.', { n });
+}
+
 /** `listed`: some of the runs, or with `areAll` the only ones that are changed. */
 async function askForMany(action: Action, selection: Selection, listed: readonly Run[], areAll: boolean): Promise<void> {
   const title = `${t(action.word)}: ${areAll ? t('{n} runs', { n: listed.length }) : scopeOf(selection)}`;
+  const states = selection.state === undefined ? action.states : [selection.state];
+  const matching = areAll ? undefined : await listRuns(selection, 0, { ...FITTING[action.verb], state: { $in: states } });
   const body = {
-    filter: filterOf(selection, selection.state === undefined ? action.states : [selection.state]),
+    filter: filterOf(selection, states),
     errorHashCode: selection.errorHashCode,
     keys: areAll ? listed.map(({ processInstanceKey }) => processInstanceKey) : undefined,
   };
   ask({
     title,
-    preview: `${t(action.effect)} ${areAll ? '' : t('This applies to all that match, also to those that are not listed.')}`,
+    preview: `${t(action.effect)} ${matching === undefined ? '' : reachOf(matching)}`,
     fields: await stepFields(action, listed),
     button: buttonOf(action),
     run: ({ fromStep }) => void changeRuns({ title, verb: action.verb, body: { ...body, fromStep } }),

@@ -1,4 +1,4 @@
-/** Retries or cancels many runs page by page, and shows how far that is on every view. */
+/** Retries, cancels or deletes many runs page by page, and shows how far that is on every view. */
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { ownCommand } from '../api.ts';
@@ -8,7 +8,7 @@ import { t } from '../words.ts';
 
 interface BulkChange {
   readonly title: string;
-  readonly verb: 'retry' | 'cancellation';
+  readonly verb: 'retry' | 'cancellation' | 'deletion';
   readonly body: object;
 }
 

@@ -5,7 +5,6 @@ import { Mark } from '../parts/state.tsx';
 import { Row } from '../parts/table.tsx';
 import { withTenants } from '../tenants.ts';
 import { headOf } from '../trace-in-message.ts';
-import { WorksNow } from '../views/incidents.tsx';
 import { clock, count, t } from '../words.ts';
 import type { RunError } from './questions.ts';
 import { type Run, runsAddress } from './selection.ts';
@@ -40,9 +39,7 @@ function ErrorRow({ error }: { readonly error: RunError }): JSX.Element {
       <td class="wide">{type}</td>
       <td class="number">{count(error.count)}</td>
       <td>{clock(error.firstFailureTime)}</td>
-      <td class="wide">
-        <WorksNow lastCompletionTime={error.lastCompletionTime} lastCreationTime={error.lastFailureTime} />
-      </td>
+      <td class="wide dim">{t('last failed {time}', { time: clock(error.lastFailureTime) })}</td>
     </Row>
   );
 }

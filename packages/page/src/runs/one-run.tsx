@@ -61,6 +61,7 @@ function Reason({ run, details }: Props): JSX.Element {
     return (
       <Failure run={run} heading={t(run.isOpen ? 'It has failed, and waits for a retry or a cancellation.' : 'It has ended as failed.')} />
     );
+  if (run.lacksWorker) return <Failure run={run} heading={t('It waits for a worker whose code fits its steps.')} />;
   if (run.state === 'DELAYED') return <b class="why">{t('It is delayed until {time}.', { time: clock(run.dueDate ?? run.startDate) })}</b>;
   if (run.state === 'WAITING' && details.jobs.some(({ isParked }) => isParked))
     return <b class="why">{t('It waits for the run before it.')}</b>;

@@ -2,9 +2,8 @@
 
 import { signal } from '@preact/signals';
 import { isJobDefinition, jobProcessId } from '../../../../broker/src/core/protocol/job-definition.ts';
-import { type Item, type Page, Refusal, read, type Statistics, search, statistics } from '../api.ts';
-import { brokerNowMs } from '../broker-clock.ts';
-import { countsOf } from '../job-types.ts';
+import { type Filter, type Item, type Page, Refusal, read, type Statistics, search, statistics } from '../api.ts';
+import { countByState, type RunType } from '../state-counts.ts';
 import { type Run, type RunState, type Selection, searchFilters } from './selection.ts';
 
 export type RunError = Statistics['runErrors']['item'];
@@ -16,9 +15,6 @@ export interface TypeCounts {
   /** The states that may have more runs than were counted. */
   readonly capped: readonly RunState[];
 }
-
-/** How long runs that have ended as failed need attention although their job type works again, ms. */
-const ATTENTION_MS = 24 * 3_600_000;
 
 /** The broker has said that its cluster has the feature level of runs. */
 export const knowsRuns = signal(false);
@@ -37,11 +33,11 @@ function none(error: unknown): readonly never[] {
   throw error;
 }
 
-export async function listRuns({ type, find, ...others }: Selection, limit: number): Promise<Page<'runs'>> {
+export async function listRuns({ type, find, ...others }: Selection, limit: number, only: Filter<'runs'> = {}): Promise<Page<'runs'>> {
   await requireRuns();
   // With the process, SQLite would choose its index and not those of the search.
   const which = find === undefined ? { processDefinitionId: type && jobProcessId(type) } : { type, $or: searchFilters(find) };
-  const filter = { ...others, ...which, nextKey: { $exists: false }, isEndUnknown: false };
+  const filter = { ...others, ...which, nextKey: { $exists: false }, isEndUnknown: false, ...only };
   return await search('runs', { filter, sort: [{ field: 'startDate', order: 'DESC' }], page: { limit } });
 }
 
@@ -62,26 +58,24 @@ export async function failedAmong(instances: readonly Item<'processInstances'>[]
   return new Set(runs.filter(({ state }) => state === 'FAILED').map(({ processInstanceKey }) => processInstanceKey));
 }
 
+/** Empty below the feature level of runs. */
+export function runTypes(): Promise<readonly RunType[]> {
+  return requireRuns()
+    .then(() => statistics('runTypes', {}))
+    .catch(none);
+}
+
 export async function countRuns(): Promise<readonly TypeCounts[]> {
   await requireRuns();
   const [types, jobs] = await Promise.all([statistics('runTypes', {}), statistics('jobs', { withLeases: true })]);
   const jobsOf = Map.groupBy(jobs, ({ tenantId, processDefinitionId }) => `${tenantId} ${processDefinitionId}`);
   return types
     .toSorted((one, other) => (one.type < other.type ? -1 : 1))
-    .map(({ type, tenantId, ...own }): TypeCounts => {
-      const open = countsOf(jobsOf.get(`${tenantId} ${jobProcessId(type)}`) ?? []);
-      const counts = {
-        DELAYED: own.delayed,
-        WAITING: open.waiting + open.suspended + own.inLine,
-        RUNNING: open.running,
-        SLEEPING: own.sleeping,
-        RETRYING: open.backingOff + own.retryingStep,
-        FAILED: open.stopped + own.failed,
-        COMPLETED: own.completed,
-        CANCELED: own.canceled,
-      };
-      const capped: RunState[] = own.hasMoreParked ? ['DELAYED', 'WAITING', 'SLEEPING', 'RETRYING'] : [];
-      return { type, tenantId, counts, capped: own.hasMoreCanceled ? [...capped, 'CANCELED'] : capped };
+    .map((own): TypeCounts => {
+      const { type, tenantId } = own;
+      const { counts, capped } = countByState(jobsOf.get(`${tenantId} ${jobProcessId(type)}`) ?? [], [own]);
+      const all = { ...counts, COMPLETED: own.completed, CANCELED: own.canceled };
+      return { type, tenantId, counts: all, capped: own.hasMoreCanceled ? [...capped, 'CANCELED'] : capped };
     });
 }
 
@@ -91,12 +85,7 @@ export async function runErrors(about: Statistics['runErrors']['about']): Promis
   return (await statistics('runErrors', about)).toSorted((one, other) => other.count - one.count);
 }
 
-/** Nobody has to retry a run that has ended, so its error needs attention only for a time once its job type works again. */
+/** An error lasts until its runs are retried or dismissed. That of a called run is its caller's, which fails in turn or handles it. */
 export async function urgentRunErrors(): Promise<readonly RunError[]> {
-  return (await runErrors({}).catch(none)).filter(
-    ({ incidentCount, isRetriable, lastFailureTime, lastCompletionTime }) =>
-      incidentCount > 0 ||
-      (lastCompletionTime ?? '') <= lastFailureTime ||
-      (isRetriable && brokerNowMs() - Date.parse(lastFailureTime) < ATTENTION_MS),
-  );
+  return (await runErrors({}).catch(none)).filter(({ incidentCount, isRetriable }) => incidentCount > 0 || isRetriable);
 }

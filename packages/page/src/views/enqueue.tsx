@@ -10,10 +10,15 @@ import { tenantChoices, tenantFields } from '../tenants.ts';
 import { t } from '../words.ts';
 
 /** The input stays as it is written, so that long numbers keep all digits. */
-function membersOf({ type = '', tenantId, input = '', id = '', delay = '' }: Values): string {
+export function checkedInput(input: string): string {
   const json = input.trim() || '{}';
   JSON.parse(json);
   if (!json.startsWith('{')) throw new Error(t('The input must be a JSON object, such as {"customer": "acme"}.'));
+  return json;
+}
+
+function membersOf({ type = '', tenantId, input = '', id = '', delay = '' }: Values): string {
+  const json = checkedInput(input);
   const others = { type: type.trim(), tenantId, id: id.trim(), delayMs: delayOf(delay.trim()) };
   return `${JSON.stringify(others).slice(1, -1)},"variables":${json}`;
 }

@@ -38,9 +38,10 @@ interface CauseProps {
 }
 
 /** Says whether the step has succeeded after its last incident. */
+/** The success of another says that a retry may help. It says nothing about these. */
 export function WorksNow({ lastCompletionTime, lastCreationTime }: Pick<Cause, 'lastCompletionTime' | 'lastCreationTime'>): JSX.Element {
   if (lastCompletionTime !== null && lastCompletionTime > lastCreationTime)
-    return <span class="good">{t('works again: {time}', { time: clock(lastCompletionTime) })}</span>;
+    return <span class="dim">{t('another passed {time}', { time: clock(lastCompletionTime) })}</span>;
   return <span class="dim">{t('last failed {time}', { time: clock(lastCreationTime) })}</span>;
 }
 

@@ -3,9 +3,10 @@ import type { JSX } from 'preact';
 import { link, type Query } from '../address.ts';
 import { type Filter, type Item, search } from '../api.ts';
 import { titleOf } from '../instances.ts';
-import { STATE_OF } from '../job-types.ts';
-import { StateWord } from '../parts/state.tsx';
+import { type ShownState, StateWord } from '../parts/state.tsx';
 import { Row } from '../parts/table.tsx';
+import { runsAmong } from '../runs/questions.ts';
+import { STATE_WORDS } from '../runs/selection.ts';
 import { withTenants } from '../tenants.ts';
 import { timeCondition } from '../time-window.ts';
 import { headOf } from '../trace-in-message.ts';
@@ -17,9 +18,10 @@ const ROWS = 20;
 
 /** The history keeps no phase for a suspension. */
 const LISTED = { WAITING: 'waiting', RUNNING: 'running', SLEEPING: 'sleeping', BACKING_OFF: 'backingOff', STOPPED: 'stopped' } as const;
+const STATE_OF = { WAITING: 'waiting', RUNNING: 'running', SLEEPING: 'sleeping', BACKING_OFF: 'retrying', STOPPED: 'failed' } as const;
 const CHOICES = Object.keys(LISTED) as readonly (keyof typeof LISTED)[];
 
-type Job = Item<'jobs'> & { readonly instance: string; readonly isSuspended: boolean };
+type Job = Item<'jobs'> & { readonly instance: string; readonly isSuspended: boolean; readonly ofRun: ShownState | undefined };
 
 async function jobsOf(filter: Filter<'jobs'>): Promise<readonly Job[]> {
   const page = { limit: ROWS };
@@ -36,14 +38,19 @@ async function jobsOf(filter: Filter<'jobs'>): Promise<readonly Job[]> {
     (suspensions.items.some((one) => one.tenantId === tenantId) ||
       instances.items.some((one) => one.processInstanceKey === processInstanceKey && one.state === 'SUSPENDED'));
   const titles = new Map(instances.items.map((instance) => [instance.processInstanceKey, titleOf(instance)]));
+  const states = new Map((await runsAmong(instances.items)).map(({ jobKey, state }) => [jobKey, STATE_WORDS[state]]));
   return items.map((job) => ({
     ...job,
+    ofRun: states.get(job.jobKey),
     instance: titles.get(job.processInstanceKey) ?? job.processInstanceKey,
     isSuspended: isSuspended(job),
   }));
 }
 
-function Outcome({ job: { state } }: { readonly job: Job }): JSX.Element {
+function State({ job: { state, phase, isSuspended, ofRun } }: { readonly job: Job }): JSX.Element {
+  if (isSuspended) return <StateWord state="suspended" />;
+  if (ofRun !== undefined) return <StateWord state={ofRun} />;
+  if (phase !== null) return <StateWord state={STATE_OF[phase]} />;
   if (state === 'ERROR_THROWN') return <span>{t('BPMN error')}</span>;
   return <StateWord state={state === 'COMPLETED' ? 'completed' : 'cancelled'} />;
 }
@@ -56,7 +63,9 @@ function JobRow({ job }: { readonly job: Job }): JSX.Element {
   const error = headOf(job.errorMessage ?? '');
   return (
     <Row to={to}>
-      <td>{phase === null ? <Outcome job={job} /> : <StateWord state={job.isSuspended ? 'suspended' : STATE_OF[LISTED[phase]]} />}</td>
+      <td>
+        <State job={job} />
+      </td>
       <td title={instance}>
         <a href={to} tabIndex={-1}>
           {instance}
@@ -122,7 +131,7 @@ export function JobList({ type, query }: { readonly type: string; readonly query
             href={link(location.pathname, { ...query, phase: choice && LISTED[choice] })}
             aria-current={choice === phase ? 'true' : undefined}
           >
-            {choice === undefined ? t('all') : <StateWord state={STATE_OF[LISTED[choice]]} />}
+            {choice === undefined ? t('all') : <StateWord state={STATE_OF[choice]} />}
           </a>
         ))}
       </nav>

@@ -1,8 +1,7 @@
 /** One job type: its open jobs, its workers and its limit, and what can be done with it. */
 import type { JSX } from 'preact';
-import { type JobsByPhase, jobsByPhase } from '../../../../broker/src/summaries/job-counts.ts';
 import { link, type Query } from '../address.ts';
-import { type JobType, type JobTypes, jobTypesOf, PHASE_NAMES, PHASES, type Phase, STATE_OF } from '../job-types.ts';
+import { type JobType, type JobTypes, jobTypesOf } from '../job-types.ts';
 import { limitChanges } from '../limits.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { Charts } from '../parts/charts.tsx';
@@ -11,6 +10,8 @@ import { Pending } from '../parts/pending.tsx';
 import { StateWord } from '../parts/state.tsx';
 import { SuspendJobType } from '../parts/suspension.tsx';
 import { mayOperateRuns } from '../permissions.ts';
+import { STATE_WORDS } from '../runs/selection.ts';
+import { COUNTED_STATES, type CountedState, countByState, isOfRuns, type StateCounts } from '../state-counts.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -21,34 +22,39 @@ import { LimitCard } from './limits.tsx';
 import { Advice, SeenWorkers, WorkerTable } from './workers.tsx';
 
 /** A phone has room for these. */
-const MAIN_PHASES: ReadonlySet<Phase> = new Set(['waiting', 'running', 'stopped']);
+const MAIN_STATES: ReadonlySet<CountedState> = new Set(['WAITING', 'RUNNING', 'FAILED']);
 
-function cellClass(phase: Phase): string {
-  return MAIN_PHASES.has(phase) ? 'number' : 'number wide';
+function cellClass(state: CountedState): string {
+  return MAIN_STATES.has(state) ? 'number' : 'number wide';
 }
 
-function Figure({ counts, phase }: { readonly counts: JobsByPhase; readonly phase: Phase }): JSX.Element {
-  return <span class={counts[phase] === 0 ? 'job-figure dim' : `job-figure ${phase}`}>{count(counts[phase])}</span>;
+function Figure({ of: { counts, capped }, state }: { readonly of: StateCounts; readonly state: CountedState }): JSX.Element {
+  return (
+    <span class={counts[state] === 0 ? 'job-figure dim' : `job-figure ${STATE_WORDS[state]}`}>
+      {count(counts[state])}
+      {capped.includes(state) && '+'}
+    </span>
+  );
 }
 
-export function PhaseHeads(): JSX.Element {
+export function StateHeads(): JSX.Element {
   return (
     <>
-      {PHASE_NAMES.map((phase) => (
-        <th key={phase} class={cellClass(phase)}>
-          {t(PHASES[phase])}
+      {COUNTED_STATES.map((state) => (
+        <th key={state} class={cellClass(state)}>
+          {t(STATE_WORDS[state])}
         </th>
       ))}
     </>
   );
 }
 
-export function PhaseCells({ counts }: { readonly counts: JobsByPhase }): JSX.Element {
+export function StateCells({ of }: { readonly of: StateCounts }): JSX.Element {
   return (
     <>
-      {PHASE_NAMES.map((phase) => (
-        <td key={phase} class={cellClass(phase)}>
-          <Figure counts={counts} phase={phase} />
+      {COUNTED_STATES.map((state) => (
+        <td key={state} class={cellClass(state)}>
+          <Figure of={of} state={state} />
         </td>
       ))}
     </>
@@ -76,17 +82,20 @@ export function Warnings({ of: { warnings, types } }: { readonly of: JobTypes })
   );
 }
 
-function Counts({ jobs: { counts, oldest } }: { readonly jobs: JobType }): JSX.Element {
+function Counts({ jobs: { states, oldest } }: { readonly jobs: JobType }): JSX.Element {
+  const notes = [
+    oldest !== undefined && t('up to {age}', { age: age(oldest) }),
+    states.suspended > 0 && t('{n} suspended', { n: states.suspended }),
+  ].filter(Boolean);
   return (
     <dl class="job-counts">
-      {PHASE_NAMES.map((phase) => (
-        <div key={phase} class="card">
+      {COUNTED_STATES.map((state) => (
+        <div key={state} class="card">
           <dt>
-            <StateWord state={STATE_OF[phase]} />
+            <StateWord state={STATE_WORDS[state]} />
           </dt>
           <dd>
-            <Figure counts={counts} phase={phase} />{' '}
-            {phase === 'waiting' && oldest !== undefined && <span class="dim">{t('up to {age}', { age: age(oldest) })}</span>}
+            <Figure of={states} state={state} /> {state === 'WAITING' && notes.length > 0 && <span class="dim">{notes.join(t(', '))}</span>}
           </dd>
         </div>
       ))}
@@ -94,15 +103,15 @@ function Counts({ jobs: { counts, oldest } }: { readonly jobs: JobType }): JSX.E
   );
 }
 
-function ByProcess({ jobs: { groups } }: { readonly jobs: JobType }): JSX.Element {
+function ByProcess({ jobs: { groups, runs } }: { readonly jobs: JobType }): JSX.Element {
   return (
     <section>
-      <h2>{t('Open jobs by process')}</h2>
+      <h2>{t('Jobs by process')}</h2>
       <table class="job-table">
         <thead>
           <tr>
             <th>{t('Process')}</th>
-            <PhaseHeads />
+            <StateHeads />
           </tr>
         </thead>
         <tbody>
@@ -113,7 +122,12 @@ function ByProcess({ jobs: { groups } }: { readonly jobs: JobType }): JSX.Elemen
                   {withTenants(group.processDefinitionId, group.tenantId)}
                 </a>
               </td>
-              <PhaseCells counts={jobsByPhase(group)} />
+              <StateCells
+                of={countByState(
+                  [group],
+                  runs.filter((own) => isOfRuns(group, own)),
+                )}
+              />
             </tr>
           ))}
         </tbody>

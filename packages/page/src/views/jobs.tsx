@@ -1,7 +1,8 @@
 /** All job types, with their open jobs, workers and limits. `/workers` and `/limits` are tabs of this view. */
 import type { JSX } from 'preact';
+import { jobsByPhase } from '../../../../broker/src/summaries/job-counts.ts';
 import { link, type Query } from '../address.ts';
-import { type JobType, type JobTypes, jobTypesOf, openCount } from '../job-types.ts';
+import { type JobType, type JobTypes, jobTypesOf } from '../job-types.ts';
 import { limitChanges } from '../limits.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { Command, SameCommand } from '../parts/command.tsx';
@@ -13,7 +14,7 @@ import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
 import { age, count, t } from '../words.ts';
 import { askToEnqueue } from './enqueue.tsx';
-import { OneJobType, PhaseCells, PhaseHeads, Warnings } from './job-type.tsx';
+import { OneJobType, StateCells, StateHeads, Warnings } from './job-type.tsx';
 import { askToSetLimit, LimitTable, limitText, UnknownLimits } from './limits.tsx';
 import { WorkerTable } from './workers.tsx';
 import './jobs.css';
@@ -26,7 +27,7 @@ export function isJobsTab(view: string): view is Tab {
 }
 
 function TypeRow({ jobs, knowsLimits }: { readonly jobs: JobType; readonly knowsLimits: boolean }): JSX.Element {
-  const { type, counts, oldest, workers, services, limit, isSuspended } = jobs;
+  const { type, states, oldest, workers, services, limit, isSuspended } = jobs;
   const to = link('/jobs', { type });
   const serving = Math.max(workers.length, ...services.map((service) => service.workers));
   return (
@@ -36,9 +37,10 @@ function TypeRow({ jobs, knowsLimits }: { readonly jobs: JobType; readonly knows
           {type}
         </a>{' '}
         {isSuspended && <StateWord state="suspended" />}
-        {counts.backingOff > 0 && <div class="narrow warning">{t('{n} jobs wait for a retry', { n: counts.backingOff })}</div>}
+        {!isSuspended && states.suspended > 0 && <span class="dim">{t('{n} suspended', { n: states.suspended })}</span>}
+        {states.counts.RETRYING > 0 && <div class="narrow warning">{t('{n} jobs wait for a retry', { n: states.counts.RETRYING })}</div>}
       </td>
-      <PhaseCells counts={counts} />
+      <StateCells of={states} />
       <td class="number wide">{oldest === undefined ? <span class="dim">–</span> : age(oldest)}</td>
       <td class="number wide">
         {services.some(({ isUnserved }) => isUnserved) ? (
@@ -65,7 +67,7 @@ function TypeTable({ types, knowsLimits }: Pick<JobTypes, 'types'> & { readonly 
       <thead>
         <tr>
           <th>{t('Job type')}</th>
-          <PhaseHeads />
+          <StateHeads />
           <th class="number wide">{t('Longest wait')}</th>
           <th class="number wide">{t('Workers')}</th>
           {knowsLimits && <th class="wide">{t('Limit')}</th>}
@@ -87,7 +89,9 @@ function AllJobTypes({ tab }: { readonly tab: Tab }): JSX.Element {
   const knowsLimits = limitsRefusal === undefined;
   const limits = types.flatMap(({ limit }) => limit ?? []);
   const sizes = { jobs: types.length, workers: workers.length, limits: limits.length };
-  const open = types.reduce((sum, { counts }) => sum + openCount(counts), 0);
+  const open = types
+    .flatMap(({ groups }) => groups.flatMap((group) => Object.values(jobsByPhase(group))))
+    .reduce((sum, part) => sum + part, 0);
   return (
     <>
       <div class="lead">

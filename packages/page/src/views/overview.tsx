@@ -6,7 +6,7 @@ import { jobProcessId } from '../../../../broker/src/core/protocol/job-definitio
 import { acrossVersions } from '../../../../broker/src/summaries/error-groups.ts';
 import { jobsByPhase } from '../../../../broker/src/summaries/job-counts.ts';
 import { link, type Query } from '../address.ts';
-import { type Statistics, search, statistics } from '../api.ts';
+import { search, statistics } from '../api.ts';
 import { brokerNowMs } from '../broker-clock.ts';
 import { causeAddress, type ErrorGroup, errorText } from '../causes.ts';
 import { type Elements, nameOf, useElements } from '../elements.ts';
@@ -29,6 +29,7 @@ import { CountsOfType } from '../runs/counts.tsx';
 import { ErrorTable } from '../runs/errors.tsx';
 import { knowsRuns, type RunError, urgentRunErrors } from '../runs/questions.ts';
 import { runsAddress } from '../runs/selection.ts';
+import type { JobGroup } from '../state-counts.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { headOf } from '../trace-in-message.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -36,8 +37,6 @@ import { useChosen } from '../use-chosen.ts';
 import { age, clock, count, t } from '../words.ts';
 import { WorksNow } from './incidents.tsx';
 import { NothingDeployed, SuspendedCount } from './processes.tsx';
-
-type JobGroup = Statistics['jobs']['item'];
 
 /** Jobs that wait for longer are listed, ms: then there is probably no worker for them. */
 const LONG_WAIT_MS = 60_000;
@@ -88,7 +87,7 @@ async function situation(): Promise<Situation> {
     incidents: acrossVersions(incidents.filter(({ processDefinitionId }) => !ofRuns.has(processDefinitionId))),
     failedRuns,
     jobs: jobs.filter(isLong).map((group) => ({ ...group, waiting: jobsByPhase(group).waiting })),
-    failing: jobs.filter(({ repeatedError }) => repeatedError !== undefined).sort((one, other) => other.retrying - one.retrying),
+    failing: jobs.filter(({ failing }) => failing !== undefined).sort((one, other) => (other.failing ?? 0) - (one.failing ?? 0)),
     firstTask: task,
   };
 }
@@ -114,7 +113,7 @@ interface SituationProps extends Situation {
   readonly elements: ReadonlyMap<string, Elements>;
 }
 
-/** Says when most of the incidents happened, whether the step works again, and leads to the repair. */
+/** Says when most of the incidents happened, whether others have passed since, and leads to the repair. */
 function LargestCause({ group, elements }: { readonly group: ErrorGroup; readonly elements: SituationProps['elements'] }): JSX.Element {
   const { processDefinitionKey, elementId, incidentCount: n, firstCreationTime, lastCreationTime, lastCompletionTime } = group;
   const element = nameOf(elements, processDefinitionKey, elementId);
@@ -129,7 +128,7 @@ function LargestCause({ group, elements }: { readonly group: ErrorGroup; readonl
         })}{' '}
         {lastCompletionTime !== null &&
           lastCompletionTime > lastCreationTime &&
-          t('This step works again since {time}.', { time: clock(lastCompletionTime) })}
+          t('Another instance passed this step at {time}.', { time: clock(lastCompletionTime) })}
       </span>
       <a class="go" href={causeAddress(group)}>
         {t('Repair…')}
@@ -142,7 +141,7 @@ function LargestCause({ group, elements }: { readonly group: ErrorGroup; readonl
 function AnswerLine({ incidents, failedRuns, jobs, failing, firstTask: task, elements }: SituationProps): JSX.Element {
   const open = incidents.reduce((sum, { incidentCount }) => sum + incidentCount, 0);
   const waiting = jobs.reduce((sum, { waiting: jobsWaiting }) => sum + jobsWaiting, 0);
-  const retrying = failing.reduce((sum, group) => sum + group.retrying, 0);
+  const retrying = failing.reduce((sum, group) => sum + (group.failing ?? 0), 0);
   const failed = failedRuns.reduce((sum, group) => sum + group.count, 0);
   const parts = [
     ...(failed > 0 ? [t('{n} runs failed', { n: failed })] : []),
@@ -183,10 +182,10 @@ function keyOf({ type, tenantId, processDefinitionId }: JobGroup): string {
 }
 
 function FailingRow({ group, process }: { readonly group: JobGroup; readonly process: string }): JSX.Element {
-  const { type, tenantId, retrying, repeatedError = '' } = group;
+  const { type, tenantId, failing = 0, failingError = '' } = group;
   const isOfRuns = knowsRuns.value && group.processDefinitionId === jobProcessId(type);
   const to = isOfRuns ? runsAddress({ tenantId, type, state: 'RETRYING' }) : link('/jobs', { type });
-  const text = t('{type} keeps failing: {error}', { type, error: headOf(repeatedError) });
+  const text = t('{type} keeps failing: {error}', { type, error: headOf(failingError) });
   return (
     <Row to={to}>
       <td title={text}>
@@ -196,7 +195,7 @@ function FailingRow({ group, process }: { readonly group: JobGroup; readonly pro
         </a>
       </td>
       <td class="wide dim">{withTenants(process, tenantId)}</td>
-      <td class="number">{count(retrying)}</td>
+      <td class="number">{count(failing)}</td>
       <td />
       <td class="wide warning">{t('they are tried again')}</td>
     </Row>

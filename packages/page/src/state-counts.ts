@@ -1,0 +1,42 @@
+/** Counts jobs and runs by state. Every view takes its figures from here, so that they agree. */
+import { jobProcessId } from '../../../broker/src/core/protocol/job-definition.ts';
+import { jobsByPhase } from '../../../broker/src/summaries/job-counts.ts';
+import type { Statistics } from './api.ts';
+
+export type JobGroup = Statistics['jobs']['item'];
+export type RunType = Statistics['runTypes']['item'];
+
+export const COUNTED_STATES = ['DELAYED', 'WAITING', 'RUNNING', 'SLEEPING', 'RETRYING', 'FAILED'] as const;
+export type CountedState = (typeof COUNTED_STATES)[number];
+
+export interface StateCounts {
+  readonly counts: Readonly<Record<CountedState, number>>;
+  /** The states that may have more than were counted. */
+  readonly capped: readonly CountedState[];
+  /** Those of the waiting ones that a suspension holds. */
+  readonly suspended: number;
+}
+
+export function isOfRuns({ tenantId, processDefinitionId }: JobGroup, runs: RunType): boolean {
+  return tenantId === runs.tenantId && processDefinitionId === jobProcessId(runs.type);
+}
+
+/** `runs` tell the parked jobs of their groups apart, and add those that have ended as failed. */
+export function countByState(groups: readonly JobGroup[], runs: readonly RunType[]): StateCounts {
+  const sum = <N extends string>(items: readonly Readonly<Record<N, number>>[], name: N): number =>
+    items.reduce((total, item) => total + item[name], 0);
+  const phases = groups.map(jobsByPhase);
+  const ofProcesses = groups.filter((group) => !runs.some((own) => isOfRuns(group, own))).map(jobsByPhase);
+  const suspended = sum(phases, 'suspended');
+  const counts = {
+    DELAYED: sum(runs, 'delayed'),
+    WAITING: sum(phases, 'waiting') + suspended + sum(runs, 'inLine') + sum(runs, 'lackingWorker'),
+    RUNNING: sum(phases, 'running'),
+    SLEEPING: sum(ofProcesses, 'sleeping') + sum(runs, 'sleeping'),
+    // A suspension hides a backoff.
+    RETRYING: Math.max(0, sum(phases, 'backingOff') - sum(runs, 'lackingWorker')) + sum(runs, 'retryingStep'),
+    FAILED: sum(phases, 'stopped') + sum(runs, 'failed'),
+  };
+  const isCapped = runs.some(({ hasMoreParked }) => hasMoreParked);
+  return { counts, capped: isCapped ? ['DELAYED', 'WAITING', 'SLEEPING', 'RETRYING'] : [], suspended };
+}
