@@ -348,6 +348,61 @@ async def test_a_form_is_refused(story: Story, handler: Callable[..., Any], text
     assert text in await story.run(in_loop)
 
 
+has_timeout = pytest.mark.skipif(sys.version_info < (3, 11), reason="needs asyncio.timeout")
+
+
+@has_timeout
+@pytest.mark.parametrize(
+    "wait",
+    [
+        lambda job: job.receive("go"),
+        lambda job: job.sleep("nap", 60),
+        lambda job: job.race(go=job.receive("go"), late=job.sleep("late", 60)),
+        lambda job: job.all(lambda: job.sync.call("mail", "mail")),
+    ],
+)
+async def test_a_wait_within_a_time_limit_is_refused(
+    story: Story, wait: Callable[..., Any]
+) -> None:
+    async def handler(job: Job[Any]) -> None:
+        async with contextlib.AsyncExitStack() as stack:
+            await stack.enter_async_context(asyncio.timeout(600))
+            await wait(job)
+
+    assert "within a time limit of asyncio" in await story.run(handler, "go")
+
+
+@has_timeout
+async def test_other_time_limits_are_allowed(story: Story) -> None:
+    async def limited() -> None:
+        async with asyncio.timeout(600):
+            await asyncio.sleep(0)
+
+    async def handler(job: Job[Any]) -> None:
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(0.001):
+                await asyncio.Event().wait()
+        async with asyncio.timeout(600):
+            await job.step("ask", limited)
+        async with asyncio.timeout(None):
+            await job.all(limited(), job.sleep("nap", 60))
+
+    async with asyncio.timeout(600):
+        assert await story.run(handler) == "{}"
+
+
+@has_timeout
+async def test_a_pause_within_a_time_limit_warns(
+    story: Story, caplog: pytest.LogCaptureFixture
+) -> None:
+    async def handler(job: Job[Any]) -> None:
+        async with asyncio.timeout(600):
+            await job.step("pay", story.decline, attempts=2)
+
+    assert "declined" in await story.run(handler)
+    assert "worker-time-limit" in [getattr(one, "code", None) for one in caplog.records]
+
+
 @both
 async def test_a_receive_takes_a_hundred_names(story: Story, edition: int | None) -> None:
     names = [f"message-{at}" for at in range(100)]

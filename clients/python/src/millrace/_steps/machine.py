@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from millrace._steps.groups import Branch
 from millrace._steps.journal import Journal, journal_of
 from millrace._steps.legacy.run import LegacyRules
+from millrace._steps.limits import forget_limits, watch_limits
 from millrace._steps.operations import Operations
 from millrace._worker.outcome import GivenBack
 
@@ -51,12 +52,13 @@ class EditionRules:
         self._root: Branch | None = None
 
     def __enter__(self) -> None:
+        watch_limits()
         self._task = asyncio.current_task()
         if self._root is not None:  # Its thread has made a use, and returned a coroutine.
             self._root.task = self._task
 
     def __exit__(self, *_: object) -> None:
-        pass
+        forget_limits()
 
     def machine(self, held: HeldJob, job: Job[Any], journal: Journal) -> Machine:
         """Make the step machine."""

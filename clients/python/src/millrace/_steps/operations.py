@@ -16,6 +16,7 @@ from millrace._steps.callers import inside_step
 from millrace._steps.calls import enqueue_for
 from millrace._steps.execution import Execution, Request
 from millrace._steps.groups import Group
+from millrace._steps.limits import is_within_limit
 from millrace._steps.names import (
     CALL,
     DEPRECATED_PATCH,
@@ -66,6 +67,10 @@ _UNSEEN = (
 _INTERRUPTED = (
     "The handler has cancelled {}, as a time limit of asyncio does, and a replay would not. Pass "
     "timeout to it, or use job.race with job.sleep"
+)
+_WITHIN_LIMIT = (
+    "It is within a time limit of asyncio, which parking would end, and each replay begin anew. "
+    "Pass timeout to it, or use job.race with job.sleep"
 )
 
 
@@ -190,6 +195,8 @@ class Operations(Uses):
         waiter, messages = _waiter_of(named), _messages_of(entry)
         if not waiter.is_seen:
             raise MisuseError(_UNSEEN)
+        if is_within_limit() and not entry.HasField("restart"):
+            raise MisuseError(_WITHIN_LIMIT)
         wanted = self._abandoned if entry.HasField("restart") else messages
         if (missed := next((one for one in wanted if one in self._abandoned), None)) is not None:
             raise MisuseError(
@@ -243,6 +250,9 @@ class Operations(Uses):
             entry = await execution.settle(request)
             if not (entry.HasField("failure") and entries.retry_mark_of(entry)):
                 break
+            if is_within_limit():
+                problem = f"check the pause of {named.label}. {_WITHIN_LIMIT}"
+                self._rules.warn_once(self._job, "worker-time-limit", problem)
             pause = self._pause_after(entry, tries)
             sleep = self._number(named.name, pause)
             await execution.settle(Request(sleep, waiter, began_after, False, pause))

@@ -1,0 +1,62 @@
+"""Knows whether a use is within `asyncio.timeout`, which parking would end without a trace.
+
+asyncio cannot be asked for that. So the event loop's `call_at` is wrapped, with which a limit sets
+its timer. The operands of a group inherit the limits around it with their context.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import functools
+import sys
+import weakref
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+_Limits = tuple[tuple[Any, asyncio.Handle], ...]
+_limits: contextvars.ContextVar[_Limits | None] = contextvars.ContextVar("limits", default=None)
+"""Each `asyncio.Timeout` of a handler, with its timer. None outside of a handler."""
+_observed: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
+
+
+def watch_limits() -> None:
+    """Note those that this task sets from now on. An interceptor's are not the handler's."""
+    _limits.set(())
+    if sys.version_info >= (3, 11) and (loop := asyncio.get_running_loop()) not in _observed:
+        _observed.add(loop)
+        with contextlib.suppress(TypeError):  # A loop of a built-in type takes no attributes.
+            vars(loop)["call_at"] = functools.partial(_set_timer, asyncio.Timeout, loop.call_at)
+
+
+def forget_limits() -> None:
+    """End the watch."""
+    _limits.set(None)
+
+
+def is_within_limit() -> bool:
+    """Return whether a limit of the handler can still expire."""
+    return bool(_pending())
+
+
+def _pending() -> _Limits:
+    limits = _limits.get() or ()
+    return tuple((one, timer) for one, timer in limits if not (timer.cancelled() or one.expired()))
+
+
+def _set_timer(
+    kind: type,
+    call_at: Callable[..., asyncio.Handle],
+    /,
+    when: float,
+    callback: object,
+    *arguments: object,
+    **options: object,
+) -> asyncio.Handle:
+    timer = call_at(when, callback, *arguments, **options)
+    if isinstance(limit := getattr(callback, "__self__", None), kind) and _limits.get() is not None:
+        _limits.set((*_pending(), (limit, timer)))
+    return timer
