@@ -44,11 +44,14 @@ final class Fork<T> {
       run(1, true);
       return latest;
     } finally {
+      // A cancellation has ended the race, and lets a step with an undo finish.
+      var isGivenBack = replay.end == Replay.End.GIVEN_BACK;
       replay.uses.stream()
           .filter(
               use ->
                   use.isRunning
                       && !use.isStarting
+                      && !(isGivenBack && use.hasUndo)
                       && started.stream().anyMatch(one -> one.contains(use.branch)))
           .forEach(use -> use.thread.interrupt());
     }
