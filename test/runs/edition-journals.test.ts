@@ -132,6 +132,7 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
   test.each([
     ['ends', [undoable('hold')], {}, undefined],
     ['fails', [], { failedSteps: named('hold') }, undefined],
+    ['is aborted', [], { abortedSteps: named('hold') }, undefined],
     ['is lost', [], {}, 'FAILED'],
   ] as const)('is canceled while its only step with an undo runs, which %s', (_, entries, marks, state) => {
     const run = new RunEngines(mode);

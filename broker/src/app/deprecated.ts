@@ -116,6 +116,7 @@ type LaterField =
   | 'beganAfter'
   | 'startedSteps'
   | 'failedSteps'
+  | 'abortedSteps'
   | 'handBack';
 
 /** Other values had these names before jobs, their options and the entries of journals got them. */

@@ -216,7 +216,9 @@ type StepMarks struct {
 	// Steps with an undo that are about to run. If one is left when the run is undone, an incident follows.
 	Started []*StepRef `protobuf:"bytes,1,rep,name=started,proto3" json:"started,omitempty"`
 	// Steps that have failed. Attempts are not renewed until they have an entry, or others have failed.
-	Failed        []*StepRef `protobuf:"bytes,2,rep,name=failed,proto3" json:"failed,omitempty"`
+	Failed []*StepRef `protobuf:"bytes,2,rep,name=failed,proto3" json:"failed,omitempty"`
+	// Started steps that the handler has stopped, as in a race. They get no entry, and cause no incident.
+	Aborted       []*StepRef `protobuf:"bytes,3,rep,name=aborted,proto3" json:"aborted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -261,6 +263,13 @@ func (x *StepMarks) GetStarted() []*StepRef {
 func (x *StepMarks) GetFailed() []*StepRef {
 	if x != nil {
 		return x.Failed
+	}
+	return nil
+}
+
+func (x *StepMarks) GetAborted() []*StepRef {
+	if x != nil {
+		return x.Aborted
 	}
 	return nil
 }
@@ -1878,10 +1887,11 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\b_stay_msB\b\n" +
 	"\x06_marksB\f\n" +
 	"\n" +
-	"_hand_back\"i\n" +
+	"_hand_back\"\x99\x01\n" +
 	"\tStepMarks\x12.\n" +
 	"\astarted\x18\x01 \x03(\v2\x14.millrace.v1.StepRefR\astarted\x12,\n" +
-	"\x06failed\x18\x02 \x03(\v2\x14.millrace.v1.StepRefR\x06failed\"=\n" +
+	"\x06failed\x18\x02 \x03(\v2\x14.millrace.v1.StepRefR\x06failed\x12.\n" +
+	"\aaborted\x18\x03 \x03(\v2\x14.millrace.v1.StepRefR\aaborted\"=\n" +
 	"\aStepRef\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -2096,35 +2106,36 @@ var file_millrace_v1_journal_proto_depIdxs = []int32{
 	2,  // 1: millrace.v1.WriteJournalRequest.marks:type_name -> millrace.v1.StepMarks
 	3,  // 2: millrace.v1.StepMarks.started:type_name -> millrace.v1.StepRef
 	3,  // 3: millrace.v1.StepMarks.failed:type_name -> millrace.v1.StepRef
-	7,  // 4: millrace.v1.WriteJournalResponse.settled:type_name -> millrace.v1.JournalEntry
-	7,  // 5: millrace.v1.JournalState.settled:type_name -> millrace.v1.JournalEntry
-	6,  // 6: millrace.v1.JournalState.open:type_name -> millrace.v1.OpenEntries
-	7,  // 7: millrace.v1.OpenEntries.entries:type_name -> millrace.v1.JournalEntry
-	0,  // 8: millrace.v1.JournalEntry.kind:type_name -> millrace.v1.EntryKind
-	9,  // 9: millrace.v1.JournalEntry.failure:type_name -> millrace.v1.EntryFailure
-	8,  // 10: millrace.v1.JournalEntry.fan_out:type_name -> millrace.v1.FanOut
-	12, // 11: millrace.v1.NewEntry.step:type_name -> millrace.v1.StepEntry
-	13, // 12: millrace.v1.NewEntry.sleep:type_name -> millrace.v1.SleepEntry
-	14, // 13: millrace.v1.NewEntry.wait:type_name -> millrace.v1.WaitEntry
-	15, // 14: millrace.v1.NewEntry.call:type_name -> millrace.v1.CallEntry
-	17, // 15: millrace.v1.NewEntry.receive:type_name -> millrace.v1.ReceiveEntry
-	18, // 16: millrace.v1.NewEntry.call_all:type_name -> millrace.v1.CallAllEntry
-	19, // 17: millrace.v1.NewEntry.restart:type_name -> millrace.v1.RestartEntry
-	20, // 18: millrace.v1.NewEntry.undo:type_name -> millrace.v1.UndoEntry
-	11, // 19: millrace.v1.NewEntry.race:type_name -> millrace.v1.Race
-	9,  // 20: millrace.v1.StepEntry.failure:type_name -> millrace.v1.EntryFailure
-	16, // 21: millrace.v1.CallEntry.tags:type_name -> millrace.v1.CallTags
-	15, // 22: millrace.v1.CallAllEntry.call:type_name -> millrace.v1.CallEntry
-	7,  // 23: millrace.v1.ReadOutcomesResponse.outcomes:type_name -> millrace.v1.JournalEntry
-	1,  // 24: millrace.v1.Journal.WriteJournal:input_type -> millrace.v1.WriteJournalRequest
-	21, // 25: millrace.v1.FanOuts.ReadOutcomes:input_type -> millrace.v1.ReadOutcomesRequest
-	4,  // 26: millrace.v1.Journal.WriteJournal:output_type -> millrace.v1.WriteJournalResponse
-	22, // 27: millrace.v1.FanOuts.ReadOutcomes:output_type -> millrace.v1.ReadOutcomesResponse
-	26, // [26:28] is the sub-list for method output_type
-	24, // [24:26] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	3,  // 4: millrace.v1.StepMarks.aborted:type_name -> millrace.v1.StepRef
+	7,  // 5: millrace.v1.WriteJournalResponse.settled:type_name -> millrace.v1.JournalEntry
+	7,  // 6: millrace.v1.JournalState.settled:type_name -> millrace.v1.JournalEntry
+	6,  // 7: millrace.v1.JournalState.open:type_name -> millrace.v1.OpenEntries
+	7,  // 8: millrace.v1.OpenEntries.entries:type_name -> millrace.v1.JournalEntry
+	0,  // 9: millrace.v1.JournalEntry.kind:type_name -> millrace.v1.EntryKind
+	9,  // 10: millrace.v1.JournalEntry.failure:type_name -> millrace.v1.EntryFailure
+	8,  // 11: millrace.v1.JournalEntry.fan_out:type_name -> millrace.v1.FanOut
+	12, // 12: millrace.v1.NewEntry.step:type_name -> millrace.v1.StepEntry
+	13, // 13: millrace.v1.NewEntry.sleep:type_name -> millrace.v1.SleepEntry
+	14, // 14: millrace.v1.NewEntry.wait:type_name -> millrace.v1.WaitEntry
+	15, // 15: millrace.v1.NewEntry.call:type_name -> millrace.v1.CallEntry
+	17, // 16: millrace.v1.NewEntry.receive:type_name -> millrace.v1.ReceiveEntry
+	18, // 17: millrace.v1.NewEntry.call_all:type_name -> millrace.v1.CallAllEntry
+	19, // 18: millrace.v1.NewEntry.restart:type_name -> millrace.v1.RestartEntry
+	20, // 19: millrace.v1.NewEntry.undo:type_name -> millrace.v1.UndoEntry
+	11, // 20: millrace.v1.NewEntry.race:type_name -> millrace.v1.Race
+	9,  // 21: millrace.v1.StepEntry.failure:type_name -> millrace.v1.EntryFailure
+	16, // 22: millrace.v1.CallEntry.tags:type_name -> millrace.v1.CallTags
+	15, // 23: millrace.v1.CallAllEntry.call:type_name -> millrace.v1.CallEntry
+	7,  // 24: millrace.v1.ReadOutcomesResponse.outcomes:type_name -> millrace.v1.JournalEntry
+	1,  // 25: millrace.v1.Journal.WriteJournal:input_type -> millrace.v1.WriteJournalRequest
+	21, // 26: millrace.v1.FanOuts.ReadOutcomes:input_type -> millrace.v1.ReadOutcomesRequest
+	4,  // 27: millrace.v1.Journal.WriteJournal:output_type -> millrace.v1.WriteJournalResponse
+	22, // 28: millrace.v1.FanOuts.ReadOutcomes:output_type -> millrace.v1.ReadOutcomesResponse
+	27, // [27:29] is the sub-list for method output_type
+	25, // [25:27] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_journal_proto_init() }

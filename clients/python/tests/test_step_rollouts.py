@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import os
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
@@ -59,6 +60,25 @@ async def test_a_cancellation_aborts_only_a_step_without_an_undo(
         with pytest.raises(MillraceError, match="ABORTED"):
             await broker.client.result(run, timeout=30)
     assert seen == ["began", "undone"]
+
+
+async def test_a_step_that_a_time_limit_has_ended_is_not_lost(broker: TestBroker) -> None:
+    undone = list[str]()
+
+    async def handler(job: Job[Any]) -> None:
+        await job.step("hold", lambda: None, undo=lambda: undone.append("hold"))
+        with contextlib.suppress(asyncio.TimeoutError):
+            book = job.step("book", asyncio.Event().wait, undo=lambda: undone.append("book"))
+            await asyncio.wait_for(book, 0.5)
+        await job.sleep("rest", 3_600)
+
+    async with worker_of(broker.client, "limited", handler) as worker:
+        run = await broker.client.enqueue("limited")
+        await parked(worker, "limited")
+        await broker.client.runs.cancel(run)
+        with pytest.raises(MillraceError, match="ABORTED"):
+            await broker.client.result(run, timeout=30)
+    assert undone == ["hold"]
 
 
 async def test_the_attempts_bound_a_failing_step_beside_new_ones(broker: TestBroker) -> None:

@@ -6,7 +6,7 @@ use std::time::Duration;
 use millrace::api::{CancelRunRequest, RunRef};
 use millrace::{Client, Job, JobError, NewJob, OnExhausted, ResultError, Tries, Worker};
 use serde_json::{Value, json};
-use tokio::join;
+use tokio::{join, select};
 
 use super::{Case, MOMENT, Outcome, Trace};
 use crate::common::{WAIT_MAX, start, until};
@@ -25,6 +25,7 @@ pub async fn run(client: &Client) {
         Err(down())
     };
     join!(undoes_nothing(client, "unwritable", unwritable), undoes_nothing(client, "bad-release", bad_release), cancellation(client));
+    dropped_step(client).await;
 }
 
 fn down() -> JobError {
@@ -67,5 +68,30 @@ async fn cancellation(client: &Client) {
     until(|| case.trace.all().len() == 2).await;
     client.api().cancel_run(CancelRunRequest::new(RunRef::new().key(case.key))).await.unwrap();
     until(|| case.trace.all().len() == 7).await;
+    assert!(matches!(client.result::<Value>(case.key, WAIT_MAX).await, Err(ResultError::Canceled)));
+}
+
+/// The outcome of a step that the handler has dropped is not lost, so the undo ends without an incident.
+async fn dropped_step(client: &Client) {
+    let case = Case::start(client, "drops", |job, trace| async move {
+        let book = |_| async {
+            trace.add("book");
+            pending::<Result<(), JobError>>().await
+        };
+        let other = |_| async {
+            until(|| !trace.all().is_empty()).await;
+            Ok(())
+        };
+        select! {
+            booked = job.step_with_undo("book", Tries::new(1), book, |(), _| async { Ok(()) }) => booked?,
+            won = job.step("other", other) => won?,
+        }
+        job.step("next", |_| trace.ran("next")).await?;
+        job.sleep("rest", Duration::from_secs(3_600)).await;
+        Ok(json!({}))
+    });
+    let case = case.await;
+    until(|| case.trace.all().len() == 2).await;
+    client.api().cancel_run(CancelRunRequest::new(RunRef::new().key(case.key))).await.unwrap();
     assert!(matches!(client.result::<Value>(case.key, WAIT_MAX).await, Err(ResultError::Canceled)));
 }

@@ -172,7 +172,7 @@ export function journalOutcome(request: WriteJournalRequest): Outcome {
 
 function marksToWire({ marks }: WriteJournalRequest): WireRequest['marks'] {
   const refOf = ({ name, occurrence }: Pick<JournalEntry, 'name' | 'occurrence'>) => ({ name, occurrence });
-  return marks && { started: marks.started.map(refOf), failed: marks.failed.map(refOf) };
+  return marks && { started: marks.started.map(refOf), failed: marks.failed.map(refOf), aborted: [] };
 }
 
 export function journalFromWire({ settled, parked, nextDueInMs, edition }: WriteJournalResponse): WrittenJournal {

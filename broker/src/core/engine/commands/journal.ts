@@ -152,7 +152,7 @@ function add(context: ElementContext, { key, value: { known } }: Command, entry:
 }
 
 function mark(context: ElementContext, { key, value: request }: Command): Rejection | undefined {
-  if (request.startedSteps.length + request.failedSteps.length === 0) return undefined;
+  if (request.startedSteps.length + request.failedSteps.length + request.abortedSteps.length === 0) return undefined;
   const { p } = context;
   markSteps(p, key, request);
   const journal = p.state.journals.of(key);

@@ -47,10 +47,11 @@ export function unmarkStep(p: Processing, jobKey: number, { name, occurrence }: 
 }
 
 /** Applies `StepMarks` of `journal.proto`. */
-export function markSteps(p: Processing, jobKey: number, { startedSteps, failedSteps, known }: Value<'JOURNAL'>): void {
+export function markSteps(p: Processing, jobKey: number, { startedSteps, failedSteps, abortedSteps, known }: Value<'JOURNAL'>): void {
   const journal = (): ReturnType<typeof p.state.journals.of> => p.state.journals.of(jobKey);
   const lacks = (form: Entry['form'], step: Named): boolean => journal().markKeyOf(form, { ...step, kind: 'STEP' }) === undefined;
   const hasEntry = (step: Named): boolean => journal().has({ ...step, kind: 'STEP' });
+  for (const step of abortedSteps) unmarkStep(p, jobKey, step);
   if (failedSteps.length > 0) dropMarks(p, jobKey, 'FAILED');
   for (const step of failedSteps) {
     unmarkStep(p, jobKey, step);

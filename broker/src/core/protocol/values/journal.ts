@@ -167,5 +167,6 @@ export const journal = valueType({
     handBack: since(5, text()),
     /** Of the answer. 0: the journal has none. -1: the feature level is too low for one. */
     edition: since(5, int(-1)),
+    abortedSteps: since(5, stepRefs),
   },
 });

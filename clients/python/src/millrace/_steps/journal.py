@@ -192,20 +192,21 @@ class Journal:
         park: bool,
         started: Iterable[EntryId] = (),
         failed: Iterable[EntryId] = (),
+        aborted: Iterable[EntryId] = (),
     ) -> asyncio.Task[None]:
         """Begin a write. The caller waits until none is under way.
 
         `started`: steps with an undo that are about to run. `failed`: those that end the attempt.
+        `aborted`: started ones that the handler has stopped.
         """
         held = self._held
         self._wrote_at = held.runner.now()
         request = pb.WriteJournalRequest(
             job_key=held.wire.key, known=len(self.settled), entries=entries, park=park
         )
-        for step in started:
-            request.marks.started.add(name=step.name, occurrence=step.occurrence)
-        for step in failed:
-            request.marks.failed.add(name=step.name, occurrence=step.occurrence)
+        for kind, steps in (("started", started), ("failed", failed), ("aborted", aborted)):
+            for step in steps:
+                getattr(request.marks, kind).add(name=step.name, occurrence=step.occurrence)
         if park and (stay_ms := self._stay_ms()) > 0 and held.runner.slots.begin_stay(held):
             request.stay_ms = stay_ms
         self.writing = held.runner.spawn(self._write(request))
@@ -311,7 +312,7 @@ class Journal:
 
     async def _encode(self, request: pb.WriteJournalRequest) -> bool:
         """Seal and store the values of a write. Return whether it can be sent."""
-        marks = [*request.marks.started, *request.marks.failed]
+        marks = [*request.marks.started, *request.marks.failed, *request.marks.aborted]
         if (codec := self._held.codec) is not None and (request.entries or marks):
             # A mark has the name that the entry of its step will have.
             steps = [pb.NewEntry(name=one.name, step=pb.StepEntry()) for one in marks]

@@ -220,7 +220,8 @@ impl Claim {
     /// A mark has the name that the entry of its step will have.
     async fn encode_write(&self, write: &mut Write, has_names: bool) -> Result<(), JobError> {
         self.encode_entries(&mut write.entries, has_names).await?;
-        for marks in [&mut write.marks.started, &mut write.marks.failed].into_iter().filter(|marks| !marks.is_empty()) {
+        let StepMarks { started, failed, aborted } = &mut write.marks;
+        for marks in [started, failed, aborted].into_iter().filter(|marks| !marks.is_empty()) {
             let mut steps = marks.drain(..).map(|mark| new_step(entry_of((EntryKind::Step, mark.name, mark.occurrence)), 0)).collect();
             self.encode_entries(&mut steps, has_names).await?;
             marks.extend(steps.into_iter().map(|step| StepRef { name: step.name, occurrence: step.occurrence }));

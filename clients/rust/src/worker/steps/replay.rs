@@ -170,6 +170,8 @@ pub(super) struct Run {
     pub(super) unsent: Vec<NewEntry>,
     /// Steps whose failure ends the attempt, until the broker knows it.
     pub(super) failed: Vec<EntryId>,
+    /// Started steps with an undo that the handler has dropped, until the broker knows it. Only without the edition.
+    pub(super) aborted: Vec<EntryId>,
     /// How many were saved.
     pub(super) checkpoints: u64,
     /// The next step needs another call of the handler.
@@ -406,7 +408,7 @@ impl Run {
             return None;
         }
         self.with_legacy(|legacy, run| legacy.name_failures(run, journal));
-        if self.unsent.is_empty() && self.failed.is_empty() {
+        if self.unsent.is_empty() && self.failed.is_empty() && self.aborted.is_empty() {
             return None;
         }
         let entries = std::mem::take(&mut self.unsent);
@@ -455,7 +457,8 @@ impl Run {
     pub(super) fn write(&mut self, journal: &mut Entries, entries: Vec<NewEntry>) -> Write {
         (journal.is_writing, self.wrote_at) = (true, Some(Instant::now()));
         let (known, has_edition) = (journal.settled.len() as u32, self.rules.has_edition);
-        Write { entries, known, has_edition, marks: StepMarks::default(), parks_after: None, stay: None }
+        let marks = StepMarks { aborted: self.aborted.drain(..).map(|id| mark_of(&id)).collect(), ..Default::default() };
+        Write { entries, known, has_edition, marks, parks_after: None, stay: None }
     }
 }
 

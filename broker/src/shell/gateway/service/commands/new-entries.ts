@@ -34,8 +34,8 @@ export function checkedEntries(all: readonly proto.NewEntry[]): NewEntry[] | Ref
   return entries;
 }
 
-export function marksRefusal({ started, failed }: proto.StepMarks): Refusal | undefined {
-  return [...started, ...failed].every(({ name, occurrence }) => fits(name, NAME_LENGTH_MAX) && occurrence >= 1)
+export function marksRefusal({ started, failed, aborted }: proto.StepMarks): Refusal | undefined {
+  return [...started, ...failed, ...aborted].every(({ name, occurrence }) => fits(name, NAME_LENGTH_MAX) && occurrence >= 1)
     ? undefined
     : invalid(`a mark needs the name of a step, of 1 to ${NAME_LENGTH_MAX} characters, and its occurrence from 1`);
 }

@@ -48,7 +48,7 @@ export const journalCommand: CommandRpc<proto.WriteJournalRequest, JournalWritte
       resumeWithParkDelayMs,
       stayMs,
       handBack,
-      ...(marks && { startedSteps: marks.started, failedSteps: marks.failed }),
+      ...(marks && { startedSteps: marks.started, failedSteps: marks.failed, abortedSteps: marks.aborted }),
     });
     return { valueType: 'JOURNAL', intent: 'WRITE', key: counterOfKey(request.jobKey), value };
   },

@@ -499,6 +499,8 @@ class Replay:
                 return self.end(stopped(f"to go on without {use.id}", TIME_LIMIT))
             self.rules.warn_once(self._job, "worker-time-limit", f"check {use.id}. {TIME_LIMIT}")
             use.is_dropped = True
+            if use.undo is not None:
+                self.unsent.mark_abort(use.id)
         for task, owner in self.running.items():
             if owner in timed_out:
                 task.cancel()

@@ -34,6 +34,7 @@ class Unsent:
         self._starts: list[EntryId] = []
         """Steps with an undo whose start is not marked yet."""
         self._has_sent_starts = False
+        self._aborted: list[EntryId] = []
         self.without_effect: set[EntryId] = set()
         """Steps with an undo that have not run, or whose failure nobody has waited for."""
         self._failed: set[EntryId] = set()
@@ -53,10 +54,18 @@ class Unsent:
             self._has_announced_undo = True
             self.add(pb.NewEntry(name=UNDO.name, occurrence=1, undo=pb.UndoEntry(finished=False)))
 
+    def mark_abort(self, step: EntryId) -> None:
+        """Take the start of a step back, because the handler has stopped it and goes on."""
+        self.without_effect.discard(step)
+        if step in self._starts:
+            self._starts.remove(step)
+        else:
+            self._aborted.append(step)
+
     @property
     def is_due(self) -> bool:
         """Whether there is something to write."""
-        return bool(self.entries or self._starts or self._has_new_failures)
+        return bool(self.entries or self._starts or self._aborted or self._has_new_failures)
 
     def has(self, field: str) -> bool:
         """Return whether an entry with this field waits."""
@@ -83,8 +92,8 @@ class Unsent:
         self._sent, self.entries = self.entries[:count], self.entries[count:]
         started, self._starts, self._has_sent_starts = self._starts, [], bool(self._starts)
         failed = sorted(self._failed) if self._has_new_failures else []
-        self._has_new_failures = False
-        self._journal.write(self._sent, park=park, started=started, failed=failed)
+        aborted, self._aborted, self._has_new_failures = self._aborted, [], False
+        self._journal.write(self._sent, park=park, started=started, failed=failed, aborted=aborted)
 
     def commit(self) -> None:
         """Put the caught failures before all other entries."""
@@ -131,4 +140,5 @@ class Unsent:
             self.add(pb.NewEntry(name=name, occurrence=count, sleep=pb.SleepEntry(duration_ms=0)))
         if journal.refusal is not None:
             self.entries.clear()
+            self._aborted.clear()
             self._has_new_failures = False

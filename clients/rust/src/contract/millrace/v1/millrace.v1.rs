@@ -623,6 +623,9 @@ pub struct StepMarks {
     /// Steps that have failed. Attempts are not renewed until they have an entry, or others have failed.
     #[prost(message, repeated, tag="2")]
     pub failed: ::prost::alloc::vec::Vec<StepRef>,
+    /// Started steps that the handler has stopped, as in a race. They get no entry, and cause no incident.
+    #[prost(message, repeated, tag="3")]
+    pub aborted: ::prost::alloc::vec::Vec<StepRef>,
 }
 /// Names a step as its entry would.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

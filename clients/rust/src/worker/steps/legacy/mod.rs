@@ -134,7 +134,12 @@ impl Legacy {
         id
     }
 
-    pub(in crate::worker::steps) fn withdraw(&mut self, journal: &Entries, number: u64, request: &Request) {
+    pub(in crate::worker::steps) fn withdraw(&mut self, run: &mut Run, journal: &Entries, number: u64, request: &Request) {
+        // After a refusal it is the worker that drops the handler, and the outcome is lost.
+        let is_by_handler = run.stopped.is_none() && self.refusal.is_none();
+        if is_by_handler && request.has_undo && matches!(request.stage, Stage::Marked | Stage::Running | Stage::Failed(_)) {
+            run.aborted.push(request.id.clone());
+        }
         if !matches!(request.stage, Stage::Taken) {
             self.note_drop(journal, number, request);
         }

@@ -42,12 +42,14 @@ class WriteJournalRequest(_message.Message):
     def __init__(self, job_key: _Optional[int] = ..., lease_token: _Optional[str] = ..., known: _Optional[int] = ..., entries: _Optional[_Iterable[_Union[NewEntry, _Mapping]]] = ..., park: bool = ..., resume_with_park_delay_ms: _Optional[int] = ..., stay_ms: _Optional[int] = ..., marks: _Optional[_Union[StepMarks, _Mapping]] = ..., hand_back: _Optional[str] = ...) -> None: ...
 
 class StepMarks(_message.Message):
-    __slots__ = ("started", "failed")
+    __slots__ = ("started", "failed", "aborted")
     STARTED_FIELD_NUMBER: _ClassVar[int]
     FAILED_FIELD_NUMBER: _ClassVar[int]
+    ABORTED_FIELD_NUMBER: _ClassVar[int]
     started: _containers.RepeatedCompositeFieldContainer[StepRef]
     failed: _containers.RepeatedCompositeFieldContainer[StepRef]
-    def __init__(self, started: _Optional[_Iterable[_Union[StepRef, _Mapping]]] = ..., failed: _Optional[_Iterable[_Union[StepRef, _Mapping]]] = ...) -> None: ...
+    aborted: _containers.RepeatedCompositeFieldContainer[StepRef]
+    def __init__(self, started: _Optional[_Iterable[_Union[StepRef, _Mapping]]] = ..., failed: _Optional[_Iterable[_Union[StepRef, _Mapping]]] = ..., aborted: _Optional[_Iterable[_Union[StepRef, _Mapping]]] = ...) -> None: ...
 
 class StepRef(_message.Message):
     __slots__ = ("name", "occurrence")

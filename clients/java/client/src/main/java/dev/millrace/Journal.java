@@ -219,7 +219,8 @@ final class Journal {
       request.setMarks(
           StepMarks.newBuilder()
               .addAllStarted(hiddenMarks(request.getMarks().getStartedList()))
-              .addAllFailed(hiddenMarks(request.getMarks().getFailedList())));
+              .addAllFailed(hiddenMarks(request.getMarks().getFailedList()))
+              .addAllAborted(hiddenMarks(request.getMarks().getAbortedList())));
     }
     // Only the last part parks. Its answer has all that has settled beyond what is known.
     return writePart(request.clearEntries().addAllEntries(part.getEntriesList()));

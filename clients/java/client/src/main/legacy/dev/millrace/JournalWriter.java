@@ -80,6 +80,12 @@ final class JournalWriter {
     return added;
   }
 
+  /** The handler has stopped the step, so its outcome is not lost. */
+  void markAbort(Entries.Id step) {
+    marks.addAborted(step.mark());
+    wake();
+  }
+
   void markFailures() {
     for (var step : failedSteps) {
       if (journal.get(step) == null) {
@@ -91,7 +97,8 @@ final class JournalWriter {
   }
 
   private boolean hasNews() {
-    return !queue.isEmpty() || marks.getStartedCount() + marks.getFailedCount() > 0;
+    return !queue.isEmpty()
+        || marks.getStartedCount() + marks.getFailedCount() + marks.getAbortedCount() > 0;
   }
 
   private boolean awaitsNews() {

@@ -93,11 +93,24 @@ final class StepTries<T> {
       replay.undos.note(use, call, key);
       if (replay.checks.admit(use, count == 1 && !isRerun)) {
         awaitTurn(use);
-        run(use);
+        runOrAbort(use);
       }
       return replay.handOver(use);
     } finally {
       replay.leave(use);
+    }
+  }
+
+  /** A loser that ends without an entry is not lost, unless the worker has ended the handler. */
+  private void runOrAbort(Replay.Use use) throws InterruptedException {
+    try {
+      run(use);
+    } catch (InterruptedException | RuntimeException | Error e) { // NOPMD - It is thrown on.
+      var isByHandler = replay.end == null || replay.end == Replay.End.THREW;
+      if (isByHandler && use.hasUndo && !Branch.isLive(use.branch)) {
+        replay.writer.markAbort(use.id);
+      }
+      throw e;
     }
   }
 

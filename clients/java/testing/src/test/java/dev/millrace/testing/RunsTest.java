@@ -25,6 +25,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -147,6 +149,62 @@ class RunsTest {
     BROKER.client().runs().cancel(one.address());
     one.assertNoResult("cancelled");
     assertEquals(6, seen.size());
+  }
+
+  @Test
+  void aStepThatARaceHasInterruptedIsNotLost() {
+    Step.Action book =
+        step -> {
+          seen.add("book");
+          Thread.sleep(OneRun.DAY.toMillis());
+        };
+    one.lenient(
+        job -> {
+          Callable<Object> booking =
+              () -> {
+                job.step("book", StepOptions.once(), book, step -> seen.add("unbook"));
+                return null;
+              };
+          Callable<Object> other =
+              () -> {
+                job.step("other", step -> Conditions.until(() -> !seen.isEmpty()));
+                return null;
+              };
+          job.race(List.of(booking, other));
+          job.step("next", step -> seen.add("next"));
+          return job.receive(List.of("never"), null);
+        });
+    Conditions.until(() -> seen.size() == 2);
+    BROKER.client().runs().cancel(one.address());
+    one.assertNoResult("cancelled");
+    assertEquals(List.of("book", "next"), seen);
+  }
+
+  @Test
+  void aCancellationLetsAStepWithAnUndoFinishInARace() {
+    var isOver = new CountDownLatch(1);
+    Step.Action book =
+        step -> {
+          seen.add("book");
+          isOver.await();
+        };
+    one.lenient(
+        job -> {
+          Callable<Object> booking =
+              () -> {
+                job.step("book", StepOptions.once(), book, step -> seen.add("unbook"));
+                return null;
+              };
+          try {
+            return job.race(List.of(booking, () -> job.receive(List.of("never"), null)));
+          } finally {
+            isOver.countDown();
+          }
+        });
+    Conditions.until(() -> !seen.isEmpty());
+    BROKER.client().runs().cancel(one.address());
+    one.assertNoResult("cancelled");
+    assertEquals(List.of("book", "unbook"), seen);
   }
 
   @Test
