@@ -4,14 +4,17 @@ import '@millrace/broker/in-process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createClient, parseJson } from '@millrace/client';
+import { createClient, parseDuration, parseJson } from '@millrace/client';
 import { createCodec, folderKeys } from '@millrace/codec';
 import { type DurableContext, idempotency, worker } from '@millrace/worker';
 import { checkReplay, createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
 
 type Case = Readonly<Record<'name' | 'result' | 'recorded' | 'plain', string>>;
-const { cases } = JSON.parse(readFileSync(new URL('../../proto/result-cases.json', import.meta.url), 'utf8')) as { cases: Case[] };
+const { cases, durations } = JSON.parse(readFileSync(new URL('../../proto/result-cases.json', import.meta.url), 'utf8')) as {
+  cases: Case[];
+  durations: Record<'nanos' | 'text', string>[];
+};
 
 async function start(options: Parameters<typeof createTestBroker>[0] = {}) {
   const broker = await createTestBroker({ edition: 2027, history: true, ...options });
@@ -50,6 +53,21 @@ test('workers and clients follow the shared cases', async () => {
     expect((await client.api.getResult({ processInstanceKey: key })).result, name).toEqual(recorded);
     expect([await plain.result(key), await client.result(other.key)], name).toEqual([unrecorded, unrecorded]);
   }
+});
+
+test('the durations of other SDKs can be parsed', () => {
+  for (const { nanos, text } of durations) expect(parseDuration(text), text).toBe(Math.round(Number(nanos) / 1e6));
+});
+
+test('a run that was started without the edition has a result that released SDKs can unwrap', async () => {
+  const { client, plain } = await start();
+  const stored = async ({ key }: { readonly key: string }) => {
+    await client.result(key);
+    return (await client.api.getResult({ processInstanceKey: key })).result;
+  };
+  expect(await stored(await plain.enqueue('echo', { result: 5 }))).toEqual({ value: 5 });
+  expect(await stored(await plain.enqueue('echo', {}))).toEqual({});
+  expect(await client.result((await client.enqueue('echo', { result: 5 }, { onExhausted: 'incident' })).key)).toBe(5);
 });
 
 test('calls get what the handler has returned, also in the replay check', async () => {

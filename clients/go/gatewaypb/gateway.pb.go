@@ -720,7 +720,9 @@ type ActivatedJob struct {
 	// neither this nor `runQueue`.
 	RunFailsWhenExhausted *bool `protobuf:"varint,1003,opt,name=runFailsWhenExhausted,proto3,oneof" json:"runFailsWhenExhausted,omitempty"`
 	// With `runEnqueuedAt`: the queue of the run, if it is in one.
-	RunQueue      *string `protobuf:"bytes,1004,opt,name=runQueue,proto3,oneof" json:"runQueue,omitempty"`
+	RunQueue *string `protobuf:"bytes,1004,opt,name=runQueue,proto3,oneof" json:"runQueue,omitempty"`
+	// With `runEnqueuedAt`: the edition of the program that started the run; 0: none. Older gateways do not send it.
+	RunEdition    *int32 `protobuf:"varint,1005,opt,name=runEdition,proto3,oneof" json:"runEdition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -921,6 +923,13 @@ func (x *ActivatedJob) GetRunQueue() string {
 		return *x.RunQueue
 	}
 	return ""
+}
+
+func (x *ActivatedJob) GetRunEdition() int32 {
+	if x != nil && x.RunEdition != nil {
+		return *x.RunEdition
+	}
+	return 0
 }
 
 // The user task of a task listener's job. Since 8.7.
@@ -5801,8 +5810,7 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\ftenantFilter\x18\a \x01(\x0e2\x1e.gateway_protocol.TenantFilterR\ftenantFilter\x12!\n" +
 	"\twithLease\x18\b \x01(\bH\x00R\twithLease\x88\x01\x01B\f\n" +
 	"\n" +
-	"_withLease\"\xd9\n" +
-	"\n" +
+	"_withLease\"\x8e\v\n" +
 	"\fActivatedJob\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12.\n" +
@@ -5828,7 +5836,10 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\x05runId\x18\xe9\a \x01(\tH\x03R\x05runId\x88\x01\x01\x12&\n" +
 	"\vrunAttempts\x18\xea\a \x01(\x05H\x04R\vrunAttempts\x88\x01\x01\x12:\n" +
 	"\x15runFailsWhenExhausted\x18\xeb\a \x01(\bH\x05R\x15runFailsWhenExhausted\x88\x01\x01\x12 \n" +
-	"\brunQueue\x18\xec\a \x01(\tH\x06R\brunQueue\x88\x01\x01\"^\n" +
+	"\brunQueue\x18\xec\a \x01(\tH\x06R\brunQueue\x88\x01\x01\x12$\n" +
+	"\n" +
+	"runEdition\x18\xed\a \x01(\x05H\aR\n" +
+	"runEdition\x88\x01\x01\"^\n" +
 	"\aJobKind\x12\x10\n" +
 	"\fBPMN_ELEMENT\x10\x00\x12\x16\n" +
 	"\x12EXECUTION_LISTENER\x10\x01\x12\x11\n" +
@@ -5854,7 +5865,8 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\x06_runIdB\x0e\n" +
 	"\f_runAttemptsB\x18\n" +
 	"\x16_runFailsWhenExhaustedB\v\n" +
-	"\t_runQueue\"\xdf\x03\n" +
+	"\t_runQueueB\r\n" +
+	"\v_runEdition\"\xdf\x03\n" +
 	"\x12UserTaskProperties\x12\x1b\n" +
 	"\x06action\x18\x01 \x01(\tH\x00R\x06action\x88\x01\x01\x12\x1f\n" +
 	"\bassignee\x18\x02 \x01(\tH\x01R\bassignee\x88\x01\x01\x12(\n" +

@@ -116,9 +116,10 @@ func (o Outbox) PublishMessage(ctx context.Context, request millrace.PublishMess
 }
 
 func (o Outbox) insert(ctx context.Context, kind, name string, values any, options rowOptions) (string, error) {
-	text, valuesErr := variables.Encode(values)
+	year, editionErr := edition.Resolve(o.edition)
+	text, valuesErr := variables.Encode(variables.InStandardForm(values, year))
 	optionsText, optionsErr := variables.Encode(options)
-	switch err := cmp.Or(valuesErr, optionsErr); {
+	switch err := cmp.Or(editionErr, valuesErr, optionsErr); {
 	case err != nil:
 		return "", invalid("%v", err)
 	case !tableForm.MatchString(o.table):

@@ -88,6 +88,7 @@ func (h *heldJob) encodeOutcome(result any, err error) (any, error) {
 }
 
 func (h *heldJob) encode(ctx context.Context, values any) (string, error) {
+	values = variables.InStandardForm(values, h.task.edition)
 	if h.codec == nil {
 		return variables.Encode(values)
 	}
@@ -127,8 +128,12 @@ func (h *heldJob) redactOutcome(end *outcome) {
 	}
 }
 
+// inItsForm follows the edition of the journal, so that the inputs of a fan-out keep their digest in any worker.
+func (j *journal) inItsForm(value any) any { return variables.InStandardForm(value, int(j.edition)) }
+
 // encodeResult writes the value of a step, or the variables of its BPMN error.
 func (e *execution) encodeResult(value any) (string, error) {
+	value = e.journal.inItsForm(value)
 	if codec := e.journal.held.codec; codec != nil {
 		return codec.EncodeResult(e.ctx, value)
 	}
@@ -139,14 +144,14 @@ func (e *execution) encodeResult(value any) (string, error) {
 func (e *execution) inputEncoder(name string) func(input any) (string, error) {
 	j := e.journal
 	if j.held.codec == nil {
-		return variables.Encode
+		return func(input any) (string, error) { return variables.Encode(j.inItsForm(input)) }
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if e.task.isDry || !e.rules.needsInput(name) {
 		return func(any) (string, error) { return "", nil }
 	}
-	return func(input any) (string, error) { return j.held.codec.EncodeCall(e.ctx, input) }
+	return func(input any) (string, error) { return j.held.codec.EncodeCall(e.ctx, j.inItsForm(input)) }
 }
 
 // opened returns the value of an entry that is handed over. Its branch of a race is at work meanwhile, so

@@ -79,4 +79,44 @@ func testEdition(r *rig) {
 		r.equal(found == nil, isNil)
 	}
 	r.equal(hasIncident(keyOf(client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: "edition-loop"}))), true)
+	checkStandardForm(r, client)
+}
+
+// checkStandardForm takes a client with the edition.
+func checkStandardForm(r *rig, client *millrace.Client) {
+	type wait struct{ For time.Duration }
+	type texts struct{ For any }
+	w := worker.New(client, worker.Options{Logger: r.options.Logger})
+	echo := millrace.JobDefinition[wait, texts]{Type: "edition-echo"}
+	w.Handle(echo.Type, worker.Typed(func(_ context.Context, _ *worker.Job, input texts) (texts, error) { return input, nil }))
+	w.Handle("edition-wait", worker.Typed(func(ctx context.Context, _ *worker.Job, input wait) (any, error) {
+		message, _, err := worker.Receive[texts](ctx, 0, "go")
+		if err != nil {
+			return nil, err
+		}
+		step, err := worker.Step(ctx, "step", func(context.Context, string) (any, error) { return input, nil })
+		if err != nil {
+			return nil, err
+		}
+		all, err := worker.CallAll(ctx, "all", echo, []wait{input}, worker.CallAllOptions{})
+		if err != nil {
+			return nil, err
+		}
+		return []any{input.For, message.Data.For, step, all[0].Value.For}, nil
+	}))
+	run(r.T, w)
+	for caller, want := range map[*millrace.Client]string{
+		client: `{"millrace:kind":"value","value":["PT1M30S","PT1S",{"For":"PT1M30S"},"PT1M30S"]}`,
+		// Its input has nanoseconds, and a released SDK can unwrap its result.
+		r.client: `{"value":["PT1M30S",1000000000,{"For":"PT1M30S"},"PT1M30S"]}`,
+	} {
+		started, err := caller.Enqueue(r.ctx, millrace.EnqueueRequest{Type: "edition-wait", Variables: wait{90 * time.Second}})
+		r.must(err)
+		_, _, err = caller.SendToRun(r.ctx, millrace.SendRequest{To: millrace.RunRef{Key: started.Key}, Name: "go", Data: wait{time.Second}})
+		r.must(err)
+		r.must(r.await(started.Key, nil))
+		stored, err := client.API().GetResult(r.ctx, api.GetResultRequest{ProcessInstanceKey: started.Key})
+		r.must(err)
+		r.equal(stored.Result.String(), want)
+	}
 }

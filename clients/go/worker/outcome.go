@@ -20,10 +20,15 @@ type outcome = millracepb.Outcome
 
 // encodeResultOf takes any value from a run, whose result is not merged with the variables of a process.
 func (t *task) encodeResultOf(job *gatewaypb.ActivatedJob, result any, encode func(any) (string, error)) (string, error) {
-	if job.ElementId == "job" && strings.HasPrefix(job.BpmnProcessId, "job.") {
-		return variables.EncodeRunResult(result, t.edition, encode)
+	result = variables.InStandardForm(result, t.edition)
+	switch {
+	case job.ElementId != "job" || !strings.HasPrefix(job.BpmnProcessId, "job."):
+		return encode(result)
+	case job.RunEdition != nil && *job.RunEdition == 0:
+		// Its caller may have a released SDK, which knows no record.
+		return variables.EncodeRunResult(result, 0, encode)
 	}
-	return encode(result)
+	return variables.EncodeRunResult(result, t.edition, encode)
 }
 
 func (t *task) completed(job *gatewaypb.ActivatedJob, result any) (*outcome, error) {
@@ -107,7 +112,7 @@ func (t *task) outcomeOf(job *gatewaypb.ActivatedJob, result any, err error) *ou
 		return t.failureOf(job, Permanent(err))
 	}
 	if bpmn := (*BPMNError)(nil); errors.As(err, &bpmn) {
-		text, err := variables.Encode(bpmn.Variables)
+		text, err := variables.Encode(variables.InStandardForm(bpmn.Variables, t.edition))
 		if err != nil {
 			return t.failureOf(job, Permanent(err))
 		}
@@ -131,7 +136,7 @@ func (t *task) failureOf(job *gatewaypb.ActivatedJob, err error) *outcome {
 		wait = failure.Backoff
 		// Variables that cannot be written must not cost the job its outcome.
 		var refusal error
-		if fail.Variables, refusal = variables.Encode(failure.Variables); refusal != nil {
+		if fail.Variables, refusal = variables.Encode(variables.InStandardForm(failure.Variables, t.edition)); refusal != nil {
 			fail.Message = shortened(refusal.Error() + ". This failure has none of its variables: " + fail.Message)
 		}
 	}

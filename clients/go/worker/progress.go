@@ -38,6 +38,7 @@ func (j *Job) Progress(values any) error {
 
 func (j *Job) saveProgress(values any) error {
 	h := j.held
+	values = variables.InStandardForm(values, h.task.edition)
 	text, err := variables.Encode(values)
 	if err != nil || text == "" || !j.admitsCheckpoint(text) {
 		return err

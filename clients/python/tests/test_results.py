@@ -112,6 +112,9 @@ async def test_results_and_calls_have_their_declared_type(broker: TestBroker) ->
             assert getattr(await broker.client.runs.get(run), "result", None) == {"value": False}
             with pytest.raises(MillraceError, match=r"MALFORMED_ANSWER.*result"):
                 await client.result(await client.enqueue(receipt, {"result": 5}))
+            earlier = await broker.client.enqueue("echo", {"result": 5})
+            await client.result(earlier.key)
+            assert (await client.api.get_result(earlier.key)).result == {"value": 5}
             await client.enqueue("caller")
             await until(lambda: seen)
         assert seen == [(None, Receipt())]

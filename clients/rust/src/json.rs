@@ -1,37 +1,69 @@
 //! Reads and writes JSON, and refuses the numbers that serde_json would turn into `null`.
 
-use std::cell::RefCell;
+use std::any::type_name;
+use std::cell::{Cell, RefCell};
 use std::fmt::Display;
+use std::time::Duration;
 
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use serde::de::DeserializeOwned;
-use serde::ser::{self, Error, Serialize, Serializer};
+use serde::ser::{self, Error, Serialize, SerializeSeq, Serializer};
+use serde_json::value::{RawValue, to_raw_value};
 
-/// The way to the value that was refused. It is put together from the inside, while the error returns.
-type Path = RefCell<String>;
+use crate::Edition;
+use crate::standard_form::{DURATION, duration_text, read};
+
+/// The writing of one value.
+#[derive(Default)]
+struct Writing {
+    /// The way to the value that was refused. It is put together from the inside, while the error returns.
+    path: RefCell<String>,
+    has_edition: bool,
+    /// The value may have durations or bytes.
+    depends_on_edition: Cell<bool>,
+}
+
+impl Writing {
+    fn text_of(&self, value: &impl Serialize) -> Result<String, String> {
+        serde_json::to_string(&Checked(value, self)).map_err(|error| match self.path.take().as_str() {
+            "" => format!("expected variables that can be written as JSON, but {error}"),
+            path => format!("expected variables that can be written as JSON, but at {}: {error}", path.strip_prefix('.').unwrap_or(path)),
+        })
+    }
+
+    fn takes_standard_form(&self) -> bool {
+        self.depends_on_edition.set(true);
+        self.has_edition
+    }
+}
 
 /// The JSON text of a value. The error names the value that JSON cannot hold.
-pub(crate) fn text_of(value: &impl Serialize) -> Result<String, String> {
-    let path = Path::default();
-    serde_json::to_string(&Checked(value, &path)).map_err(|error| match path.take().as_str() {
-        "" => format!("expected variables that can be written as JSON, but {error}"),
-        path => format!("expected variables that can be written as JSON, but at {}: {error}", path.strip_prefix('.').unwrap_or(path)),
-    })
+pub(crate) fn text_under(value: &impl Serialize, edition: Option<Edition>) -> Result<String, String> {
+    Writing { has_edition: edition.is_some(), ..Writing::default() }.text_of(value)
+}
+
+/// The text without the edition, and that under it if it differs.
+pub(crate) fn both_texts(value: &impl Serialize) -> Result<(String, Option<String>), String> {
+    let writing = Writing::default();
+    let text = writing.text_of(value)?;
+    Ok((text, writing.depends_on_edition.get().then(|| text_under(value, Some(Edition::E2027))).transpose()?))
 }
 
 /// Reads a JSON object, for which the empty text stands, too.
 pub(crate) fn read_object<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
-    let read = serde_json::from_str(if text.is_empty() { "{}" } else { text });
+    let read = read(if text.is_empty() { "{}" } else { text });
     // The unit type says that the caller needs no variables. serde reads it from null only.
     read.or_else(|error| if size_of::<T>() == 0 { serde_json::from_str("null").or(Err(error)) } else { Err(error) })
 }
 
 /// A value, or the serializer that takes it.
-struct Checked<'a, T>(T, &'a Path);
+struct Checked<'a, T>(T, &'a Writing);
 
 /// A list, a map or a struct that is being written.
 struct Compound<'a, S> {
     inner: S,
-    path: &'a Path,
+    writing: &'a Writing,
     index: usize,
     /// The variant of an enum that it is the content of.
     variant: Option<&'static str>,
@@ -60,7 +92,7 @@ macro_rules! open {
         type $compound = Compound<'a, S::$compound>;
 
         fn $method(self, $($name: $type),*) -> Result<Self::$compound, S::Error> {
-            Ok(Compound { inner: self.0.$method($($name),*)?, path: self.1, index: 0, variant: $variant })
+            Ok(Compound { inner: self.0.$method($($name),*)?, writing: self.1, index: 0, variant: $variant })
         }
     )*};
 }
@@ -86,8 +118,27 @@ impl<'a, S: Serializer> Serializer for Checked<'a, S> {
         serialize_tuple_struct(name: Name, length: usize) -> SerializeTupleStruct, None;
         serialize_tuple_variant(name: Name, index: u32, variant: Name, length: usize) -> SerializeTupleVariant, Some(variant);
         serialize_map(length: Option<usize>) -> SerializeMap, None;
-        serialize_struct(name: Name, length: usize) -> SerializeStruct, None;
         serialize_struct_variant(name: Name, index: u32, variant: Name, length: usize) -> SerializeStructVariant, Some(variant);
+    }
+
+    type SerializeStruct = Struct<'a, S>;
+
+    fn serialize_struct(self, name: Name, length: usize) -> Result<Struct<'a, S>, S::Error> {
+        if name == DURATION.0 && length == DURATION.1.len() && self.1.takes_standard_form() {
+            return Ok(Struct::Held(self, Vec::new()));
+        }
+        Ok(Struct::Open(Compound { inner: self.0.serialize_struct(name, length)?, writing: self.1, index: 0, variant: None }))
+    }
+
+    /// serde gives it a `Vec` or a slice itself, and has no other way to tell that its items are bytes.
+    fn collect_seq<I: IntoIterator<Item: Serialize>>(self, items: I) -> Result<S::Ok, S::Error> {
+        if [type_name::<&Vec<u8>>(), type_name::<&[u8]>()].contains(&type_name::<I>()) && self.1.takes_standard_form() {
+            let bytes = items.into_iter().map(|item| serde_json::to_value(item).and_then(serde_json::from_value::<u8>));
+            return self.0.serialize_str(&BASE64_STANDARD.encode(bytes.collect::<Result<Vec<_>, _>>().map_err(S::Error::custom)?));
+        }
+        let mut list = self.serialize_seq(None)?;
+        items.into_iter().try_for_each(|item| list.serialize_element(&item))?;
+        list.end()
     }
 
     fn serialize_f32(self, value: f32) -> Result<S::Ok, S::Error> {
@@ -108,7 +159,7 @@ impl<'a, S: Serializer> Serializer for Checked<'a, S> {
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(self, name: Name, index: u32, variant: Name, value: &T) -> Result<S::Ok, S::Error> {
         let written = self.0.serialize_newtype_variant(name, index, variant, &Checked(value, self.1));
-        written.inspect_err(|_| self.1.borrow_mut().insert_str(0, &format!(".{variant}")))
+        written.inspect_err(|_| self.1.path.borrow_mut().insert_str(0, &format!(".{variant}")))
     }
 
     fn collect_str<T: Display + ?Sized>(self, value: &T) -> Result<S::Ok, S::Error> {
@@ -119,7 +170,7 @@ impl<'a, S: Serializer> Serializer for Checked<'a, S> {
 impl<S> Compound<'_, S> {
     fn failed_at(&self, step: &str) {
         let variant = self.variant.map(|name| format!(".{name}")).unwrap_or_default();
-        self.path.borrow_mut().insert_str(0, &format!("{variant}{step}"));
+        self.writing.path.borrow_mut().insert_str(0, &format!("{variant}{step}"));
     }
 }
 
@@ -131,7 +182,7 @@ macro_rules! compounds {
 
             fn $method<T: Serialize + ?Sized>(&mut self, $($name: Name,)? value: &T) -> Result<(), S::Error> {
                 let $this = &mut *self;
-                $this.inner.$method($($name,)? &Checked(value, $this.path)).inspect_err(|_| $this.failed_at(&$step))?;
+                $this.inner.$method($($name,)? &Checked(value, $this.writing)).inspect_err(|_| $this.failed_at(&$step))?;
                 self.index += 1;
                 Ok(())
             }
@@ -152,6 +203,38 @@ compounds! {
     SerializeStructVariant::serialize_field(name) at |object| format!(".{name}");
 }
 
+/// Only its fields tell a `Duration` from another struct with that name.
+enum Struct<'a, S: Serializer> {
+    Open(Compound<'a, S::SerializeStruct>),
+    Held(Checked<'a, S>, Vec<(Name, Box<RawValue>)>),
+}
+
+impl<S: Serializer> ser::SerializeStruct for Struct<'_, S> {
+    type Ok = S::Ok;
+    type Error = S::Error;
+
+    fn serialize_field<T: Serialize + ?Sized>(&mut self, name: Name, value: &T) -> Result<(), S::Error> {
+        match self {
+            Self::Open(open) => ser::SerializeStruct::serialize_field(open, name, value),
+            Self::Held(held, fields) => to_raw_value(&Checked(value, held.1)).map(|raw| fields.push((name, raw))).map_err(S::Error::custom),
+        }
+    }
+
+    fn end(self) -> Result<S::Ok, S::Error> {
+        let (serializer, fields) = match self {
+            Self::Open(open) => return ser::SerializeStruct::end(open),
+            Self::Held(held, fields) => (held.0, fields),
+        };
+        if let [(first, secs), (second, nanos)] = &fields[..]
+            && [*first, *second] == DURATION.1
+            && let (Ok(secs), Ok(nanos @ ..1_000_000_000)) = (secs.get().parse(), nanos.get().parse())
+        {
+            return serializer.serialize_str(&duration_text(Duration::new(secs, nanos)));
+        }
+        serializer.collect_map(fields)
+    }
+}
+
 impl<S: ser::SerializeMap> ser::SerializeMap for Compound<'_, S> {
     type Ok = S::Ok;
     type Error = S::Error;
@@ -162,11 +245,11 @@ impl<S: ser::SerializeMap> ser::SerializeMap for Compound<'_, S> {
 
     /// The key is gone by now. Maps and derived code use `serialize_entry`, which has it.
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), S::Error> {
-        self.inner.serialize_value(&Checked(value, self.path)).inspect_err(|_| self.failed_at(".*"))
+        self.inner.serialize_value(&Checked(value, self.writing)).inspect_err(|_| self.failed_at(".*"))
     }
 
     fn serialize_entry<K: Serialize + ?Sized, V: Serialize + ?Sized>(&mut self, key: &K, value: &V) -> Result<(), S::Error> {
-        self.inner.serialize_entry(key, &Checked(value, self.path)).inspect_err(|_| {
+        self.inner.serialize_entry(key, &Checked(value, self.writing)).inspect_err(|_| {
             let name = serde_json::to_string(key).unwrap_or_default();
             self.failed_at(&format!(".{}", name.trim_matches('"')));
         })
@@ -184,7 +267,9 @@ mod tests {
     use serde::Serialize;
     use serde_json::value::RawValue;
 
-    use super::text_of;
+    fn text_of(value: &impl Serialize) -> Result<String, String> {
+        super::text_under(value, None)
+    }
 
     #[derive(Serialize)]
     struct Weight(f32);

@@ -49,6 +49,7 @@ pub mod otel;
 mod random;
 mod refusal;
 mod run_result;
+mod standard_form;
 #[cfg(feature = "testing")]
 pub mod testing;
 mod token_options;

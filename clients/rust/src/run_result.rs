@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use crate::Edition;
-use crate::json::{read_object, text_of};
+use crate::json::{read_object, text_under};
+use crate::standard_form::read;
 
 /// The member that records a result as nothing or one value.
 const KIND: &str = "millrace:kind";
@@ -26,10 +27,10 @@ enum Kind {
     Value,
 }
 
-/// The object for any result. One that is no object becomes its member `value`.
-pub(crate) fn run_result_text(result: &impl Serialize, edition: Option<Edition>) -> Result<String, String> {
-    let text = text_of(result)?;
-    Ok(match (text.as_bytes().first(), edition) {
+/// The object for any result. One that is no object becomes its member `value`. Only the edition can have the record.
+pub(crate) fn run_result_text(result: &impl Serialize, edition: Option<Edition>, has_record: bool) -> Result<String, String> {
+    let text = text_under(result, edition)?;
+    Ok(match (text.as_bytes().first(), edition.filter(|_| has_record)) {
         (Some(b'{'), _) => text,
         (Some(b'n'), None) => String::new(),
         (Some(b'n'), Some(_)) => format!(r#"{{"{KIND}":"nothing"}}"#),
@@ -42,7 +43,7 @@ pub(crate) fn run_result_text(result: &impl Serialize, edition: Option<Edition>)
 pub(crate) fn run_result_reader<T: DeserializeOwned>(edition: Option<Edition>) -> fn(&str) -> serde_json::Result<T> {
     match edition {
         Some(_) => |text| match recorded(text) {
-            Some(Wrapped { value, .. }) => serde_json::from_str(value.as_deref().map_or("null", RawValue::get)),
+            Some(Wrapped { value, .. }) => read(value.as_deref().map_or("null", RawValue::get)),
             None => read_by_type(text),
         },
         None => |text| match recorded(text) {
@@ -61,7 +62,7 @@ fn recorded(text: &str) -> Option<Wrapped> {
 fn read_by_type<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
     read_object(text).or_else(|error| match read_object(text) {
         Ok(Wrapped { value: None, .. }) => serde_json::from_str("null").or(Err(error)),
-        Ok(Wrapped { value: Some(value), .. }) if !value.get().starts_with('{') => serde_json::from_str(value.get()),
+        Ok(Wrapped { value: Some(value), .. }) if !value.get().starts_with('{') => read(value.get()),
         _ => Err(error),
     })
 }
@@ -78,7 +79,7 @@ mod tests {
         let file: serde_json::Value = serde_json::from_str(&file).unwrap();
         for case in file["cases"].as_array().unwrap() {
             let [result, recorded, plain] = ["result", "recorded", "plain"].map(|name| case[name].as_str().unwrap());
-            let write = |edition| run_result_text(&RawValue::from_string(result.to_owned()).unwrap(), edition).unwrap();
+            let write = |edition| run_result_text(&RawValue::from_string(result.to_owned()).unwrap(), edition, true).unwrap();
             let read = |stored, edition| run_result_reader::<Box<RawValue>>(edition)(stored).unwrap().to_string();
             assert_eq!(
                 [write(EDITION), write(None), read(recorded, EDITION), read(recorded, None), read(plain, EDITION)],
@@ -95,7 +96,7 @@ mod tests {
             id: i64,
         }
         for result in [None, Some(User { id: 0 })] {
-            assert_eq!(run_result_reader::<Option<User>>(EDITION)(&run_result_text(&result, EDITION).unwrap()).unwrap(), result);
+            assert_eq!(run_result_reader::<Option<User>>(EDITION)(&run_result_text(&result, EDITION, true).unwrap()).unwrap(), result);
         }
     }
 }

@@ -33,8 +33,10 @@ class JobSummary {
   readonly elementId: string;
   readonly retries: number;
   readonly hasStoredBackoff: boolean;
+  readonly runEdition: RawJob['runEdition'];
 
   constructor(raw: RawJob) {
+    this.runEdition = raw.runEdition;
     this.key = raw.key;
     this.type = raw.type;
     this.processInstanceKey = raw.processInstanceKey;

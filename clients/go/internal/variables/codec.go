@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // A Codec seals and stores values.
@@ -103,28 +104,36 @@ func Reads(target any, name string) bool {
 }
 
 // WithBytes puts the byte slices of a value into its decoded JSON, in place of their Base64.
-func WithBytes(value, decoded any) any { return withBytes(reflect.ValueOf(value), decoded) }
+func WithBytes(value, decoded any) any { return restorer{}.restore(reflect.ValueOf(value), decoded) }
 
-func withBytes(value reflect.Value, decoded any) any {
+// A restorer walks a value beside its decoded JSON. hasDurations: it also puts in the texts of durations.
+type restorer struct{ hasDurations bool }
+
+func (r restorer) restore(value reflect.Value, decoded any) any {
 	if decoded == nil || !value.IsValid() || writesItself(value.Type()) || (value.CanAddr() && writesItself(reflect.PointerTo(value.Type()))) {
 		return decoded
+	}
+	r.hasDurations = r.hasDurations && !readsItself(value.Type())
+	// With the option "string" in its tag, it is a text already.
+	if _, isNumber := decoded.(json.Number); isNumber && r.hasDurations && value.Type() == durationType {
+		return durationText(time.Duration(value.Int()))
 	}
 	members, _ := decoded.(map[string]any)
 	replace := func(name string, member reflect.Value) {
 		if part, isWritten := members[name]; isWritten {
-			members[name] = withBytes(member, part)
+			members[name] = r.restore(member, part)
 		}
 	}
 	switch value.Kind() {
 	case reflect.Pointer, reflect.Interface:
-		return withBytes(value.Elem(), decoded)
+		return r.restore(value.Elem(), decoded)
 	case reflect.Slice, reflect.Array:
 		if _, isText := decoded.(string); isText {
 			return value.Bytes()
 		}
 		items, _ := decoded.([]any)
 		for index := range min(len(items), value.Len()) {
-			items[index] = withBytes(value.Index(index), items[index])
+			items[index] = r.restore(value.Index(index), items[index])
 		}
 	case reflect.Map:
 		for key, member := range value.Seq2() {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"unicode/utf8"
 )
@@ -50,6 +51,14 @@ func Decode(text string, target any) error {
 	if text == "" {
 		text = "{}"
 	}
+	err := decode(text, target)
+	if refusesDuration(err) {
+		err = decode(string(withNanoseconds(json.RawMessage(text), reflect.TypeOf(target))), target)
+	}
+	return err
+}
+
+func decode(text string, target any) error {
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
 	if err := decoder.Decode(target); err != nil {

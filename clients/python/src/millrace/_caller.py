@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Generic, Literal, NamedTuple, TypeVar
 from millrace._json import decoded, dump_value, dump_variables, encoded, load_variables
 from millrace._lazy import api
 from millrace._names import names
+from millrace._standard_form import in_standard_form
 from millrace._time import epoch_ms, milliseconds
 from millrace.errors import MillraceError, invalid_argument
 
@@ -168,9 +169,14 @@ class Caller:
     """Calls with the connection, the numbers and the codec of one client."""
 
     def __init__(
-        self, connection: Connection, read_number: ReadNumber, codec: Codec | None, **options: Any
+        self,
+        connection: Connection,
+        read_number: ReadNumber,
+        codec: Codec | None,
+        edition: int | None = None,
+        **options: Any,
     ) -> None:
-        self._options = options
+        self._options, self._edition = options, edition
         self._connection, self._read_number, self._codec = connection, read_number, codec
 
     @functools.cached_property
@@ -180,7 +186,9 @@ class Caller:
 
     def api_with(self, **options: Any) -> Api:
         """Return the typed calls with other options of `Connection.call` than the contract's."""
-        return Caller(self._connection, self._read_number, self._codec, **options).api
+        return Caller(
+            self._connection, self._read_number, self._codec, self._edition, **options
+        ).api
 
     async def call(self, call: Call[R], *values: object) -> R:
         """Send the values of the parameters, in their order. Raise MillraceError."""
@@ -193,7 +201,8 @@ class Caller:
         request = _Request(lambda: connection.settings.tenant_id)
         request.fill(wire, ((one, values.get(one.name)) for one in call.parameters), _Command())
         for holder, one, value, command in request.variables:
-            coded = await encoded(value, self._codec, connection, command.tenant(), *command.keys)
+            plain = in_standard_form(value, self._edition, has_codec=self._codec is not None)
+            coded = await encoded(plain, self._codec, connection, command.tenant(), *command.keys)
             _store(holder, one, dump_variables(coded))
         return wire
 

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from millrace._numbers import ReadNumber
     from millrace.codec import Codec
 
-# `_is_plain` has ruled out a value that contains itself.
+# `is_plain` has ruled out a value that contains itself.
 _encode = json.JSONEncoder(
     check_circular=False, ensure_ascii=False, allow_nan=False, separators=(",", ":")
 ).encode
@@ -123,23 +123,24 @@ def _dump(value: object) -> str:
     # The standard encoder is several times faster, but it rounds numbers, changes names, and does
     # not say where a value is.
     try:
-        if _is_plain(value):
+        if is_plain(value):
             return _encode(value)
     except (ValueError, RecursionError):
         pass
     return _dump_exactly(value)
 
 
-def _is_plain(value: Any) -> bool:
+def is_plain(value: Any) -> bool:
+    """Return whether it is a dict, list or float that the standard encoder writes exactly."""
     kind = type(value)
     if kind is dict:
         for name, item in value.items():
-            if type(name) is not str or not (type(item) in _SIMPLE or _is_plain(item)):
+            if type(name) is not str or not (type(item) in _SIMPLE or is_plain(item)):
                 return False
         return True
     if kind is list:
         for item in value:  # noqa: SIM110 - a generator would halve the depth that can be written
-            if not (type(item) in _SIMPLE or _is_plain(item)):
+            if not (type(item) in _SIMPLE or is_plain(item)):
                 return False
         return True
     return kind is float and digits_of(value) is None

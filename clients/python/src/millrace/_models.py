@@ -15,9 +15,11 @@ from types import NoneType, UnionType
 from typing import Annotated, Any, Literal, TypeVar, get_args, get_origin
 from uuid import UUID
 
+from millrace._edition import LATEST_EDITION
 from millrace._json import dump_value
 from millrace._numbers import is_long, with_text
 from millrace._pydantic_input import as_input, config_of, is_of_pydantic, names_of
+from millrace._standard_form import in_standard_form
 from millrace._time import read_duration_ms
 from millrace._values import LongFloat
 from millrace.errors import MillraceError
@@ -176,22 +178,25 @@ def _bound(hint: Any, types: dict[object, object]) -> Any:
     return hint[tuple(types.get(one, Any) for one in free)] if free else hint
 
 
-def _read_dataclass(
-    kind: Any, arguments: tuple[Any, ...], value: dict[str, Any], path: str
-) -> object:
-    hints = _hints(kind)
+def field_types(kind: Any, arguments: tuple[Any, ...]) -> dict[str, Any]:
+    """Return the types of the fields of a class with these type arguments. Raise MisfitError."""
     types = dict(zip(getattr(kind, "__parameters__", ()), arguments, strict=False))
     for base in getattr(kind, "__orig_bases__", ()):
         free = getattr(get_origin(base), "__parameters__", ())
         types = (
             dict(zip(free, get_args(_bound(base, types)), strict=False)) | types if free else types
         )
+    return {name: _bound(hint, types) for name, hint in _hints(kind).items()}
+
+
+def _read_dataclass(
+    kind: Any, arguments: tuple[Any, ...], value: dict[str, Any], path: str
+) -> object:
+    hints, types = _hints(kind), field_types(kind, arguments)
     names = [one.name for one in dataclasses.fields(kind) if one.init]
     names += [name for name, hint in hints.items() if isinstance(hint, dataclasses.InitVar)]
     given = {
-        name: to_type(_bound(hints[name], types), value[name], f"{path}.{name}")
-        for name in names
-        if name in value
+        name: to_type(types[name], value[name], f"{path}.{name}") for name in names if name in value
     }
     try:
         return kind(**given)
@@ -203,9 +208,14 @@ def _validate(kind: Any, value: object, path: str) -> object:
     from pydantic import ValidationError  # noqa: PLC0415 - only its users have it
 
     def from_json() -> object:
-        model = kind.__pydantic_validator__.validate_json(dump_value(value))
-        # The types fit, but Pydantic's JSON parser has rounded a long number to a float.
-        return from_python(strict=False) if _has_long_number(value) else model
+        plain = in_standard_form(value, LATEST_EDITION)
+        try:
+            model = kind.__pydantic_validator__.validate_json(dump_value(plain))
+        except ValidationError as error:
+            if plain == value or any(one["type"].endswith("_type") for one in error.errors()):
+                raise
+        # The types fit, but the JSON had texts for bytes, or its parser has rounded a long number.
+        return from_python(strict=False) if plain != value or _has_long_number(value) else model
 
     def from_python(strict: bool | None = None) -> object:
         return kind.__pydantic_validator__.validate_python(_with_digits(value), strict=strict)

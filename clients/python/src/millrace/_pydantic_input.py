@@ -23,8 +23,13 @@ def config_of(kind: object) -> Any:
 
 def names_of(kind: Any) -> set[str]:
     """Return all names under which its fields are written or read."""
-    written = {one.serialization_alias or name for name, one in _fields(kind).items()}
-    return {*_fields(kind), *written, *_read_names(kind)}
+    return {x for name, one in fields_of(kind).items() for x in names_of_field(kind, name, one)}
+
+
+def names_of_field(kind: Any, name: str, field: Any) -> set[str]:
+    """Return those of one field."""
+    read = (path[0] for path in _paths(kind, name, field))
+    return {name, field.serialization_alias or name, *read}
 
 
 def as_input(kind: Any, value: Any) -> Any:
@@ -39,7 +44,7 @@ def as_input(kind: Any, value: Any) -> Any:
     if origin in {typing.Union, UnionType}:
         return as_input(_member_for(arguments, value), value)
     if getattr(kind, "__pydantic_root_model__", False):
-        return as_input(_fields(kind)["root"].annotation, value)
+        return as_input(fields_of(kind)["root"].annotation, value)
     if isinstance(value, list):
         is_fixed = origin is tuple and ... not in arguments and len(arguments) == len(value)
         kinds = arguments if is_fixed else arguments[:1] * len(value)
@@ -53,7 +58,7 @@ def as_input(kind: Any, value: Any) -> Any:
 
 def _takes_decimal(kind: Any) -> bool:
     if getattr(kind, "__pydantic_root_model__", False):
-        return _takes_decimal(_fields(kind)["root"].annotation)
+        return _takes_decimal(fields_of(kind)["root"].annotation)
     return kind is Decimal or any(map(_takes_decimal, get_args(kind)))
 
 
@@ -71,7 +76,7 @@ def _model_input(kind: Any, value: dict[str, Any]) -> dict[str, Any]:
         for name, computed in kind.__pydantic_decorators__.computed_fields.items():
             if (written := computed.info.alias or name) not in read:
                 value.pop(written, None)
-    for name, field in _fields(kind).items():
+    for name, field in fields_of(kind).items():
         paths = _paths(kind, name, field)
         if path := next((one for one in paths if one[0] in value), None):
             if len(path) == 1:
@@ -94,12 +99,13 @@ def _field_input(field: Any, value: object) -> object:
     return as_input(field.annotation, value)
 
 
-def _fields(kind: Any) -> Any:
+def fields_of(kind: Any) -> Any:
+    """Return the fields of such a class, by name."""
     return getattr(kind, "model_fields", None) or getattr(kind, "__pydantic_fields__", {})
 
 
 def _read_names(kind: Any) -> set[str]:
-    return {path[0] for name, one in _fields(kind).items() for path in _paths(kind, name, one)}
+    return {path[0] for name, one in fields_of(kind).items() for path in _paths(kind, name, one)}
 
 
 def _paths(kind: Any, name: str, field: Any) -> list[list[Any]]:

@@ -8,6 +8,8 @@ from types import NoneType, UnionType
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, get_args, get_origin
 
 from millrace._models import MisfitError, to_type
+from millrace._standard_form import Form
+from millrace._standard_input import from_standard_form
 from millrace._values import as_variables
 from millrace.errors import MillraceError
 
@@ -57,8 +59,13 @@ def without_kind(stored: dict[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in stored.items() if name != _KIND}
 
 
-def as_declared(job_or_run: object, stored: Any, edition: Edition | None) -> Any:
-    """Return a result for the program, and an error as it is. Raise MALFORMED_ANSWER."""
+def as_declared(
+    job_or_run: object, stored: Any, edition: Edition | None, *, keeps_text: bool = False
+) -> Any:
+    """Return a result for the program, and an error as it is. Raise MALFORMED_ANSWER.
+
+    For `keeps_text`, see `Form`.
+    """
     if not isinstance(stored, dict):
         return stored
     declared, plain = getattr(job_or_run, _DECLARED, Any), without_kind(stored)
@@ -74,7 +81,8 @@ def as_declared(job_or_run: object, stored: Any, edition: Edition | None) -> Any
     problems = []
     for reading in readings:
         try:
-            return to_type(declared, reading, "result")
+            given = from_standard_form(declared, reading, Form(edition, keeps_text))
+            return to_type(declared, given, "result")
         except MisfitError as error:
             problems.append(error)
     reason = f"Expected a result that fits the type of its definition, but {problems[0]}"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import functools
 import inspect
 import math
 from collections import deque
@@ -74,18 +75,24 @@ def to_plain(value: Any) -> object:
     if isinstance(value, UUID | PurePath):
         return str(value)
     if _is_model(value):
-        return _with_originals(
-            value.model_dump(mode="json", by_alias=True),
-            value.model_dump(mode="python", by_alias=True),
-        )
+        return plain_model(value)
     if _is_dataclass(value):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
     raise TypeError(f"a value of type {type(value).__name__} has no JSON form{_cure(value)}")
 
 
+def plain_model(model: _Model, *, restores_durations: bool = False) -> object:
+    """Do that for a model. Pydantic writes long durations in years, which other SDKs refuse."""
+    written = model.model_dump(mode="json", by_alias=True)
+    original = model.model_dump(mode="python", by_alias=True)
+    return _with_originals(written, original, restores_durations=restores_durations)
+
+
 def _cure(value: object) -> str:
     if inspect.isawaitable(value):
         return ": await it"
+    if isinstance(value, bytes):
+        return ": set the edition, which writes it as Base64"
     if _is_secret(value):
         return ", and would be stored as asterisks: use its get_secret_value(), or leave it out"
     return ": use a list" if isinstance(value, Set) or inspect.isgenerator(value) else ""
@@ -103,12 +110,17 @@ def _is_dataclass(value: object) -> bool:
     return dataclasses.is_dataclass(type(value))
 
 
-def _with_originals(written: Any, original: Any) -> object:
+def _with_originals(written: Any, original: Any, *, restores_durations: bool) -> object:
     """Put values back that the JSON form of a model has changed, to be written or refused.
 
     Pydantic writes decimal numbers as strings, with which a FEEL expression cannot compute,
     secrets as asterisks, and NaN as null.
     """
+    restored = functools.partial(_with_originals, restores_durations=restores_durations)
+    if restores_durations and isinstance(original, timedelta):
+        from pydantic_core import to_jsonable_python  # noqa: PLC0415 - only its users have it
+
+        return original if written == to_jsonable_python(original) else written
     if isinstance(original, Decimal):
         return original if written == str(original) else written
     if isinstance(original, float):
@@ -119,18 +131,18 @@ def _with_originals(written: Any, original: Any) -> object:
         return original if is_masked else written
     if isinstance(written, dict) and isinstance(original, dict):
         if all(type(name) is str for name in original):
-            return {n: _with_originals(item, original.get(n)) for n, item in written.items()}
+            return {n: restored(item, original.get(n)) for n, item in written.items()}
         if len(written) != len(original):
             return original  # Two keys have the same text.
-        items = map(_with_originals, written.values(), original.values())
+        items = map(restored, written.values(), original.values())
         return dict(zip(written, items, strict=True))
     if isinstance(written, list) and isinstance(original, Set):
         # The two forms need not have the same order.
         by_text = {str(item): item for item in original}
-        return [_with_originals(item, by_text.get(str(item))) for item in written]
+        return [restored(item, by_text.get(str(item))) for item in written]
     if isinstance(written, list) and isinstance(original, list | tuple | deque):
         is_parallel = len(written) == len(original)
-        return list(map(_with_originals, written, original)) if is_parallel else written
+        return list(map(restored, written, original)) if is_parallel else written
     return written
 
 

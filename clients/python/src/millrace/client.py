@@ -164,7 +164,8 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         self._edition = settings.edition
         self._exact_numbers = exact_numbers
         self._read_number = reader_for(exact_numbers)
-        self._caller = Caller(self._connection, self._read_number, codec)
+        self._caller = Caller(self._connection, self._read_number, codec, self._edition)
+        self._api_caller = Caller(self._connection, self._read_number, codec)
 
     def _connect(
         self, settings: Settings, interceptors: Sequence[grpc.aio.ClientInterceptor]
@@ -174,7 +175,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
     @functools.cached_property
     def api(self) -> Api:
         """All calls of the contract, such as searches, batch operations and user tasks."""
-        return self._caller.api
+        return self._api_caller.api
 
     @functools.cached_property
     def schedules(self) -> Schedules:

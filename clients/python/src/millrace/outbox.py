@@ -26,6 +26,7 @@ from millrace._outbox.sql import claim_sql, insert_sql, settle_sql, unmark_sql
 from millrace._outbox.stored_values import mark_stored_values
 from millrace._outbox.table import TABLE, Row, checked_options, outbox_schema, quoted
 from millrace._outbox.transaction import TRANSACTION_ID, refuse_or_warn
+from millrace._standard_form import in_standard_form
 from millrace._time import backoff_ms, checked_ms, epoch_ms, optional_ms
 from millrace.errors import invalid_argument
 from millrace.jobs import IfExists, JobOptions, OnExhausted, definition_of, options_of
@@ -166,7 +167,7 @@ class Outbox(Generic[R]):
         if not isinstance(name, str) or name == "":
             raise invalid_argument(f"Expected a name for the {kind}, but got {name!r}")
         given = checked_options(kind, {key: one for key, one in options.items() if one is not None})
-        text = dump_variables(variables) or "{}"
+        text = dump_variables(in_standard_form(variables, self._edition)) or "{}"
         mark_stored_values(text)
         return self._insert([str(uuid.uuid4()), kind, name, text, json.dumps(given)])
 

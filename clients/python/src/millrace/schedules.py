@@ -115,7 +115,7 @@ class Schedules:
     def __init__(
         self, connection: Connection, read_number: ReadNumber, codec: Codec | None = None
     ) -> None:
-        self._caller = Caller(connection, read_number, codec)
+        self._caller = Caller(connection, read_number, codec, connection.settings.edition)
         self._edition = connection.settings.edition
 
     async def set(

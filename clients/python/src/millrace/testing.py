@@ -22,6 +22,7 @@ from millrace._lazy import api
 from millrace._names import names
 from millrace._numbers import read_exactly
 from millrace._program import reader_for
+from millrace._standard_form import in_standard_form
 from millrace._steps.legacy.uses import LegacyUses
 from millrace._testing.answers import Answers
 from millrace._testing.idle import until_idle
@@ -131,10 +132,11 @@ async def run_handler(
 
     In Django's `TestCase`, the handler works in the transaction of the test.
     """
-    answers = Answers(on_wait, on_call, on_enqueue, list(messages))
-    run = MemoryRun(dump_variables(variables), answers)
+    edition = resolve_edition(edition)
+    answers = Answers(on_wait, on_call, on_enqueue, list(messages), edition if strict else None)
+    run = MemoryRun(dump_variables(in_standard_form(variables, edition)), answers)
     async with sharing_with_test():
-        return await run.result_of(handler, resolve_edition(edition), is_strict=strict)
+        return await run.result_of(handler, edition, is_strict=strict)
 
 
 @dataclass(frozen=True)

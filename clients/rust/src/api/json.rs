@@ -5,7 +5,7 @@ use serde::de::DeserializeOwned;
 use tonic::Code;
 
 use crate::Error;
-use crate::json::text_of;
+use crate::json::text_under;
 use crate::run_result::run_result_reader;
 
 /// A JSON value. It is kept as text, so no number loses a digit.
@@ -21,7 +21,7 @@ pub struct Json {
 impl Json {
     /// A value that JSON cannot hold, such as NaN, fails the call that sends it with `InvalidArgument`.
     pub fn of(value: &impl Serialize) -> Self {
-        match text_of(value) {
+        match text_under(value, None) {
             Ok(text) => Self { text, ..Self::default() },
             Err(problem) => Self { problem: Some((Code::InvalidArgument, problem)), ..Self::default() },
         }

@@ -71,7 +71,7 @@ impl Client {
         // A second one is refused while the first is kept.
         let is_repeatable = !message.id.is_empty() && !message.time_to_live.is_zero();
         let keys: [&str; 3] = [&message.name, &message.correlation_key, &message.id];
-        let variables = self.encode_for(&self.tenant_id, message.variables.text()?, &keys).await?;
+        let variables = self.encode_for(&self.tenant_id, message.variables.text(self.edition)?, &keys).await?;
         let request = latest::PublishMessageRequest {
             name: message.name,
             correlation_key: message.correlation_key,
@@ -101,7 +101,7 @@ impl Client {
         job_key: i64,
         result: &Out,
     ) -> Result<(), Error> {
-        let variables = self.encode_for(&self.tenant_id, run_result_text(result, self.edition).map_err(Error::invalid)?, &[]).await?;
+        let variables = self.encode_for(&self.tenant_id, run_result_text(result, self.edition, true).map_err(Error::invalid)?, &[]).await?;
         self.send(rpcs::COMPLETE_JOB, latest::CompleteJobRequest { job_key, variables, ..Default::default() }).await.map(drop)
     }
 
@@ -139,7 +139,7 @@ impl Client {
     pub async fn evaluate_decision<T: DeserializeOwned>(&self, decision_id: &str, variables: &impl Serialize) -> Result<T, Error> {
         let request = latest::EvaluateDecisionRequest {
             decision_id: decision_id.to_owned(),
-            variables: Variables::of(variables).text()?,
+            variables: Variables::of(variables).text(self.edition)?,
             tenant_id: self.tenant_id.clone(),
             ..Default::default()
         };

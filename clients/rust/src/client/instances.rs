@@ -80,7 +80,9 @@ impl NewInstance {
             bpmn_process_id: self.process_id.clone(),
             process_definition_key: self.process_definition_key,
             version: self.version.unwrap_or(-1),
-            variables: client.encode_for(self.tenant_id.as_ref().unwrap_or(&client.tenant_id), self.variables.text()?, &keys).await?,
+            variables: client
+                .encode_for(self.tenant_id.as_ref().unwrap_or(&client.tenant_id), self.variables.text(client.edition)?, &keys)
+                .await?,
             business_id: self.business_id.clone(),
             tags: self.tags.clone(),
             tenant_id: self.tenant_id.clone().unwrap_or_else(|| client.tenant_id.clone()),
@@ -136,7 +138,7 @@ impl Client {
         } else {
             self.create_once(wire, &instance, Some(timeout)).await?.1
         };
-        self.decode(variables, "variables that fit", |text| serde_json::from_str(text)).await.map_err(|mut error| {
+        self.decode(variables, "variables that fit", crate::standard_form::read).await.map_err(|mut error| {
             // The instance has run, so the command must not be sent again.
             error.limit_retries(false, false);
             error

@@ -352,7 +352,11 @@ impl Client {
 /// Writes a value as a JSON object. The unit type becomes an empty text, which the gateway reads as an
 /// object without members.
 pub(crate) fn object_text(value: &impl Serialize) -> Result<String, String> {
-    as_object(crate::json::text_of(value)?)
+    object_under(value, None)
+}
+
+pub(crate) fn object_under(value: &impl Serialize, edition: Option<Edition>) -> Result<String, String> {
+    as_object(crate::json::text_under(value, edition)?)
 }
 
 pub(crate) fn as_object(text: String) -> Result<String, String> {
@@ -374,22 +378,24 @@ pub(crate) fn epoch_millis(time: SystemTime) -> i64 {
 }
 
 /// Variables of a request. A problem shows when the request is sent, so builders stay simple.
+/// They do not know their client yet, so they also keep their text under the edition, if that differs.
 #[derive(Debug, Clone)]
-struct Variables(Result<String, String>);
+struct Variables(Result<(String, Option<String>), String>);
 
 impl Default for Variables {
     fn default() -> Self {
-        Self(Ok(String::new()))
+        Self(Ok((String::new(), None)))
     }
 }
 
 impl Variables {
     fn of(value: &impl Serialize) -> Self {
-        Self(object_text(value))
+        Self(crate::json::both_texts(value))
     }
 
-    fn text(&self) -> Result<String, Error> {
-        self.0.clone().map_err(Error::invalid)
+    fn text(&self, edition: Option<Edition>) -> Result<String, Error> {
+        let texts = self.0.as_ref().map_err(String::clone);
+        texts.and_then(|(text, other)| as_object(edition.and(other.as_ref()).unwrap_or(text).clone())).map_err(Error::invalid)
     }
 }
 

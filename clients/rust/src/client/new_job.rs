@@ -353,7 +353,7 @@ impl<Out> NewJob<Out> {
         let is_newer = has_newer_option || *self.newer != wire::EnqueueJobRequest::default();
         Ok(wire::EnqueueJobRequest {
             r#type: self.job_type,
-            variables: self.variables.text()?,
+            variables: self.variables.text(self.options.edition)?,
             tenant_id: self.tenant_id.unwrap_or_else(|| tenant_id.to_owned()),
             id: self.id.unwrap_or_default(),
             keep_id_ms: self.keep_id.map(millis),

@@ -61,7 +61,7 @@ impl Client {
         data: Variables,
         or_enqueue: Option<wire::EnqueueJobRequest>,
     ) -> Result<wire::SendToRunResponse, Error> {
-        let data = self.encode_for(&run.tenant_id, data.text()?, &[name, &run.id]).await?;
+        let data = self.encode_for(&run.tenant_id, data.text(self.edition)?, &[name, &run.id]).await?;
         let (name, name_under_edition) = if self.edition.is_some() { (String::new(), Some(name.into())) } else { (name.into(), None) };
         let mut request =
             wire::SendToRunRequest { r#ref: Some(run), name, name_under_edition, data, request_id: String::new(), or_enqueue };

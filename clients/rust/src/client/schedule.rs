@@ -106,7 +106,7 @@ impl<Out> NewSchedule<Out> {
     }
 
     pub(super) fn wire(self, tenant_id: &str, edition: Option<crate::Edition>) -> Result<wire::SetScheduleRequest, Error> {
-        let mut settings = wire::ScheduleSettings { variables: self.variables.text()?, ..self.settings };
+        let mut settings = wire::ScheduleSettings { variables: self.variables.text(edition)?, ..self.settings };
         if let Some(job) = self.job {
             let job = job.under(edition).wire_within(tenant_id, "Only enqueue takes these")?;
             if job.tags.is_some() {

@@ -70,6 +70,8 @@ pub(super) struct Claim {
     pub(super) has_journal: bool,
     /// Its last lease was lost.
     pub(super) is_interrupted: bool,
+    /// That of the program which has started its run, if the broker says. 0: none.
+    pub(super) run_edition: Option<i32>,
     pub(super) journal: OnceLock<Arc<Journal>>,
     pub(super) log: OnceLock<Box<JobLog>>,
 }
@@ -133,6 +135,7 @@ impl Held {
             has_backoff: has_header(&job.custom_headers, BACKOFF_HEADER),
             has_journal: has_header(&job.custom_headers, JOURNAL_HEADER),
             is_interrupted: has_header(&job.custom_headers, INTERRUPTED_HEADER),
+            run_edition: job.run_edition,
             journal: OnceLock::new(),
             log: OnceLock::new(),
         });

@@ -13,7 +13,7 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use super::held::Claim;
 use super::signal::Signal;
 use super::steps::{INTERRUPTED_HEADER, JOURNAL_HEADER};
-use crate::client::{object_text, time_of};
+use crate::client::{object_under, time_of};
 use crate::contract::gateway_protocol::latest::ActivatedJob;
 pub use error::JobError;
 pub(super) use error::{ALWAYS_INCIDENT, BPMN_ERROR, NON_RETRYABLE, text_of_panic};
@@ -199,8 +199,14 @@ impl Job<String> {
 }
 
 /// What a handler returned, as the text of a JSON object. A run may have any result; a process needs names for its variables.
-pub(super) fn result_text(result: &impl Serialize, is_run: bool, edition: Option<crate::Edition>) -> Result<String, JobError> {
-    if is_run { crate::run_result::run_result_text(result, edition) } else { object_text(result) }.map_err(JobError::permanent)
+pub(super) fn result_text(
+    result: &impl Serialize,
+    is_run: bool,
+    edition: Option<crate::Edition>,
+    has_record: bool,
+) -> Result<String, JobError> {
+    if is_run { crate::run_result::run_result_text(result, edition, has_record) } else { object_under(result, edition) }
+        .map_err(JobError::permanent)
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use super::session::Session;
 use super::signal::StopReason;
 use crate::Error;
 use crate::api::rpcs;
-use crate::client::object_text;
+use crate::client::{object_text, object_under};
 use crate::contract::gateway_protocol::latest::SetVariablesRequest;
 use crate::contract::millrace::v1::latest::SaveCheckpointRequest;
 
@@ -79,7 +79,7 @@ impl<T> Job<T> {
     /// fail the job. For a job that a test has made, nothing happens and the result is `true`. The same holds between
     /// [strict steps](crate::Worker::strict_steps), where the journal keeps the position.
     pub fn progress<V: Serialize>(&self, variables: &V) -> impl Future<Output = bool> + Send + use<T, V> {
-        let (claim, text, signal) = (self.claim.clone(), object_text(variables), self.signal.clone());
+        let (claim, text, signal) = (self.claim.clone(), object_under(variables, self.edition()), self.signal.clone());
         let (key, job_type) = (self.key, self.job_type.clone());
         async move {
             if let (Some(replay), Ok(text)) = (signal.replay().get(), &text)
@@ -144,7 +144,7 @@ impl Claim {
         if !latest.is_empty() {
             let mut all = members(variables).map_err(JobError::permanent)?;
             all.extend(latest);
-            *variables = result_text(&all, false, None)?;
+            *variables = result_text(&all, false, None, false)?;
         }
         Ok(())
     }

@@ -57,6 +57,34 @@ async fn the_edition_of_the_caller_decides() -> Result<(), Box<dyn std::error::E
     Ok(())
 }
 
+#[derive(serde::Serialize, serde::Deserialize)]
+struct Clip {
+    length: Duration,
+    content: Vec<u8>,
+}
+
+async fn edit(job: Job<Clip>) -> Result<(Duration, Value, Value), JobError> {
+    let message = job.receive::<Value>(["cut"], None).await?.map(|message| message.data).unwrap_or_default();
+    let length = job.step("measure", |_| async { Ok(job.variables.length) }).await?;
+    let echo = millrace::JobDefinition::<Clip, Value>::new("echo");
+    Ok((length, message, job.call_all("all", echo, [&job.variables], millrace::CallOptions::new()).await.remove(0)?))
+}
+
+#[tokio::test]
+async fn durations_and_bytes_have_the_standard_form() -> Result<(), Box<dyn std::error::Error>> {
+    let (broker, plain) = start_broker().await;
+    let client = Client::builder().address(broker.address()).auth(Auth::none()).edition(Edition::E2027).build()?;
+    start(Worker::new(client.clone()).handle("edit", edit).handle("echo", |job: Job<Value>| async move { Ok(job.variables) }));
+    let clip = Clip { length: Duration::from_secs(90), content: vec![255] };
+    let standard = json!({ "length": "PT1M30S", "content": "/w==" });
+    // A released SDK can unwrap the result of a run without the edition.
+    for (caller, result) in [(&client, json!(["PT1M30S", standard, standard])), (&plain, json!({ "value": ["PT1M30S", clip, standard] }))] {
+        let key = caller.send_or_enqueue(NewJob::of("edit").id(result.is_array().to_string()).variables(&clip), "cut", &clip).await?.key;
+        assert_eq!(client.result::<Value>(key, WAIT_MAX).await?, result);
+    }
+    Ok(())
+}
+
 /// The handler of a release with the patch `fee` or without it.
 async fn order(job: Job<()>, has_fee: bool) -> Result<(), JobError> {
     if has_fee && job.patched("fee").await {

@@ -108,6 +108,8 @@ export interface Job<V extends object = Variables> {
   readonly runFailsWhenExhausted?: boolean | undefined;
   /** With `run`: its queue, if it is in one. */
   readonly runQueue?: string | undefined;
+  /** The edition of the program that started the run; 0 for none. Undefined if the broker does not say. */
+  readonly runEdition?: number | undefined;
 }
 
 const KINDS: Readonly<Record<number, JobKind>> = {
@@ -181,6 +183,7 @@ class WireBackedJob<V extends object> implements Job<V> {
   readonly leaseToken: string | undefined;
   readonly run: RunOfJob | undefined;
   readonly runFailsWhenExhausted: boolean | undefined;
+  readonly runEdition: number | undefined;
   readonly runQueue: string | undefined;
   #variables: V | undefined;
   #headers: JobHeaders | undefined;
@@ -212,6 +215,7 @@ class WireBackedJob<V extends object> implements Job<V> {
     this.run = runEnqueuedAt === undefined ? undefined : { id: runId, enqueuedAt: Number(runEnqueuedAt), attempts: runAttempts, tags };
     this.runFailsWhenExhausted = wire.runFailsWhenExhausted;
     this.runQueue = wire.runQueue;
+    this.runEdition = wire.runEdition;
   }
 
   get variables(): V {

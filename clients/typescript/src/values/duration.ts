@@ -38,6 +38,6 @@ function cureOf(text: string): string {
 }
 
 function signedMs(text: string): number {
-  const unsigned = text.replace(/^\s*-(?=\d)/, '');
+  const unsigned = text.replace(/^\s*-(?=[\dP])/, '');
   return (readDurationMs(unsigned) ?? Number.NaN) * (unsigned === text ? 1 : -1);
 }

@@ -32,6 +32,7 @@ const JOB_FIELDS: NamesOf<Job & { readonly cluster: string }> = {
   leaseToken: true,
   run: true,
   runFailsWhenExhausted: true,
+  runEdition: true,
   runQueue: true,
   cluster: true,
 };

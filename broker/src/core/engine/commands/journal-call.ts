@@ -96,7 +96,8 @@ export function startCalled(
   if (trace !== undefined && p.state.variables.get(calledInstanceKey, TRACE_VARIABLE) === undefined)
     inheritVariable(p, child, calledInstanceKey, TRACE_VARIABLE, trace.value);
   if (call.jobType === '') startProcess(p, child);
-  else startJob(p, child, call.jobOptions, { jobId });
+  // The journal's edition decides the form of the child's input, and how its result is read.
+  else startJob(p, child, { ...call.jobOptions, edition: p.state.journals.of(entry.jobKey).edition }, { jobId });
   if (jobId !== '') continueJournal(p, calledInstanceKey, { checkpoint, journal: journal.map((row) => keptEntry.complete(row)) });
   return key;
 }

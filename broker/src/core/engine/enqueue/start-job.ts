@@ -112,7 +112,7 @@ export function runOptionsOf(options: JobOptions, id: string): RunOptions {
     isInSequence: inner !== '',
     attempts,
     failsWhenExhausted,
-    edition: failsWhenExhausted ? options.edition : 0,
+    edition: options.edition,
     keepIdMs,
     keepCompletedMs,
     keepFailedMs,

@@ -40,7 +40,7 @@ export const jobOptions = shape({
   queue: since(4, text()),
   /** With AFTER: the id has at most one run that has not started, which gets the input, the time and the options of each call. */
   latestWins: since(5, flag()),
-  /** That of its caller; 0: none. It matters only for the limit of failed runs. */
+  /** That of its caller; 0: none. It matters for the limit of failed runs, and workers are told. */
   edition: since(5, int()),
   /** With an edition: it is the retry of a run that has ended, which that limit does not refuse. */
   isRetry: since(5, flag()),
@@ -67,21 +67,20 @@ export const runOptions = shape({
   hasRestarted: since(5, flag()),
   /** The `id` is one within a sequence, so the business id does not tell it. */
   isInSequence: since(5, flag()),
-  /** Only of a run that fails when it is exhausted. */
+  /** That of its caller; 0: none. */
   edition: since(5, int()),
 });
 
 export type RunOptions = FieldValue<typeof runOptions>;
 
 /** Whether all but the id have their defaults. */
-export function hasRunDefaults(
-  options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived' | 'hasRestarted' | 'isInSequence' | 'edition'>,
-): boolean {
+export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived' | 'hasRestarted' | 'isInSequence'>): boolean {
   const { attempts, keepIdMs } = runOptions.initial;
   return (
     options.attempts === attempts &&
     options.keepIdMs === keepIdMs &&
     !options.failsWhenExhausted &&
+    options.edition === 0 &&
     options.queue === '' &&
     options.keepCompletedMs < 0 &&
     options.keepFailedMs < 0

@@ -101,13 +101,14 @@ def serve(channel: socket.socket, pickled_handler: bytes, uses_django: bool) -> 
     channel.sendall(frame("ready"))
     incoming = channel.makefile("rb")
     while length := incoming.read(LENGTH.size):
-        wire, variables, headers, attempt, level = parse(incoming.read(*LENGTH.unpack(length)))
+        message = parse(incoming.read(*LENGTH.unpack(length)))
+        wire, variables, headers, attempt, level, form = message
         lease = _RemoteLease(channel)
         job_logger.handlers, job_logger.propagate = [_WorkerLog(lease)], False
         job_logger.setLevel(max(1, level))  # 0 stands for the level of this process.
         job = Job(ActivatedJob.FromString(wire), variables, headers, lease, attempt)
         try:
-            result = handler(*parameters.arguments(job))
+            result = handler(*parameters.arguments(job, form))
             if inspect.isawaitable(result) or hasattr(result, "add_done_callback"):
                 with async_job():
                     result = loop.run_until_complete(resolved(lambda promise: promise, result))

@@ -13,6 +13,7 @@ from millrace._caller import Caller
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import dump_variables
 from millrace._names import names
+from millrace._standard_form import in_standard_form
 from millrace._steps.entries import remaining_ms
 from millrace._time import checked_ms, epoch_ms
 from millrace.errors import MillraceError, NonRetryableError
@@ -140,6 +141,8 @@ async def enqueue_for(held: HeldJob, job: NewJob, edition: Edition | None) -> in
     commands = JobCommands()
     commands._edition = edition
     commands._caller = Caller(held.runner._connection, held.job_type.read_number, None)
+    variables = in_standard_form(job.variables, edition, has_codec=held.codec is not None)
+    job = replace(job, variables=variables)
     try:
         if held.codec is not None:
             job = replace(

@@ -12,6 +12,7 @@ from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import dump_variables
 from millrace._loops import running_loop
 from millrace._results import as_declared
+from millrace._standard_form import form_of, in_standard_form
 from millrace._steps import calls, entries
 from millrace._steps.callers import LoopCaller, ThreadCaller, inside_step
 from millrace._steps.groups import (
@@ -75,14 +76,22 @@ class Uses(abc.ABC):
         job: Job[Any],
         read_number: ReadNumber,
         codec: Session | None,
+        *,
+        journal_edition: int | None = None,
     ) -> None:
         self._loop, self._rules, self._job = loop, rules, job
-        self._pack: Callable[[Any], Any] = _same if codec is None else codec.pack
+        self._journal_edition = journal_edition
+        """Decides the form of values in the journal, and is that of the called runs."""
+        self._coded: Callable[[Any], Any] = _same if codec is None else codec.pack
         self._unpack: Callable[[Any], Any] = without_envelopes if codec is None else codec.unpack
         self._read_number, self._has_codec = read_number, codec is not None
         self._root = Branch()
         self._counts: Counter[tuple[int, str]] = Counter()
         self._unstarted: dict[object, tuple[str, object, Coroutine[Any, Any, Any]]] = {}
+
+    def _pack(self, value: object) -> Any:
+        plain = in_standard_form(value, self._journal_edition, has_codec=self._has_codec)
+        return self._coded(plain)
 
     def kept(self, undo: Callable[..., object] | None) -> object:
         """Return what `step` takes for an undo. The handler's task or thread calls this."""
@@ -266,11 +275,16 @@ class Uses(abc.ABC):
 
     def _as_declared(self, job: object, outcome: object) -> Any:
         with checked(DepartureError):
-            return as_declared(job, outcome, self._rules.edition)
+            keeps_text = not self._journal_edition
+            return as_declared(job, outcome, self._rules.edition, keeps_text=keeps_text)
 
     async def _restart(self, named: Named, variables: object) -> None:
         with checked():
-            restart = pb.RestartEntry(variables=dump_variables(self._pack(variables)))
+            edition, keeps_text = form_of(self._job._wire, self._rules.edition)
+            plain = in_standard_form(
+                variables, edition, has_codec=self._has_codec, keeps_text=keeps_text
+            )
+            restart = pb.RestartEntry(variables=dump_variables(self._coded(plain)))
         await self._open(named.renamed(RESTART.name), pb.NewEntry(restart=restart))
 
     async def _enqueue(

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import load_variables
+from millrace._standard_form import in_standard_form
 from millrace._steps import entries
 from millrace._steps.names import CALL, STEP, kind_of
 from millrace.errors import BpmnError
@@ -26,6 +27,7 @@ class Answers:
     on_call: Callable[[str, dict[str, Any]], object] | None
     on_enqueue: Callable[[NewJob], object] | None
     messages: list[Message]
+    journal_edition: int | None = None
     fan_outs: list[list[pb.JournalEntry]] = field(default_factory=list)
     _last_key: int = 1
 
@@ -43,10 +45,10 @@ class Answers:
             return entries.settled_of(entry)
         if entry.HasField("wait") and self.on_wait is not None:
             variables = self.on_wait(entry.wait.message_name, entry.wait.correlation_key)
-            settled.value = entries.value_text(variables)
+            settled.value = self._text_of(variables)
         elif message := next((m for m in self.messages if m.name in entry.receive.names), None):
             self.messages.remove(message)
-            settled.value = entries.value_text(message)
+            settled.value = self._text_of(message)
         elif entry.HasField("call") and self.on_call is not None:
             settled.MergeFrom(self._call(entry.call, entry.call.variables, catches=catches))
             return settled
@@ -61,6 +63,9 @@ class Answers:
             return settled
         return settled if settled.value else None
 
+    def _text_of(self, value: object) -> str:
+        return entries.value_text(in_standard_form(value, self.journal_edition))
+
     def _call(self, call: pb.CallEntry, variables: str, *, catches: bool) -> pb.JournalEntry:
         assert self.on_call is not None
         target = call.job_type or call.newer_job_type or call.process_id
@@ -73,7 +78,7 @@ class Answers:
             if not isinstance(error, BpmnError | TimeoutError):
                 failed.failure.type = "Failed"
             return pb.JournalEntry(kind=CALL, value=failed.value, failure=failed.failure)
-        return pb.JournalEntry(kind=CALL, value=entries.value_text(result))
+        return pb.JournalEntry(kind=CALL, value=self._text_of(result))
 
 
 def unanswered(entry: pb.NewEntry) -> pb.JournalEntry:

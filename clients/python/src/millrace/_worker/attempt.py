@@ -12,6 +12,7 @@ import threading
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import JOURNAL_HEADER
+from millrace._standard_form import Form, form_of
 from millrace._steps.machine import Machine, machine_of, rules_of
 from millrace._worker.failures import deciding
 from millrace._worker.handlers import is_async, resolved
@@ -281,13 +282,23 @@ class Attempt:
                 self._reason = "timeout"
 
 
+def input_form(job: Job[Any]) -> Form:
+    """Return that of the variables of a job that an attempt has."""
+    attempt: Attempt = job._lease  # type: ignore[assignment]
+    return form_of(job._wire, attempt._held.job_type.steps.edition)
+
+
 def attempts(
     handler: Callable[..., Any], timeout: float | None
 ) -> Callable[[Job[Any]], Awaitable[Any]]:
     """Return the innermost step of a job type: each call of it is one attempt."""
     is_plain = not is_async(handler)
     parameters = parameters_of(handler)
-    call = (lambda job: handler(*parameters.arguments(job))) if any(parameters.models) else handler
+
+    def with_models(job: Job[Any]) -> Any:
+        return handler(*parameters.arguments(job, input_form(job)))
+
+    call = with_models if any(parameters.models) else handler
     needed = parameters.variables
 
     async def run(job: Job[Any]) -> Any:

@@ -10,6 +10,7 @@ from millrace._contract.gateway import gateway_pb2 as gateway
 from millrace._contract.millrace.v1 import job_stream_pb2 as pb
 from millrace._json import dump_variables
 from millrace._results import as_stored
+from millrace._standard_form import edition_of_run, for_run
 from millrace._time import milliseconds
 from millrace._unopened import NeedsCodec
 from millrace._values import is_record
@@ -23,8 +24,8 @@ if TYPE_CHECKING:
 
     from millrace._connection import Connection
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
-    from millrace._edition import Edition
     from millrace._time import Duration
+    from millrace._worker.held import HeldJob
     from millrace.codec._session import Session
 
     BackoffPolicy = Callable[[int], Duration]
@@ -265,14 +266,18 @@ def default_backoff(retries_left: int) -> float:
     return {1: 120.0, 2: 10.0}.get(retries_left, 1.0)
 
 
-def named(result: object, job: ActivatedJob, edition: Edition | None) -> object:
+def named(result: object, held: HeldJob) -> object:
     """Name a result that is no object. That of a run joins no variables, so any name will do."""
     if type(result) is dict or isinstance(result, CompleteLater):
-        return result
+        return for_run(result, held) if type(result) is dict else result
     if isinstance(result, NeedsCodec):  # Only its content says whether it needs a name.
         raise result._refusal()
+    job, edition, result = held.wire, held.job_type.steps.edition, for_run(result, held)
     is_run = job.elementId == "job" and job.bpmnProcessId.startswith("job.")
-    return as_stored(result, edition) if is_run else result
+    # The caller of a run without the edition may have a released SDK, which knows no record.
+    return (
+        as_stored(result, edition if edition_of_run(job, edition) else None) if is_run else result
+    )
 
 
 def of_result(result: object) -> Outcome:

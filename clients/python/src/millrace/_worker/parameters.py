@@ -8,11 +8,14 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any, ForwardRef, get_args, get_origin
 
 from millrace._models import MisfitError, model_classes, to_model, variables_of
+from millrace._standard_input import from_standard_form
 from millrace.errors import NonRetryableError, _unfit
 from millrace.job import Job
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
+
+    from millrace._standard_form import Form
 
 _SIGNATURE_OPTIONS: dict[str, Any] = {}
 if sys.version_info >= (3, 14):
@@ -36,10 +39,14 @@ class Parameters:
         """The names that the models read."""
         return {name for kind in self.models if kind for name in variables_of(kind)}
 
-    def arguments(self, job: Job[Any]) -> list[object]:
+    def arguments(self, job: Job[Any], form: Form) -> list[object]:
         """Raise NonRetryableError, since another attempt would have the same input."""
+
+        def model_of(kind: type) -> object:
+            return to_model(kind, from_standard_form(kind, job.variables, form))
+
         try:
-            return [job if kind is None else to_model(kind, job.variables) for kind in self.models]
+            return [job if kind is None else model_of(kind) for kind in self.models]
         except MisfitError as error:
             reason = f"Expected variables that fit the handler of {job.type!r}, but {error}"
             raise _unfit(NonRetryableError(reason)) from None

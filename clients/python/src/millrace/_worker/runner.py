@@ -11,6 +11,7 @@ import weakref
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import dump_variables, load_headers, load_variables
+from millrace._standard_form import for_run
 from millrace._steps.last_word import last_word, spare
 from millrace._time import Backoff
 from millrace._unopened import MEMBER, without_envelopes
@@ -217,6 +218,7 @@ class Runner:
 
     def progress(self, held: HeldJob, variables: object) -> None:
         """Save a checkpoint of a job. Any thread may call this."""
+        variables = for_run(variables, held)
         try:
             text = dump_variables(variables if held.codec is None else held.codec.pack(variables))
         except MillraceError as error:
@@ -350,7 +352,7 @@ class Runner:
         held.phase = Phase.WORKING
         try:
             result = await job_type.handler(Job(held.wire, variables, headers, held, attempt))
-            return of_result(named(result, held.wire, job_type.steps.edition))
+            return of_result(named(result, held))
         except asyncio.CancelledError:
             if held.lost is None:
                 # If the event loop ends, `keep_leases` notes that in this turn.

@@ -44,7 +44,7 @@ def around(
             # The members of an object are the variables. Any other value stays in the store.
             if isinstance(result, Stored) and is_record(loaded := await load(result)):
                 result = loaded
-            result = named(result, held.wire, held.job_type.steps.edition)
+            result = named(result, held)
         except BaseException as error:
             if (encoded := await _encoded(error, session)) is None:
                 raise

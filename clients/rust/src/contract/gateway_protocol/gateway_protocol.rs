@@ -141,6 +141,9 @@ pub struct ActivatedJob {
     /// With `runEnqueuedAt`: the queue of the run, if it is in one.
     #[prost(string, optional, tag="1004")]
     pub run_queue: ::core::option::Option<::prost::alloc::string::String>,
+    /// With `runEnqueuedAt`: the edition of the program that started the run; 0: none. Older gateways do not send it.
+    #[prost(int32, optional, tag="1005")]
+    pub run_edition: ::core::option::Option<i32>,
 }
 /// Nested message and enum types in `ActivatedJob`.
 pub mod activated_job {

@@ -309,7 +309,7 @@ mod tests {
         let refused = Kind::ThrowError(ThrowErrorOutcome { code: "REFUSED".to_owned(), ..Default::default() });
         assert_eq!(outcome(JobError::bpmn("REFUSED"), 3), refused);
         assert_eq!(
-            outcome(result_text(&12, false, None).unwrap_err(), 3),
+            outcome(result_text(&12, false, None, false).unwrap_err(), 3),
             fail(0, 0, "expected variables that are a JSON object, such as a struct or a map, but got 12")
         );
     }

@@ -10,7 +10,7 @@ use super::call_options::CallOptions;
 use super::options::Step;
 use super::requests::Role;
 use super::uses::{Use, opening};
-use crate::client::object_text;
+use crate::client::object_under;
 use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::contract::millrace::v1::latest::{CallEntry, EntryKind, call_entry};
 use crate::run_result::run_result_reader;
@@ -55,7 +55,11 @@ impl<T> Job<T> {
         variables: impl Serialize,
     ) -> impl Future<Output = Result<Out, JobError>> {
         let target = Some(call_entry::Target::ProcessId(process_id.into()));
-        Use::new(self, name.into()).call(object_text(&variables).map(|variables| CallEntry { target, variables, ..Default::default() }))
+        Use::new(self, name.into()).call(object_under(&variables, self.edition()).map(|variables| CallEntry {
+            target,
+            variables,
+            ..Default::default()
+        }))
     }
 
     /// Starts a job that outlives this one, and does not wait for it. It is a step around [`Client::enqueue`](crate::Client::enqueue),

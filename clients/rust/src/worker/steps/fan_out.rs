@@ -16,7 +16,7 @@ use super::names::entry_of;
 use super::replay::Replay;
 use super::requests::Role;
 use super::uses::{Use, decode};
-use crate::client::{READ_OUTCOMES, object_text};
+use crate::client::{READ_OUTCOMES, object_under};
 use crate::contract::millrace::v1::latest::{CallAllEntry, EntryKind, FanOut, JournalEntry, NewEntry, ReadOutcomesRequest};
 use crate::run_result::run_result_reader;
 use crate::worker::health::backoff_after;
@@ -44,7 +44,8 @@ impl<T> Job<T> {
         inputs: impl IntoIterator<Item = impl Borrow<In>>,
         options: CallOptions,
     ) -> impl Future<Output = Vec<Result<Out, JobError>>> {
-        let text_of = |input: &In| object_text(input).map(|text| if text.is_empty() { "{}".to_owned() } else { text });
+        let edition = Replay::edition(Replay::of(self.claim.as_ref(), &self.signal));
+        let text_of = |input: &In| object_under(input, edition).map(|text| if text.is_empty() { "{}".to_owned() } else { text });
         let inputs: Result<Vec<_>, _> = inputs.into_iter().map(|input| text_of(input.borrow())).collect();
         Use::new(self, name.into()).call_all(inputs.and_then(|inputs| {
             let (concurrency, fails) = (options.concurrency, options.call.fail_when_exhausted.unwrap_or(!job.wants_incident()));

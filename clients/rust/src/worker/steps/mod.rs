@@ -39,7 +39,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::job::{Job, JobError};
-use crate::client::{epoch_millis, object_text};
+use crate::client::{epoch_millis, object_under};
 use crate::coding::Coding;
 use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::contract::millrace::v1::latest::{SleepEntry, sleep_entry};
@@ -185,7 +185,7 @@ impl<T> Job<T> {
     /// Begins the run anew with this input, an empty journal and other idempotency keys, so that an endless loop meets no limit.
     /// Its key, id and mailbox stay. It never returns: write `return job.restart(next).await`. It needs feature level 4.
     pub fn restart<Out>(&self, input: impl Serialize) -> impl Future<Output = Result<Out, JobError>> {
-        Use::new(self, RESTART.to_owned()).restart(object_text(&input))
+        Use::new(self, RESTART.to_owned()).restart(object_under(&input, self.edition()))
     }
 
     /// A job that is only checked has no claim.

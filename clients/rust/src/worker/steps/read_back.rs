@@ -9,22 +9,25 @@ use serde::de::DeserializeOwned;
 use serde::ser::{self, Serialize, Serializer};
 use serde_json::{Error, Result};
 
-use crate::json::text_of;
+use crate::Edition;
+use crate::json::text_under;
 
 const CHANGED: &str = "its result does not read back from JSON as the same value, as with Some(None), Some(()), an untagged enum whose \
     variants overlap, or a field that is written but not read. Return a type that does";
 
 pub(super) fn read_result<V: DeserializeOwned>(text: &str) -> Result<V> {
-    serde_json::from_str(if text.is_empty() { "null" } else { text })
+    crate::standard_form::read(if text.is_empty() { "null" } else { text })
 }
 
 /// A text that cannot be read at all is kept. It is refused when it comes back, and a corrected type finds it without a second run.
-pub(super) fn result_text<V: Serialize + DeserializeOwned>(value: &V) -> std::result::Result<String, String> {
-    let text = text_of(value)?;
-    if read_result::<V>(&text).is_ok_and(|copy| copy.serialize(Shape).ok() != value.serialize(Shape).ok()) {
-        return Err(CHANGED.to_owned());
+pub(super) fn result_text<V: Serialize + DeserializeOwned>(value: &V, edition: Option<Edition>) -> std::result::Result<String, String> {
+    let text = text_under(value, edition)?;
+    match read_result::<V>(&text).map(|copy| copy.serialize(Shape).ok() == value.serialize(Shape).ok()) {
+        // An untagged enum does not take the texts of durations and bytes.
+        Ok(false) | Err(_) if edition.is_some() => result_text(value, None),
+        Ok(false) => Err(CHANGED.to_owned()),
+        _ => Ok(if size_of::<V>() == 0 && text == "null" { String::new() } else { text }),
     }
-    Ok(if size_of::<V>() == 0 && text == "null" { String::new() } else { text })
 }
 
 fn hash_of(value: impl Hash) -> u64 {
@@ -165,19 +168,23 @@ mod tests {
 
     use serde::{Deserialize, Serialize};
 
-    use super::result_text;
+    fn result_text<V: Serialize + serde::de::DeserializeOwned>(value: &V) -> Result<String, String> {
+        super::result_text(value, Some(crate::Edition::E2027))
+    }
 
     #[derive(Serialize, Deserialize)]
     #[serde(untagged)]
     enum Payment {
         Whole { cents: u64 },
         Part { cents: u64, open: u64 },
+        Later(std::time::Duration),
     }
 
     #[test]
     fn only_a_result_that_changes_is_refused() {
         assert!(result_text(&vec![Some(None::<u8>)]).is_err());
         assert!(result_text(&Some(())).is_err());
+        assert_eq!(result_text(&Payment::Later(std::time::Duration::ZERO)).unwrap(), r#"{"secs":0,"nanos":0}"#);
         assert!(result_text(&Payment::Part { cents: 5, open: 7 }).is_err());
         let (set, map) = ((0..50).collect::<HashSet<u8>>(), (0..50).zip(1..).collect::<HashMap<u8, i64>>());
         assert!(result_text(&(set, map, Payment::Whole { cents: 5 }, Some(0.1_f32), u128::MAX, serde_json::json!([1.0, null]))).is_ok());

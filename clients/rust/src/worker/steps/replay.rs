@@ -83,6 +83,11 @@ impl Replay {
         Some(signal.replay().get_or_init(|| Self::new(claim.journal().clone(), claim.coding.clone(), rules())))
     }
 
+    /// That of the journal decides the form of its values, so the inputs of a fan-out keep their digest in any worker.
+    pub(super) fn edition(replay: Option<&Arc<Self>>) -> Option<crate::Edition> {
+        replay?.lock().rules.has_edition.then_some(crate::Edition::E2027)
+    }
+
     pub(super) fn lock(&self) -> MutexGuard<'_, Run> {
         self.run.lock().expect("no call panics here")
     }

@@ -98,7 +98,7 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         mut answer: impl FnMut(In) -> Result<V, JobError> + Send + 'static,
     ) -> &mut Self {
         let answer =
-            move |input: &str| result_text(&answer(read_object(input).expect("the input of the call fits its answer"))?, true, None);
+            move |input: &str| result_text(&answer(read_object(input).expect("the input of the call fits its answer"))?, true, None, false);
         self.journal.answers.insert(target.to_owned(), Box::new(answer));
         self
     }

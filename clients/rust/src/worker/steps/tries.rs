@@ -14,6 +14,7 @@ use tracing::warn;
 use super::names::{EntryId, entry_of, only_step};
 use super::options::{Step, Tries};
 use super::read_back::{read_result, result_text};
+use super::replay::Replay;
 use super::requests::{Role, Stage};
 use super::turns::Scope;
 use super::undo::{Undo, UndoCode};
@@ -210,7 +211,8 @@ impl Use {
         Fut: Future<Output = Result<V, JobError>>,
     {
         let scope = Scope::Step(self.signal.identity());
-        let mut work = pin!(async { code(step).await.map(|value| result_text(&value)) });
+        let edition = Replay::edition(self.replay.as_ref());
+        let mut work = pin!(async { code(step).await.map(|value| result_text(&value, edition)) });
         let result = poll_fn(|context| {
             let polled = catch_unwind(AssertUnwindSafe(|| scope.enter(|| work.as_mut().poll(context))));
             polled.unwrap_or_else(|reason| Poll::Ready(Err(JobError::of_type(PANIC, text_of_panic(&*reason).to_owned()))))

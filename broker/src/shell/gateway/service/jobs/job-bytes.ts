@@ -37,6 +37,7 @@ const RUN_ID = [0xca, 0x3e] as const;
 const RUN_ATTEMPTS = [0xd0, 0x3e] as const;
 const RUN_FAILS_WHEN_EXHAUSTED = [0xd8, 0x3e] as const;
 const RUN_QUEUE = [0xe2, 0x3e] as const;
+const RUN_EDITION = [0xe8, 0x3e] as const;
 
 /** Partition numbers that become part of the keys of a job. */
 export interface JobOrigin {
@@ -97,6 +98,7 @@ function writeJob(out: ByteWriter, { key, value }: ActivatedJob, origin: JobOrig
   }
   writeShort(out, RUN_ATTEMPTS, value.run.attempts);
   writeShort(out, RUN_FAILS_WHEN_EXHAUSTED, Number(value.run.failsWhenExhausted));
+  writeShort(out, RUN_EDITION, value.run.edition);
   if (value.run.queue === '') return;
   out.byte(RUN_QUEUE[0]);
   writeText(out, RUN_QUEUE[1], value.run.queue);

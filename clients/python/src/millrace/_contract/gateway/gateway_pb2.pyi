@@ -83,7 +83,7 @@ class StreamActivatedJobsRequest(_message.Message):
     def __init__(self, type: _Optional[str] = ..., worker: _Optional[str] = ..., timeout: _Optional[int] = ..., fetchVariable: _Optional[_Iterable[str]] = ..., tenantIds: _Optional[_Iterable[str]] = ..., tenantFilter: _Optional[_Union[TenantFilter, str]] = ..., withLease: bool = ...) -> None: ...
 
 class ActivatedJob(_message.Message):
-    __slots__ = ("key", "type", "processInstanceKey", "bpmnProcessId", "processDefinitionVersion", "processDefinitionKey", "elementId", "elementInstanceKey", "customHeaders", "worker", "retries", "deadline", "variables", "tenantId", "userTask", "kind", "listenerEventType", "tags", "jobLeaseToken", "runEnqueuedAt", "runId", "runAttempts", "runFailsWhenExhausted", "runQueue")
+    __slots__ = ("key", "type", "processInstanceKey", "bpmnProcessId", "processDefinitionVersion", "processDefinitionKey", "elementId", "elementInstanceKey", "customHeaders", "worker", "retries", "deadline", "variables", "tenantId", "userTask", "kind", "listenerEventType", "tags", "jobLeaseToken", "runEnqueuedAt", "runId", "runAttempts", "runFailsWhenExhausted", "runQueue", "runEdition")
     class JobKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = ()
         BPMN_ELEMENT: _ClassVar[ActivatedJob.JobKind]
@@ -140,6 +140,7 @@ class ActivatedJob(_message.Message):
     RUNATTEMPTS_FIELD_NUMBER: _ClassVar[int]
     RUNFAILSWHENEXHAUSTED_FIELD_NUMBER: _ClassVar[int]
     RUNQUEUE_FIELD_NUMBER: _ClassVar[int]
+    RUNEDITION_FIELD_NUMBER: _ClassVar[int]
     key: int
     type: str
     processInstanceKey: int
@@ -164,7 +165,8 @@ class ActivatedJob(_message.Message):
     runAttempts: int
     runFailsWhenExhausted: bool
     runQueue: str
-    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., processInstanceKey: _Optional[int] = ..., bpmnProcessId: _Optional[str] = ..., processDefinitionVersion: _Optional[int] = ..., processDefinitionKey: _Optional[int] = ..., elementId: _Optional[str] = ..., elementInstanceKey: _Optional[int] = ..., customHeaders: _Optional[str] = ..., worker: _Optional[str] = ..., retries: _Optional[int] = ..., deadline: _Optional[int] = ..., variables: _Optional[str] = ..., tenantId: _Optional[str] = ..., userTask: _Optional[_Union[UserTaskProperties, _Mapping]] = ..., kind: _Optional[_Union[ActivatedJob.JobKind, str]] = ..., listenerEventType: _Optional[_Union[ActivatedJob.ListenerEventType, str]] = ..., tags: _Optional[_Iterable[str]] = ..., jobLeaseToken: _Optional[str] = ..., runEnqueuedAt: _Optional[int] = ..., runId: _Optional[str] = ..., runAttempts: _Optional[int] = ..., runFailsWhenExhausted: bool = ..., runQueue: _Optional[str] = ...) -> None: ...
+    runEdition: int
+    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., processInstanceKey: _Optional[int] = ..., bpmnProcessId: _Optional[str] = ..., processDefinitionVersion: _Optional[int] = ..., processDefinitionKey: _Optional[int] = ..., elementId: _Optional[str] = ..., elementInstanceKey: _Optional[int] = ..., customHeaders: _Optional[str] = ..., worker: _Optional[str] = ..., retries: _Optional[int] = ..., deadline: _Optional[int] = ..., variables: _Optional[str] = ..., tenantId: _Optional[str] = ..., userTask: _Optional[_Union[UserTaskProperties, _Mapping]] = ..., kind: _Optional[_Union[ActivatedJob.JobKind, str]] = ..., listenerEventType: _Optional[_Union[ActivatedJob.ListenerEventType, str]] = ..., tags: _Optional[_Iterable[str]] = ..., jobLeaseToken: _Optional[str] = ..., runEnqueuedAt: _Optional[int] = ..., runId: _Optional[str] = ..., runAttempts: _Optional[int] = ..., runFailsWhenExhausted: bool = ..., runQueue: _Optional[str] = ..., runEdition: _Optional[int] = ...) -> None: ...
 
 class UserTaskProperties(_message.Message):
     __slots__ = ("action", "assignee", "candidateGroups", "candidateUsers", "changedAttributes", "dueDate", "followUpDate", "formKey", "priority", "userTaskKey")

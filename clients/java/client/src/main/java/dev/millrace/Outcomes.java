@@ -55,10 +55,12 @@ final class Outcomes {
 
   static Verdict completed(Json json, ActivatedJob job, Object result, Edition edition) {
     var isRun = "job".equals(job.getElementId()) && job.getBpmnProcessId().startsWith("job.");
+    // The caller of a run without the edition may have a released SDK, which knows no record.
+    var ofResult = job.hasRunEdition() && job.getRunEdition() == 0 ? Edition.NONE : edition;
     try {
       var complete =
           CompleteOutcome.newBuilder()
-              .setVariables(isRun ? json.encodeRunResult(result, edition) : json.encode(result));
+              .setVariables(isRun ? json.encodeRunResult(result, ofResult) : json.encode(result));
       return new Verdict(Outcome.newBuilder().setComplete(complete), null);
     } catch (IllegalArgumentException e) {
       return permanent(e);

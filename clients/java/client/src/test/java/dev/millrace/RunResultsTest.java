@@ -1,14 +1,19 @@
 package dev.millrace;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.millrace.contract.gateway.ActivatedJob;
 import java.io.File;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -48,6 +53,33 @@ class RunResultsTest {
     var amount = json.encodeRunResult(new BigDecimal("19.90"), Edition.E2027);
     for (var edition : Edition.values()) {
       assertEquals(new BigDecimal("19.90"), read(amount, BigDecimal.class, edition));
+    }
+  }
+
+  @Test
+  void hasTheStandardFormOfDurationsAndBytes() throws IOException {
+    var file = mapper.readTree(new File("../../../proto/result-cases.json"));
+    for (var one : file.get("durations")) {
+      var duration = Duration.ofNanos(one.get("nanos").asLong());
+      var texts = new ArrayList<>(List.of(one.get("text").toString()));
+      one.get("also").forEach(text -> texts.add(text.toString()));
+      texts.forEach(text -> assertEquals(duration, json.read(text, Duration.class)));
+      // Java gives a sign to each part of a negative one.
+      assertEquals(texts.get(duration.isNegative() ? 1 : 0), json.writeValue(duration));
+    }
+    for (var one : file.get("bytes")) {
+      var bytes = HexFormat.of().parseHex(one.get("hex").asText());
+      assertEquals(one.get("text").toString(), json.writeValue(bytes));
+      assertArrayEquals(bytes, json.read(one.get("text").toString(), byte[].class));
+    }
+  }
+
+  @Test
+  void hasNoRecordForACallerWithoutTheEdition() {
+    var job = ActivatedJob.newBuilder().setElementId("job").setBpmnProcessId("job.a");
+    for (var year : List.of(0, Edition.YEAR)) {
+      var verdict = Outcomes.completed(json, job.setRunEdition(year).build(), 5, Edition.E2027);
+      assertEquals(year != 0, verdict.outcome().getComplete().getVariables().contains("kind"));
     }
   }
 

@@ -253,7 +253,9 @@ class RunsTest {
         job -> job.call("find", NewJob.of(find, null)));
     assertEquals(Map.of(), one.result());
     try (var client = MillraceClient.builder().address(BROKER.address()).edition(2027).build()) {
-      assertNull(client.result(one.run.key(), Count.class, OneRun.DAY));
+      var key = client.enqueue(NewJob.of(one.type, null)).key();
+      assertNull(client.result(key, Count.class, OneRun.DAY));
+      assertEquals(Map.of(), BROKER.client().result(key, Map.class, OneRun.DAY));
     }
   }
 
