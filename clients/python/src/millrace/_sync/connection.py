@@ -135,7 +135,7 @@ class BlockingConnection(Connection):
             raise no_authorization(limit) from error
         if not (text.isascii() and text.isprintable()):  # The error must not show the secret.
             raise invalid_argument("Expected an authorization of printable ASCII, on one line")
-        return (("authorization", text),)
+        return (("authorization", text.strip()),)
 
     async def _attempt(self, method: Method[Q, A], request: Q, limit: float, *, is_long: bool) -> A:
         self._check_open()

@@ -11,7 +11,7 @@ import socket
 import ssl
 import time
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from h2 import events
 from h2.config import H2Configuration
@@ -19,6 +19,7 @@ from h2.connection import ConnectionInputs, H2Connection, H2ConnectionStateMachi
 from h2.errors import ErrorCodes
 from h2.exceptions import H2Error
 from h2.settings import SettingCodes
+from hpack import Encoder
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -28,6 +29,13 @@ _WINDOW_BYTES = 4 * 1024 * 1024
 """What the server may send before it must wait for this side."""
 _STREAM_ID_MAX = H2Connection.HIGHEST_ALLOWED_STREAM_ID
 _NOT_HTTP2 = "the server does not speak HTTP/2. Check the port, and whether it needs TLS"
+# The caller writes valid fields. Checking and encoding them anew was a fifth of the work.
+_UNCHECKED = H2Configuration(
+    validate_inbound_headers=False,
+    normalize_inbound_headers=False,
+    validate_outbound_headers=False,
+    normalize_outbound_headers=False,
+)
 
 # At the level debug, it logs each encoded header block, from which the token can be read.
 if (_hpack_log := logging.getLogger("hpack")).level == logging.NOTSET:
@@ -63,6 +71,20 @@ class _GracefulStates(H2ConnectionStateMachine):
         return [] if input_ is ConnectionInputs.RECV_GOAWAY else super().process_input(input_)
 
 
+class _RepeatingEncoder(Encoder):
+    """Puts no field into the table, so the same fields can be sent as the same block again."""
+
+    _last: tuple[object, bytes] = (None, b"")
+
+    def encode(self, headers: Any, huffman: bool = False) -> bytes:
+        fields, is_resized = tuple(headers), self.header_table.resized
+        if is_resized or fields != self._last[0]:
+            block = super().encode([(name, value, True) for name, value in fields], huffman)
+            # The block after a change of the table's size begins with that.
+            self._last = None if is_resized else fields, block
+        return self._last[1]
+
+
 class Link:
     """One connection. After any error, it can only be closed.
 
@@ -74,8 +96,8 @@ class Link:
         """Connect to `host:port`, and wait for the settings of the server."""
         host, _, port = target.rpartition(":")
         host = host.strip("[]")
-        self._h2 = H2Connection(H2Configuration(validate_inbound_headers=False))
-        self._h2.state_machine = _GracefulStates()
+        self._h2 = H2Connection(_UNCHECKED)
+        self._h2.state_machine, self._h2.encoder = _GracefulStates(), _RepeatingEncoder()
         self._stream, self._response = 0, Response(0, is_complete=True)
         self._has_settings = self._is_ending = False
         self.used_at = time.monotonic()
