@@ -105,6 +105,24 @@ def test_the_declared_type_decides() -> None:
     assert read(Folder, plain) == folder
 
 
+class Change(BaseModel):
+    """Says which fields to change."""
+
+    name: str | None = None
+    email: str | None = None
+    version: int = 1
+    others: list[Change] = []
+
+
+def test_an_optional_field_stays_unset() -> None:
+    change = Change(name=None, others=[Change(email="a", version=2, others=[])])
+    # Another language does not know a default, so that is written.
+    expected = {"version": 1, **change.model_dump(exclude_unset=True)}
+    assert written(change) == expected
+    assert read(Change, written(change)).model_dump(exclude_unset=True) == expected
+    assert "email" in load_variables(dump_variables(change))
+
+
 @pytest.mark.asyncio(loop_scope="module")
 async def test_the_test_kit_has_the_form() -> None:
     clip, seen = Clip(length=timedelta(0), content=b"\xff"), list[object]()

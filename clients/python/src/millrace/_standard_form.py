@@ -68,7 +68,8 @@ def in_standard_form(
             return [converted(item) for item in part]
         if hasattr(type(part), "model_dump"):
             model = part if keeps_text else _with_base64(part)
-            return converted(plain_model(model, restores_durations=True))
+            given = model.model_dump(mode="json", by_alias=True, exclude_unset=True)
+            return converted(_without_unset(plain_model(model, restores_durations=True), given))
         if is_record(part):
             return {x.name: converted(getattr(part, x.name)) for x in dataclasses.fields(part)}
         return part
@@ -78,6 +79,19 @@ def in_standard_form(
         if edition and not is_plain(value):
             return converted(value)
     return value
+
+
+def _without_unset(written: Any, given: Any) -> Any:
+    """Leave out the None of a field that was not set, so that it arrives unset."""
+    if isinstance(written, dict) and isinstance(given, dict):
+        return {
+            name: _without_unset(item, given.get(name))
+            for name, item in written.items()
+            if item is not None or name in given
+        }
+    if isinstance(written, list) and isinstance(given, list) and len(written) == len(given):
+        return list(map(_without_unset, written, given))
+    return written
 
 
 def _duration_text(duration: timedelta) -> str:

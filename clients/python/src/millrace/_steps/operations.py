@@ -80,7 +80,12 @@ class Operations(Uses):
     def __init__(self, held: HeldJob, job: Job[Any], journal: Journal, root: Branch) -> None:
         job_type = held.job_type
         super().__init__(
-            held.runner.loop, job_type.steps, job, job_type.read_number, held.codec, journal_edition=journal.edition
+            held.runner.loop,
+            job_type.steps,
+            job,
+            job_type.read_number,
+            held.codec,
+            journal_edition=journal.edition,
         )
         self._held, self._journal, self._root = held, journal, root
         self._execution = Execution(held, job, journal, root)
