@@ -16,7 +16,8 @@ type RunRef struct {
 	TenantID string
 }
 
-func (r RunRef) typed() api.RunRef {
+// API returns the same reference for the calls of [Client.API].
+func (r RunRef) API() api.RunRef {
 	return api.RunRef{Key: r.Key, Type: r.Type, ID: r.ID, TenantID: r.TenantID}
 }
 
@@ -39,7 +40,7 @@ type SendRequest struct {
 // message for its retry.
 func (c *Client) SendToRun(ctx context.Context, request SendRequest) (key int64, enqueued bool, err error) {
 	to := request.To
-	message := api.SendToRunRequest{Ref: to.typed(), Name: request.Name, Data: request.Data, RequestID: request.RequestID}
+	message := api.SendToRunRequest{Ref: to.API(), Name: request.Name, Data: request.Data, RequestID: request.RequestID}
 	if c.Edition() != 0 {
 		message.Name, message.NameUnderEdition = "", &request.Name
 	}
@@ -57,6 +58,6 @@ func (c *Client) SendToRun(ctx context.Context, request SendRequest) (key int64,
 // CancelRun cancels a run and what it has called. Unlike [Client.CancelInstance], it lets a worker undo the steps of the run. It
 // returns false if no such run is open, and needs feature level 4.
 func (c *Client) CancelRun(ctx context.Context, ref RunRef) (canceled bool, err error) {
-	answer, err := c.API().CancelRun(ctx, api.CancelRunRequest{Ref: ref.typed()})
+	answer, err := c.API().CancelRun(ctx, api.CancelRunRequest{Ref: ref.API()})
 	return answer.Run != nil, err
 }

@@ -44,7 +44,7 @@ func call(ctx context.Context, client *millrace.Client, wish wish) (string, erro
 		sum, err := client.API().CancelRunsAll(ctx, api.CancelRunsRequest{Filter: api.RunFilter{Types: []string{"other"}}})
 		return fmt.Sprint(sum.Count, sum.Skipped), err
 	case "retry":
-		answer, err := client.API().RetryRun(ctx, api.RetryRunRequest{Ref: api.RunRef{Key: key}})
+		answer, err := client.API().RetryRun(ctx, api.RetryRunRequest{Ref: millrace.RunRef{Key: key}.API()})
 		if err != nil {
 			return "", err
 		}

@@ -29,6 +29,13 @@ impl RunRef {
     }
 }
 
+/// For the calls of [`Client::api`].
+impl From<RunRef> for crate::api::RunRef {
+    fn from(RunRef(run): RunRef) -> Self {
+        Self::new().key(run.key).r#type(run.r#type).id(run.id)
+    }
+}
+
 impl Client {
     /// Adds a message to the mailbox of a run, where it stays until the handler [receives](crate::Job::receive) it. The name has
     /// 1 to 100 characters, and the data is a JSON object. Returns the key of the run. The client's own retries add it once.

@@ -63,6 +63,8 @@ async fn mailbox(client: &Client) {
     let run = client.send_or_enqueue(job(), "add", &json!({ "n": 1 })).await.unwrap();
     let again = client.send_or_enqueue(job(), "add", &json!({ "n": 2 })).await.unwrap();
     assert_eq!((run.repeated, again.repeated), (false, true));
+    let found = client.api().get_run(millrace::api::GetRunRequest::new(RunRef::id("sum", "one").into())).await.unwrap();
+    assert_eq!(found.run.map(|found| found.key), Some(run.key));
     assert_eq!(client.send_to_run(RunRef::id("sum", "one"), "end", &()).await.unwrap(), run.key);
     assert_eq!(client.result_of(&run, WAIT_MAX).await.unwrap(), json!({ "all": [[null, 1], 2] }));
     assert_eq!(client.send_to_run(RunRef::key(run.key), "end", &()).await.unwrap_err().code(), tonic::Code::NotFound);
