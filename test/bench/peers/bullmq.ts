@@ -1,23 +1,20 @@
 /** BullMQ on Redis: the shape `job` of the benchmark `end-to-end` and the loads of `everyday`, driven by BullMQ's own queue and worker. */
-import type { ChildProcess } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { eventually, freePort, runProgram, stopProgram } from '../../exporters/target.ts';
+import { runProgram, stopProgram } from '../../exporters/target.ts';
 import { cpuMicros, residentBytes } from '../../process-usage.ts';
 import { OpenInstances } from '../end-to-end/open-instances.ts';
 import { orderOf } from '../end-to-end/shapes.ts';
 import type { Payload, Queues } from '../everyday/queues.ts';
-import { type StartPeer, startEngine } from './peer.ts';
-import { fetchedOnce, requireCommand } from './programs.ts';
+import type { StartPeer } from './peer.ts';
+import { fetchedOnce } from './programs.ts';
+import { type RedisServer, type Sync, startRedis } from './redis.ts';
 
 const BULLMQ_VERSION = '6.9.0';
 const IOREDIS_VERSION = '5.11.1';
 const QUEUE = 'bench';
 /** Completed jobs that Redis keeps. By default it would keep all of them in memory. */
 const KEPT_JOBS_MAX = 1_000;
-
-/** When Redis syncs its log: before each answer, as a broker does, or once a second. */
-type Sync = 'always' | 'everysec';
 
 interface Closable {
   close(): Promise<void>;
@@ -40,19 +37,14 @@ async function fetchSdk(folder: string): Promise<void> {
   await runProgram('npm', ['install', '--prefix', folder, '--ignore-scripts', '--no-audit', '--no-fund', ...packages]);
 }
 
-async function startRedis(folder: string, sync: Sync): Promise<{ sdk: Sdk; redis: ChildProcess; connection: object }> {
-  requireCommand('redis-server', 'install Redis, such as the package redis-server of Debian');
+async function startWithSdk(folder: string, sync: Sync): Promise<RedisServer & { sdk: Sdk }> {
+  const server = await startRedis(folder, sync);
   const packages = await fetchedOnce(`bullmq-${BULLMQ_VERSION}-ioredis-${IOREDIS_VERSION}`, fetchSdk);
-  const require = createRequire(join(packages, 'package.json'));
-  const storage = ['--dir', folder, '--save', '', '--appendonly', 'yes', '--appendfsync', sync];
-  const connection = { host: '127.0.0.1', port: await freePort() };
-  const redis = await startEngine(folder, 'redis-server', ['--bind', connection.host, '--port', `${connection.port}`, ...storage]);
-  await eventually(() => runProgram('redis-cli', ['-p', `${connection.port}`, 'ping'], { stdio: 'ignore' }), 'Redis does not start');
-  return { sdk: require('bullmq') as Sdk, redis, connection };
+  return { ...server, sdk: createRequire(join(packages, 'package.json'))('bullmq') as Sdk };
 }
 
 export async function startBullmqQueues(folder: string, sync: Sync): Promise<Queues> {
-  const { sdk, redis, connection } = await startRedis(folder, sync);
+  const { sdk, redis, connection } = await startWithSdk(folder, sync);
   const opened: Closable[] = [];
   return {
     hasResults: true,
@@ -82,7 +74,7 @@ export async function startBullmqQueues(folder: string, sync: Sync): Promise<Que
 }
 
 export const startBullmq: StartPeer = async (folder, loop) => {
-  const { sdk, redis, connection } = await startRedis(folder, 'always');
+  const { sdk, redis, connection } = await startWithSdk(folder, 'always');
   const open = new OpenInstances(loop);
   const queue = new sdk.Queue(QUEUE, { connection });
   const handler = ({ data: { id } }: { readonly data: { readonly id: number } }): Promise<object> => {
