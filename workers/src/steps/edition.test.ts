@@ -62,6 +62,15 @@ describe('a failure', () => {
     expect(saga).toEqual([failure(/'credit' failed.*declined/), 'debit credit credit credit refund']);
   });
 
+  test('says how to repeat an earlier step, if there is one', async () => {
+    const quoted = await run(async (ctx, { effect, decline }) => {
+      await ctx.step('quote', effect);
+      await ctx.step('charge', decline);
+    });
+    expect(quoted).toEqual([failure(/declined.*loop with keys.*fromStep$/), 'quote charge charge charge']);
+    expect(await run((ctx, { decline }) => ctx.step('charge', decline))).toEqual([failure(/declined$/), 'charge charge charge']);
+  });
+
   test('is the same in each replay, whatever the attempts are by then', async () => {
     const caught = await run(async (ctx, { isNew, decline }) => {
       const type = await ctx.step('card', decline, { attempts: isNew ? 5 : 2 }).catch((error: StepFailed) => error.type);

@@ -48,6 +48,7 @@ export class Operations implements StepMachine {
   /** The entries of the errors that the handler has got. */
   readonly #failures = new Map<unknown, Identity>();
   #hasStepCheckpoint = false;
+  #hasStepResult = false;
 
   constructor(journal: Journal, job: Job, scope: AttemptScope, ctx: JobContext, onEnd: (end: Outcome) => void) {
     this.#execution = new Execution(journal, scope, ctx, () => this.#onIdle(), onEnd);
@@ -150,7 +151,10 @@ export class Operations implements StepMachine {
 
   outcomeOfThrow(error: unknown): Outcome {
     if (!StepFailed.is(error)) return NonRetryable.is(error) ? asFinal(outcomeOfError(error)) : outcomeOfError(error);
-    return asFinal(outcome.fail(`The step or call '${error.step}' failed: ${failureOf(error)}`, { retries: 0, cause: error }));
+    // Without the edition, each attempt of the job calls the handler anew, and a program may rely on that.
+    const wasRetriedAlone = this.#hasStepResult && (this.#failures.get(error)?.occurrence ?? 1) > 1;
+    const cure = wasRetriedAlone ? '. Its attempts repeat no earlier step: for that, loop with keys, or retry the run with fromStep' : '';
+    return asFinal(outcome.fail(`The step or call '${error.step}' failed: ${failureOf(error)}${cure}`, { retries: 0, cause: error }));
   }
 
   handlerEnded(end: Outcome): void {
@@ -254,6 +258,7 @@ export class Operations implements StepMachine {
       const entry = await new Promise<JournalEntry>((onSettled) =>
         execution.request({ operation, entry: step, hasUndo, run: (signal) => context.runInAsyncScope(run, undefined, signal), onSettled }),
       );
+      this.#hasStepResult ||= !entry.failure;
       if (!entry.failure || retryMarkOf(entry) !== true) return entry;
       // Only a delivery brings the last checkpoint.
       this.#journal.needsReplay ||= this.#hasStepCheckpoint;
