@@ -4,7 +4,8 @@ import { link } from '../address.ts';
 import { type Item, search } from '../api.ts';
 import { titleOfElement } from '../elements.ts';
 import { titleOf } from '../instances.ts';
-import { failedAmong } from '../runs/questions.ts';
+import { runsAmong } from '../runs/questions.ts';
+import { STATE_WORDS } from '../runs/selection.ts';
 import { withTenants } from '../tenants.ts';
 import { useHeldRows } from '../use-chosen.ts';
 import { clock, t } from '../words.ts';
@@ -27,10 +28,16 @@ export interface ListedInstance extends Instance {
 /** Most active elements that are read for a page of instances. */
 const PLACES_MAX = 1_000;
 
+/** These say more than the state of a run does. */
+const BEYOND_RUNS: ReadonlySet<ShownState> = new Set(['moved', 'suspended', 'incident']);
+
 /** Adds to running instances where they are. */
 export async function withPlaces(instances: readonly Instance[]): Promise<readonly ListedInstance[]> {
-  const [listed, failed] = await Promise.all([placed(instances), failedAmong(instances)]);
-  return listed.map((one) => (failed.has(one.processInstanceKey) ? { ...one, shownState: 'failed' } : one));
+  const [listed, runs] = await Promise.all([placed(instances), runsAmong(instances)]);
+  const states = new Map(runs.map(({ processInstanceKey, state }) => [processInstanceKey, STATE_WORDS[state]]));
+  return listed.map((one) =>
+    BEYOND_RUNS.has(one.shownState) ? one : { ...one, shownState: states.get(one.processInstanceKey) ?? one.shownState },
+  );
 }
 
 async function placed(instances: readonly Instance[]): Promise<readonly ListedInstance[]> {
