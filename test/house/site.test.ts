@@ -10,7 +10,7 @@ import typedoc from '../../typedoc.config.mjs';
 import { top } from './source-file.ts';
 
 const read = (path: string): string => readFileSync(join(top, path), 'utf8');
-const slug = (heading: string): string => heading.toLowerCase().replaceAll(' ', '-');
+const slug = (heading: string): string => heading.toLowerCase().replaceAll(',', '').replaceAll(' ', '-');
 const pages = readdirSync(join(top, 'docs'), { recursive: true, encoding: 'utf8' })
   .filter((path) => /^(guide|reference)\/.*\.md$/.test(path))
   .map((path) => `docs/${path}`);

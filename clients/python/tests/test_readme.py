@@ -13,7 +13,7 @@ from unittest.mock import ANY, Mock
 import pytest
 from conftest import NODE, ROOT
 
-from millrace import Worker
+from millrace import MillraceError, NonRetryableError, Worker
 from millrace.testing import run_handler
 
 if TYPE_CHECKING:
@@ -86,6 +86,25 @@ async def test_the_job_returns_its_receipt(broker: TestBroker) -> None:
     names = await run_tab("Jobs without a deployment", client=client, worker=Worker(client))
     assert names["receipt"] == {"id": "mail-to-ada@example.com"}
     assert len({run.key for run in names["runs"]}) == 2
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_the_failed_runs_are_retried(broker: TestBroker) -> None:
+    client, errors = broker.client, [NonRetryableError("down")]
+    worker = Worker(client)
+
+    @worker.task("send-mail")
+    async def send(_job: object) -> dict[str, bool]:
+        if errors:
+            raise errors.pop()
+        return {"sent": True}
+
+    async with worker:
+        run = await client.enqueue("send-mail", on_exhausted="fail")
+        with pytest.raises(MillraceError):
+            await client.result(run)
+        await run_tab("Runs, searches and all other calls", client=client)
+        assert await client.result(run) == {"sent": True}
 
 
 @pytest.mark.asyncio(loop_scope="module")

@@ -5,12 +5,14 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"strings"
 	"testing"
 	"time"
 
+	"millrace.dev/clients/go/api"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracetest"
 	"millrace.dev/clients/go/worker"
@@ -126,6 +128,42 @@ func TestJob(t *testing.T) {
 	broker.Serve(newWorker(broker.Client()))
 	if sent, err := welcome(t.Context(), broker.Client()); err != nil || sent.To != "ann@example.com" {
 		t.Fatal(sent, err)
+	}
+}
+
+func retryFailed(ctx context.Context, client *millrace.Client) error {
+	failed := api.RunFilter{States: []api.RunState{api.RunStateFailed}}
+	for run, err := range client.API().ListRunsAll(ctx, api.ListRunsRequest{Filter: failed}) {
+		if err == nil {
+			_, err = client.API().RetryRun(ctx, api.RetryRunRequest{Ref: api.RunRef{Key: run.Key}})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func TestRuns(t *testing.T) {
+	broker, calls := millracetest.Start(t), make(chan struct{}, 2)
+	w := worker.New(broker.Client(), worker.Options{Edition: 2027})
+	worker.HandleJob(w, sendMail, func(context.Context, *worker.Job, Mail) (Sent, error) {
+		calls <- struct{}{}
+		return Sent{}, worker.Permanent(errors.New("down"))
+	})
+	broker.Serve(w)
+	if _, err := welcome(t.Context(), broker.Client()); err == nil {
+		t.Fatal("the run has not failed")
+	}
+	if err := retryFailed(t.Context(), broker.Client()); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		select {
+		case <-calls:
+		case <-time.After(time.Minute):
+			t.Fatal("the run was not retried")
+		}
 	}
 }
 

@@ -1,10 +1,12 @@
 //! Runs the other examples of README.md that the site shows as tabs.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use millrace::{Job, JobDefinition, JobError, NewSchedule, Overlap, Wait, Worker};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use tokio_stream::StreamExt;
 
 const DAY: Duration = Duration::from_secs(86_400);
 const EXPORT: JobDefinition<Value, ()> = JobDefinition::new("export-ledger");
@@ -73,5 +75,29 @@ async fn a_job_and_a_schedule() -> Result<(), Box<dyn std::error::Error>> {
     client.schedules().set(ledger.overlap(Overlap::Queue)).await?; // Also NewSchedule::process, every, missed and jitter.
 
     assert!(!client.schedules().get("ledger-acme").await?.is_paused);
+    Ok(())
+}
+
+async fn send_at_second_try(job: Job<Mail>) -> Result<Sent, JobError> {
+    static IS_DOWN: AtomicBool = AtomicBool::new(true);
+    if IS_DOWN.swap(false, Ordering::Relaxed) { Err(JobError::permanent(std::io::Error::other("down"))) } else { send_mail(job).await }
+}
+
+#[tokio::test]
+async fn failed_runs_are_retried() -> Result<(), Box<dyn std::error::Error>> {
+    let broker = millrace::testing::Broker::start().await;
+    let client = broker.client();
+    tokio::spawn(Worker::new(client.clone()).handle_job(SEND_MAIL, send_at_second_try).run_until(std::future::pending()));
+    let enqueued = client.enqueue(SEND_MAIL.job(&Mail { to: "bob".into() })).await?;
+    assert!(client.result_of(&enqueued, Duration::from_secs(60)).await.is_err());
+
+    use millrace::api::{ListRunsRequest, RetryRunRequest, RunFilter, RunRef, RunState};
+
+    let mut failed = client.api().list_runs_all(ListRunsRequest::new().filter(RunFilter::new().states([RunState::Failed])));
+    while let Some(run) = failed.try_next().await? {
+        client.api().retry_run(RetryRunRequest::new(RunRef::new().key(run.key))).await?;
+    }
+
+    assert_eq!(client.result_of(&enqueued, Duration::from_secs(60)).await?.to, "bob");
     Ok(())
 }

@@ -1,15 +1,20 @@
 package dev.millrace.readme;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.millrace.Job;
 import dev.millrace.JobDefinition;
+import dev.millrace.JobFailure;
 import dev.millrace.Message;
 import dev.millrace.NewJob;
 import dev.millrace.NewSchedule;
+import dev.millrace.NoResult;
+import dev.millrace.RunAddress;
 import dev.millrace.StepFailed;
 import dev.millrace.StepOptions;
 import dev.millrace.Worker;
+import dev.millrace.api.RunState;
 import dev.millrace.testing.MemoryBroker;
 import dev.millrace.testing.MillraceBroker;
 import java.io.File;
@@ -19,6 +24,7 @@ import java.time.ZoneId;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -108,6 +114,34 @@ class ReadmeTest {
     Sent sent = client.result(run, Duration.ofMinutes(1));
     worker.close();
     assertEquals(new Sent(to), sent);
+  }
+
+  @Test
+  void runs() {
+    var client = BROKER.client();
+    var isDown = new AtomicBoolean(true);
+    var worker =
+        Worker.builder(client)
+            .handle(
+                sendMail,
+                (job, mail) -> {
+                  if (isDown.getAndSet(false)) {
+                    throw JobFailure.permanent(new IllegalStateException("down"));
+                  }
+                  return new Sent(mail.to());
+                })
+            .start();
+    var enqueued = client.enqueue(sendMail.job(new Mail("bob")));
+    assertThrows(NoResult.class, () -> client.result(enqueued, Duration.ofMinutes(1)));
+    var api = client.api();
+    var failed =
+        api.listRunsAll(
+                list -> list.filter(runs -> runs.types("send-mail").states(RunState.FAILED)))
+            .toList();
+    failed.forEach(run -> client.runs().retry(RunAddress.of(run.key())));
+    var sent = client.result(enqueued, Duration.ofMinutes(1));
+    worker.close();
+    assertEquals(new Sent("bob"), sent);
   }
 
   @Test
