@@ -72,3 +72,19 @@ async def test_a_project_without_handlers_runs_the_relay(
             await asyncio.sleep(0.05)
         relay.terminate()
         assert relay.wait() == 0
+
+
+def test_the_worker_and_the_client_are_context_managers(broker: TestBroker) -> None:
+    program = f"""
+import asyncio
+from django.conf import settings
+settings.configure(MILLRACE={{"CLIENT": {{"address": "{broker.address}", "tls": False}}}})
+from millrace.django import client, worker
+worker.task("in-process")(lambda job: None)
+async def main():
+    async with worker:
+        with client:
+            await asyncio.to_thread(lambda: client.result(client.enqueue("in-process")))
+asyncio.run(main())
+"""
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=120)

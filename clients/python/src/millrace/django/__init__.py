@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
 
 from django.core.signals import setting_changed
 from django.db import connections
-from django.utils.functional import SimpleLazyObject, empty
+from django.utils.functional import SimpleLazyObject, empty, new_method_proxy
 
 from millrace._sync.driver import run
 from millrace.django._settings import at_commit, new_client, new_worker, outbox_alias
@@ -35,9 +35,19 @@ __all__ = ["client", "enqueue_on_commit", "worker"]
 _In = TypeVar("_In")
 _OUTBOX_OPTIONS = frozenset(inspect.signature(Outbox.enqueue).parameters)
 
-client = cast("SyncClient", SimpleLazyObject(new_client))
+
+class _Lazy(SimpleLazyObject):  # type: ignore[type-arg] # It takes no argument at run time.
+    """Django forwards no methods of a context manager."""
+
+    __enter__ = new_method_proxy(lambda made: made.__enter__())
+    __exit__ = new_method_proxy(lambda made, *end: made.__exit__(*end))
+    __aenter__ = new_method_proxy(lambda made: made.__aenter__())
+    __aexit__ = new_method_proxy(lambda made, *end: made.__aexit__(*end))
+
+
+client = cast("SyncClient", _Lazy(new_client))
 """The client of the project, for all threads and processes."""
-worker = cast("Worker", SimpleLazyObject(new_worker))
+worker = cast("Worker", _Lazy(new_worker))
 """What `manage.py millrace_worker` runs. Register handlers in the module `tasks` of an app."""
 
 
