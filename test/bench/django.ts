@@ -2,7 +2,7 @@
  * Benchmark of a Django project: `npm run bench django -- --against celery`. A view under gunicorn enqueues a backlog, one request at a
  * time. Then a worker with default settings drains it, and each job reads one row of PostgreSQL.
  *
- * Flags: `--jobs 1500`, `--conn-max-age 0,60` (Django's setting; a line for each), `--engine celery` (runs that one alone).
+ * Flags: `--jobs 1000`, `--conn-max-age 0,60` (Django's setting; a line for each), `--engine celery` (runs that one alone).
  */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -54,7 +54,7 @@ const queues: Readonly<Record<string, (folder: string) => Promise<Queue>>> = {
 
 const { values: flags } = parseArgs({
   options: {
-    jobs: { type: 'string', default: '1500' },
+    jobs: { type: 'string', default: '1000' },
     'conn-max-age': { type: 'string', default: '0,60' },
     engine: { type: 'string', default: 'millrace' },
   },
