@@ -36,6 +36,22 @@ def version(job):
     time.sleep(job.variables.get("seconds", 0))
     return {"version": 1}
 """
+FORKING = """
+import multiprocessing, time
+from millrace import Worker
+worker = Worker()
+
+@worker.task("fork")
+def fork(job):
+    codes = set()
+    for done in range(40):
+        child = multiprocessing.get_context("fork").Process(target=time.sleep, args=(0.02,))
+        child.start()
+        job.report(done)
+        child.join()
+        codes.add(child.exitcode)
+    return {"codes": sorted(codes)}
+"""
 
 
 @contextlib.contextmanager
@@ -100,6 +116,16 @@ async def test_flags_win_and_the_worker_ends_with_its_supervisor(
         ours.kill()
         ours.communicate(timeout=LIFE_SECONDS_MAX)  # The output ends with the child.
     assert getattr(await broker.client.runs.get(run), "state", None) == "waiting"
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_a_child_that_a_handler_forks_is_not_aborted(
+    broker: TestBroker, tmp_path: Path
+) -> None:
+    (tmp_path / "jobs.py").write_text(FORKING)
+    with started(broker.address, tmp_path, "-m", "millrace", "worker", "jobs"):
+        run = await broker.client.enqueue("fork", attempts=1)
+        assert await broker.client.result(run, timeout=LIFE_SECONDS_MAX) == {"codes": [0]}
 
 
 @pytest.mark.parametrize(

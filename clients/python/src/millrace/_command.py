@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import os
 import sys
 from typing import TYPE_CHECKING, Any
 
@@ -51,6 +52,8 @@ def run_worker(load: Callable[[], Worker], options: Mapping[str, Any]) -> None:
         if not _reload.is_supervised():
             sys.exit(_reload.supervise())
         _reload.end_with_supervisor()
+    # gRPC would restart its threads in a child that a handler forks, which often aborts that.
+    os.environ.setdefault("GRPC_ENABLE_FORK_SUPPORT", "0")
     worker = load()
     if options["max_jobs"] is not None:
         worker._max_jobs = options["max_jobs"]
