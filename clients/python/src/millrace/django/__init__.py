@@ -13,7 +13,7 @@ import inspect
 from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
 
 from django.core.signals import setting_changed
-from django.db import connections
+from django.db import DEFAULT_DB_ALIAS, connections
 from django.utils.functional import SimpleLazyObject, empty, new_method_proxy
 
 from millrace._sync.driver import run
@@ -82,6 +82,7 @@ def enqueue_on_commit(
     """
     inner = client._inner
     if (alias := outbox_alias()) is None:
+        _require_autocommit(connections[using or DEFAULT_DB_ALIAS])
         # The message is made now: the variables may change, and a refusal can still roll back.
         request = run(inner._message_of(NewJob(job, variables, **options)))
         at_commit(using, lambda: run(inner._enqueue_one(request)))
@@ -92,6 +93,22 @@ def enqueue_on_commit(
         raise invalid_argument(f"Expected options of the outbox, but got {', '.join(lacking)}")
     rows = outbox(connections[alias], require_transaction=False, edition=inner._edition)
     rows.enqueue(job, variables, **options)
+
+
+def _require_autocommit(connection: Any) -> None:
+    """Django tells nobody how a transaction ends that the program commits by hand."""
+    if connection.in_atomic_block:
+        is_on = connection.commit_on_exit
+    elif connection.connection is None:
+        is_on = connection.settings_dict["AUTOCOMMIT"]
+    else:
+        is_on = connection.autocommit
+    if not is_on:
+        raise invalid_argument(
+            f"Expected autocommit in the database {connection.alias!r}, but it is off, so a "
+            "rollback would not stop the job. Turn it on and use transaction.atomic, or set "
+            "MILLRACE['OUTBOX']"
+        )
 
 
 def _follow_settings(*, setting: str, **_: object) -> None:

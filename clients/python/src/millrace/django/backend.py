@@ -19,6 +19,7 @@ from django.db import connections
 from django.utils import timezone
 from django.utils.module_loading import import_string
 
+from millrace._json import dump_value
 from millrace._outbox.drivers import run
 from millrace._outbox.table import TABLE, quoted
 from millrace.django import _tasks_api as tasks
@@ -44,6 +45,8 @@ _RESULT_ID = re.compile(rf"(.{{1,{_QUEUE_LENGTH_MAX}}})-[0-9a-f]{{{2 * _RANDOM_B
 _SUMMARY_LENGTH_MAX = 500
 _TRACEBACK_LENGTH_MAX = 9_000
 """With the summary, it stays below what the broker keeps of a failure."""
+_PART_LENGTH_MAX = 3_000
+"""Of one message in a traceback, which would otherwise push out the frames."""
 _FAILURE = re.compile(r"(\w+\.[\w.<>]+): [^\n]*\n(.*)", re.DOTALL)
 """What `_failure_of` writes."""
 _STATUSES = {
@@ -88,6 +91,9 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
         self.validate_task(task)
         id = f"{task.queue_name}-{secrets.token_hex(_RANDOM_BYTES)}"
         result, at = self._new_result(task, id, args, kwargs), task.run_after
+        if at is not None and timezone.is_naive(at):
+            # `timezone.now()` ignores the zone that a request has activated.
+            at = timezone.make_aware(at, timezone.get_default_timezone())
         variables = {
             "task": task.module_path,
             "args": result.args,
@@ -95,7 +101,6 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
             "priority": task.priority,
             "run_after": at and at.isoformat(),
         }
-        at = at if at is None or timezone.is_aware(at) else timezone.make_aware(at)
         job = self._job(task.queue_name)
         enqueue_on_commit(job, variables, id=id, priority=int(task.priority), at=at)
 
@@ -155,11 +160,17 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
         )
         task, finished = result.task, tasks.signals.task_finished
         context = [tasks.base.TaskContext(task_result=result)] if task.takes_context else []
+        has_returned = False
         try:
             tasks.signals.task_started.send(type(self), task_result=result)
-            value = tasks.normalize_json(task.call(*context, *result.args, **result.kwargs))
+            value = task.call(*context, *result.args, **result.kwargs)
+            has_returned = True
+            value = tasks.normalize_json(value)
+            dump_value(value)  # Django lets NaN pass, whose refusal must come before the signal.
         except BaseException as error:
             failure = _failure_of(error)
+            if has_returned:  # Another attempt would repeat work that is done.
+                failure.retries = 0
             if (job.retries - 1 if failure.retries is None else failure.retries) <= 0:
                 result.errors.append(_error_of(str(failure)))
                 _update(result, status=tasks.Status.FAILED, finished_at=timezone.now())
@@ -206,7 +217,7 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
         task = task.using(
             priority=variables.get("priority"),
             queue_name=queue,
-            run_after=at and datetime.fromisoformat(at),
+            run_after=at and _local(datetime.fromisoformat(at)),
             backend=self.alias,
         )
         return self._new_result(task, id, variables.get("args", []), variables.get("kwargs", {}))
@@ -235,17 +246,30 @@ def _update(result: object, **values: object) -> None:
 
 
 def _local(time: datetime | None) -> Any:
-    return time if time is None or settings.USE_TZ else timezone.make_naive(time)
+    if time is None or settings.USE_TZ:
+        return time
+    return timezone.make_naive(time, timezone.get_default_timezone())
 
 
 def _path_of(kind: type) -> str:
     return f"{kind.__module__}.{kind.__qualname__}"
 
 
+def _text_of(error: BaseException) -> str:
+    try:
+        return str(error)
+    except Exception as problem:
+        return f"Its __str__ raised {problem!r}"
+
+
 def _failure_of(error: BaseException) -> RetryableError:
     """Put what a `TaskError` needs into the message, which is all that a run keeps."""
-    summary = str(error).partition("\n")[0][:_SUMMARY_LENGTH_MAX]
-    trace = "".join(traceback.format_exception(error))[-_TRACEBACK_LENGTH_MAX:]
+    summary = _text_of(error).partition("\n")[0][:_SUMMARY_LENGTH_MAX]
+    parts = traceback.format_exception(error)
+    trace = "".join(
+        part if len(part) <= _PART_LENGTH_MAX else f"{part[:_PART_LENGTH_MAX]}...\n"
+        for part in parts
+    )[-_TRACEBACK_LENGTH_MAX:]
     failure = RetryableError(f"{_path_of(type(error))}: {summary}\n{trace}")
     if isinstance(error, RetryableError):
         failure.retries, failure.backoff = error.retries, error.backoff

@@ -8,6 +8,7 @@ from typing import Any
 
 from asgiref.sync import sync_to_async
 from django.contrib.contenttypes.models import ContentType
+from django.core.cache import caches
 from django.db import connection
 
 from millrace import Job
@@ -38,6 +39,31 @@ def fail_until(context: Any, attempt: int) -> Any:
     if context.attempt < attempt:
         raise KeyError("too early")
     return context.task_result.id
+
+
+class UnprintableError(Exception):
+    """Its text cannot be made."""
+
+    def __str__(self) -> str:
+        """Fail."""
+        raise AttributeError("no text")
+
+
+@task
+def fail_with(length: int | None) -> None:
+    raise UnprintableError if length is None else ValueError("x" * length)
+
+
+@task
+def number(text: str) -> float:
+    return float(text)
+
+
+@worker.task("cache")
+async def cache_uses(job: Job[Any]) -> Any:
+    own = vars(caches["default"])
+    own["uses"] = own.get("uses", 0) + 1
+    return own["uses"]
 
 
 @worker.task("plain")

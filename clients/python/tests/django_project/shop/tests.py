@@ -19,7 +19,8 @@ from django.utils import timezone
 from millrace import MillraceError, RunId
 from millrace.django import _tasks_api, client, enqueue_on_commit
 from millrace.django.backend import MillraceBackend
-from millrace.testing import run_handler
+from millrace.errors import RetryableError
+from millrace.testing import make_job, run_handler
 from shop import tasks
 
 
@@ -56,6 +57,38 @@ class Direct(SimpleTestCase):
         retried = finished(tasks.fail_until.using(backend="patient").enqueue(3))
         assert (retried.return_value, retried.attempts) == (retried.id, 3)
 
+    def test_any_error_keeps_its_class_and_its_place(self) -> None:
+        for length, kind in ((20_000, ValueError), (None, tasks.UnprintableError)):
+            (error,) = finished(tasks.fail_with.enqueue(length)).errors
+            assert error.exception_class is kind
+            assert "in fail_with" in error.traceback
+
+    def test_a_naive_time_is_in_the_zone_of_the_project(self) -> None:
+        with override_settings(USE_TZ=False, TIME_ZONE="UTC"):
+            before = timezone.now() - timedelta(minutes=1)
+            with timezone.override("Asia/Tokyo"):
+                early = tasks.echo.using(run_after=before + timedelta(hours=5)).enqueue(1)
+            with timezone.override("America/New_York"):
+                due = finished(tasks.echo.using(run_after=before).enqueue(2))
+                assert (due.return_value, due.task.run_after) == (2, before)
+            assert before < due.finished_at < before + timedelta(hours=1)
+            assert tasks.echo.get_result(early.id).status == "READY"
+
+    def test_a_manual_rollback_enqueues_nothing(self) -> None:
+        for block in (contextlib.nullcontext(), transaction.atomic()):
+            transaction.set_autocommit(False)
+            try:
+                with block:
+                    self.enqueue_without_autocommit()
+            finally:
+                transaction.rollback()
+                transaction.set_autocommit(True)
+        assert client.runs.get(RunId("unserved", "manual")) is None
+
+    def enqueue_without_autocommit(self) -> None:
+        with self.assertRaisesMessage(MillraceError, "Expected autocommit"):
+            enqueue_on_commit("unserved", id="manual")
+
     def test_a_task_of_a_library_runs(self) -> None:
         assert finished(tasks.of_library.enqueue()).return_value == 7
 
@@ -87,6 +120,9 @@ class Direct(SimpleTestCase):
 
 @override_settings(MILLRACE={"OUTBOX": "default"})
 class ThroughOutbox(Direct):
+    def enqueue_without_autocommit(self) -> None:
+        enqueue_on_commit("unserved", id="manual")
+
     def test_a_result_is_ready_while_it_is_a_row(self) -> None:
         with transaction.atomic():
             result = tasks.echo.enqueue(1)
@@ -107,6 +143,22 @@ class Jobs(SimpleTestCase):
                 for pid in before:
                     cursor.execute("SELECT pg_terminate_backend(%s, 10000)", [pid])
             assert session(kind) not in before
+
+    def test_jobs_share_no_client_of_a_cache(self) -> None:
+        assert [client.result(client.enqueue("cache"))["value"] for _ in range(2)] == [1, 1]
+
+    def test_a_result_without_json_is_announced_as_a_final_failure(self) -> None:
+        seen, signal = [], _tasks_api.signals.task_finished
+
+        def note(task_result: Any, **_: object) -> None:
+            seen.append(task_result.status)
+
+        signal.connect(note)
+        self.addCleanup(signal.disconnect, note)
+        job = make_job({"task": "shop.tasks.number", "args": ["nan"]}, retries=3)
+        with self.assertRaisesMessage(RetryableError, "JSON has no number nan") as raised:
+            MillraceBackend("default", {})._run(job, queue="default")
+        assert (seen, raised.exception.retries) == (["FAILED"], 0)
 
     def test_a_function_that_is_no_task_is_not_called(self) -> None:
         run = client.enqueue("django.default.default", {"task": "os.getpid"})

@@ -5,7 +5,9 @@ from __future__ import annotations
 import logging
 from typing import TYPE_CHECKING, Any
 
+from asgiref.local import Local
 from django.conf import settings
+from django.core.cache import caches
 from django.core.management import BaseCommand, CommandError
 from django.db import connections
 from django.utils.module_loading import autodiscover_modules, import_string
@@ -69,6 +71,9 @@ def _load(chosen: list[str] | None, verbosity: int) -> Worker:
         log.addHandler(handler)
         log.setLevel({0: logging.WARNING, 1: logging.INFO}.get(verbosity, logging.DEBUG))
     connections.close_all()  # Checks and imports may have connected, and no job has this thread.
+    # Jobs would inherit the clients that the checks have made, and not all are safe for threads.
+    caches.close_all()
+    vars(caches)["_connections"] = Local()
     return worker
 
 
