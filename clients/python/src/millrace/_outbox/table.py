@@ -66,7 +66,7 @@ def checked_options(kind: str, options: object) -> dict[str, Any]:
     if (keep_ms := options.get("keepMs", KEEP_MS_DEFAULT)) < _KEEP_MS_MIN:
         expected = "Expected the id to be kept for at least 10 minutes, to detect a repeat"
         raise invalid_argument(f"{expected}, but got {keep_ms} ms")
-    _check_run(options)
+    check_run(options, own_tags=is_known_by_tag(options))
     return options
 
 
@@ -76,8 +76,8 @@ def is_known_by_tag(options: dict[str, Any]) -> bool:
     return overrides or options.get("onExhausted") == "fail" or "sequence" in options
 
 
-def _check_run(options: dict[str, Any]) -> None:
-    """Refuse what the broker would refuse only after the commit."""
+def check_run(options: dict[str, Any], own_tags: int = 0) -> None:
+    """Refuse what the broker would refuse only after the commit. The relay adds `own_tags`."""
     check_word("on_exhausted", OnExhausted, options.get("onExhausted"))
     check_word("if_exists", IfExists, options.get("ifExists"))
     if "sequence" in options and options.get("ifExists") in ("replace", "after"):
@@ -93,7 +93,7 @@ def _check_run(options: dict[str, Any]) -> None:
             _PRINTABLE.fullmatch(text) and len(text.encode("utf-16-le")) <= 2 * most
         ):
             raise invalid_argument(f"Expected a {name} of 1 to {most} printable characters")
-    tags, most = options.get("tags", ()), TAGS_MAX - is_known_by_tag(options)
+    tags, most = options.get("tags", ()), TAGS_MAX - own_tags
     fit = (
         isinstance(tag, str) and _PRINTABLE.fullmatch(tag) and len(tag) <= TAG_LENGTH_MAX
         for tag in tags

@@ -17,12 +17,16 @@ from django.db import DEFAULT_DB_ALIAS, connections
 from django.utils.functional import SimpleLazyObject, empty, new_method_proxy
 
 from millrace._sync.driver import run
-from millrace.django._settings import at_commit, new_client, new_worker, outbox_alias
+from millrace.django._commit import at_commit
+from millrace.django._refusals import check_job
+from millrace.django._settings import new_client, new_worker, outbox_alias
 from millrace.errors import invalid_argument
 from millrace.jobs import NewJob
 from millrace.outbox import Outbox, outbox
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from typing_extensions import Unpack
 
     from millrace._values import Record
@@ -78,14 +82,35 @@ def enqueue_on_commit(
 
     The options are those of `Client.enqueue`. `using` is the alias of the database, by default
     that of the outbox, else `default`. Wrong arguments raise INVALID_ARGUMENT before the commit.
-    Without the outbox, the job is sent after the commit, and a failure raises `MillraceError` then.
+    Without the outbox, the job is sent after the commit. If the broker refuses it then, the other
+    jobs of the transaction are sent before `MillraceError` is raised.
     """
+    _enqueue(job, variables, options, using=using)
+
+
+def _enqueue(
+    job: Any,
+    variables: Any,
+    options: dict[str, Any],
+    *,
+    using: str | None = None,
+    announce: Callable[[], None] | None = None,
+) -> None:
+    """`announce` is called once the broker or the outbox has the job for good."""
     inner = client._inner
     if (alias := outbox_alias()) is None:
-        _require_autocommit(connections[using or DEFAULT_DB_ALIAS])
+        connection = connections[using or DEFAULT_DB_ALIAS]
+        _require_autocommit(connection)
         # The message is made now: the variables may change, and a refusal can still roll back.
         request = run(inner._message_of(NewJob(job, variables, **options)))
-        at_commit(using, lambda: run(inner._enqueue_one(request)))
+        check_job(request)
+
+        def send() -> None:
+            run(inner._enqueue_one(request))
+            if announce is not None:
+                announce()
+
+        at_commit(connection, send)
         return
     if using not in {None, alias}:
         raise invalid_argument(f"Expected the database of the outbox, {alias!r}, but got {using!r}")
@@ -93,6 +118,8 @@ def enqueue_on_commit(
         raise invalid_argument(f"Expected options of the outbox, but got {', '.join(lacking)}")
     rows = outbox(connections[alias], require_transaction=False, edition=inner._edition)
     rows.enqueue(job, variables, **options)
+    if announce is not None:
+        at_commit(connections[alias], announce)
 
 
 def _require_autocommit(connection: Any) -> None:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
-from django.db import DEFAULT_DB_ALIAS, connections
+from django.db import connections
 
 from millrace._oauth import OAuth
 from millrace._worker.readiness import WorkerHealth, serve_health
@@ -81,15 +81,6 @@ def outbox_alias() -> str | None:
             f"'default', but got {alias!r}. With another database, remove it"
         )
     return alias
-
-
-def at_commit(alias: str | None, action: Callable[[], object]) -> None:
-    """Act at the commit, or at once. `on_commit` would connect only to learn that it need not."""
-    connection = connections[alias or DEFAULT_DB_ALIAS]
-    if connection.in_atomic_block:
-        connection.on_commit(action)
-    else:
-        action()
 
 
 def made(setting: str, make: Callable[[], T]) -> T:

@@ -22,9 +22,10 @@ from django.utils.module_loading import import_string
 from millrace._json import dump_value
 from millrace._outbox.drivers import run
 from millrace._outbox.table import TABLE, quoted
+from millrace.django import _enqueue, client
 from millrace.django import _tasks_api as tasks
-from millrace.django import client, enqueue_on_commit
-from millrace.django._settings import at_commit, made, outbox_alias
+from millrace.django._refusals import check_json
+from millrace.django._settings import made, outbox_alias
 from millrace.errors import MillraceError, NonRetryableError, RetryableError
 from millrace.jobs import JobDefinition, options_of
 from millrace.runs import RunId
@@ -101,14 +102,13 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
             "priority": task.priority,
             "run_after": at and at.isoformat(),
         }
-        job = self._job(task.queue_name)
-        enqueue_on_commit(job, variables, id=id, priority=int(task.priority), at=at)
 
         def announce() -> None:
             _update(result, enqueued_at=timezone.now())
             tasks.signals.task_enqueued.send(type(self), task_result=result)
 
-        at_commit(outbox_alias(), announce)
+        options = {"id": id, "priority": int(task.priority), "at": at}
+        _enqueue(self._job(task.queue_name), variables, options, announce=announce)
         return result
 
     def get_result(self, result_id: str) -> Any:
@@ -122,7 +122,7 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
         found = client.runs.get(RunId(self._job(queue), result_id))
         if found is None or not found.input:
             raise tasks.exceptions.TaskResultDoesNotExist(result_id)
-        result = self._stored_result(queue, result_id, found.input)
+        result = self._found_result(queue, result_id, found.input)
         status = _STATUSES.get(found.state, tasks.Status.READY)
         has_begun = found.state in {"running", "completed", "failed"}
         failure = found.error or ("The run was cancelled" if found.state == "canceled" else None)
@@ -142,9 +142,10 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
 
     def _serve(self, worker: Worker, queues: Iterable[str]) -> None:
         for queue in queues:
-            worker.task(self._job(queue).type)(functools.partial(self._run, queue=queue))
+            handler = functools.partial(self._run, queue=queue, has_codec=worker._codec is not None)
+            worker.task(self._job(queue).type)(handler)
 
-    def _run(self, job: Job[Any], *, queue: str) -> dict[str, Any]:
+    def _run(self, job: Job[Any], *, queue: str, has_codec: bool = False) -> dict[str, Any]:
         now, own = timezone.now(), job.run
         try:
             result = self._stored_result(queue, (own and own.id) or job.id, job.variables)
@@ -166,7 +167,10 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
             value = task.call(*context, *result.args, **result.kwargs)
             has_returned = True
             value = tasks.normalize_json(value)
-            dump_value(value)  # Django lets NaN pass, whose refusal must come before the signal.
+            # A refusal, as of NaN, must come before the signal. A codec changes what is sent.
+            text = dump_value(value)
+            if not has_codec:
+                check_json("a result", text)
         except BaseException as error:
             failure = _failure_of(error)
             if has_returned:  # Another attempt would repeat work that is done.
@@ -202,12 +206,21 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
         if not rows:
             return None
         variables, created_at, failed_at, error = rows[0]
-        result = self._stored_result(queue, id, json.loads(variables))
+        result = self._found_result(queue, id, json.loads(variables))
         _update(result, enqueued_at=created_at)
         if failed_at is not None:
             errors = [_error_of(error)]
             _update(result, status=tasks.Status.FAILED, finished_at=failed_at, errors=errors)
         return result
+
+    def _found_result(self, queue: str, id: str, variables: dict[str, Any]) -> Any:
+        try:
+            return self._stored_result(queue, id, variables)
+        except (ImportError, NonRetryableError) as error:
+            raise tasks.exceptions.TaskResultDoesNotExist(
+                f"Expected the task {variables['task']} of the result {id}, but: {error}. Keep a "
+                f"task at that path, or read the run of {self._job(queue).type} with client.runs"
+            ) from error
 
     def _stored_result(self, queue: str, id: str, variables: dict[str, Any]) -> Any:
         task, at = import_string(variables["task"]), variables.get("run_after")

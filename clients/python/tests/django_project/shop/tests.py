@@ -129,6 +129,53 @@ class ThroughOutbox(Direct):
             assert tasks.echo.get_result(result.id).status == "READY"
 
 
+@override_settings(MILLRACE={})
+class Refusals(SimpleTestCase):
+    databases = "__all__"
+
+    def test_what_can_be_known_is_refused_before_the_commit(self) -> None:
+        cases: list[tuple[str, Any, dict[str, Any]]] = [
+            ("an id", None, {"debounce": 5}),
+            ("an id", None, {"if_exists": "replace"}),
+            ("max_debounce", None, {"id": "a", "max_debounce": 5}),
+            ("max_debounce", None, {"id": "a", "debounce": 6, "max_debounce": 5}),
+            ("a debounce", None, {"id": "a", "debounce": 5, "if_exists": "fail"}),
+            ("a debounce", None, {"id": "a", "debounce": 5, "sequence": "a"}),
+            ("10 tags", None, {"tags": list("abcdefghijk")}),
+            ("a queue", None, {"queue": "q" * 101}),
+            ("64 bits", {"n": [-(2**64)]}, {}),
+            ("a codec", {"text": "é" * 2**21}, {}),
+        ]
+        with transaction.atomic():
+            for expected, variables, options in cases:
+                with self.assertRaisesMessage(MillraceError, expected):
+                    enqueue_on_commit("unserved", variables, **options)
+            fitting = {"n": 2**64 - 1, "text": str(2**64)}
+            enqueue_on_commit("unserved", fitting, tags=list("abcdefghij"), on_exhausted="fail")
+
+    def test_the_other_jobs_of_a_transaction_are_sent(self) -> None:
+        seen, signal = [], _tasks_api.signals.task_enqueued
+
+        def note(task_result: Any, **_: object) -> None:
+            seen.append(task_result.id)
+
+        signal.connect(note)
+        self.addCleanup(signal.disconnect, note)
+        client.enqueue("unserved", id="taken")
+        with (
+            override_settings(MILLRACE={"CLIENT": {"edition": 2027}}),
+            self.assertRaisesMessage(MillraceError, "ALREADY_EXISTS: 2 jobs have failed"),
+            transaction.atomic(),
+        ):
+            enqueue_on_commit("unserved", id="taken", if_exists="fail")
+            tasks.echo.enqueue("x" * 4_100_000)
+            kept = tasks.echo.enqueue(1)
+            with contextlib.suppress(KeyError), transaction.atomic():
+                tasks.echo.enqueue(2)
+                raise KeyError
+        assert (finished(kept).return_value, seen) == (1, [kept.id])
+
+
 class Jobs(SimpleTestCase):
     databases = "__all__"
 
@@ -155,10 +202,23 @@ class Jobs(SimpleTestCase):
 
         signal.connect(note)
         self.addCleanup(signal.disconnect, note)
-        job = make_job({"task": "shop.tasks.number", "args": ["nan"]}, retries=3)
-        with self.assertRaisesMessage(RetryableError, "JSON has no number nan") as raised:
-            MillraceBackend("default", {})._run(job, queue="default")
-        assert (seen, raised.exception.retries) == (["FAILED"], 0)
+        for name, given, expected in (
+            ("number", "nan", "JSON has no number nan"),
+            ("echo", 2**64, "64 bits"),
+            ("echo", "x" * 2**22, "a codec"),
+        ):
+            seen.clear()
+            job = make_job({"task": f"shop.tasks.{name}", "args": [given]}, retries=3)
+            with self.assertRaisesMessage(RetryableError, expected) as raised:
+                MillraceBackend("default", {})._run(job, queue="default")
+            assert (seen, raised.exception.retries) == (["FAILED"], 0)
+
+    def test_the_result_of_a_task_that_is_gone(self) -> None:
+        for number, path in enumerate(("gone.task", "shop.tasks.gone", "os.getpid")):
+            id = f"default-{number:024}"
+            client.enqueue("django.default.default", {"task": path}, id=id, delay=3_600)
+            with self.assertRaisesMessage(_tasks_api.exceptions.TaskResultDoesNotExist, path):
+                tasks.echo.get_result(id)
 
     def test_a_function_that_is_no_task_is_not_called(self) -> None:
         run = client.enqueue("django.default.default", {"task": "os.getpid"})
