@@ -55,6 +55,16 @@ test('workers and clients follow the shared cases', async () => {
   }
 });
 
+test('a date is a result', async () => {
+  const { broker, client } = await start();
+  const running = broker
+    .worker()
+    .task('date', () => new Date(0))
+    .run();
+  expect(await client.result((await client.enqueue('date')).key)).toBe('1970-01-01T00:00:00.000Z');
+  await running.drain();
+});
+
 test('the durations of other SDKs can be parsed', () => {
   for (const { nanos, text } of durations) expect(parseDuration(text), text).toBe(Math.round(Number(nanos) / 1e6));
 });

@@ -171,7 +171,8 @@ export function outcomeOfValue(value: unknown, job: Pick<Job, 'processId' | 'ele
   const isCoded = isReference(value) || (ArrayBuffer.isView(value) && codecs.has(job));
   if (!isCoded && isOutcome(value)) return value;
   if (value === undefined || value === null) return outcome.complete();
-  if (typeof value !== 'object' || Array.isArray(value) || isCoded) {
+  // In JSON, a date is a text.
+  if (typeof value !== 'object' || Array.isArray(value) || isCoded || (value instanceof Date && isRun(job))) {
     // The result of an enqueued job is not merged with variables, so any name will do.
     if (isRun(job) && typeof value !== 'function') return Object.assign(outcome.complete({ value }), { [singleMark]: true });
     const shape = Array.isArray(value) ? 'an array' : `a ${isCoded ? 'binary or stored value' : typeof value}`;
