@@ -47,6 +47,21 @@ async def test_pages_times_and_enums(broker: TestBroker) -> None:
     assert await broker.client.runs.get(RunId("paged", "z")) is None
 
 
+async def test_an_empty_list_does_not_widen_a_bulk_call(broker: TestBroker) -> None:
+    run = await broker.client.enqueue("wide", tags=["org:1"], delay=3600)
+    wide = api.RunFilter(types=["wide"], tags=[])
+    async with Client(broker.address, edition=2027) as client:
+        for call in (client.api.cancel_runs_all, client.api.retry_runs_all):
+            with pytest.raises(MillraceError, match="at least one value in 'tags'"):
+                await call(filter=wide)
+        assert (await client.api.count_runs(filter=wide)).delayed == 1
+    with pytest.warns(RuntimeWarning, match="matches every run"):
+        assert (await broker.client.api.cancel_runs_all(wide)).count == 1
+    with pytest.raises(MillraceError, match="at least one value in 'tags'"):
+        await broker.client.api.delete_runs_all(wide)
+    assert await broker.client.runs.get(run) is not None
+
+
 async def test_nested_variables_pass_the_codec(broker: TestBroker, tmp_path: Path) -> None:
     encrypt = Encrypt(variables=["iban"], subject="owner", keys=FolderKeys(tmp_path), texts=True)
     iban = "DE89370400440532013000"

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Generic, Literal, NamedTuple, TypeVar
 
+from millrace._bulk_filters import check_bulk_filter
 from millrace._json import decoded, dump_value, dump_variables, encoded, load_variables
 from millrace._lazy import api
 from millrace._names import names
@@ -198,6 +199,8 @@ class Caller:
     async def request(self, call: Call[Any], /, **values: object) -> Any:
         """Return the message of a call. It can be sent again without sealing or storing anew."""
         connection, wire = self._connection, call.method.request()
+        if "filter" in values:
+            check_bulk_filter(call.method.path, values["filter"], connection.settings.edition)
         request = _Request(lambda: connection.settings.tenant_id)
         request.fill(wire, ((one, values.get(one.name)) for one in call.parameters), _Command())
         for holder, one, value, command in request.variables:
