@@ -35,7 +35,7 @@ export function admit(p: Processing, value: Creation): Admission {
   if (runKey === undefined) return 'free';
   // Its id is free, but its undo must not take back the work of the next run.
   if (holder === undefined && !isInSequence(value) && isUndoing(p, openRun(p, running ?? -1))) return succeed(p, value);
-  if (ifExists === 'KEEP') return keep(p, value, runKey, running);
+  if (ifExists === 'KEEP') return isSharedLine(value, holder) ? keepInLine(p, value, holder, running) : keep(p, value, runKey, running);
   if (ifExists === 'FAIL' || (ifExists === 'RESTART' && running !== undefined))
     return rejection('ALREADY_EXISTS', `Expected the id '${value.businessId}' to be free, but run ${runKey} has it`);
   const isKnown = running !== undefined || hasEnded(p, value, holder, runKey);
@@ -81,6 +81,16 @@ function keep(p: Processing, value: Creation, runKey: bigint, running: number | 
   const isStopped = running === undefined ? hasStayed(p, runKey) : p.state.incidents.isAnyIn(running);
   p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'JOINED', -1, { ...joined(value, runKey), isStopped }));
   return 'answered';
+}
+
+function isSharedLine(value: Creation, holder: Hold | undefined): holder is Hold {
+  return !isInSequence(value) && holder !== undefined && holder.latestKey !== holder.runKey;
+}
+
+/** The latest run that has joined a hold may have been canceled since. Only their partition knows which one is still open. */
+function keepInLine(p: Processing, value: Creation, { latestKey, isOver }: Hold, running: number | undefined): Admission {
+  if (running !== undefined) return keep(p, value, wireKey(p.config.partition, running), running);
+  return isOver || hasStayed(p, latestKey) ? keep(p, value, latestKey, running) : heldElsewhere(value);
 }
 
 /** Whether a debounced run with the id may be on another partition, or on its way there. */

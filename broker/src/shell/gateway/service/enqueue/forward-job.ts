@@ -20,6 +20,8 @@ const ROUNDS_MAX = 4;
 /** For each round so far, a kept id gets so long to reach its new owner. Milliseconds. */
 const HANDOVER_PAUSE_MS = 200;
 
+const TAKING_OVER: readonly (IfExists | undefined)[] = [IfExists.IF_EXISTS_REPLACE, IfExists.IF_EXISTS_AFTER];
+
 type Result = EnqueueJobResponse | Refusal;
 type Start<Request> = CommandRpc<Request, EnqueueJobResponse>;
 
@@ -78,8 +80,8 @@ export async function submitJob<Request>(
     const isTooOld = there.code === status.UNIMPLEMENTED || (there === referred && there.code === status.FAILED_PRECONDITION);
     const isOver = there.code === status.NOT_FOUND && !lacksJobDefinition(there);
     if (!isOver && !isTooOld && !isHeldElsewhere(there)) return there;
-    // A debounce does not cut short the time for which an id is kept. The other rules take the id over.
-    const keepsId = job.debounceMs > 0n;
+    // These do not cut short the time for which an id is kept. The other rules take the id over.
+    const keepsId = job.debounceMs > 0n || (sequence === undefined && !TAKING_OVER.includes(job.ifExists));
     const cleared = isOver
       ? await askEngine('FREE', { ...line, otherKey, keepsId }, context, requester)
       : await clearHolder(result, job, context, requester);

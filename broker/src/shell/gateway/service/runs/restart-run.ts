@@ -1,7 +1,7 @@
 /** Starts a run again that has ended. It is enqueued anew, and its old key then leads to the new one. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { EnqueueJobRequest, EnqueueJobResponse } from '@millrace/proto/v1/jobs';
+import { EnqueueJobRequest, EnqueueJobResponse, IfExists } from '@millrace/proto/v1/jobs';
 import { documentEntries } from '../../../../core/protocol/document.ts';
 import { SEQUENCE_LENGTH_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import { ATTEMPTS_DEFAULT, namesOfRun, RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
@@ -103,7 +103,13 @@ async function start(source: Source, change: Change, context: ServiceContext, re
     requestId: `millrace:retry:${key}`,
   };
   const send = (): Promise<EnqueueJobResponse | Refusal> =>
-    submitJob([restartRun, restartByKey], { job, journal, checkpoint, jobId }, job, context, requester);
+    submitJob(
+      [restartRun, restartByKey],
+      { job, journal, checkpoint, jobId },
+      { ...job, ifExists: IfExists.IF_EXISTS_AFTER },
+      context,
+      requester,
+    );
   const started = await withJobDefinition(context, job, send);
   if (isProblem(started) || run.idInSequence === '') return started;
   // The new run takes the id at the owner of the sequence. A former owner may still keep it for the old one.
