@@ -88,3 +88,35 @@ async def main():
 asyncio.run(main())
 """
     subprocess.run([sys.executable, "-c", program], check=True, timeout=120)
+
+
+def test_the_settings_reach_numbers_tests_and_messages(broker: TestBroker) -> None:
+    program = f"""
+import asyncio, decimal, django
+from django.conf import settings
+from django.core import checks
+from django.test import override_settings
+settings.configure(
+    INSTALLED_APPS=["millrace.django"],
+    DATABASES={{"default": {{"ENGINE": "django.db.backends.sqlite3"}}}},
+    MILLRACE={{"CLIENT": {{"address": "{broker.address}", "tls": False}}}},
+)
+django.setup()
+from millrace.django import client, worker
+from millrace.testing import run_handler
+long = decimal.Decimal("0.12345678901234567890123")
+worker.task("long")(lambda job: {{"text": str(job.variables["n"]), "n": long}})
+async def main():
+    async with worker:
+        return await asyncio.to_thread(lambda: client.result(client.enqueue("long", {{"n": long}})))
+print(*asyncio.run(main()).values())
+for part in ("CLIENT", "WORKER"):
+    with override_settings(MILLRACE={{part: {{"edition": 2027}}}}):
+        print(asyncio.run(run_handler(lambda job: False)))
+with override_settings(MILLRACE={{"OUTBOX": "default"}}):
+    print(checks.run_checks()[0].msg)
+"""
+    lines = subprocess.check_output([sys.executable, "-c", program], text=True, timeout=120)
+    *values, message = lines.splitlines()
+    assert values == [" ".join(["0.12345678901234567890123"] * 2), "False", "False"]
+    assert "'default' is SQLite" in message

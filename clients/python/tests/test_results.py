@@ -80,7 +80,7 @@ async def test_the_test_kit_follows_the_edition(monkeypatch: pytest.MonkeyPatch)
         return result.total
 
     monkeypatch.setenv("MILLRACE_EDITION", "2027")
-    assert await run_handler(refund, on_call=lambda *_: Refund(Decimal(2))) == {"value": 2}
+    assert await run_handler(refund, on_call=lambda *_: Refund(Decimal(2))) == 2
 
 
 @pytest.mark.asyncio(loop_scope="module")

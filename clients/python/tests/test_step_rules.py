@@ -58,12 +58,13 @@ class Story:
             self.is_new = True
 
     async def run(self, handler: Callable[..., Any], mail: str = "", **options: Any) -> str:
-        """Return the result, or the message of the failure."""
+        """Return the result, `{}` for nothing in any edition, or the message of the failure."""
         messages = [Message(name, {}) for name in mail.split()]
         try:
-            return str(await run_handler(handler, messages=messages, **{"edition": 2027} | options))
+            result = await run_handler(handler, messages=messages, **{"edition": 2027} | options)
         except NonRetryableError as error:
             return str(error)
+        return "{}" if result is None else str(result)
 
 
 @pytest.fixture

@@ -120,6 +120,10 @@ class _Request:
         if value is None and not is_null:
             return
         if isinstance(kind, Shape):
+            if kind.kind is api.RunRef and not isinstance(value, api.RunRef):
+                from millrace.runs import _ref_of  # noqa: PLC0415 - it imports this module
+
+                value = _ref_of(value)
             if not isinstance(value, kind.kind):
                 raise TypeError(f"{type(value).__name__} is no millrace.api.{kind.kind.__name__}")
             inner = getattr(wire, one.wire_name)
@@ -141,6 +145,12 @@ def filled(wire: R, shape: Shape, value: object) -> R:
 
 
 def _store(wire: Any, one: Field, value: object) -> None:
+    if not isinstance(value, str | bytes):
+        described = wire.DESCRIPTOR.fields_by_name[one.wire_name]
+        if described.type == described.TYPE_STRING:
+            raise TypeError(
+                f"{type(value).__name__} is no text. Pass a str, such as the `type` of a definition"
+            )
     if one.form == "list":
         getattr(wire, one.wire_name).append(value)
     else:

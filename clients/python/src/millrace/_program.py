@@ -30,11 +30,13 @@ _FOREIGN = frozenset({"millrace", *sys.stdlib_module_names}) - {"__main__"}
 _VALUES = frozenset(map(id, (decimal, decimal.Decimal, fractions, fractions.Fraction)))
 
 
-def reader_for(exact_numbers: bool | None, functions: Iterable[object] = ()) -> ReadNumber:
-    """Return the reader for this option. The packages of `functions` belong to the program."""
-    if exact_numbers is None:
+def reader_for(
+    exact_numbers: bool | None, edition: int | None = None, functions: Iterable[object] = ()
+) -> ReadNumber:
+    """Return the reader for these options. The packages of `functions` belong to the program."""
+    if exact_numbers is None and edition is None:
         return number_reader(_Program(functions).decide)
-    return number_reader(lambda: exact_numbers)
+    return number_reader(lambda: exact_numbers is None or exact_numbers)
 
 
 @functools.cache

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import typing
 from collections.abc import Sequence
 from types import NoneType, UnionType
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, get_args, get_origin
+from weakref import WeakKeyDictionary
 
 from millrace._models import MisfitError, to_type
 from millrace._standard_form import Form
@@ -22,6 +24,8 @@ _KIND = "millrace:kind"
 """The member that records a result as `nothing` or one `value`."""
 _DECLARED = "_result_type"
 _SINGLE = (str, bytes, bool, int, float, list, tuple, Sequence, Literal)
+_definitions: WeakKeyDictionary[Any, object] = WeakKeyDictionary()
+"""By handler. None for one that serves several result types."""
 
 
 def noting_result_type(kind: type[T]) -> type[T]:
@@ -41,9 +45,24 @@ def noting_result_type(kind: type[T]) -> type[T]:
 def typed_like(job: object, run: T, edition: Edition | None) -> T:
     """Pass that note from a definition to its run, if it will be used. A run may be pickled."""
     declared = getattr(job, _DECLARED, Any)
-    if edition or _is_single(declared):
+    if declared is not Any and (edition or _is_single(declared)):
         object.__setattr__(run, _DECLARED, declared)
     return run
+
+
+def note_definition(handler: object, definition: object) -> None:
+    """Remember what a handler serves, for `run_handler`."""
+    with contextlib.suppress(TypeError):  # Not every callable has a hash and weak references.
+        known = _definitions.setdefault(handler, definition)
+        if getattr(known, _DECLARED, Any) != getattr(definition, _DECLARED, Any):
+            _definitions[handler] = None
+
+
+def definition_served_by(handler: object) -> object:
+    """Return that definition, or None."""
+    with contextlib.suppress(TypeError):
+        return _definitions.get(handler)
+    return None
 
 
 def as_stored(result: object, edition: Edition | None) -> Any:

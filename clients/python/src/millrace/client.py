@@ -142,9 +142,9 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
             interceptors: interceptors of gRPC, such as those of OpenTelemetry.
             exact_numbers: how numbers with more digits than a float holds arrive. False: as a plain
                 `float`. True: as a subclass whose text has all digits, so that
-                `Decimal(str(number))` is exact. Default: True if the program's own modules name
-                `Decimal` or `Fraction`. That guess is deprecated, and logs one warning when it
-                decides. Either kind is sent with all its digits if it is unchanged.
+                `Decimal(str(number))` is exact. Default: True under the edition, or if the
+                program's own modules name `Decimal` or `Fraction`. That guess is deprecated, and
+                logs one warning. Either kind is sent with all its digits if it is unchanged.
             codec: seals variables and stores large ones; see `millrace.codec`.
             edition: with 2027, `on_exhausted` is `fail` by default, and the workers of this client
                 have the edition. Default: `MILLRACE_EDITION`, else none.
@@ -163,7 +163,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         self._codec = codec
         self._edition = settings.edition
         self._exact_numbers = exact_numbers
-        self._read_number = reader_for(exact_numbers)
+        self._read_number = reader_for(exact_numbers, self._edition)
         self._caller = Caller(self._connection, self._read_number, codec, self._edition)
         self._api_caller = Caller(self._connection, self._read_number, codec)
 

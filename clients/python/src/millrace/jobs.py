@@ -158,8 +158,10 @@ class JobRun(Generic[Out]):
     """Another call with the same `id` has started the run."""
 
 
-_RunHandle: TypeAlias = "JobRun[Any] | api.Run | SentMessage | int"
-"""A run as `enqueue` or a method of `Client.runs` has returned it, or its key."""
+_RunHandle: TypeAlias = (
+    "JobRun[Any] | api.Run | SentMessage | api.RetryRunResponse | api.RetryRunWithResponse | int"
+)
+"""A run as `enqueue`, a retry or a method of `Client.runs` has returned it, or its key."""
 
 
 def key_of(run: _RunHandle) -> int:
@@ -170,8 +172,11 @@ def key_of(run: _RunHandle) -> int:
         return int(run)
     if isinstance(run, JobRun | SentMessage | api.Run):
         return run.key
+    if isinstance(run, api.RetryRunResponse | api.RetryRunWithResponse):
+        return run.run.key
     raise invalid_argument(
-        f"Expected a run or its key, but got {run!r}. `runs.get` finds a run by its RunId"
+        f"Expected a run or its key, but got the {type(run).__name__} {run!r}. A key is a number, "
+        "so pass int(text) for one from a URL or a form. For an id, call runs.get(RunId(job, id))"
     )
 
 

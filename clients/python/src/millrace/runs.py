@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from millrace._lazy import api
-from millrace._results import without_kind
+from millrace._results import typed_like, without_kind
 from millrace.errors import invalid_argument
 from millrace.jobs import JobOptions, NewJob, definition_of, key_of, request_of
 
@@ -16,6 +16,8 @@ if TYPE_CHECKING:
     from millrace._values import Record
     from millrace.client import Client
     from millrace.jobs import JobDefinition, _RunHandle
+
+_T = TypeVar("_T")
 
 
 @dataclass(frozen=True)
@@ -39,7 +41,10 @@ class SentMessage:
 
 
 class Runs:
-    """`Client.runs`. A run is given as any call has returned it, as a key, or as a `RunId`."""
+    """`Client.runs`. A run is given as any call has returned it, as a key, or as a `RunId`.
+
+    For `Client.result`, what these calls return keeps the result type of that run or definition.
+    """
 
     def __init__(self, client: Client) -> None:
         self._client = client
@@ -47,9 +52,9 @@ class Runs:
     async def get(self, run: _RunHandle | RunId) -> api.Run | None:
         """Return a run with its state, input and result, or None if there is none."""
         found = (await self._client._caller.api.get_run(_ref_of(run))).run
-        return (
-            replace(found, result=without_kind(found.result)) if found and found.result else found
-        )
+        if found and found.result:
+            found = replace(found, result=without_kind(found.result))
+        return found and self._typed_like(run, found)
 
     def list(
         self,
@@ -69,14 +74,16 @@ class Runs:
             tags=tags,
             tenant_id=chosen.tenant_id,
         )
-        return self._client._caller.api.iter_runs(filter=wanted)
+        found = self._client._caller.api.iter_runs(filter=wanted)
+        return (self._typed_like(job, run) async for run in found)
 
     async def retry(self, run: _RunHandle | RunId, *, from_step: str = "") -> api.Run:
         """Start a failed or ended run again, or a delayed one now. See `Api.retry_run`.
 
         A failed one goes on behind its finished steps, or at `from_step`. Raises NOT_FOUND.
         """
-        return (await self._client._caller.api.retry_run(_ref_of(run), from_step=from_step)).run
+        answer = await self._client._caller.api.retry_run(_ref_of(run), from_step=from_step)
+        return self._typed_like(run, answer.run)
 
     async def send(
         self,
@@ -109,7 +116,7 @@ class Runs:
             or_enqueue=new,
             name_under_edition=name if has_edition else None,
         )
-        return SentMessage(answer.key, answer.enqueued)
+        return self._typed_like(run, SentMessage(answer.key, answer.enqueued))
 
     async def cancel(self, run: _RunHandle | RunId) -> bool:
         """Cancel a run, whose steps are then undone. Return False if none was open."""
@@ -117,6 +124,10 @@ class Runs:
         # The answer is not decoded, since the keys of the run may be deleted.
         answer = await caller.send(call, await caller.request(call, ref=_ref_of(run)))
         return bool(answer.HasField("run"))
+
+    def _typed_like(self, given: object, run: _T) -> _T:
+        source = given.job if isinstance(given, RunId) else given
+        return typed_like(source, run, self._client._edition)
 
 
 def _ref_of(run: _RunHandle | RunId) -> api.RunRef:

@@ -6,6 +6,7 @@ import functools
 import inspect
 from typing import TYPE_CHECKING
 
+from millrace._edition import resolve_edition
 from millrace._oauth import OAuth
 from millrace._sync.commands import SyncCommands, SyncRuns, SyncSchedules
 from millrace._sync.driver import run
@@ -48,14 +49,17 @@ class SyncClient(SyncCommands):
         authorization: str | Callable[[], str] | OAuth | None = None,
         tenant_id: str | None = None,
         deadline: Duration | None = None,
-        exact_numbers: bool = False,
+        exact_numbers: bool | None = None,
         codec: Codec | None = None,
         edition: Edition | None = None,
     ) -> None:
         """Create a client, which connects with its first call. The options are those of `Client`.
 
-        A function for `authorization` is not `async`. Raises INVALID_ARGUMENT.
+        A function for `authorization` is not `async`, and `exact_numbers` is by default False
+        without the edition. Raises INVALID_ARGUMENT.
         """
+        if exact_numbers is None:
+            exact_numbers = resolve_edition(edition) is not None
         self._inner = _BlockingClient(
             address,
             tls=tls,

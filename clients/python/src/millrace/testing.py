@@ -7,6 +7,7 @@ import json
 import os
 import shlex
 import shutil
+import sys
 import tempfile
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
@@ -118,7 +119,7 @@ async def run_handler(
     on_call: Callable[[str, dict[str, Any]], object] | None = None,
     on_enqueue: Callable[[NewJob], object] | None = None,
     messages: Iterable[Message] = (),
-) -> dict[str, Any]:
+) -> Any:
     """Run a handler without a broker, replay it after every step, and return its result.
 
     It is checked as by a worker with strict steps, unless `strict` is False. Sleeps take no time,
@@ -127,11 +128,15 @@ async def run_handler(
     The job has one attempt. If that fails, the undos run, and this raises the `BpmnError`, or
     `NonRetryableError` with the message of the failure.
 
-    With `edition` or `MILLRACE_EDITION`, the results of calls have their declared types, and strict
+    The edition is by default that of Django's setting `MILLRACE`, else `MILLRACE_EDITION`. With it,
+    the result is as a caller gets it, with the type of the definition for which the handler is
+    registered, if there is only one. The results of calls have their declared types, and strict
     steps follow its rules. What a worker would hand back raises `NonRetryableError`.
 
     In Django's `TestCase`, the handler works in the transaction of the test.
     """
+    if edition is None and "millrace.django.apps" in sys.modules:  # The app is installed.
+        edition = sys.modules["millrace.django._settings"].worker_edition()
     edition = resolve_edition(edition)
     answers = Answers(on_wait, on_call, on_enqueue, list(messages), edition if strict else None)
     run = MemoryRun(dump_variables(in_standard_form(variables, edition)), answers)
@@ -171,7 +176,7 @@ async def check_replay(
     and raises `MillraceError`.
     """
     checked, departures = 0, []
-    read_number = reader_for(client._exact_numbers, [handler])
+    read_number = reader_for(client._exact_numbers, client._edition, [handler])
     async for run, wire in open_runs(client, job):
         checked += 1
         if problem := await problem_of(client, handler, wire, read_number, seconds(timeout)):

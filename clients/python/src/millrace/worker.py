@@ -20,6 +20,7 @@ from millrace._edition import Edition, resolve_edition
 from millrace._loops import process, running_loop
 from millrace._names import names
 from millrace._program import reader_for
+from millrace._results import note_definition
 from millrace._steps.rules import StepRules
 from millrace._time import Duration, seconds
 from millrace._worker.abandoned import run_program
@@ -171,6 +172,13 @@ class Worker:
                 jobs that handlers call or enqueue. Default: that of the client.
 
         """
+        _refuse_texts(
+            max_jobs=max_jobs,
+            lease=lease,
+            long_poll=long_poll,
+            backlog_poll=backlog_poll,
+            drain_timeout=drain_timeout,
+        )
         if max_jobs < 1:
             raise ValueError(f"Expected max_jobs to be at least 1, but got {max_jobs}")
         if source not in {"auto", "job-stream", "push", "poll"}:
@@ -269,6 +277,7 @@ class Worker:
             _check_lost_leases(max_lost_leases)
 
         def register(handler: H) -> H:
+            note_definition(handler, definition)
             self._tasks[job_type] = _Task(
                 handler,
                 max_jobs or (os.cpu_count() if process else None),
@@ -442,7 +451,8 @@ class _RunningWorker:
         connection = client._connection
         self.pid = os.getpid()
         exact = client._exact_numbers if worker._exact_numbers is None else worker._exact_numbers
-        read_number = reader_for(exact, [task.handler for task in worker._tasks.values()])
+        handlers = [task.handler for task in worker._tasks.values()]
+        read_number = reader_for(exact, worker._edition or client._edition, handlers)
         self._loop = asyncio.get_running_loop()
         self._pool = CreditPool(worker._max_jobs)
         health = Health(worker._tasks)
@@ -624,6 +634,14 @@ def _job_type(
             has_interceptors=bool(worker._interceptors or task.interceptors),
         ),
     )
+
+
+def _refuse_texts(**numbers: object) -> None:
+    for name, given in numbers.items():
+        if isinstance(given, str):
+            raise TypeError(
+                f"Expected {name} to be a number, but got the text {given!r}. Convert it with int()"
+            )
 
 
 def _check_lost_leases(count: int) -> None:

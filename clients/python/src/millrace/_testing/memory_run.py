@@ -12,7 +12,7 @@ from millrace._contract.millrace.v1 import attempts_pb2, jobs_pb2
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import JOB_ID_HEADER, dump_variables, load_variables
 from millrace._numbers import read_exactly
-from millrace._results import without_kind
+from millrace._results import as_declared, definition_served_by
 from millrace._steps.names import STEP, id_of, kind_of
 from millrace._steps.rules import StepRules
 from millrace._testing.answers import end_ms, missing_answer, unanswered
@@ -53,7 +53,7 @@ class MemoryRun:
 
     async def result_of(
         self, handler: Callable[..., Any], edition: Edition | None, *, is_strict: bool
-    ) -> dict[str, Any]:
+    ) -> Any:
         """Deliver the job until it has ended."""
         rules = StepRules(is_strict=is_strict, replays_each_step=True, edition=edition)
         attempt, enqueued_ms = attempts(handler, None), self._now_ms
@@ -69,8 +69,11 @@ class MemoryRun:
             outcome = await outcome_of(self, wire, attempt, rules=rules, read_number=read_exactly)
             if self._end is not None:
                 raise self._end
-            if isinstance(outcome, Completed | HandedOver):
-                return without_kind(load_variables(outcome.variables))
+            if isinstance(outcome, HandedOver):
+                return {}
+            if isinstance(outcome, Completed):
+                definition = definition_served_by(handler) if edition else None
+                return as_declared(definition, load_variables(outcome.variables), edition)
             if isinstance(outcome, Failed | ErrorThrown):
                 self._fail(outcome)
         raise NonRetryableError(

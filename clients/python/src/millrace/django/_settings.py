@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
@@ -21,6 +21,8 @@ from millrace.worker import LeftJob, Worker
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+    from millrace._edition import Edition
 
 T = TypeVar("T")
 
@@ -58,12 +60,12 @@ def _own_connection(alias: str) -> Any:
 
 def new_client() -> SyncClient:
     """Raise ImproperlyConfigured for wrong arguments."""
-    return made("MILLRACE['CLIENT']", lambda: SyncClient(**_read().get("CLIENT", {})))
+    return made("MILLRACE['CLIENT']", lambda: SyncClient(**_client_options()))
 
 
 def new_worker() -> Worker:
     """Raise ImproperlyConfigured for wrong arguments."""
-    options = {"exact_numbers": False, **_read().get("CLIENT", {})}
+    options = _client_options()
     if callable(header := options.get("authorization")) and not isinstance(header, OAuth):
         options["authorization"] = lambda: asyncio.to_thread(header)
     client = made("MILLRACE['CLIENT']", lambda: Client(**options))
@@ -73,14 +75,19 @@ def new_worker() -> Worker:
 def outbox_alias() -> str | None:
     """Return the database of the outbox, if there is one. Raise ImproperlyConfigured."""
     alias: str | None = _read().get("OUTBOX")
-    if alias is not None and (
-        alias not in connections or connections[alias].vendor != "postgresql"
-    ):
-        raise ImproperlyConfigured(
-            f"Expected MILLRACE['OUTBOX'] to be the alias of a PostgreSQL database, such as "
-            f"'default', but got {alias!r}. With another database, remove it"
-        )
-    return alias
+    if alias is None or (alias in connections and connections[alias].vendor == "postgresql"):
+        return alias
+    found = connections[alias].display_name if alias in connections else "not in DATABASES"
+    raise ImproperlyConfigured(
+        f"Expected MILLRACE['OUTBOX'] to be the alias of a PostgreSQL database, but {alias!r} is "
+        f"{found}. Name such a database, or remove the setting to send jobs after the commit"
+    )
+
+
+def worker_edition() -> Edition | None:
+    """Return the edition that the settings give to the worker."""
+    of_worker, of_client = (_read().get(key, {}).get("edition") for key in ("WORKER", "CLIENT"))
+    return cast("Edition | None", of_worker or of_client)
 
 
 def made(setting: str, make: Callable[[], T]) -> T:
@@ -89,6 +96,10 @@ def made(setting: str, make: Callable[[], T]) -> T:
         return make()
     except (TypeError, ValueError, MillraceError) as error:
         raise ImproperlyConfigured(f"Expected valid options in {setting}, but: {error}") from error
+
+
+def _client_options() -> dict[str, Any]:
+    return {"exact_numbers": True, **_read().get("CLIENT", {})}
 
 
 def _read() -> dict[str, Any]:
