@@ -79,6 +79,16 @@ async def test_run_handler_gives_what_a_caller_gets() -> None:
     assert repr(result) == "Decimal('19.90')"
 
 
+async def test_a_call_in_run_handler_has_its_declared_type() -> None:
+    async def handler(job: Job[Any]) -> str:
+        total = JobDefinition[Any, Decimal | None]("total")
+        return repr([await job.call("one", total, {}), *await job.call_all("all", total, [{}])])
+
+    for value in (Decimal("19.90"), None):
+        result = await run_handler(handler, on_call=lambda *_, it=value: it, edition=2027)
+        assert result == repr([value, value])
+
+
 async def test_errors_have_cause_and_cure(broker: TestBroker) -> None:
     definition: Any = JobDefinition("a")
     text: Any = "4"

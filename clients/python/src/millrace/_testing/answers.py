@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import load_variables
+from millrace._results import as_stored
 from millrace._standard_form import in_standard_form
 from millrace._steps import entries
 from millrace._steps.names import CALL, STEP, kind_of
@@ -15,6 +16,7 @@ from millrace.errors import BpmnError
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from millrace._edition import Edition
     from millrace.jobs import NewJob
     from millrace.steps import Message
 
@@ -27,7 +29,7 @@ class Answers:
     on_call: Callable[[str, dict[str, Any]], object] | None
     on_enqueue: Callable[[NewJob], object] | None
     messages: list[Message]
-    journal_edition: int | None = None
+    journal_edition: Edition | None = None
     fan_outs: list[list[pb.JournalEntry]] = field(default_factory=list)
     _last_key: int = 1
 
@@ -78,6 +80,8 @@ class Answers:
             if not isinstance(error, BpmnError | TimeoutError):
                 failed.failure.type = "Failed"
             return pb.JournalEntry(kind=CALL, value=failed.value, failure=failed.failure)
+        if self.journal_edition and not call.process_id:
+            result = as_stored(result, self.journal_edition)
         return pb.JournalEntry(kind=CALL, value=self._text_of(result))
 
 

@@ -13,7 +13,8 @@ from millrace.jobs import IfExists
 if TYPE_CHECKING:
     from millrace._contract.millrace.v1.jobs_pb2 import EnqueueJobRequest
 
-_REQUEST_BYTES_MAX = 4 * 1024 * 1024
+_JSON_BYTES_MAX = 4 * 1024 * 1024 - 4_096
+"""A command has 4 MiB, with its other fields."""
 _INTEGER_MAX = 2**64 - 1
 _DIGITS_MAX = len(str(_INTEGER_MAX))
 _MANY_DIGITS = re.compile(rf"\d{{{_DIGITS_MAX}}}")
@@ -32,9 +33,9 @@ def check_job(job: EnqueueJobRequest) -> None:
 
 def check_json(name: str, text: str) -> None:
     """Raise INVALID_ARGUMENT for JSON that no request can carry."""
-    if (size := len(text.encode())) >= _REQUEST_BYTES_MAX:
+    if (size := len(text.encode())) >= _JSON_BYTES_MAX:
         raise invalid_argument(
-            f"Expected {name} of less than {_REQUEST_BYTES_MAX} bytes, but got {size}. "
+            f"Expected {name} of less than {_JSON_BYTES_MAX} bytes, but got {size}. "
             "Keep large data elsewhere, as a codec does"
         )
 

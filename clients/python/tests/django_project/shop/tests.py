@@ -205,7 +205,7 @@ class Jobs(SimpleTestCase):
         for name, given, expected in (
             ("number", "nan", "JSON has no number nan"),
             ("echo", 2**64, "64 bits"),
-            ("echo", "x" * 2**22, "a codec"),
+            ("echo", "x" * (2**22 - 300), "a codec"),
         ):
             seen.clear()
             job = make_job({"task": f"shop.tasks.{name}", "args": [given]}, retries=3)
