@@ -176,7 +176,7 @@ def key_of(run: _RunHandle) -> int:
         return run.run.key
     raise invalid_argument(
         f"Expected a run or its key, but got the {type(run).__name__} {run!r}. A key is a number, "
-        "so pass int(text) for one from a URL or a form. For an id, call runs.get(RunId(job, id))"
+        "so pass int(text) for one from a URL or a form. `runs.get` finds a run by its RunId"
     )
 
 
