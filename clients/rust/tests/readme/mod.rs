@@ -6,7 +6,6 @@ use std::time::Duration;
 use millrace::{Job, JobDefinition, JobError, NewSchedule, Overlap, Wait, Worker};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tokio_stream::StreamExt;
 
 const DAY: Duration = Duration::from_secs(86_400);
 const EXPORT: JobDefinition<Value, ()> = JobDefinition::new("export-ledger");
