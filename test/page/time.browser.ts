@@ -30,7 +30,7 @@ const figuresOf = (page: Page) => () => page.locator('.chart').first().locator('
 
 test('a drag over a chart lists what happened then, and a retry stays within that time', async () => {
   const page = await operator.open('/');
-  await expect.poll(figuresOf(page), POLL).toEqual(['3', '0', '3']);
+  await expect.poll(figuresOf(page), POLL).toEqual(['3', '0', '3', '0']);
   await page.locator('.chart canvas').first().waitFor();
   const area = page.getByRole('slider', { name: 'Instances' });
   await area.hover();
@@ -44,7 +44,7 @@ test('a drag over a chart lists what happened then, and a retry stays within tha
   await page.mouse.move(0, 0);
   await page.reload();
   await page.getByRole('heading', { name: 'Instances started in this time: 2' }).waitFor();
-  await expect.poll(figuresOf(page), POLL).toEqual(['2', '0', '2']);
+  await expect.poll(figuresOf(page), POLL).toEqual(['2', '0', '2', '0']);
   await page.getByRole('link', { name: '6 h', exact: true }).click();
   await page.getByText('The charts count').waitFor();
   await page.getByRole('link', { name: '24 h', exact: true }).click();
@@ -71,7 +71,7 @@ test('a drag over a chart lists what happened then, and a retry stays within tha
 
 test('the keys choose a time in the charts of a process, and the list of instances takes it', async () => {
   const page = await operator.open(`/processes/${definition}?range=6h`);
-  await expect.poll(figuresOf(page), POLL).toEqual(['1', '0', '1']);
+  await expect.poll(figuresOf(page), POLL).toEqual(['1', '0', '1', '0']);
   const area = page.getByRole('slider', { name: 'Instances', exact: true });
   await area.press('Shift+Home');
   await expect.poll(() => area.getAttribute('aria-valuetext'), POLL).toContain('Started 1, Completed 0, Incidents 1');
