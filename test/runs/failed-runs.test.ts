@@ -119,7 +119,7 @@ describe.each(['plain', 'restarted'] as const)('%s', (mode) => {
     expect(keptKeys(engines)).toHaveLength(12);
     expect(engines.enqueue(edition, 'above')).toBe(-1);
     expect(ofOtherType()?.rejectionReason).toBe('');
-    for (const options of [FAILS, { ...edition, isRetry: true }]) expect(engines.enqueue(options, '')).toBeGreaterThan(0);
+    for (const options of [FAILS, { ...edition, retryOf: 1n }]) expect(engines.enqueue(options, '')).toBeGreaterThan(0);
     engines.give('RUN', 'DELETE', keys[0] ?? -1, WORK);
     expect(engines.enqueue(edition, 'above')).toBeGreaterThan(0);
   });

@@ -101,7 +101,7 @@ type LaterField =
   | 'sharedHold'
   | 'holds'
   | 'edition'
-  | 'isRetry'
+  | 'retryOf'
   | 'keptUntilMs'
   | 'inSequence'
   | 'handBacks'

@@ -9,7 +9,7 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import type { Value } from '../../protocol/value-types.ts';
 import type { RunView } from '../../protocol/values/run.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
-import { dropFailedRun, linkFailedRun, sealFailedRun, unsealFailedRun } from '../enqueue/failed-runs.ts';
+import { dropFailedRun, linkRun, sealFailedRun, unsealFailedRun } from '../enqueue/failed-runs.ts';
 import { creationWith, freeId, holderOf, isShared, markOver } from '../enqueue/held-ids.ts';
 import { retriedJournal } from '../enqueue/kept-children.ts';
 import { advanceLine, frozenOfLine } from '../enqueue/lines.ts';
@@ -47,12 +47,10 @@ export const runCommands: Processors<'RUN'> = {
   FREE: (p, { value }) => refuseCaller(value) ?? refuseUnknown(p, value) ?? free(p, value),
   REFER: (p, { value }) => refuseCaller(value) ?? refuseUnknown(p, value) ?? referToHolder(p, value),
   LINK(p, { key, value }) {
-    const { tenantId, bpmnProcessId, otherKey } = value;
     if (key > p.state.partition.lastKey) return NO_RUN;
     const refused = refuseCaller(value);
     if (refused !== undefined) return refused;
-    linkFailedRun(p, key, otherKey);
-    p.answer(p.emit('RUN', 'LINKED', key, { processInstanceKey: key, tenantId, bpmnProcessId, otherKey }));
+    p.answer(linkRun(p, key, value, value.otherKey));
     return undefined;
   },
   SEAL: (p, { key, value }) => answerFailed(p, value, sealFailedRun(p, key, value.requestId)),
@@ -189,7 +187,8 @@ function viewFor(p: Processing, { readScopes, states }: Asked, run: OpenRun): Ru
 }
 
 function answer(p: Processing, { instance }: OpenRun, view: RunView): undefined {
-  p.answer(p.compose('RUN', 'ANSWERED', instance.key, { view }));
+  const retryOf = p.state.creations.get(instance.key)?.value.enqueued.retryOf ?? -1n;
+  p.answer(p.compose('RUN', 'ANSWERED', instance.key, { view, retryOf }));
 }
 
 function cancel(p: Processing, asked: Asked, newest: OpenRun, runs: readonly OpenRun[]): Rejection | undefined {

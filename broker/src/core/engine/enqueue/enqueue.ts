@@ -2,7 +2,7 @@
 
 import { verdict } from '../../protocol/claim.ts';
 import { LINES_LEVEL } from '../../protocol/job-definition.ts';
-import { wireKey } from '../../protocol/key.ts';
+import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -16,7 +16,7 @@ import { setLocal } from '../lifecycle/variables.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
 import { continueJournal } from './continued-journal.ts';
-import { refuseWhileFull } from './failed-runs.ts';
+import { linkRun, refuseWhileFull } from './failed-runs.ts';
 import { HELD_IDS, holderOf, holdId, holdIdInSequence, shareHold } from './held-ids.ts';
 import { enqueueOnce } from './lasting-requests.ts';
 import { frozenOfLine, isAway, joinsAway, sharedKeyOf } from './lines.ts';
@@ -62,7 +62,7 @@ function refuseWay(p: Processing, value: Creation, key: number): Rejection | und
 /** Starts a run whose id is free or passes to it, unless that is up to another partition. Returns the event CREATED. */
 export function startHere(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
   const { businessId: id, enqueued } = value;
-  const full = enqueued.edition === 0 || enqueued.isRetry ? undefined : refuseWhileFull(p, value);
+  const full = enqueued.edition === 0 || enqueued.retryOf >= 0n ? undefined : refuseWhileFull(p, value);
   if (joinsAway(p, value)) return full ?? start(p, value, isBlocked);
   // While held ids move to another partition, none decides about them.
   const elsewhere = (id === '' ? redirectRequest(p, value.requestId) : redirectMessage(p, id)) ?? refuseEra(p, value);
@@ -146,6 +146,9 @@ function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, 
   if (plain === undefined) startJob(p, instance, options, run);
   else startPlainRun(p, created, plain, options, run);
   if (continues) continueJournal(p, instance.processInstanceKey, value);
+  // The gateway's LINK may never come.
+  if (options.retryOf >= 0n && partitionOfKey(options.retryOf) === p.config.partition)
+    linkRun(p, counterOfKey(options.retryOf), instance, wireKey(p.config.partition, instance.processInstanceKey));
   return event;
 }
 

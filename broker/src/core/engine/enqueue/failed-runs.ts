@@ -103,11 +103,12 @@ function drop(p: Processing, { value: { processInstanceKey, tenantId, bpmnProces
   p.emit('FAILED_RUN', 'DROPPED', processInstanceKey, { processInstanceKey, tenantId, bpmnProcessId });
 }
 
-/** The run was retried, so only the way to its new key stays. */
-export function linkFailedRun(p: Processing, key: number, nextKey: bigint): void {
+/** The run was retried. Of a failed one, only the way to its new key stays. Returns the event RUN LINKED. */
+export function linkRun(p: Processing, key: number, { tenantId, bpmnProcessId }: JobType, nextKey: bigint): ReturnType<Processing['emit']> {
   const kept = p.state.failedRuns.ofRun(key)?.value;
-  if (kept === undefined) return;
-  p.emit('FAILED_RUN', 'LINKED', key, { processInstanceKey: key, tenantId: kept.tenantId, bpmnProcessId: kept.bpmnProcessId, nextKey });
+  if (kept !== undefined)
+    p.emit('FAILED_RUN', 'LINKED', key, { processInstanceKey: key, tenantId: kept.tenantId, bpmnProcessId: kept.bpmnProcessId, nextKey });
+  return p.emit('RUN', 'LINKED', key, { processInstanceKey: key, tenantId, bpmnProcessId, otherKey: nextKey });
 }
 
 /** A retry takes the mailbox along, so that must not change until the run is linked. Returns the run, unless it is gone or retried. */

@@ -42,8 +42,8 @@ export const jobOptions = shape({
   latestWins: since(5, flag()),
   /** That of its caller; 0: none. It matters for the limit of failed runs, and workers are told. */
   edition: since(5, int()),
-  /** With an edition: it is the retry of a run that has ended, which that limit does not refuse. */
-  isRetry: since(5, flag()),
+  /** Of the retry of a run that has ended: the key of that one. The limit of failed runs does not refuse it. */
+  retryOf: since(5, remoteKey()),
   /** Of a debounced run that has taken its id from a completed one: the id stays taken until this time. */
   keptUntilMs: since(5, int(-1)),
   /** Of a run with an id in a sequence. The members above with these names are then those of the sequence. */

@@ -132,5 +132,7 @@ export const run = valueType({
     idInSequence: since(5, text()),
     /** Of FAILED. */
     processDefinitionKey: since(5, definitionKey()),
+    /** Of an answer: the run whose retry this one is. */
+    retryOf: since(5, remoteKey()),
   },
 });

@@ -27,7 +27,7 @@ const PLACE = /^(\d{1,19})-(\d{1,16})$/;
 export interface KeptRun extends Omit<FailedRun, 'processInstanceKey' | 'nextKey' | 'options' | 'sealedUntil' | 'sealedBy'> {
   readonly key: string;
   readonly nextKey: string | undefined;
-  readonly options: Omit<FailedRun['options'], 'runKey' | 'inSequence'>;
+  readonly options: Omit<FailedRun['options'], 'runKey' | 'inSequence' | 'retryOf'>;
 }
 
 interface Found {
@@ -77,7 +77,7 @@ export const failedRunsAt: CommandRpc<FailedRunsQuery, FailedRunsAnswer> = {
 function keptRunOf(partition: number, run: FailedRun): KeptRun {
   const { processInstanceKey, nextKey, tenantId, bpmnProcessId, view, endedAt, expiresAt, jobId, checkpoint, entries } = run;
   const { isSuperseded, isOutdated, isAway, place, hasLateMail } = run;
-  const { runKey: _runKey, inSequence: _inSequence, ...options } = run.options;
+  const { runKey: _runKey, inSequence: _inSequence, retryOf: _retryOf, ...options } = run.options;
   const keys = { key: String(wireKey(partition, processInstanceKey)), nextKey: nextKey < 0n ? undefined : String(nextKey) };
   const standing = { isSuperseded, isOutdated, isAway, place, hasLateMail };
   return { ...keys, ...standing, tenantId, bpmnProcessId, view, endedAt, expiresAt, options, jobId, checkpoint, entries };

@@ -17,7 +17,7 @@ import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { FailedRuns, type KeptRun, runOfKept } from './failed-runs.ts';
-import { type Change, keptForRetry, restartEnded, restartKept } from './restart-run.ts';
+import { type Change, keptForRetry, linkOpenRetry, restartEnded, restartKept } from './restart-run.ts';
 import { askEngine, freeHolder, journalByKey, type Target } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { reportsOf, runOfItem, stateWords } from './run-messages.ts';
@@ -118,6 +118,9 @@ export async function retryRunWith(
   if (isProblem(words)) return words;
   const intent = input === undefined && words.length === 0 ? 'RETRY' : 'RETRY_WITH';
   const reached = await reach(intent, { ...target, fromStep, input: input ?? '', ifStates }, context, requester);
+  const isOpen = isProblem(reached) ? reached.code === status.FAILED_PRECONDITION : reached.open !== undefined;
+  const unlinked = isOpen && target.id ? await linkOpenRetry(target, context, requester) : undefined;
+  if (unlinked !== undefined) return unlinked;
   if (isProblem(reached)) return reached;
   const { open, ended, kept } = reached;
   if (open !== undefined) return { run: open };

@@ -27,7 +27,7 @@ import { type Refusal, refuse } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
 import { FailedRuns, type KeptRun } from './failed-runs.ts';
 import { entriesOfKept, journalOf, keptEntryOf, wasUndone } from './kept-journal.ts';
-import { askEngine } from './run-commands.ts';
+import { askEngine, type Target } from './run-commands.ts';
 import type { RunHistory, RunVariables } from './run-history.ts';
 import { idInSequenceOf } from './run-messages.ts';
 
@@ -48,7 +48,7 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
   codec: commandCodec(RunToRestart, EnqueueJobResponse),
   textOf: ({ job = NO_JOB }) => textOf(job),
   allowanceOf: () => 'continues',
-  prepare({ job = NO_JOB, journal, checkpoint, jobId }, context) {
+  prepare({ job = NO_JOB, journal, checkpoint, jobId, formerKey = -1n }, context) {
     const command = enqueueCommand(job, context);
     if (isProblem(command)) return command;
     const entries = journal.map(keptEntryOf);
@@ -57,7 +57,7 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
     const enqueued = {
       ...given,
       inSequence,
-      isRetry: given.edition !== 0,
+      retryOf: formerKey,
       ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER',
     } as const;
     return { ...command, value: { ...command.value, enqueued, journal: entries, checkpoint, jobId } };
@@ -105,7 +105,7 @@ async function start(source: Source, change: Change, context: ServiceContext, re
   const send = (): Promise<EnqueueJobResponse | Refusal> =>
     submitJob(
       [restartRun, restartByKey],
-      { job, journal, checkpoint, jobId },
+      { job, journal, checkpoint, jobId, formerKey: BigInt(key) },
       { ...job, ifExists: IfExists.IF_EXISTS_AFTER },
       context,
       requester,
@@ -115,7 +115,7 @@ async function start(source: Source, change: Change, context: ServiceContext, re
   // The new run takes the id at the owner of the sequence. A former owner may still keep it for the old one.
   const kept = { type, tenantId, id: run.businessId, idInSequence: run.idInSequence, otherKey: BigInt(key) };
   const freed = await askEngine('FREE', kept, context, requester);
-  return isProblem<Refusal>(freed) ? refuse(status.UNAVAILABLE, `the retry was cut short, so repeat it: ${freed.problem}`) : started;
+  return isProblem<Refusal>(freed) ? cutShort(freed.problem) : started;
 }
 
 /** Leads the old key to the run that was started, and resolves with the new key. */
@@ -129,6 +129,21 @@ async function link(
   const keys = { processInstanceKey: BigInt(key), otherKey: started.processInstanceKey };
   const linked = await askEngine('LINK', { ...keys, type, tenantId }, context, requester);
   return isProblem(linked) ? linked : await unlessOvertaken(started, change, context, requester);
+}
+
+/** The open run of an id may be a retry on another partition than the old run, whose call was cut short before the link. */
+export async function linkOpenRetry(target: Target, context: ServiceContext, requester: Requester): Promise<Refusal | undefined> {
+  const found = await askEngine('GET', target, context, requester);
+  if (isProblem(found)) return cutShort(found.problem);
+  const { run, retryOf } = found;
+  if (run === undefined || retryOf === undefined) return undefined;
+  const keys = { processInstanceKey: retryOf, otherKey: run.key };
+  const linked = await askEngine('LINK', { ...keys, type: run.type, tenantId: run.tenantId }, context, requester);
+  return isProblem<Refusal>(linked) ? cutShort(linked.problem) : undefined;
+}
+
+function cutShort(cause: string): Refusal {
+  return refuse(status.UNAVAILABLE, `the retry was cut short, so repeat it: ${cause}`);
 }
 
 /** Resolves with the new key, unless an earlier call has started the run and it cannot be seen to have the input of this one. */
@@ -162,7 +177,7 @@ export async function restartKept(kept: KeptRun, change: Change, context: Servic
   const unsealed = async (refusal: Refusal): Promise<Refusal> => {
     const answer = await askEngine('UNSEAL', seal, context, requester);
     if (!isProblem(answer)) return refusal;
-    return refuse(status.UNAVAILABLE, `the retry was cut short, so repeat it: ${answer.problem}; before that: ${refusal.problem}`);
+    return cutShort(`${answer.problem}; before that: ${refusal.problem}`);
   };
   const sealed = await askEngine('SEAL', seal, context, requester);
   if (isProblem(sealed)) return sealed;

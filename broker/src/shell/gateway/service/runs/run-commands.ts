@@ -65,6 +65,7 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
     return {
       run: view.type === '' ? undefined : { ...runOfView(partition.number, key, view), ...end },
       holderKey: value.otherKey < 0n ? undefined : value.otherKey,
+      retryOf: value.retryOf < 0n ? undefined : value.retryOf,
     };
   },
 };
