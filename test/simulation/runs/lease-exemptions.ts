@@ -5,7 +5,7 @@ import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import type { Channel } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import type { Actors } from '../fleet/actors.ts';
 import { hostOfChannel } from '../fleet/sim-grpc.ts';
-import { HISTORY_REMOVED, JOB_NOT_PASSED_ON, JOB_OF_GATEWAY, JOB_OF_PROXY } from '../world/exemptions.ts';
+import { HISTORY_REMOVED, JOB_FOR_CUT_PROXY, JOB_NOT_PASSED_ON, JOB_OF_GATEWAY, JOB_OF_PROXY } from '../world/exemptions.ts';
 import { hostOf } from '../world/sim-brokers.ts';
 import type { Span } from '../world/world.ts';
 import type { Cluster } from './stages.ts';
@@ -32,6 +32,10 @@ export interface LeaseExemptions {
   coversSecondOffer(delivery: Delivery): boolean;
   /** A job of this type is leased, and none of the polls since `fromMs` has got it. */
   coversMissingJob(type: string, fromMs: number): boolean;
+  /** Notes a poll, from its start to the end of `offerMs`. */
+  polled?(type: string, channel: Channel, span: Span): void;
+  /** This run shows as running, though no worker has got it. A proxy may have been unable to withdraw its offer for the type. */
+  coversStaleOffer?(type: string, key: bigint): boolean;
   /** This run has ended, and the way from its key leads through a cluster that is out of the fleet now. */
   coversEndedRun?(key: bigint): boolean;
 }
@@ -60,8 +64,24 @@ export function fleetExemptions({ world, fleet, faults, mover }: Actors): LeaseE
     key,
     ...[...mover.formerKeys].flatMap(([later, former]) => (former === key ? keysFrom(later) : [])),
   ];
+  const polls: (Span & { readonly type: string; readonly proxy: string })[] = [];
   return {
     offerMs: PROXY_OFFER_MS,
+    polled: (type, channel, span) => void polls.push({ ...span, type, proxy: hostOfChannel(channel) }),
+    coversStaleOffer(type, key) {
+      const hosts = fleet.cluster(clusterOfKey(key)).brokers.map(({ host }) => host);
+      const cuts = faults.outages.filter((outage) =>
+        polls.some(
+          (poll) =>
+            poll.type === type &&
+            outage.hosts.includes(poll.proxy) &&
+            (outage.hosts.length === 1 || outage.hosts.some((host) => hosts.includes(host))) &&
+            outage.fromMs <= poll.untilMs &&
+            poll.fromMs <= outage.untilMs,
+        ),
+      );
+      return world.exempts(JOB_FOR_CUT_PROXY, `run ${key}`, world.nowMs, cuts.map(lasting));
+    },
     coversSecondOffer({ job, channel, atMs }) {
       const way = [hostOfChannel(channel), ...fleet.cluster(clusterOfKey(job.key)).brokers.map(({ host }) => host)];
       const failures = faults.outages.filter(({ hosts }) => hosts.some((host) => way.includes(host)));

@@ -67,8 +67,8 @@ export class WalkClient {
     return (await this.client.insist(RunsService.getRun, { ref: RunRef.create({ key }) })).run;
   }
 
-  /** Reads the runs that must have changed, and lists all. `step` names what was done last. */
-  async check(model: IdModel, step: string): Promise<void> {
+  /** Reads the runs that must have changed, and lists all. `step` names what was done last. `runsUntaken` precedes that finding. */
+  async check(model: IdModel, step: string, runsUntaken?: (run: ModelRun) => Promise<void>): Promise<void> {
     for (const run of [...this.#checked.keys()].filter((known) => !known.isRetried && !model.runs.includes(known))) {
       this.expect('not deleted', step, (await this.get(run.key))?.key, undefined);
       this.#checked.delete(run);
@@ -79,6 +79,7 @@ export class WalkClient {
       const found = await this.get(run.key);
       const seen =
         found && describe(stateOf(found), found.hasIncident, labelOf(found.input), isOpen(run) ? (found.unreadMessages ?? 0) : 0);
+      if (run.state === 'waiting' && found?.state === RunState.RUN_STATE_RUNNING) await runsUntaken?.(run);
       this.expect('wrong run', step, seen, expected);
       this.#checked.set(run, expected);
       // A former key must do as well as the present one.

@@ -63,6 +63,15 @@ export class WalkWorker {
     }
   }
 
+  /** Throws {@link LostLease} if a run that waits was sent to a proxy that is cut off, once it has come back. */
+  async endIfSentAway({ key }: ModelRun): Promise<void> {
+    if (this.#exemptions?.coversStaleOffer?.(this.#walk.type, key) !== true) return;
+    for (; ; await this.#walk.client.pause(REPEAT_MS)) {
+      const found = await this.#walk.get(key);
+      if (found !== undefined && stateOf(found) === 'waiting') throw new LostLease();
+    }
+  }
+
   #endIfExempt(run: ModelRun): void {
     if (this.#exemptions?.coversSecondOffer(this.#deliveries.get(run) as Delivery) === true) throw new LostLease();
   }
@@ -80,8 +89,11 @@ export class WalkWorker {
     for (const fromMs = client.world.nowMs; ; await client.pause(REPEAT_MS)) {
       const got: Delivery[] = [];
       await client.poll(request, (jobs, channel) => got.push(...jobs.map((job) => ({ job, channel, atMs: client.world.nowMs }))));
-      if (got[0] !== undefined && this.#exemptions?.offerMs) await client.pause(this.#exemptions.offerMs);
-      if (got[0] !== undefined) return got[0];
+      if (got[0] !== undefined) {
+        if (this.#exemptions?.offerMs) await client.pause(this.#exemptions.offerMs);
+        this.#exemptions?.polled?.(type, got[0].channel, { fromMs, untilMs: client.world.nowMs });
+        return got[0];
+      }
       client.tell(`${id}: gets no job`);
       // The gateway may have given a partition up, which leases a job later.
       this.#walk.isInDoubt = true;

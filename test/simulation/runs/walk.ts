@@ -140,7 +140,7 @@ export class Walk {
         if (!(error instanceof NoRoom)) throw error;
         walk.client.world.mark('refusals');
       });
-      await walk.check(this.#model, this.step);
+      await walk.check(this.#model, this.step, (run) => this.#worker.endIfSentAway(run));
     } catch (error) {
       if (this.#model.runs.some((run) => !isOpen(run) && this.#plan.exemptions?.coversEndedRun?.(run.key))) throw new InDoubt();
       if (!(error instanceof LostLease)) await this.#worker.endIfTakenBack(leased);

@@ -21,6 +21,11 @@ export const JOB_NOT_PASSED_ON: Exemption = {
   sentence: 'A job that it was passing on can wait for its lease',
 };
 
+export const JOB_FOR_CUT_PROXY: Exemption = {
+  name: 'jobForCutProxy',
+  sentence: 'A run that the cluster sends to it shows as running until it is offered again',
+};
+
 export const HISTORY_REMOVED: Exemption = {
   name: 'historyRemoved',
   sentence: 'A removed cluster takes its history with it',
