@@ -21,7 +21,7 @@ import { fetchedOnce } from './peers/programs.ts';
 import { startRedis } from './peers/redis.ts';
 
 const PACKAGES = ['celery[redis]==5.7.0', 'django==5.2.20', 'django-tasks==0.12.0', 'gunicorn==27.0.1', 'psycopg[binary]==3.3.11'];
-const SDK_PACKAGES = ['grpcio', 'h2', 'protobuf'];
+const SDK_PACKAGES = ['grpcio', 'protobuf'];
 /** The first requests and jobs are not timed: programs start, and connect. */
 const WARM_UP_SHARE = 0.2;
 const LOOK_MS = 5;

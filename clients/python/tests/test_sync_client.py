@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import inspect
-import logging
 import os
 import socket
 import subprocess
@@ -259,12 +258,6 @@ def test_a_token_with_a_line_break_is_refused_and_not_shown() -> None:
     with gateway(lambda *_: b"") as address:
         error = error_of(SyncClient(address, authorization="Bearer secret\n").topology)
     assert (error.code, "secret" in error.reason) == ("INVALID_ARGUMENT", False)
-
-
-def test_the_debug_log_has_no_headers(caplog: pytest.LogCaptureFixture) -> None:
-    with gateway(lambda *_: b"") as address, caplog.at_level(logging.DEBUG):
-        SyncClient(address, authorization="Bearer secret").topology()
-    assert [one.name for one in caplog.records if one.name.startswith("hpack")] == []
 
 
 def go_away(listener: socket.socket, *, answers: bool) -> None:

@@ -98,6 +98,9 @@ class _Request:
 
     def fill(self, wire: Any, values: Iterable[tuple[Field, Any]], command: _Command) -> None:
         for one, value in values:
+            is_implied = one.kind == "tenant" or one.default is not None
+            if value is None and one.form in {"plain", "optional"} and not is_implied:
+                continue
             try:
                 if one.form != "list":
                     self._put(wire, one, value, command)

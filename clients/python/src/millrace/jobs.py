@@ -92,6 +92,9 @@ class JobOptions:
     """The runs of a queue, of any job type, share a limit and a suspension."""
 
 
+_OPTIONS = tuple(one.name for one in fields(JobOptions))
+
+
 @noting_result_type
 @dataclass(frozen=True)
 class JobDefinition(JobOptions, Generic[In, Out]):
@@ -350,8 +353,7 @@ def definition_of(
     """Return the definition of a job, with the options that `own` sets in place of its defaults."""
     if not isinstance(job, str | JobDefinition):
         raise invalid_argument(f"Expected a job type or a JobDefinition, but got {job!r}")
-    given = {one.name: getattr(own, one.name) for one in fields(JobOptions)}
-    chosen = {name: value for name, value in given.items() if value is not None}
+    chosen = {name: value for name in _OPTIONS if (value := getattr(own, name)) is not None}
     if edition and (isinstance(job, str) or job.on_exhausted is None):
         chosen.setdefault("on_exhausted", "fail")
     return JobDefinition(job, **chosen) if isinstance(job, str) else replace(job, **chosen)

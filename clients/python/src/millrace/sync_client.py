@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from millrace._edition import resolve_edition
 from millrace._oauth import OAuth
 from millrace._sync.commands import SyncCommands, SyncRuns, SyncSchedules
+from millrace._sync.connection import BlockingConnection
 from millrace._sync.driver import run
 from millrace.client import Client
 from millrace.errors import invalid_argument
@@ -26,8 +27,6 @@ if TYPE_CHECKING:
 
 class _BlockingClient(Client):
     def _connect(self, settings: Settings, interceptors: object) -> Connection:
-        from millrace._sync.connection import BlockingConnection  # noqa: PLC0415 - it loads h2
-
         return BlockingConnection(settings)
 
 

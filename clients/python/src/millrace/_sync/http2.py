@@ -1,4 +1,4 @@
-"""HTTP/2 on a plain socket, with one request at a time. The package `h2` does the framing.
+"""HTTP/2 (RFC 9113) on a plain socket, with one request at a time.
 
 gRPC's own library has native threads, which block gevent and do not survive a fork. A socket of
 the standard library cooperates with every server.
@@ -6,40 +6,35 @@ the standard library cooperates with every server.
 
 from __future__ import annotations
 
-import logging
 import socket
 import ssl
+import struct
 import time
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
 
-from h2 import events
-from h2.config import H2Configuration
-from h2.connection import ConnectionInputs, H2Connection, H2ConnectionStateMachine
-from h2.errors import ErrorCodes
-from h2.exceptions import H2Error
-from h2.settings import SettingCodes
-from hpack import Encoder
+from millrace._sync.header_blocks import Fields, decode, encode
 
-if TYPE_CHECKING:
-    from collections.abc import Iterable
+_DATA, _HEADERS, _, _RESET, _SETTINGS, _PUSH, _PING, _GOAWAY, _WINDOW, _CONTINUATION = range(10)
+_END_STREAM = _ACK = 0x1
+_END_HEADERS, _PADDED, _PRIORITY = 0x4, 0x8, 0x20
+_TABLE_SIZE, _ENABLE_PUSH, _INITIAL_WINDOW = 1, 2, 4
+_REFUSED_STREAM = 7
+_HEAD = struct.Struct(">IBI")
+"""Of a frame: its length with its type, its flags, and its stream."""
+_SETTING, _NUMBER = struct.Struct(">HI"), struct.Struct(">I")
+_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
+_NUMBER_MAX = 2**31 - 1
+"""Of streams and windows."""
+_FRAME_BYTES_MAX = 16_384
+"""Both sides take this much without a setting."""
+_FIRST_WINDOW_BYTES = 65_535
+_WINDOW_BYTES = 2**30
+"""What the server may send. Half of it exceeds any answer, so it is renewed only between them."""
+_HEADER_BYTES_MAX = 1024 * 1024
+"""Of all header blocks of an answer."""
 _READ_BYTES_MAX = 65_536
-_WINDOW_BYTES = 4 * 1024 * 1024
-"""What the server may send before it must wait for this side."""
-_STREAM_ID_MAX = H2Connection.HIGHEST_ALLOWED_STREAM_ID
 _NOT_HTTP2 = "the server does not speak HTTP/2. Check the port, and whether it needs TLS"
-# The caller writes valid fields. Checking and encoding them anew was a fifth of the work.
-_UNCHECKED = H2Configuration(
-    validate_inbound_headers=False,
-    normalize_inbound_headers=False,
-    validate_outbound_headers=False,
-    normalize_outbound_headers=False,
-)
-
-# At the level debug, it logs each encoded header block, from which the token can be read.
-if (_hpack_log := logging.getLogger("hpack")).level == logging.NOTSET:
-    _hpack_log.setLevel(logging.INFO)
 
 
 class RefusedError(ConnectionError):
@@ -61,30 +56,6 @@ class Response:
     is_complete: bool = False
 
 
-class _GracefulStates(H2ConnectionStateMachine):
-    """h2 refuses each frame after GOAWAY, but a server may still answer (RFC 9113, section 6.8).
-
-    A gateway does so when it drains, and nginx at the last request of each connection.
-    """
-
-    def process_input(self, input_: ConnectionInputs) -> list[events.Event]:
-        return [] if input_ is ConnectionInputs.RECV_GOAWAY else super().process_input(input_)
-
-
-class _RepeatingEncoder(Encoder):
-    """Puts no field into the table, so the same fields can be sent as the same block again."""
-
-    _last: tuple[object, bytes] = (None, b"")
-
-    def encode(self, headers: Any, huffman: bool = False) -> bytes:
-        fields, is_resized = tuple(headers), self.header_table.resized
-        if is_resized or fields != self._last[0]:
-            block = super().encode([(name, value, True) for name, value in fields], huffman)
-            # The block after a change of the table's size begins with that.
-            self._last = None if is_resized else fields, block
-        return self._last[1]
-
-
 class Link:
     """One connection. After any error, it can only be closed.
 
@@ -96,21 +67,25 @@ class Link:
         """Connect to `host:port`, and wait for the settings of the server."""
         host, _, port = target.rpartition(":")
         host = host.strip("[]")
-        self._h2 = H2Connection(_UNCHECKED)
-        self._h2.state_machine, self._h2.encoder = _GracefulStates(), _RepeatingEncoder()
-        self._stream, self._response = 0, Response(0, is_complete=True)
-        self._has_settings = self._is_ending = False
+        self._unsent, self._unread = bytearray(_PREFACE), b""
+        self._stream = -1
+        self._response: Response | None = None
+        """Of the request that is under way."""
+        self._block: bytes | None = None
+        """Headers whose continuation is due."""
+        self._header_bytes = self._received_bytes = 0
+        self._room = self._first_room = self._stream_room = _FIRST_WINDOW_BYTES
+        """What this side may send: on the connection, on a new stream, and on the present one."""
+        self._has_settings = self._is_ending = self._is_last_block = False
         self.used_at = time.monotonic()
+        own = {_TABLE_SIZE: 0, _ENABLE_PUSH: 0, _INITIAL_WINDOW: _WINDOW_BYTES}
+        self._queue(_SETTINGS, 0, 0, b"".join(_SETTING.pack(*one) for one in own.items()))
+        self._queue(_WINDOW, 0, 0, _NUMBER.pack(_WINDOW_BYTES))
         self._socket = socket.create_connection((host, int(port)), _time_left(until))
         try:
             self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             if tls is not None:
                 self._socket = tls.wrap_socket(self._socket, server_hostname=host)
-            self._h2.initiate_connection()
-            self._h2.update_settings(
-                {SettingCodes.ENABLE_PUSH: 0, SettingCodes.INITIAL_WINDOW_SIZE: _WINDOW_BYTES}
-            )
-            self._h2.increment_flow_control_window(_WINDOW_BYTES)
             while not self._has_settings:
                 self._exchange(until)
         except BaseException:
@@ -128,77 +103,138 @@ class Link:
             while not self._is_ending and time.monotonic() < until:
                 self._take(self._socket.recv(_READ_BYTES_MAX))
         except (BlockingIOError, ssl.SSLWantReadError):
-            return self._stream < _STREAM_ID_MAX
+            return self._stream < _NUMBER_MAX
         except OSError:
             pass
         return False
 
-    def request(
-        self, fields: Iterable[tuple[str, str]], body: bytes, bytes_max: int, until: float
-    ) -> Response:
+    def request(self, fields: Fields, body: bytes, bytes_max: int, until: float) -> Response:
         """Send a request whose body is not empty, and return the whole answer."""
-        h2, sent = self._h2, 0
         self._response = response = Response(bytes_max)
-        self._stream = stream = h2.get_next_available_stream_id()
-        try:
-            h2.send_headers(stream, fields)
-        except H2Error as error:
-            raise RefusedError(f"the call cannot begin: {error}") from error
+        self._stream = stream = self._stream + 2
+        self._stream_room, self._header_bytes = self._first_room, 0
+        if self._received_bytes > _WINDOW_BYTES // 2:
+            self._queue(_WINDOW, 0, 0, _NUMBER.pack(self._received_bytes))
+            self._received_bytes = 0
+        block, sent = encode(fields), 0
+        for at in range(0, len(block), _FRAME_BYTES_MAX):
+            flags = _END_HEADERS if (end := at + _FRAME_BYTES_MAX) >= len(block) else 0
+            self._queue(_CONTINUATION if at else _HEADERS, flags, stream, block[at:end])
         while not response.is_complete:
-            room = h2.local_flow_control_window(stream) if sent < len(body) else 0
-            if (size := min(len(body) - sent, room, h2.max_outbound_frame_size)) > 0:
-                h2.send_data(stream, body[sent : sent + size], end_stream=sent + size == len(body))
-                sent += size
-            else:
+            size = min(len(body) - sent, self._room, self._stream_room, _FRAME_BYTES_MAX)
+            if size <= 0:
                 self._exchange(until)
+                continue
+            sent += size
+            self._room -= size
+            self._stream_room -= size
+            flags = _END_STREAM if sent == len(body) else 0
+            self._queue(_DATA, flags, stream, body[sent - size : sent])
         # A server may answer early, which leaves the stream open on this side.
         self._is_ending |= sent < len(body)
-        self._response, self.used_at = Response(0, is_complete=True), time.monotonic()
+        self._response, self.used_at = None, time.monotonic()
         return response
+
+    def _queue(self, kind: int, flags: int, stream: int, payload: bytes) -> None:
+        self._unsent += _HEAD.pack(len(payload) << 8 | kind, flags, stream) + payload
 
     def _exchange(self, until: float) -> None:
         """Send what is queued, and wait for the next bytes."""
-        if queued := self._h2.data_to_send():
+        if self._unsent:
             self._socket.settimeout(_time_left(until))
-            self._socket.sendall(queued)
+            self._socket.sendall(self._unsent)
+            self._unsent = bytearray()
         self._socket.settimeout(_time_left(until))
         self._take(self._socket.recv(_READ_BYTES_MAX))
 
     def _take(self, received: bytes) -> None:
         if not received:
             raise ConnectionError("the connection was closed" if self._has_settings else _NOT_HTTP2)
+        unread, at = self._unread + received, 0
         try:
-            for event in self._h2.receive_data(received):
-                self._follow(event)
-        except H2Error as error:
+            while len(unread) - at >= _HEAD.size:
+                length_and_kind, flags, stream = _HEAD.unpack_from(unread, at)
+                length, kind = divmod(length_and_kind, 256)
+                if length > _FRAME_BYTES_MAX or not (self._has_settings or kind == _SETTINGS):
+                    raise ValueError(f"a frame has {length} bytes")
+                if (end := at + _HEAD.size + length) > len(unread):
+                    break
+                self._follow(kind, flags, stream & _NUMBER_MAX, unread[end - length : end])
+                at = end
+        except (ValueError, struct.error) as error:
             problem = f"it is malformed: {error}" if self._has_settings else _NOT_HTTP2
             raise ConnectionError(problem) from error
+        self._unread = unread[at:]
 
-    def _follow(self, event: events.Event) -> None:
+    def _follow(self, kind: int, flags: int, stream: int, payload: bytes) -> None:
+        if (kind == _CONTINUATION) != (self._block is not None) or kind == _PUSH:
+            raise ValueError(f"a frame of the type {kind} is out of place")
         response = self._response
-        if isinstance(event, events.RemoteSettingsChanged):
-            self._has_settings = True
-        elif isinstance(event, events.ConnectionTerminated):
-            self._is_ending = True
-            if (event.last_stream_id or 0) < self._stream and not response.is_complete:
-                raise RefusedError("the server is closing the connection")
-        elif response.is_complete or getattr(event, "stream_id", None) != self._stream:
+        if response is not None and response.is_complete:
+            response = None
+        if kind == _DATA:
+            self._received_bytes += len(payload)
+        if stream == 0:
+            self._follow_connection(kind, flags, payload, is_waiting=response is not None)
+        elif kind in {_HEADERS, _CONTINUATION}:
+            if response is None or stream != self._stream:
+                raise ValueError("headers answer no request")
+            self._follow_headers(response, kind, flags, payload)
+        elif response is None or stream != self._stream:
             return
-        elif isinstance(event, events.ResponseReceived | events.TrailersReceived):
-            for name, value in event.headers:
-                response.fields[name.decode("latin-1")] = value.decode("utf-8", "replace")
-        elif isinstance(event, events.DataReceived):
-            response.body += event.data
+        elif kind == _DATA:
+            response.body += _without_padding(flags, payload)
             if len(response.body) > response.bytes_max:
                 raise TooLargeError
-            self._h2.acknowledge_received_data(event.flow_controlled_length, self._stream)
-        elif isinstance(event, events.StreamEnded):
-            response.is_complete = True
-        elif isinstance(event, events.StreamReset):
-            error = (
-                RefusedError if event.error_code == ErrorCodes.REFUSED_STREAM else ConnectionError
-            )
-            raise error(f"the server has reset the call with the code {int(event.error_code)}")
+            response.is_complete = bool(flags & _END_STREAM)
+        elif kind == _WINDOW:
+            self._stream_room += _number_of(payload)
+        elif kind == _RESET:
+            error = RefusedError if _number_of(payload) == _REFUSED_STREAM else ConnectionError
+            raise error(f"the server has reset the call with the code {_number_of(payload)}")
+
+    def _follow_headers(self, response: Response, kind: int, flags: int, payload: bytes) -> None:
+        self._header_bytes += len(payload)
+        if self._header_bytes > _HEADER_BYTES_MAX:
+            raise ValueError(f"its headers have more than {_HEADER_BYTES_MAX} bytes")
+        if kind == _HEADERS:
+            payload = _without_padding(flags, payload)[5 if flags & _PRIORITY else 0 :]
+            self._is_last_block = bool(flags & _END_STREAM)
+        self._block = (self._block or b"") + payload
+        if flags & _END_HEADERS:
+            response.fields.update(decode(self._block))
+            self._block, response.is_complete = None, self._is_last_block
+
+    def _follow_connection(
+        self, kind: int, flags: int, payload: bytes, *, is_waiting: bool
+    ) -> None:
+        if kind == _WINDOW:
+            self._room += _number_of(payload)
+        elif kind == _PING and not flags & _ACK:
+            self._queue(_PING, _ACK, 0, payload)
+        elif kind == _SETTINGS and not flags & _ACK:
+            room = dict(_SETTING.iter_unpack(payload)).get(_INITIAL_WINDOW, self._first_room)
+            self._stream_room += room - self._first_room
+            self._first_room, self._has_settings = room, True
+            self._queue(_SETTINGS, _ACK, 0, b"")
+        elif kind == _GOAWAY:
+            # An earlier stream still gets its answer, as when a gateway drains (section 6.8).
+            self._is_ending = True
+            if is_waiting and _number_of(payload) < self._stream:
+                raise RefusedError("the server is closing the connection")
+
+
+def _number_of(payload: bytes) -> int:
+    number: int = _NUMBER.unpack_from(payload)[0]
+    return number & _NUMBER_MAX
+
+
+def _without_padding(flags: int, payload: bytes) -> bytes:
+    if not flags & _PADDED:
+        return payload
+    if not payload or payload[0] >= len(payload):
+        raise ValueError("a frame is shorter than its padding")
+    return payload[1 : len(payload) - payload[0]]
 
 
 def _time_left(until: float) -> float:
