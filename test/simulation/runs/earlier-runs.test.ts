@@ -1,4 +1,5 @@
-/** The deletion of an id's latest run does not bring back an earlier one that another partition has. */
+/** The deletion or expiry of an id's latest run does not bring back an earlier one that another partition has. */
+import { RetryRunsRequest, RunsService } from '@millrace/proto/v1/runs';
 import { expect, test } from 'vitest';
 import { partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
@@ -71,4 +72,51 @@ test.each([
   );
   expect(outcome.failure).toBe('');
   expect([...spread]).toEqual(expect.arrayContaining(['failed completed', 'failed canceled', 'canceled completed']));
+});
+
+test('a bulk retry skips a failure whose successor has completed and expired', { timeout: 600_000 }, async () => {
+  const stage = createCluster(createSeededRandom(1), { ...ONE_CALM_BROKER, partitions: 1 });
+  const { world } = stage;
+  const { client, history } = withHistory(stage);
+  const adder = world.add(new PartitionAdder(world));
+  const walks = Array.from({ length: 2 * IDS }, (_, index) => {
+    const [walk, model] = [new WalkClient(client, `walk-${index}`, `walk-${index}`), new IdModel(false)];
+    const [caller, worker] = [new WalkCaller(walk, model), new WalkWorker(walk, model, undefined)];
+    const runTo = async (outcome: Outcome): Promise<void> => {
+      await caller.call('after', undefined, { isDelayed: false, endsAsFailed: true });
+      await worker.take();
+      await worker.end(model.runs.at(-1) as ModelRun, outcome);
+    };
+    return { walk, model, runTo };
+  });
+  const seen = new Set<string>();
+
+  const before = async (): Promise<void> => {
+    for (const { runTo } of walks) await runTo('giveUp');
+  };
+  const after = async (): Promise<void> => {
+    for (const { walk, runTo } of walks) {
+      walk.isBrief = true;
+      await runTo('complete');
+    }
+    await client.pause(45_000);
+    for (const { walk, model } of walks) {
+      const [first, second] = model.runs as [ModelRun, ModelRun];
+      expect(await walk.get(second.key)).toBeUndefined();
+      const { count } = await client.insist(RunsService.retryRuns, RetryRunsRequest.fromPartial({ filter: { types: [walk.type] } }));
+      seen.add(`${partitionOfKey(first.key) === partitionOfKey(second.key) ? 'here' : 'elsewhere'}: ${count} retried`);
+    }
+  };
+
+  const outcome = await closing(
+    [history],
+    runCluster(stage, async () => {
+      await world.settled(before(), 'the earlier runs do not end');
+      adder.plan(2);
+      stage.replicas.partitions = await adder.finish();
+      await world.settled(after(), 'the later runs do not end');
+    }),
+  );
+  expect(outcome.failure).toBe('');
+  expect([...seen].sort()).toEqual(['elsewhere: 0 retried', 'here: 0 retried']);
 });

@@ -8,6 +8,7 @@ import { RunIds } from '../../../broker/src/core/engine/state/run-ids.ts';
 import { Schedules } from '../../../broker/src/core/engine/state/schedules.ts';
 import type { RecordOf } from '../../../broker/src/core/protocol/record.ts';
 import type { JobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
+import { FailedRuns } from '../../../broker/src/shell/gateway/service/runs/failed-runs.ts';
 import { RunHistory } from '../../../broker/src/shell/gateway/service/runs/run-history.ts';
 import { DiskMonitor } from '../../../broker/src/shell/partition/replica/disk-monitor.ts';
 import { PageStore } from '../../../broker/src/shell/partition/replica/state/page-store.ts';
@@ -44,8 +45,14 @@ function misreadingRun(change: (command: RecordOf<'RUN'>) => Partial<RecordOf<'R
 const planOf = (first: Cell, more: Partial<WalkPlan> = {}): WalkPlan => ({ first, randomSteps: 0, pauseMsMax: 0, ...more });
 
 /** Several, because a walk draws its filters and options. */
-function walksTo(first: Cell, more?: Partial<WalkPlan>): PlantedRunBug['stage'] {
+function walksTo(first: Cell, more?: Partial<WalkPlan>): (random: Random) => Promise<Outcome> {
   return (random) => calmWalks(random, Array<WalkPlan>(WALKS).fill(planOf(first, more)));
+}
+
+/** The state keeps no failed run, as below feature level 5, so only the history can tell of later runs. */
+function historyWalksTo(first: Cell, more: Partial<WalkPlan>): PlantedRunBug['stage'] {
+  const keepsNone = replacing(FailedRuns.prototype, 'find', async () => undefined);
+  return (random) => withMember(keepsNone, () => walksTo(first, more)(random));
 }
 
 /** The search for the later runs of an id finds none. */
@@ -108,13 +115,13 @@ export const plantedBugs: readonly PlantedRunBug[] = [
   },
   {
     name: 'retryAll repeats work that has since completed',
-    stage: walksTo({ call: 'retryAll', state: 'completed' }, { earlier: 'failed' }),
+    stage: historyWalksTo({ call: 'retryAll', state: 'completed' }, { earlier: 'failed' }),
     breaks: /^wrong count: retryAll .* expected 0, but found 1/,
     member: seesNoLaterRun,
   },
   {
     name: 'retryAll picks the oldest input of an id',
-    stage: walksTo({ call: 'retryAll', state: 'failed' }, { earlier: 'failed' }),
+    stage: historyWalksTo({ call: 'retryAll', state: 'failed' }, { earlier: 'failed' }),
     breaks: /^wrong run: retryAll on failed/,
     member: seesNoLaterRun,
   },
@@ -142,7 +149,7 @@ export const plantedBugs: readonly PlantedRunBug[] = [
   },
   {
     name: 'retryAll repeats work whose completed run was deleted',
-    stage: walksTo({ call: 'retryAll', state: 'completed' }, { earlier: 'failed', before: ['delete'] }),
+    stage: historyWalksTo({ call: 'retryAll', state: 'completed' }, { earlier: 'failed', before: ['delete'] }),
     breaks: /^wrong count: retryAll .* expected 0, but found 1/,
     member: method(RunHistory.prototype, 'search', async (sound, ...rest) => {
       const page = await sound(...rest);

@@ -220,14 +220,18 @@ export async function retryRuns(
   const nextPageToken = rest && [rest, ...lastKeys].join(' ');
   if (runs.length === 0 && rest === NO_CURSOR) return await inHistory(nextPageToken);
   const lines = linesOf(runs.map(({ key, view }) => ({ processInstanceKey: key, businessId: view.businessId || null })));
-  const done = await changeEach(lines, RETRIED_SLOWLY.atOnce, (run) => retryKept(run.processInstanceKey, fromStep, context, requester));
+  const done = await changeEach(
+    lines,
+    RETRIED_SLOWLY.atOnce,
+    async (run) => (await retryKept(run.processInstanceKey, fromStep, context, requester)) ?? false,
+  );
   return isProblem(done) ? done : { ...done, nextPageToken };
 }
 
-async function retryKept(key: string, fromStep: string, context: ServiceContext, requester: Requester): Promise<Outcome> {
+/** Undefined: the state does not keep the run. */
+async function retryKept(key: string, fromStep: string, context: ServiceContext, requester: Requester): Promise<Outcome | undefined> {
   const kept = await keptForRetry(key, context, requester);
-  if (isProblem<Refusal>(kept)) return kept;
-  if (kept === undefined) return false;
+  if (kept === undefined || isProblem<Refusal>(kept)) return kept;
   const superseded = await isSuperseded(kept, operations.retryRuns, context, requester);
   if (superseded !== false) return isProblem(superseded) && superseded;
   const nextKey = await restartKept(kept, { fromStep }, context, requester);
@@ -257,6 +261,9 @@ async function retryInHistory(
   const done = await changeEach(linesOf(runs), atOnce, async (run) => {
     if (superseded.has(run)) return false;
     if (run.isOpen) return retriable.length > 0 && (await changeOpen('RETRY', run, retriable, context, requester, fromStep));
+    // The id can tell of a later run that the history of another partition has let expire.
+    const ofState = run.state === 'FAILED' ? await retryKept(run.processInstanceKey, fromStep, context, requester) : undefined;
+    if (ofState !== undefined) return ofState;
     const key = await restartEnded(run, { fromStep }, history, context, requester);
     return isProblem(key) ? key : true;
   });
