@@ -33,7 +33,7 @@ export interface LeaseExemptions {
   /** A job of this type is leased, and none of the polls since `fromMs` has got it. */
   coversMissingJob(type: string, fromMs: number): boolean;
   /** Notes a poll, from its start to the end of `offerMs`. */
-  polled?(type: string, channel: Channel, span: Span): void;
+  polled?(type: string, proxy: string, span: Span): void;
   /** This run shows as running, though no worker has got it. A proxy may have been unable to withdraw its offer for the type. */
   coversStaleOffer?(type: string, key: bigint): boolean;
   /** This run has ended, and the way from its key leads through a cluster that is out of the fleet now. */
@@ -67,7 +67,7 @@ export function fleetExemptions({ world, fleet, faults, mover }: Actors): LeaseE
   const polls: (Span & { readonly type: string; readonly proxy: string })[] = [];
   return {
     offerMs: PROXY_OFFER_MS,
-    polled: (type, channel, span) => void polls.push({ ...span, type, proxy: hostOfChannel(channel) }),
+    polled: (type, proxy, span) => void polls.push({ ...span, type, proxy }),
     coversStaleOffer(type, key) {
       const hosts = fleet.cluster(clusterOfKey(key)).brokers.map(({ host }) => host);
       const cuts = faults.outages.filter((outage) =>

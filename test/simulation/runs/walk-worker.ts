@@ -4,6 +4,7 @@ import { CallEntry, JournalService, NewEntry, WriteJournalRequest, type WriteJou
 import { CountRunsRequest, RunsService } from '@millrace/proto/v1/runs';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { CallFailure } from '../../../broker/src/shell/gateway/fleet/channel.ts';
+import { hostOfChannel } from '../fleet/sim-grpc.ts';
 import { REPEAT_MS } from './client.ts';
 import type { IdModel, ModelRun, Outcome } from './id-model.ts';
 import type { Delivery, LeaseExemptions } from './lease-exemptions.ts';
@@ -91,7 +92,7 @@ export class WalkWorker {
       await client.poll(request, (jobs, channel) => got.push(...jobs.map((job) => ({ job, channel, atMs: client.world.nowMs }))));
       if (got[0] !== undefined) {
         if (this.#exemptions?.offerMs) await client.pause(this.#exemptions.offerMs);
-        this.#exemptions?.polled?.(type, got[0].channel, { fromMs, untilMs: client.world.nowMs });
+        this.#exemptions?.polled?.(type, hostOfChannel(got[0].channel), { fromMs, untilMs: client.world.nowMs });
         return got[0];
       }
       client.tell(`${id}: gets no job`);
