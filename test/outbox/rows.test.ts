@@ -27,6 +27,14 @@ test.each([
   await expect(outbox({ query: async () => ({ rows: [] }) }).enqueue('mail', {}, options as never)).rejects.toThrow(text);
 });
 
+test('under the edition, an overlong job type, id or business id is refused before the commit', async () => {
+  const box = outbox({ query: async () => ({ rows: [] }) }, { edition: 2027, requireTransaction: false });
+  await box.enqueue('m'.repeat(128), {}, { id: '😀'.repeat(128) });
+  await expect(box.enqueue('m'.repeat(129))).rejects.toThrow('a job type of at most 128');
+  await expect(box.enqueue('mail', {}, { id: `${'😀'.repeat(128)}a` })).rejects.toThrow('an id of at most 256');
+  await expect(box.createInstance({ processId: 'order', businessId: 'a'.repeat(257) })).rejects.toThrow('a businessId of at most 256');
+});
+
 test('the tries of a row store its large value once', async () => {
   const { codec, store } = temporaryCodec();
   const enqueue = (_job: string, variables: object) => codec.encode(variables).then(() => Promise.reject(new Error('down')));

@@ -1,38 +1,50 @@
-/** Makes constants of proto/bounds.json for the broker, and for the outboxes, which check a row without a broker. */
+/** Makes constants of proto/bounds.json for the broker, and for the outboxes and the Django app, which check a job before a commit. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './run.mjs';
 
 const SOURCE = 'proto/bounds.json';
 const MARK = `Code generated from ${SOURCE}. DO NOT EDIT.`;
-const OF_ROWS = ['sequenceLengthMax', 'queueLengthMax', 'tagLengthMax', 'tagsMax', 'timeMsMax'];
+const OF_ROWS = ['jobTypeLengthMax', 'idLengthMax', 'sequenceLengthMax', 'queueLengthMax', 'tagLengthMax', 'tagsMax', 'timeMsMax'];
+const OF_DJANGO = ['inputBytesMax', 'integerMax', 'requestIdLengthMax'];
+
+/**
+ * @typedef {object} Bounds
+ * @property {Record<string, { lengthMax: number, countMax?: number }>} texts
+ * @property {Record<string, { value: number | string }>} numbers
+ * @property {{ with: string[][], without: string[], problem: string }[]} conflicts
+ */
 
 /** @returns {import('./generated-copies.mjs').Copy[]} */
 export function boundCopies() {
-  /** @type {{ texts: Record<string, { lengthMax: number, countMax?: number }>, numbers: Record<string, { value: number }> }} */
-  const { texts, numbers } = JSON.parse(readFileSync(join(root, SOURCE), 'utf8'));
+  /** @type {Bounds} */
+  const { texts, numbers, conflicts } = JSON.parse(readFileSync(join(root, SOURCE), 'utf8'));
   const ofTexts = Object.entries(texts).flatMap(([name, { lengthMax, countMax }]) => [
     { name: `${name}LengthMax`, value: lengthMax },
     ...(countMax === undefined ? [] : [{ name: `${name}sMax`, value: countMax }]),
   ]);
   const all = [...ofTexts, ...Object.entries(numbers).map(([name, { value }]) => ({ name, value }))];
   const ofRows = all.filter(({ name }) => OF_ROWS.includes(name));
+  const rows = conflicts.map((conflict) => `    ${JSON.stringify(conflict)},`);
   const typeScript = (/** @type {typeof all} */ some) => [
     `// ${MARK}`,
-    ...some.map(({ name, value }) => `export const ${upper(name)} = ${value};`),
+    ...some.map(({ name, value }) => `export const ${upper(name)} = ${JSON.stringify(value)};`),
   ];
   const files = {
-    'broker/src/core/protocol/gen/bounds.ts': typeScript(all),
+    'broker/src/core/protocol/gen/bounds.ts': [...typeScript(all), 'export const CONFLICTS = [', ...rows, '] as const;'],
     'packages/outbox/src/gen/bounds.ts': typeScript(ofRows),
-    'clients/python/src/millrace/_outbox/bounds.py': [
-      `# ${MARK}\n# ruff: noqa`,
-      ...ofRows.map(({ name, value }) => `${upper(name)} = ${value}`),
+    'clients/python/src/millrace/_bounds.py': [
+      `# ${MARK}\n# ruff: noqa\n# fmt: off\nfrom typing import Any\n`,
+      ...[...ofRows, ...all.filter(({ name }) => OF_DJANGO.includes(name))].map(({ name, value }) => `${upper(name)} = ${value}`),
+      'CONFLICTS: list[dict[str, Any]] = [',
+      ...rows,
+      ']',
     ],
     'clients/go/outbox/bounds.gen.go': [`// ${MARK}\n\npackage outbox\n`, ...ofRows.map(({ name, value }) => `const ${name} = ${value}`)],
     'clients/java/client/src/main/java/dev/millrace/Bounds.java': [
       `// ${MARK}\npackage dev.millrace;\n\nfinal class Bounds {`,
       ...ofRows.map(({ name, value }) =>
-        value === (value | 0) ? `  static final int ${upper(name)} = ${value};` : `  static final long ${upper(name)} = ${value}L;`,
+        value === (Number(value) | 0) ? `  static final int ${upper(name)} = ${value};` : `  static final long ${upper(name)} = ${value}L;`,
       ),
       '\n  private Bounds() {}\n}',
     ],

@@ -2,6 +2,8 @@
 
 package outbox
 
+const jobTypeLengthMax = 128
+const idLengthMax = 256
 const sequenceLengthMax = 200
 const queueLengthMax = 100
 const tagLengthMax = 100

@@ -126,6 +126,11 @@ func (o Outbox) insert(ctx context.Context, kind, name string, values any, optio
 		return "", invalid("expected a table such as millrace_outbox or app.outbox, in small letters, but got %q", o.table)
 	case name == "":
 		return "", invalid("expected the name of the %s, but it is empty", kind)
+	// Without the edition, the transaction commits and the row fails, as released.
+	case year != 0 && kind == "job" && (lengthOf(name) > jobTypeLengthMax || lengthOf(options.ID) > idLengthMax):
+		return "", invalid("expected a job type of up to %d characters and an ID of up to %d", jobTypeLengthMax, idLengthMax)
+	case year != 0 && lengthOf(options.BusinessID) > idLengthMax:
+		return "", invalid("expected a BusinessID of up to %d characters", idLengthMax)
 	case options.KeepMs != nil && *options.KeepMs < keepMin.Milliseconds():
 		return "", invalid("expected the id to be kept for at least %s, to detect a repeat, but got %d ms", keepMin, *options.KeepMs)
 	case strings.Contains(text, variables.EnvelopeMember) && strings.Contains(text, `"sha256":`):

@@ -46,6 +46,20 @@ func TestBadRowsAreRefusedBeforeTheStatement(t *testing.T) {
 	}
 }
 
+func TestTheEditionRefusesOverlongNames(t *testing.T) {
+	box, id := outbox.SQL(brokenTx{}), strings.Repeat("😀", 128)
+	for edition, expected := range map[int]error{0: sql.ErrTxDone, 2027: millrace.InvalidArgument} {
+		box := box.WithEdition(edition)
+		_, ofType := box.Enqueue(t.Context(), millrace.EnqueueRequest{Type: strings.Repeat("m", 129)})
+		_, ofID := box.Enqueue(t.Context(), millrace.EnqueueRequest{Type: "mail", ID: id + "a"})
+		_, ofInstance := box.CreateInstance(t.Context(), millrace.CreateInstanceRequest{ProcessID: "order", BusinessID: id + "a"})
+		_, ofLongest := box.Enqueue(t.Context(), millrace.EnqueueRequest{Type: strings.Repeat("m", 128), ID: id})
+		if !errors.Is(ofType, expected) || !errors.Is(ofID, expected) || !errors.Is(ofInstance, expected) || !errors.Is(ofLongest, sql.ErrTxDone) {
+			t.Errorf("edition %d: got %v, %v, %v and %v", edition, ofType, ofID, ofInstance, ofLongest)
+		}
+	}
+}
+
 type recordingTx struct {
 	outbox.SQLTx
 	options []any

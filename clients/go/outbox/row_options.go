@@ -91,10 +91,12 @@ func checkJob(request *millrace.EnqueueRequest) error {
 	return nil
 }
 
-// fits counts UTF-16 units, as the broker does.
 func fits(name string, lengthMax int) bool {
-	return !strings.ContainsFunc(name, unicode.IsControl) && len(utf16.Encode([]rune(name))) <= lengthMax
+	return !strings.ContainsFunc(name, unicode.IsControl) && lengthOf(name) <= lengthMax
 }
+
+// lengthOf counts UTF-16 units, as the broker does.
+func lengthOf(text string) int { return len(utf16.Encode([]rune(text))) }
 
 func isBadTag(tag string) bool {
 	return tag == "" || !utf8.ValidString(tag) || strings.ContainsFunc(tag, unicode.IsControl) || utf8.RuneCountInString(tag) > tagLengthMax

@@ -103,7 +103,8 @@ def test_header_blocks_agree_with_hpack() -> None:
             fields = [(b":status", b"404"), (b"date", value), (b":status", b"503"), (b"a", value)]
             block = encoder.encode(fields, is_packed)
             assert decode(block) == ((":status", "404"), (":status", "503"), ("a", text))
-            assert [*hpack.Decoder().decode(encode((("a", text),)))] == [("a", text)]
+            read = hpack.Decoder().decode(encode((("a", text),)))
+            assert list(map(str, *read)) == ["a", text]
 
 
 def headers(block: bytes, *flags: str) -> bytes:

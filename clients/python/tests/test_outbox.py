@@ -204,6 +204,9 @@ async def test_what_cannot_work_is_refused(url: str) -> None:
         lambda: outbox(database).publish_message("paid", time_to_live=0),
         lambda: outbox(database).enqueue(JobDefinition("mail", debounce=1)),
         lambda: outbox(database).enqueue("mail", attempts=0),
+        lambda: outbox(database, edition=2027).enqueue("m" * 129),
+        lambda: outbox(database, edition=2027).enqueue("mail", id="😀" * 128 + "a"),
+        lambda: outbox(database, edition=2027).create_instance("order", business_id="a" * 257),
         lambda: outbox(database).enqueue("mail", sequence="😀" * 101),
     ]
     for call in wrong:

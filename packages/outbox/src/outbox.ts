@@ -15,7 +15,7 @@ import {
 } from '@millrace/client';
 import { insertSql } from './gen/sql.ts';
 import { asQueryable, type Database } from './libraries.ts';
-import { checkedOptions, type RowOptions } from './row-options.ts';
+import { checkedOptions, checkLengths, type RowOptions } from './row-options.ts';
 import { markStoredValues } from './stored-values.ts';
 import { invalid, type TableOptions, tableOf } from './table.ts';
 import { insertChecked, requirementOf } from './transaction.ts';
@@ -116,6 +116,8 @@ export function outbox(transaction: Database, settings: OutboxOptions = {}): Out
   const sql = insertSql(tableOf(settings));
   async function insert(kind: string, name: string, variables: string, options: RowOptions): Promise<string> {
     if (typeof name !== 'string' || name === '') throw invalid(`Expected the name of the ${kind} to be a text that is not empty`);
+    // Without it, the transaction commits and the row fails, as released.
+    if (edition !== undefined) checkLengths(kind, name, options);
     // It is awaited later, so that the row is written before a COMMIT that follows.
     const marked = markStoredValues(variables);
     const id = randomUUID();

@@ -1,7 +1,15 @@
 /** The column `options`, which programs in other languages write too. */
 
 import { checkNames, type Edition, type EnqueueOptions } from '@millrace/client';
-import { QUEUE_LENGTH_MAX, SEQUENCE_LENGTH_MAX, TAG_LENGTH_MAX, TAGS_MAX, TIME_MS_MAX } from './gen/bounds.ts';
+import {
+  ID_LENGTH_MAX,
+  JOB_TYPE_LENGTH_MAX,
+  QUEUE_LENGTH_MAX,
+  SEQUENCE_LENGTH_MAX,
+  TAG_LENGTH_MAX,
+  TAGS_MAX,
+  TIME_MS_MAX,
+} from './gen/bounds.ts';
 import { invalid } from './table.ts';
 
 /** Times are milliseconds. */
@@ -81,6 +89,17 @@ export function checkedOptions(kind: string, options: unknown): RowOptions {
   checkRanges(options);
   checkRun(options);
   return options;
+}
+
+/** Throws INVALID_ARGUMENT for a job type, id or business id that the broker would refuse. */
+export function checkLengths(kind: string, name: string, { id, businessId }: RowOptions): void {
+  const check = (what: string, text: string | undefined, lengthMax: number): void => {
+    if (text && text.length > lengthMax) throw invalid(`Expected ${what} of at most ${lengthMax} characters, but it has ${text.length}`);
+  };
+  check('a businessId', businessId, ID_LENGTH_MAX);
+  if (kind !== 'job') return;
+  check('a job type', name, JOB_TYPE_LENGTH_MAX);
+  check('an id', id, ID_LENGTH_MAX);
 }
 
 /** Whether no id tells a repeat of this job: a failure frees the id, `ifExists` overrides it, and a sequence need not have one. */

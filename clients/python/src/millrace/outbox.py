@@ -17,6 +17,7 @@ import time
 import uuid
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
 
+from millrace._bounds import ID_LENGTH_MAX
 from millrace._edition import Edition, resolve_edition
 from millrace._json import dump_variables
 from millrace._names import names
@@ -24,7 +25,15 @@ from millrace._outbox.deliver import Failure, deliver
 from millrace._outbox.drivers import OwnConnection, is_async, is_sqlalchemy, run, run_async
 from millrace._outbox.sql import claim_sql, insert_sql, settle_sql, unmark_sql
 from millrace._outbox.stored_values import mark_stored_values
-from millrace._outbox.table import TABLE, Row, checked_options, outbox_schema, quoted
+from millrace._outbox.table import (
+    TABLE,
+    Row,
+    check_job_names,
+    check_length,
+    checked_options,
+    outbox_schema,
+    quoted,
+)
 from millrace._outbox.transaction import TRANSACTION_ID, refuse_or_warn
 from millrace._standard_form import in_standard_form
 from millrace._time import backoff_ms, checked_ms, epoch_ms, optional_ms
@@ -167,6 +176,10 @@ class Outbox(Generic[R]):
         if not isinstance(name, str) or name == "":
             raise invalid_argument(f"Expected a name for the {kind}, but got {name!r}")
         given = checked_options(kind, {key: one for key, one in options.items() if one is not None})
+        if self._edition:  # Without it, the transaction commits and the row fails, as released.
+            check_length("a business_id", given.get("businessId", ""), ID_LENGTH_MAX)
+            if kind == "job":
+                check_job_names(name, given.get("id", ""))
         text = dump_variables(in_standard_form(variables, self._edition)) or "{}"
         mark_stored_values(text)
         return self._insert([str(uuid.uuid4()), kind, name, text, json.dumps(given)])

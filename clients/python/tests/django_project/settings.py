@@ -15,6 +15,7 @@ DATABASES = {
         "CONN_HEALTH_CHECKS": True,
     }
 }
+DATABASES["other"] = {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}
 BACKEND = "millrace.django.backend.MillraceBackend"
 TASKS = {
     "default": {"BACKEND": BACKEND, "QUEUES": ["default", "mail"]},

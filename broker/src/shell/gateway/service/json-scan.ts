@@ -1,12 +1,12 @@
 /** Scans JSON texts without parsing them to values, so that numbers keep all their digits. */
 
+import { INTEGER_MAX } from '../../../core/protocol/gen/bounds.ts';
+
 /**
  * Deepest nesting that is accepted. Common JSON parsers of clients have the same limit, so clients
  * can read everything that was accepted.
  */
 export const JSON_DEPTH_MAX = 1000;
-/** Largest integer that is accepted, 2^64 - 1. Texts of this length are compared with it. */
-const UINT64_MAX = '18446744073709551615';
 
 /** Of a refused integer, so many characters are shown. */
 const SHOWN_DIGITS_MAX = 30;
@@ -271,5 +271,5 @@ function tooLargeProblem(integer: string): string {
 
 function isTooLarge(text: string, start: number, end: number): boolean {
   const digits = end - start;
-  return digits > UINT64_MAX.length || (digits === UINT64_MAX.length && text.slice(start, end) > UINT64_MAX);
+  return digits > INTEGER_MAX.length || (digits === INTEGER_MAX.length && text.slice(start, end) > INTEGER_MAX);
 }

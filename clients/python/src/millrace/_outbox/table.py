@@ -5,7 +5,10 @@ from __future__ import annotations
 import re
 from typing import Any, NamedTuple
 
-from millrace._outbox.bounds import (
+from millrace._bounds import (
+    CONFLICTS,
+    ID_LENGTH_MAX,
+    JOB_TYPE_LENGTH_MAX,
     QUEUE_LENGTH_MAX,
     SEQUENCE_LENGTH_MAX,
     TAG_LENGTH_MAX,
@@ -80,17 +83,15 @@ def check_run(options: dict[str, Any], own_tags: int = 0) -> None:
     """Refuse what the broker would refuse only after the commit. The relay adds `own_tags`."""
     check_word("on_exhausted", OnExhausted, options.get("onExhausted"))
     check_word("if_exists", IfExists, options.get("ifExists"))
-    if "sequence" in options and options.get("ifExists") in ("replace", "after"):
-        raise invalid_argument("Expected an id in a sequence to have if_exists 'keep' or 'fail'")
-    if "id" not in options and options.get("ifExists", "keep") != "keep":
-        raise invalid_argument("Expected an id to which if_exists applies, but there is none")
+    has = {*options, options.get("ifExists")}
+    for conflict in CONFLICTS:
+        if has.isdisjoint(conflict["without"]) and not any(map(has.isdisjoint, conflict["with"])):
+            raise invalid_argument(conflict["problem"])
     if options.get("atMs", 0) > TIME_MS_MAX:
         raise invalid_argument("Expected a time before the year 10000 in UTC")
     for name, most in _NAME_LENGTHS_MAX.items():
-        text = options.get(name)
-        # The broker counts these in UTF-16 units.
-        if text is not None and not (
-            _PRINTABLE.fullmatch(text) and len(text.encode("utf-16-le")) <= 2 * most
+        if name in options and not (
+            _PRINTABLE.fullmatch(options[name]) and _length_of(options[name]) <= most
         ):
             raise invalid_argument(f"Expected a {name} of 1 to {most} printable characters")
     tags, most = options.get("tags", ()), TAGS_MAX - own_tags
@@ -101,6 +102,23 @@ def check_run(options: dict[str, Any], own_tags: int = 0) -> None:
     if len(tags) > most or not all(fit):
         expected = f"Expected up to {most} tags of 1 to {TAG_LENGTH_MAX} printable characters"
         raise invalid_argument(f"{expected}, but got {tags!r}")
+
+
+def check_job_names(type: str, id: str) -> None:
+    """Raise INVALID_ARGUMENT for one that is too long."""
+    check_length("a job type", type, JOB_TYPE_LENGTH_MAX)
+    check_length("an id", id, ID_LENGTH_MAX)
+
+
+def check_length(what: str, text: str, most: int) -> None:
+    """Raise INVALID_ARGUMENT."""
+    if (length := _length_of(text)) > most:
+        raise invalid_argument(f"Expected {what} of at most {most} characters, but it has {length}")
+
+
+def _length_of(text: str) -> int:
+    """Count UTF-16 units, as the broker does."""
+    return len(text) if text.isascii() else len(text.encode("utf-16-le", "surrogatepass")) // 2
 
 
 def quoted(table: str) -> str:

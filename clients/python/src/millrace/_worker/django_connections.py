@@ -126,7 +126,12 @@ async def _as_request(handler: Callable[[Any], Awaitable[Any]], job: object) -> 
 
 def is_in_transaction() -> bool:
     """Return whether this thread is in a transaction other than that of a `TestCase`."""
-    return any(not _is_of_test(block) for one in _connections() for block in _blocks_of(one))
+    return any(map(has_own_transaction, _connections()))
+
+
+def has_own_transaction(connection: Any) -> bool:
+    """Return the same for one connection."""
+    return not all(map(_is_of_test, _blocks_of(connection)))
 
 
 @contextlib.asynccontextmanager

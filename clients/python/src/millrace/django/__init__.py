@@ -10,15 +10,18 @@ The setting `MILLRACE` may have these keys:
 from __future__ import annotations
 
 import inspect
+import warnings
 from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
 
 from django.core.signals import setting_changed
 from django.db import DEFAULT_DB_ALIAS, connections
 from django.utils.functional import SimpleLazyObject, empty, new_method_proxy
 
+from millrace._outbox.table import check_job_names
 from millrace._sync.driver import run
-from millrace.django._commit import at_commit
-from millrace.django._refusals import check_job
+from millrace._worker.django_connections import has_own_transaction
+from millrace.django._commit import at_commit, open_transactions
+from millrace.django._refusals import check_job, check_json
 from millrace.django._settings import new_client, new_worker, outbox_alias
 from millrace.errors import invalid_argument
 from millrace.jobs import NewJob
@@ -78,10 +81,10 @@ def enqueue_on_commit(
 def enqueue_on_commit(
     job: Any, variables: Any = None, *, using: str | None = None, **options: Any
 ) -> None:
-    """Enqueue a job if the open transaction commits, or at once if none is open.
+    """Enqueue a job if all open transactions commit, or at once if none is open.
 
-    The options are those of `Client.enqueue`. `using` is the alias of the database, by default
-    that of the outbox, else `default`. Wrong arguments raise INVALID_ARGUMENT before the commit.
+    The options are those of `Client.enqueue`. With `using`, the alias of a database, only its
+    transaction counts. Wrong arguments raise INVALID_ARGUMENT before the commit.
     Without the outbox, the job is sent after the commit. If the broker refuses it then, the other
     jobs of the transaction are sent before `MillraceError` is raised.
     """
@@ -94,32 +97,47 @@ def _enqueue(
     options: dict[str, Any],
     *,
     using: str | None = None,
-    announce: Callable[[], None] | None = None,
+    announce: Callable[[], None] = lambda: None,
 ) -> None:
     """`announce` is called once the broker or the outbox has the job for good."""
-    inner = client._inner
+    inner, transactions = client._inner, open_transactions(using)
     if (alias := outbox_alias()) is None:
-        connection = connections[using or DEFAULT_DB_ALIAS]
-        _require_autocommit(connection)
+        _require_autocommit(connections[using or DEFAULT_DB_ALIAS])
         # The message is made now: the variables may change, and a refusal can still roll back.
         request = run(inner._message_of(NewJob(job, variables, **options)))
         check_job(request)
 
         def send() -> None:
             run(inner._enqueue_one(request))
-            if announce is not None:
-                announce()
+            announce()
 
-        at_commit(connection, send)
+        at_commit(transactions, send)
         return
-    if using not in {None, alias}:
-        raise invalid_argument(f"Expected the database of the outbox, {alias!r}, but got {using!r}")
     if lacking := sorted(options.keys() - _OUTBOX_OPTIONS):
         raise invalid_argument(f"Expected options of the outbox, but got {', '.join(lacking)}")
-    rows = outbox(connections[alias], require_transaction=False, edition=inner._edition)
-    rows.enqueue(job, variables, **options)
-    if announce is not None:
-        at_commit(connections[alias], announce)
+    if using not in {None, alias}:
+        raise invalid_argument(f"Expected the database of the outbox, {alias!r}, but got {using!r}")
+    row = Outbox(lambda values: values, inner._edition).enqueue(job, variables, **options)
+    _, _, job_type, text, _ = row
+    check_job_names(job_type, options.get("id") or "")
+    if inner._codec is None:  # The relay's codec may store or seal what the broker refuses.
+        check_json("variables", text)
+
+    def write() -> None:
+        outbox(connections[alias], require_transaction=False)._insert(row)
+        at_commit(open_transactions(alias), announce)
+
+    others = [one for one in transactions if one.alias != alias]
+    if others and has_own_transaction(connections[alias]):
+        warnings.warn(
+            f"A job is in the outbox of {alias!r}, so a rollback of only {others[0].alias!r} does "
+            "not stop it. Enqueue it outside of that transaction, or pass using to "
+            "enqueue_on_commit",
+            RuntimeWarning,
+            stacklevel=3,
+        )
+        others = []
+    at_commit(others, write)
 
 
 def _require_autocommit(connection: Any) -> None:

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from django.db import DEFAULT_DB_ALIAS, connections
+
+from millrace._worker.django_connections import has_own_transaction
 from millrace.errors import MillraceError
 from millrace.jobs import _may_pass
 
@@ -37,11 +40,36 @@ class _Report:
             raise failures[0]
 
 
-def at_commit(connection: Any, action: Callable[[], object]) -> None:
-    """Act at the commit, or at once. `on_commit` would connect only to learn that it need not."""
-    if not connection.in_atomic_block:
+def open_transactions(using: str | None) -> list[Any]:
+    """Return the connections of this thread that are in `atomic`: that of `using`, or else all."""
+    if using is not None:
+        return [connections[using]] if connections[using].in_atomic_block else []
+    return [
+        one
+        for one in connections.all(initialized_only=True)
+        # `captureOnCommitCallbacks` of a `TestCase` stands for the commit of one database.
+        if one.in_atomic_block
+        and (one.alias == DEFAULT_DB_ALIAS or (one.commit_on_exit and has_own_transaction(one)))
+    ]
+
+
+def at_commit(transactions: list[Any], action: Callable[[], object]) -> None:
+    """Act when all of them have committed, or at once if there is none."""
+    left = len(transactions)
+
+    def count() -> None:
+        nonlocal left
+        left -= 1
+        if left <= 0:
+            action()
+
+    for connection in transactions:
+        _add_hook(connection, count)
+    if not transactions:
         action()
-        return
+
+
+def _add_hook(connection: Any, action: Callable[[], object]) -> None:
     hooks = (entry[1] for entry in reversed(connection.run_on_commit))
     report = _Report(next((hook for hook in hooks if isinstance(hook, _Report)), None))
 

@@ -63,7 +63,7 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
 
         TASKS = {"default": {"BACKEND": "millrace.django.backend.MillraceBackend"}}
 
-    A task that is enqueued in a transaction is sent when that commits. `OPTIONS` may have
+    A task that is enqueued in transactions is sent when they commit. `OPTIONS` may have
     `attempts` (default: 1), `backoff`, `keep_completed` and `keep_failed` of `JobOptions`.
     """
 

@@ -4,7 +4,9 @@
 import asyncio
 import contextlib
 import time
+import warnings
 from datetime import timedelta
+from itertools import product
 from typing import Any
 
 from asgiref.sync import async_to_sync
@@ -31,6 +33,12 @@ def finished(result: Any) -> Any:
             return result
         time.sleep(0.02)
     raise AssertionError(f"Expected an end, but got {result}")
+
+
+def exists(result: Any) -> bool:
+    with contextlib.suppress(_tasks_api.exceptions.TaskResultDoesNotExist):
+        return result.task.get_result(result.id) is not None
+    return False
 
 
 @override_settings(MILLRACE={})
@@ -89,6 +97,44 @@ class Direct(SimpleTestCase):
         with self.assertRaisesMessage(MillraceError, "Expected autocommit"):
             enqueue_on_commit("unserved", id="manual")
 
+    def test_a_transaction_of_another_database_counts(self) -> None:
+        with contextlib.suppress(KeyError), transaction.atomic("other"):
+            lost = tasks.echo.enqueue(1)
+            raise KeyError
+        with transaction.atomic("other"):
+            kept = tasks.echo.enqueue(2)
+            assert kept.enqueued_at is None
+        assert kept.enqueued_at is not None
+        assert (finished(kept).return_value, exists(lost)) == (2, False)
+
+    def test_transactions_of_two_databases(self) -> None:
+        for outer, inner in (("default", "other"), ("other", "default")):
+            for undone in (None, outer, inner):
+                with transaction.atomic(outer), transaction.atomic(inner):
+                    result = tasks.echo.enqueue(1)
+                    enqueue_on_commit("unserved", id=result.id, using="default")
+                    if undone is not None:
+                        transaction.set_rollback(True, undone)
+                is_sent = client.runs.get(RunId("unserved", result.id)) is not None
+                assert (exists(result), is_sent) == (undone is None, undone != "default")
+
+    def test_a_value_beyond_its_bound_is_refused_before_the_commit(self) -> None:
+        cases: list[tuple[str, str, Any, dict[str, Any]]] = [
+            ("4096000 bytes", "unserved", {"t": "é" * 2_047_996 + "x"}, {}),
+            ("64 bits", "unserved", {"n": [-(2**64)]}, {}),
+            ("256 characters", "unserved", None, {"id": "😀" * 128 + "a"}),
+            ("128 characters", "u" * 129, None, {}),
+            ("a queue", "unserved", None, {"queue": "q" * 101}),
+            ("tags", "unserved", None, {"tags": list("abcdefghijk")}),
+        ]
+        with transaction.atomic():
+            for expected, job, variables, options in cases:
+                with self.assertRaisesMessage(MillraceError, expected):
+                    enqueue_on_commit(job, variables, **options)
+            enqueue_on_commit("u" * 128, {"n": 2**64 - 1, "text": str(2**64)}, id="😀" * 128)
+            largest = tasks.number.enqueue("0" * 4_095_800)
+        assert finished(largest).return_value == 0
+
     def test_a_task_of_a_library_runs(self) -> None:
         assert finished(tasks.of_library.enqueue()).return_value == 7
 
@@ -123,6 +169,14 @@ class ThroughOutbox(Direct):
     def enqueue_without_autocommit(self) -> None:
         enqueue_on_commit("unserved", id="manual")
 
+    def test_transactions_of_two_databases(self) -> None:
+        with transaction.atomic("other"), transaction.atomic():
+            with self.assertWarnsMessage(RuntimeWarning, "a rollback of only 'other'"):
+                assert exists(tasks.echo.enqueue(1))
+            with warnings.catch_warnings():
+                warnings.simplefilter("error")
+                enqueue_on_commit("unserved", using="default")
+
     def test_a_result_is_ready_while_it_is_a_row(self) -> None:
         with transaction.atomic():
             result = tasks.echo.enqueue(1)
@@ -133,25 +187,30 @@ class ThroughOutbox(Direct):
 class Refusals(SimpleTestCase):
     databases = "__all__"
 
-    def test_what_can_be_known_is_refused_before_the_commit(self) -> None:
-        cases: list[tuple[str, Any, dict[str, Any]]] = [
-            ("an id", None, {"debounce": 5}),
-            ("an id", None, {"if_exists": "replace"}),
-            ("max_debounce", None, {"id": "a", "max_debounce": 5}),
-            ("max_debounce", None, {"id": "a", "debounce": 6, "max_debounce": 5}),
-            ("a debounce", None, {"id": "a", "debounce": 5, "if_exists": "fail"}),
-            ("a debounce", None, {"id": "a", "debounce": 5, "sequence": "a"}),
-            ("10 tags", None, {"tags": list("abcdefghijk")}),
-            ("a queue", None, {"queue": "q" * 101}),
-            ("64 bits", {"n": [-(2**64)]}, {}),
-            ("a codec", {"text": "é" * 2**21}, {}),
-        ]
-        with transaction.atomic():
-            for expected, variables, options in cases:
-                with self.assertRaisesMessage(MillraceError, expected):
-                    enqueue_on_commit("unserved", variables, **options)
-            fitting = {"n": 2**64 - 1, "text": str(2**64)}
-            enqueue_on_commit("unserved", fitting, tags=list("abcdefghij"), on_exhausted="fail")
+    def test_options_are_refused_before_the_commit_as_the_broker_refuses_them(self) -> None:
+        def is_refused(enqueue: Any, options: dict[str, Any]) -> bool:
+            try:
+                enqueue("unserved", **options)
+            except MillraceError as error:
+                return error.code == "INVALID_ARGUMENT"
+            return False
+
+        choices: dict[str, list[Any]] = {
+            "id": [None, "a"],
+            "sequence": [None, "a"],
+            "debounce": [None, 5],
+            "max_debounce": [None, 0, 4, 5],
+            "if_exists": [None, "replace", "fail", "after"],
+        }
+        cases = [dict(zip(choices, one, strict=True)) for one in product(*choices.values())]
+        cases += [{"request_id": "r" * length} for length in (128, 129)]
+        cases += [{"tags": list("abcdefghij"), "on_exhausted": "fail"}]
+        for edition in (None, 2027):
+            with override_settings(MILLRACE={"CLIENT": {"edition": edition}}), transaction.atomic():
+                for options in cases:
+                    is_early = is_refused(enqueue_on_commit, options)
+                    assert is_early == is_refused(client.enqueue, options), options
+                transaction.set_rollback(True)
 
     def test_the_other_jobs_of_a_transaction_are_sent(self) -> None:
         seen, signal = [], _tasks_api.signals.task_enqueued
@@ -168,7 +227,7 @@ class Refusals(SimpleTestCase):
             transaction.atomic(),
         ):
             enqueue_on_commit("unserved", id="taken", if_exists="fail")
-            tasks.echo.enqueue("x" * 4_100_000)
+            enqueue_on_commit("unserved", tenant_id="unknown")
             kept = tasks.echo.enqueue(1)
             with contextlib.suppress(KeyError), transaction.atomic():
                 tasks.echo.enqueue(2)
@@ -205,7 +264,7 @@ class Jobs(SimpleTestCase):
         for name, given, expected in (
             ("number", "nan", "JSON has no number nan"),
             ("echo", 2**64, "64 bits"),
-            ("echo", "x" * (2**22 - 300), "a codec"),
+            ("echo", "x" * 4_096_000, "a codec"),
         ):
             seen.clear()
             job = make_job({"task": f"shop.tasks.{name}", "args": [given]}, retries=3)
@@ -235,10 +294,19 @@ class Jobs(SimpleTestCase):
             call_command("millrace_worker", "--queue", "typo")
 
 
+@override_settings(MILLRACE={})
 class Handlers(TestCase):
+    databases = "__all__"
+
     @classmethod
     def setUpTestData(cls) -> None:
         ContentType.objects.create(app_label="test", model="fixture")
+
+    def test_a_captured_commit_sends(self) -> None:
+        with self.captureOnCommitCallbacks(execute=True):
+            result = tasks.echo.enqueue(1)
+            assert not exists(result)
+        assert exists(result)
 
     def test_in_a_loop_of_the_test(self) -> None:
         assert asyncio.run(run_handler(tasks.add_row)) == {"value": 2}

@@ -1,16 +1,14 @@
 /** Request ids make commands safe to repeat. */
 
+import { REQUEST_ID_LENGTH_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 
-/** Longest request id, in UTF-16 units. */
-const REQUEST_ID_MAX = 128;
-
 /** Returns a refusal when the id is too long. */
 export function requestIdRefusal(requestId: string): Refusal | undefined {
-  if (requestId.length <= REQUEST_ID_MAX) return undefined;
-  return refuse(status.INVALID_ARGUMENT, `the request id is too long: ${requestId.length} characters (limit ${REQUEST_ID_MAX})`);
+  if (requestId.length <= REQUEST_ID_LENGTH_MAX) return undefined;
+  return refuse(status.INVALID_ARGUMENT, `the request id is too long: ${requestId.length} characters (limit ${REQUEST_ID_LENGTH_MAX})`);
 }
 
 /** Adds the id to the value of a command. */

@@ -5,7 +5,7 @@ import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists, type JobOpti
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { answeredRun } from '../../../../core/engine/enqueue/lasting-requests.ts';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
-import { INPUT_BYTES_MAX, SEQUENCE_LENGTH_MAX, TIME_MS_MAX, TIME_MS_MIN } from '../../../../core/protocol/gen/bounds.ts';
+import { CONFLICTS, INPUT_BYTES_MAX, SEQUENCE_LENGTH_MAX, TIME_MS_MAX, TIME_MS_MIN } from '../../../../core/protocol/gen/bounds.ts';
 import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX, scopeInSequence } from '../../../../core/protocol/job-definition.ts';
 import { FIRST_LEVEL } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -165,12 +165,11 @@ function isLatestWinning({ ifExists, debounceMs, debounceMaxMs }: EnqueueJobRequ
 }
 
 function idProblem(request: EnqueueJobRequest): string | undefined {
-  const { id, debounceMs, requestPart } = request;
+  const { id, requestPart } = request;
   if (requestPart < 0 || partOf(request) >= PARTS_MAX)
     return `Expected a request part from 0 to ${PARTS_MAX - 1}, but it is ${requestPart}`;
   if (request.lastingRequest === true && request.requestId === '') return 'Expected a request id that can last, but there is none';
-  if (id.length > BUSINESS_ID_MAX) return `Expected an id of at most ${BUSINESS_ID_MAX} characters, but it has ${id.length}`;
-  return id === '' && debounceMs > 0n ? 'Expected an id that says which calls the debounce joins, but there is none' : undefined;
+  return id.length > BUSINESS_ID_MAX ? `Expected an id of at most ${BUSINESS_ID_MAX} characters, but it has ${id.length}` : undefined;
 }
 
 function runProblem(request: EnqueueJobRequest, { clock }: GatewayContext): string | undefined {
@@ -179,25 +178,27 @@ function runProblem(request: EnqueueJobRequest, { clock }: GatewayContext): stri
   // Zero is a common way to say "now", and the clock of a test may start there.
   if (atMs > 0n && atMs < TIME_MS_MIN && clock.nowMs() >= TIME_MS_MIN)
     return `Expected a time in ms since the epoch, but ${atMs} is in 1970: multiply seconds by 1000, and pass a duration as the delay`;
-  if (debounceMaxMs !== undefined && debounceMs <= 0n && !isLatestWinning(request))
-    return "Expected a 'debounce' that 'maxDebounce' limits, but there is none: set both, or neither";
   if (debounceMaxMs !== undefined && debounceMaxMs < debounceMs)
     return `Expected a 'debounce' of at most its 'maxDebounce' of ${debounceMaxMs} ms, but it is ${debounceMs} ms`;
   if (sequence !== undefined && (sequence === '' || sequence.length > SEQUENCE_LENGTH_MAX))
     return `Expected a sequence of 1 to ${SEQUENCE_LENGTH_MAX} characters, but it has ${sequence.length}`;
-  return ifExistsProblem(request) ?? (tags && runTagProblem(tags.values));
+  return conflictProblem(request) ?? (tags && runTagProblem(tags.values));
 }
 
-function ifExistsProblem({ id, debounceMs, ifExists, sequence }: EnqueueJobRequest): string | undefined {
-  const rule = IF_EXISTS[(ifExists || 1) - 1];
-  if (sequence !== undefined && id !== '' && (debounceMs > 0n || rule === 'REPLACE' || rule === 'AFTER'))
-    return "Expected an id in a sequence to have ifExists 'keep' or 'fail' and no debounce, because the sequence orders its runs: leave out the option, or the sequence";
-  if (rule === 'KEEP') return undefined;
+function conflictProblem(request: EnqueueJobRequest): string | undefined {
+  const rule = IF_EXISTS[(request.ifExists || 1) - 1];
   if (rule === undefined || rule === 'RESTART') return "Expected a known value in 'ifExists', but it is of a newer contract";
-  if (id === '') return "Expected an id to which 'ifExists' applies, but there is none";
-  return debounceMs > 0n && rule !== 'AFTER'
-    ? `Expected a debounce alone or with ifExists 'after', but it has '${rule.toLowerCase()}': a debounce says itself what becomes of a second call`
-    : undefined;
+  const has = {
+    id: request.id !== '',
+    sequence: request.sequence !== undefined,
+    debounce: request.debounceMs > 0n,
+    maxDebounce: request.debounceMaxMs !== undefined && !isLatestWinning(request),
+    replace: rule === 'REPLACE',
+    fail: rule === 'FAIL',
+    after: rule === 'AFTER',
+  };
+  const hasAny = (options: readonly (keyof typeof has)[]) => options.some((option) => has[option]);
+  return CONFLICTS.find((conflict) => conflict.with.every(hasAny) && !hasAny(conflict.without))?.problem;
 }
 
 export function responseOf(record: AnyRecord, partition: Partition, positions: PositionToken[]): EnqueueJobResponse | Refusal {

@@ -2,6 +2,8 @@
 package dev.millrace;
 
 final class Bounds {
+  static final int JOB_TYPE_LENGTH_MAX = 128;
+  static final int ID_LENGTH_MAX = 256;
   static final int SEQUENCE_LENGTH_MAX = 200;
   static final int QUEUE_LENGTH_MAX = 100;
   static final int TAG_LENGTH_MAX = 100;

@@ -74,7 +74,7 @@ public final class Outbox {
         "instance",
         instance.processId,
         instance.variables,
-        OutboxOptions.of(instance, client.tenant(instance.tenantId)));
+        OutboxOptions.of(instance, client.tenant(instance.tenantId), client.edition));
   }
 
   /** Publishes a message. Its time to live is at least 10 minutes, and by default 24 hours. */

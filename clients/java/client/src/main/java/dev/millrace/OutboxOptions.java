@@ -1,5 +1,7 @@
 package dev.millrace;
 
+import static dev.millrace.Bounds.ID_LENGTH_MAX;
+import static dev.millrace.Bounds.JOB_TYPE_LENGTH_MAX;
 import static dev.millrace.Bounds.QUEUE_LENGTH_MAX;
 import static dev.millrace.Bounds.SEQUENCE_LENGTH_MAX;
 import static dev.millrace.Bounds.TAGS_MAX;
@@ -58,12 +60,15 @@ final class OutboxOptions {
         .json();
   }
 
-  static String of(NewInstance instance, String tenantId) {
+  static String of(NewInstance instance, String tenantId, Edition edition) {
     expect(
         instance.processDefinitionKey == 0
             && instance.tags.isEmpty()
             && instance.requestId.isEmpty(),
         "an instance by its process id, without tags and requestId, which the relay sets");
+    if (edition != Edition.NONE && instance.businessId != null) {
+      checkLength("a businessId", instance.businessId, ID_LENGTH_MAX);
+    }
     return new OutboxOptions(tenantId)
         .put("version", instance.version != -1, instance.version)
         .text("businessId", instance.businessId)
@@ -92,12 +97,21 @@ final class OutboxOptions {
         "a job without a debounce, because the broker does not keep its id");
     expect(!options.hasAttempts() || options.getAttempts() >= 1, "at least 1 attempt");
     expect(options.getBackoffFromMs() <= options.getBackoffToMs(), "a backoff that rises");
+    // Without it, the transaction commits and the row fails, as released.
+    if (options.hasEdition()) {
+      checkLength("a job type", job.getType(), JOB_TYPE_LENGTH_MAX);
+      checkLength("an id", job.getId(), ID_LENGTH_MAX);
+    }
     if (job.hasQueue()) {
       checkName("queue", job.getQueue(), QUEUE_LENGTH_MAX);
     }
     if (job.hasSequence()) {
       checkName("sequence", job.getSequence(), SEQUENCE_LENGTH_MAX);
     }
+  }
+
+  private static void checkLength(String what, String text, int lengthMax) {
+    expect(text.length() <= lengthMax, what + " of at most " + lengthMax + " characters");
   }
 
   private static void checkName(String kind, String name, int lengthMax) {

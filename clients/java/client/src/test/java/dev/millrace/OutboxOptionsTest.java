@@ -3,10 +3,23 @@ package dev.millrace;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A row has the options that {@code enqueue} allows. */
 class OutboxOptionsTest {
+  @Test
+  void theEditionRefusesOverlongNames() {
+    var id = "a".repeat(257);
+    for (var job : List.of(NewJob.of("m".repeat(129), null), NewJob.of("mail", null).id(id))) {
+      OutboxOptions.of(job, "");
+      assertThrows(MillraceException.class, () -> OutboxOptions.of(Edition.E2027.fill(job), ""));
+    }
+    var instance = NewInstance.of("order").businessId(id);
+    OutboxOptions.of(instance, "", Edition.NONE);
+    assertThrows(MillraceException.class, () -> OutboxOptions.of(instance, "", Edition.E2027));
+  }
+
   @Test
   void anIdGoesWithASequenceUnlessItReordersThat() {
     var job = NewJob.of("mail", null).id("a").sequence("s");

@@ -1,7 +1,0 @@
-# Code generated from proto/bounds.json. DO NOT EDIT.
-# ruff: noqa
-SEQUENCE_LENGTH_MAX = 200
-QUEUE_LENGTH_MAX = 100
-TAG_LENGTH_MAX = 100
-TAGS_MAX = 10
-TIME_MS_MAX = 253402300799999
