@@ -1,4 +1,4 @@
-/** Reads the files of transitions. docs/conformance.md describes their members. */
+/** Reads the files of transitions. README.md describes their members. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { parse } from 'yaml';
