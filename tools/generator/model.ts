@@ -59,6 +59,16 @@ export interface Call {
   readonly pages: { readonly items: Field; readonly token: Field; readonly nextToken: Field } | undefined;
   /** A bulk call, which changes one page of things. It gets a second method, which goes through all pages and adds up `counts`. */
   readonly bulk: { readonly counts: readonly Field[]; readonly token: Field; readonly nextToken: Field } | undefined;
+  /** What selects the things of a bulk call. On the wire, an empty list in it is no condition, so clients refuse one or warn. */
+  readonly selection: Selection | undefined;
+}
+
+export interface Selection {
+  /** Of the request. */
+  readonly field: Field;
+  readonly filter: Message;
+  /** Releases accept an empty list in this call, so it is refused only under the edition. */
+  readonly isLenient: boolean;
 }
 
 export interface Message {

@@ -47,6 +47,7 @@ function callOf(method: DescMethod, types: Types, options: Options): Call {
   const [request, response] = [types.message(method.input), types.message(method.output)];
   const requestId = requestIdOf(request);
   const batch = requestId === undefined ? batchOf(request) : undefined;
+  const bulk = bulkOf(request, response);
   const find = (message: Message, wireName: string, what: string, fits = (_: Field) => true): Field => {
     const field = message.fields.find((one) => one.wireName === wireName && fits(one));
     if (field === undefined) throw new Error(`${method.name}: expected the ${what} ${wireName} in ${message.name}`);
@@ -71,7 +72,8 @@ function callOf(method: DescMethod, types: Types, options: Options): Call {
           nextToken: find(response, 'next_page_token', 'field'),
         }
       : undefined,
-    bulk: bulkOf(request, response),
+    bulk,
+    selection: bulk && selectionOf(request, method.name),
   };
 }
 
@@ -81,6 +83,12 @@ function bulkOf(request: Message, response: Message): Call['bulk'] {
   const counts = response.fields.filter((field) => field !== nextToken);
   const isCount = ({ type, isList, hasPresence }: Field) => type.kind === 'scalar' && type.scalar === 'int32' && !isList && !hasPresence;
   return token && nextToken && counts.every(isCount) ? { counts, token, nextToken } : undefined;
+}
+
+function selectionOf({ fields }: Message, method: string): Call['selection'] {
+  const field = fields.find(({ name }) => name === 'filter');
+  if (field?.type.kind !== 'message') return undefined;
+  return { field, filter: field.type.message, isLenient: method === 'CancelRuns' || method === 'RetryRuns' };
 }
 
 function requestIdOf({ fields }: Message): Field | undefined {

@@ -885,6 +885,7 @@ func (client Client) CountRuns(ctx context.Context, request CountRunsRequest) (C
 // Errors: INVALID_ARGUMENT for a filter without a condition.
 func (client Client) CancelRuns(ctx context.Context, request CancelRunsRequest) (CancelRunsResponse, error) {
 	c := client.converter(ctx)
+	c.checkLists(request.Filter, true)
 	w, answer := request.toWire(c), &millracepb.CancelRunsResponse{}
 	if err := c.call("/millrace.v1.Runs/CancelRuns", w, answer, 0); err != nil {
 		return CancelRunsResponse{}, err
@@ -907,6 +908,7 @@ func (client Client) CancelRunsAll(ctx context.Context, request CancelRunsReques
 // RetryRuns retries one page of the runs that match, the oldest first. Repeat it until there is no next page.
 func (client Client) RetryRuns(ctx context.Context, request RetryRunsRequest) (RetryRunsResponse, error) {
 	c := client.converter(ctx)
+	c.checkLists(request.Filter, true)
 	w, answer := request.toWire(c), &millracepb.RetryRunsResponse{}
 	if err := c.call("/millrace.v1.Runs/RetryRuns", w, answer, 0); err != nil {
 		return RetryRunsResponse{}, err
@@ -932,6 +934,7 @@ func (client Client) RetryRunsAll(ctx context.Context, request RetryRunsRequest)
 // Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
 func (client Client) DeleteRuns(ctx context.Context, request DeleteRunsRequest) (DeleteRunsResponse, error) {
 	c := client.converter(ctx)
+	c.checkLists(request.Filter, false)
 	w, answer := request.toWire(c), &millracepb.DeleteRunsResponse{}
 	if err := c.call("/millrace.v1.Runs/DeleteRuns", w, answer, 0); err != nil {
 		return DeleteRunsResponse{}, err

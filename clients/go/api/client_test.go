@@ -47,6 +47,23 @@ func equal(t *testing.T, got, want any) {
 	}
 }
 
+func TestAnEmptyListDoesNotWidenABulkCall(t *testing.T) {
+	for edition, isRefused := range map[string]bool{"": false, "2027": true} {
+		t.Setenv("MILLRACE_EDITION", edition)
+		client, wide := answering(t, func(_, _ any) error { return nil }), api.RunFilter{Types: []string{"mail"}, Tags: []string{}}
+		_, ofCancel := client.CancelRunsAll(t.Context(), api.CancelRunsRequest{Filter: wide})
+		_, ofRetry := client.RetryRuns(t.Context(), api.RetryRunsRequest{Filter: api.RunFilter{States: []api.RunState{}}})
+		_, ofDelete := client.DeleteRunsAll(t.Context(), api.DeleteRunsRequest{Filter: wide})
+		_, ofType := client.DeleteRuns(t.Context(), api.DeleteRunsRequest{Filter: api.RunFilter{Types: wide.Types}})
+		_, ofCount := client.CountRuns(t.Context(), api.CountRunsRequest{Filter: wide})
+		var refused []bool
+		for _, err := range []error{ofCancel, ofRetry, ofDelete, ofType, ofCount} {
+			refused = append(refused, errors.Is(err, millrace.InvalidArgument))
+		}
+		equal(t, refused, []bool{isRefused, isRefused, true, false, false})
+	}
+}
+
 func TestEachCallTakesEmptyMessages(t *testing.T) {
 	client := reflect.ValueOf(answering(t, func(_, _ any) error { return nil }))
 	for index := range client.NumMethod() {

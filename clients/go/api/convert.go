@@ -7,7 +7,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"math"
+	"reflect"
 	"strconv"
 	"time"
 
@@ -41,6 +43,23 @@ func (c converter) call(path string, request, answer proto.Message, wait time.Du
 func (c converter) refuse(err error) {
 	if err != nil && *c.problem == nil {
 		*c.problem = c.Invalid(err)
+	}
+}
+
+// checkLists keeps an empty list from widening a bulk call. A nil one cannot be told from one that was left out.
+func (c converter) checkLists(filter any, isLenient bool) {
+	fields := reflect.ValueOf(filter)
+	for index := range fields.NumField() {
+		if list := fields.Field(index); list.Kind() != reflect.Slice || list.IsNil() || list.Len() > 0 {
+			continue
+		}
+		problem := fmt.Errorf("expected at least one value in %s, but it is empty, which matches every run. "+
+			"Skip the call, or leave the condition out", fields.Type().Field(index).Name)
+		if isLenient && c.Edition() == 0 {
+			slog.WarnContext(c.ctx, problem.Error())
+		} else {
+			c.refuse(problem)
+		}
 	}
 }
 

@@ -57,8 +57,10 @@ async def test_an_empty_list_does_not_widen_a_bulk_call(broker: TestBroker) -> N
         assert (await client.api.count_runs(filter=wide)).delayed == 1
     with pytest.warns(RuntimeWarning, match="matches every run"):
         assert (await broker.client.api.cancel_runs_all(wide)).count == 1
-    with pytest.raises(MillraceError, match="at least one value in 'tags'"):
-        await broker.client.api.delete_runs_all(wide)
+    empties: list[Any] = [[], set(), iter([]), ""]
+    for tags in empties:
+        with pytest.raises(MillraceError, match="at least one value in 'tags'"):
+            await broker.client.api.delete_runs_all(api.RunFilter(types=["wide"], tags=tags))
     assert await broker.client.runs.get(run) is not None
 
 

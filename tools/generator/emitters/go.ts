@@ -35,13 +35,14 @@ function file(path: string, declarations: readonly (readonly string[])[]): Outpu
   return { path, content: `${spaced([[`// ${GENERATED}`], [`package ${path.split('/')[0]}`], ...imports, ...declarations]).join('\n')}\n` };
 }
 
-function method({ name, doc, path, request, response, requestId, batch, wait }: Call): string[] {
+function method({ name, doc, path, request, response, requestId, batch, wait, selection }: Call): string[] {
   const result = exported(response.name);
   const waited = wait ? `waitOf(w.Get${wireField(wait.field.wireName)}(), ${wait.defaultMs})` : '0';
   return [
     ...docComment(exported(name), doc, true),
     ...block(`func (client Client) ${exported(name)}(ctx context.Context, request ${exported(request.name)}) (${result}, error) {`, [
       'c := client.converter(ctx)',
+      ...(selection ? [`c.checkLists(request.${exported(selection.field.name)}, ${selection.isLenient})`] : []),
       `w, answer := request.toWire(c), &${wireType(response.wire)}{}`,
       ...(requestId ? fillId('w', requestId) : []),
       ...(batch ? block(`for _, item := range w.${wireField(batch.items.wireName)} {`, fillId('item', batch.requestId)) : []),

@@ -17,7 +17,7 @@ export const emitter: Emitter = {
     javaFile('MillraceApi', apiClass(calls)),
     javaFile('WireCalls', wireCallsClass(calls)),
     javaFile('NotIdempotent', notIdempotent(calls), 'dev.millrace'),
-    ...messages.map((message) => javaFile(message.name, messageClass(message))),
+    ...messages.map((message) => javaFile(message.name, messageClass(message, calls))),
     ...enums.map((one) => javaFile(one.name, enumClass(one))),
   ],
 };

@@ -1,5 +1,5 @@
 /** Writes the module `api` of the Rust crate. Its hand-written part is in clients/rust/src/api. */
-import type { Call, Emitter, Field } from '../model.ts';
+import type { Call, Emitter, Field, Selection } from '../model.ts';
 import { GENERATED, prefixed, snake } from '../text.ts';
 import { conversions } from './rust/conversions.ts';
 import { constantOf, rpcOf } from './rust/rpcs.ts';
@@ -15,7 +15,7 @@ export const emitter: Emitter = {
         'use std::time::{Duration, SystemTime};',
         'use super::Json;',
         ...model.enums.flatMap(enumOf),
-        ...model.messages.flatMap(structOf),
+        ...model.messages.flatMap((message) => structOf(message, model.calls)),
       ]),
       file('conversions', [
         'use super::parts::{Parts, Visit};',
@@ -42,7 +42,7 @@ function file(name: string, lines: readonly string[]) {
 }
 
 function methodOf(call: Call): string[] {
-  const { request, response, requestId, batch, wait } = call;
+  const { request, response, requestId, batch, wait, selection } = call;
   const rpc = [
     `rpcs::${constantOf(call)}`,
     requestId ? withId('request', requestId) : '',
@@ -53,6 +53,7 @@ function methodOf(call: Call): string[] {
     '',
     ...docOf(call.doc),
     ...block(`pub async fn ${snake(call.name)}(self, ${parameter}) -> Result<${response.name}, Error>`, [
+      ...(selection ? [listCheckOf(selection)] : []),
       `let rpc = ${rpc.join('')};`,
       ...(batch
         ? [`let rpc = request.${identifier(batch.items.name)}.iter_mut().fold(rpc, |rpc, item| rpc${withId('item', batch.requestId)});`]
@@ -60,6 +61,11 @@ function methodOf(call: Call): string[] {
       'self.send(rpc, request).await',
     ]),
   ];
+}
+
+function listCheckOf({ field, filter, isLenient }: Selection): string {
+  const found = field.isRequired ? 'empty_list()' : `as_ref().and_then(${filter.name}::empty_list)`;
+  return `self.check_list(request.${identifier(field.name)}.${found}, ${isLenient})?;`;
 }
 
 function withId(holder: string, { name, hasPresence }: Field): string {

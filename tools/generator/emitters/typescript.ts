@@ -189,6 +189,7 @@ function callShapeOf(call: Call): string {
     `idempotent: ${(call.requestId ?? batch) === undefined ? call.idempotent : "'byRequestId'"}`,
     ...(batch === undefined ? [] : [`batch: '${camel(batch.items.name)}'`]),
     ...(wait === undefined ? [] : [`wait: { wireName: '${camel(wait.field.wireName)}', defaultMs: ${wait.defaultMs} }`]),
+    ...(call.selection ? [`selection: '${call.selection.isLenient ? 'lenient' : 'strict'}'`] : []),
     ...(hasTrailer(call) ? ['hasTrailer: true'] : []),
   ];
   return `${camel(call.name)}: call({ ${parts.join(', ')} }),`;

@@ -61,6 +61,8 @@ type Later struct{}
 type Transport interface {
 	// Call has the retries of the client. wait is how long the gateway may hold it.
 	Call(ctx context.Context, path string, request, answer any, wait time.Duration) error
+	// Edition returns that of the client; 0 for none.
+	Edition() int
 	// Tenant returns that of the client for an empty id.
 	Tenant(id string) string
 	// Encode writes variables, which go to the broker with these keys in plain.

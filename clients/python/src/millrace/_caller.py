@@ -5,11 +5,11 @@ from __future__ import annotations
 import functools
 import re
 import uuid
+import warnings
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Generic, Literal, NamedTuple, TypeVar
 
-from millrace._bulk_filters import check_bulk_filter
 from millrace._json import decoded, dump_value, dump_variables, encoded, load_variables
 from millrace._lazy import api
 from millrace._names import names
@@ -75,6 +75,8 @@ class Call(Generic[R]):
     """The list whose items have that field, if the request itself has none."""
     wait: tuple[str, int] | None = None
     """The field that is added to the deadline, and the milliseconds for which its 0 stands."""
+    selection: Literal["strict", "lenient"] | None = None
+    """Of a bulk call: an empty list in its filter is refused; if lenient, under the edition."""
 
 
 @dataclass
@@ -147,6 +149,20 @@ def filled(wire: R, shape: Shape, value: object) -> R:
     return wire
 
 
+def _check_lists(filter: Any, wire: Any, *, is_allowed: bool) -> None:
+    """On the wire an empty list is no condition, so it would widen a bulk call."""
+    for name, given in vars(filter).items():
+        # An empty tuple is the default. Only the message tells whether an iterator was empty.
+        if given is not None and given != () and getattr(wire, name, None) == []:
+            problem = (
+                f"Expected at least one value in {name!r}, but it is empty, which matches every "
+                "run. Skip the call, or leave the condition out"
+            )
+            if not is_allowed:
+                raise invalid_argument(problem)
+            warnings.warn(problem, RuntimeWarning, stacklevel=1)
+
+
 def _store(wire: Any, one: Field, value: object) -> None:
     if not isinstance(value, str | bytes):
         described = wire.DESCRIPTOR.fields_by_name[one.wire_name]
@@ -212,10 +228,11 @@ class Caller:
     async def request(self, call: Call[Any], /, **values: object) -> Any:
         """Return the message of a call. It can be sent again without sealing or storing anew."""
         connection, wire = self._connection, call.method.request()
-        if "filter" in values:
-            check_bulk_filter(call.method.path, values["filter"], connection.settings.edition)
         request = _Request(lambda: connection.settings.tenant_id)
         request.fill(wire, ((one, values.get(one.name)) for one in call.parameters), _Command())
+        if call.selection is not None and values.get("filter") is not None:
+            is_allowed = call.selection == "lenient" and connection.settings.edition is None
+            _check_lists(values["filter"], wire.filter, is_allowed=is_allowed)
         for holder, one, value, command in request.variables:
             plain = in_standard_form(value, self._edition, has_codec=self._codec is not None)
             coded = await encoded(plain, self._codec, connection, command.tenant(), *command.keys)

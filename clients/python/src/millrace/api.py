@@ -8588,6 +8588,7 @@ _CALL_CANCEL_RUNS: Call[CancelRunsResponse] = Call(
         Field("page_size", "page_size", "scalar", "plain"),
     ),
     _CANCEL_RUNS_RESPONSE,
+    selection="lenient",
 )
 _CALL_RETRY_RUNS: Call[RetryRunsResponse] = Call(
     Method(runs_pb2, "Runs", "RetryRuns", runs_pb2.RetryRunsRequest, runs_pb2.RetryRunsResponse),
@@ -8597,6 +8598,7 @@ _CALL_RETRY_RUNS: Call[RetryRunsResponse] = Call(
         Field("page_size", "page_size", "scalar", "plain"),
     ),
     _RETRY_RUNS_RESPONSE,
+    selection="lenient",
 )
 _CALL_DELETE_RUNS: Call[DeleteRunsResponse] = Call(
     Method(runs_pb2, "Runs", "DeleteRuns", runs_pb2.DeleteRunsRequest, runs_pb2.DeleteRunsResponse),
@@ -8606,6 +8608,7 @@ _CALL_DELETE_RUNS: Call[DeleteRunsResponse] = Call(
         Field("page_size", "page_size", "scalar", "plain"),
     ),
     _DELETE_RUNS_RESPONSE,
+    selection="strict",
 )
 _CALL_SEND_TO_RUN: Call[SendToRunResponse] = Call(
     Method(runs_pb2, "Runs", "SendToRun", runs_pb2.SendToRunRequest, runs_pb2.SendToRunResponse),

@@ -110,3 +110,24 @@ async fn the_replay_check_looks_in_both_directions() -> Result<(), Box<dyn std::
     assert!(report.departures[0].problem.contains("the step 'pay'"));
     Ok(())
 }
+
+#[tokio::test]
+async fn an_empty_list_does_not_widen_a_bulk_call() -> Result<(), Box<dyn std::error::Error>> {
+    use millrace::api::{CancelRunsRequest, DeleteRunsRequest, RetryRunsRequest, RunFilter};
+
+    let (broker, plain) = start_broker().await;
+    let client = Client::builder().address(broker.address()).auth(Auth::none()).edition(Edition::E2027).build()?;
+    plain.enqueue(NewJob::of("wide")).await?;
+    let mut wide = RunFilter::new().types(["wide"]).tags(Vec::<String>::new());
+    for refusal in [
+        client.api().cancel_runs_all(CancelRunsRequest::new(wide.clone())).await.err(),
+        client.api().retry_runs(RetryRunsRequest::new().filter(wide.clone())).await.err(),
+        plain.api().delete_runs_all(DeleteRunsRequest::new(wide.clone())).await.err(),
+    ] {
+        assert!(refusal.ok_or("no refusal")?.message().contains("one value in tags"));
+    }
+    assert_eq!(plain.api().cancel_runs(CancelRunsRequest::new(wide.clone())).await?.count, 1);
+    wide.tags.push("other".into());
+    assert_eq!(client.api().delete_runs(DeleteRunsRequest::new(wide)).await?.count, 0);
+    Ok(())
+}

@@ -1,6 +1,6 @@
 /** What the generated calls hand to the transport, and make of its answers. `test/runs/api` has them on a real broker. */
 import { ListRunsResponse } from '@millrace/proto/v1/runs';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { CallTraits, Method, Transport } from '../calls/transport.ts';
 import { createApi } from './create-api.ts';
 import type { Api } from './gen/api.ts';
@@ -25,6 +25,24 @@ test("the client's tenant applies also without a filter, and starts no run that 
     { filter: { tenantId: 'other' } },
     { ref: { tenantId: 'acme' }, orEnqueue: undefined },
   ]);
+});
+
+test.each([
+  ['cancelRuns', undefined, false],
+  ['retryRuns', undefined, false],
+  ['deleteRuns', undefined, true],
+  ['cancelRuns', 2027, true],
+  ['retryRuns', 2027, true],
+] as const)('%s with the edition %s refuses an empty list: %s', async (name, edition, isRefused) => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const unary = async (method: Method<Members, object>) => method.responseDeserialize(Buffer.alloc(0));
+  const api = createApi({ tenantId: '', edition, unary } as unknown as Transport);
+  await api[name]({ filter: { types: ['mail'] } });
+  await api.countRuns({ filter: { tags: [] } });
+  const error = await api[name]({ filter: { types: ['mail'], tags: [] } }).then(() => undefined, String);
+  expect(error ?? warn.mock.calls[0]?.[0]).toContain("at least one value in 'tags'");
+  expect(warn).toHaveBeenCalledTimes(isRefused ? 0 : 1);
 });
 
 test('the contract decides about retries and waits', async () => {

@@ -1,6 +1,7 @@
 /** Puts the generated calls on top of a transport. */
 import { randomUUID } from 'node:crypto';
 import type { Transport } from '../calls/transport.ts';
+import { invalidArgument } from '../errors/errors.ts';
 import { checkNames } from '../values/known-names.ts';
 import { CALL_OPTION_NAMES } from '../values/request-fields.ts';
 import { type ApiCodec, coded } from './coded-calls.ts';
@@ -20,6 +21,7 @@ export function createApi(transport: Transport, codec?: ApiCodec): ClientApi {
   const send = codec === undefined ? sendOver(transport) : coded(sendOver(transport), codec);
   const calls = apiOver(async (call, request = {}, options) => {
     checkMessage(call.request, request, 'request');
+    if (call.selection) checkLists((request as Members)['filter'] ?? {}, call.selection === 'lenient' && transport.edition === undefined);
     checkNames('options of a call', options ?? {}, CALL_OPTION_NAMES);
     return send(call, request, options);
   });
@@ -29,6 +31,15 @@ export function createApi(transport: Transport, codec?: ApiCodec): ClientApi {
 /** The calls for the client's other methods, which check their own requests and are wrapped by a codec as a whole. */
 export function createUncheckedApi(transport: Transport): Api {
   return apiOver(sendOver(transport));
+}
+
+/** On the wire an empty list is no condition, so it would widen a bulk call. */
+function checkLists(filter: object, isAllowed: boolean): void {
+  const [name] = Object.entries(filter).find(([, value]) => Array.isArray(value) && value.length === 0) ?? [];
+  if (name === undefined) return;
+  const problem = `Expected at least one value in '${name}', but it is empty, which matches every run. Skip the call, or leave the condition out`;
+  if (!isAllowed) throw invalidArgument(problem);
+  process.emitWarning(problem, { code: 'millrace-empty-list' });
 }
 
 /** An empty id of the caller stays, and turns the retries off. */

@@ -46,6 +46,8 @@ export interface CallShape<Request = never, Response = object> {
   readonly batch?: string;
   /** The field of the request for which the gateway waits on purpose. */
   readonly wait?: { readonly wireName: string; readonly defaultMs: number };
+  /** Of a bulk call: an empty list in its `filter` is refused; if lenient, only under the edition. */
+  readonly selection?: 'strict' | 'lenient';
   /** The positions come as metadata. */
   readonly hasTrailer?: true;
 }

@@ -49,7 +49,10 @@ export function runCalls(transport: Transport, api: Api): Runs {
       if (rate !== undefined && !(Number.isInteger(rate) && rate >= 1))
         throw invalidArgument(`Expected a whole number of runs per second from 1 in 'rate', but got ${rate}`);
       const pageSize = Math.min(rate ?? 0, PAGE_SIZE);
-      const filter = filterOf(given, transport);
+      // The generated calls refuse an empty list, which here stands for a condition that was left out.
+      const filter = Object.fromEntries(
+        Object.entries(filterOf(given, transport)).filter(([, one]) => !Array.isArray(one) || one.length > 0),
+      );
       let [count, skipped, pageToken] = [0, 0, ''];
       for (;;) {
         const startMs = performance.now();

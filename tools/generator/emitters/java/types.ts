@@ -1,5 +1,5 @@
 /** The classes of messages and enums. What is sent has fluent setters, and what is received has accessors. */
-import type { Enum, Field, Message } from '../../model.ts';
+import type { Call, Enum, Field, Message } from '../../model.ts';
 import { accessor, block, javadoc, memberName, spaced, wireClass } from './source.ts';
 import { javaValue } from './values.ts';
 
@@ -45,7 +45,7 @@ export function enumClass({ name, doc, values }: Enum): string[] {
   return [...javadoc(doc), ...block(`public enum ${name}`, spaced(members))];
 }
 
-export function messageClass(message: Message): string[] {
+export function messageClass(message: Message, calls: readonly Call[]): string[] {
   const { name, fields, isSent, isReceived } = message;
   const members = [
     fields.map((field) => `private ${isSent ? '' : 'final '}${storedType(field)} ${memberName(field.name)};`),
@@ -53,9 +53,19 @@ export function messageClass(message: Message): string[] {
     isReceived ? block(`${name}(${wireClass(message.wire)} wire, ApiCalls calls)`, fields.map(reading)) : [],
     ...fields.flatMap((field) => [isReceived ? getter(message, field) : [], ...(isSent ? setters(message, field) : [])]),
     isSent ? toWire(message) : [],
+    emptyList(message, calls),
     ...valueMethods(message),
   ];
   return [...javadoc(message.doc), ...(isReceived ? [AS_JSON] : []), ...block(`public final class ${name}`, spaced(members))];
+}
+
+/** For a bulk call's request and its filter: names a list that was set, but is empty. */
+function emptyList(message: Message, calls: readonly Call[]): string[] {
+  const filter = calls.find(({ request }) => request === message)?.selection?.field;
+  if (filter) return block('String emptyList()', [`return ${own(filter)} == null ? null : ${own(filter)}.emptyList();`]);
+  if (!calls.some(({ selection }) => selection?.filter === message)) return [];
+  const named = (list: Field) => block(`if (${own(list)} != null && ${own(list)}.isEmpty())`, [`return "${memberName(list.name)}";`]);
+  return block('String emptyList()', [...message.fields.filter(({ isList }) => isList).flatMap(named), 'return null;']);
 }
 
 function reading(field: Field): string {

@@ -14,12 +14,13 @@ export function wireCallsClass(calls: readonly Call[]): string[] {
 }
 
 function methods(call: Call): string[][] {
-  const { request, requestId, batch, wait } = call;
+  const { request, requestId, batch, wait, selection } = call;
+  const check = selection ? [`calls.checkList(request.emptyList(), ${selection.isLenient});`] : [];
   const pages = call.pages ?? call.bulk;
   const name = memberName(call.name);
   const response = wireClass(call.response.wire);
   return [
-    block(`public ${response} ${name}(${request.name} request)`, [`return ${name}(request.toWire(calls));`]),
+    block(`public ${response} ${name}(${request.name} request)`, [...check, `return ${name}(request.toWire(calls));`]),
     block(`public ${response} ${name}(${wireClass(request.wire)}.Builder wire)`, [
       `var method = ${wireClass(call.service)}Grpc.get${call.wireName}Method();`,
       ...(requestId ? fillId('wire', requestId) : []),
@@ -28,6 +29,7 @@ function methods(call: Call): string[][] {
     ]),
     pages
       ? block(`public Stream<${response}> ${name}Pages(${request.name} request)`, [
+          ...check,
           'var wire = request.toWire(calls);',
           'return ApiCalls.pages(',
           `    wire.get${accessor(pages.token)}(),`,

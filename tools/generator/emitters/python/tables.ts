@@ -40,6 +40,7 @@ export function callTable(call: Call): string[] {
     ...(call.idempotent ? ['is_idempotent=True,'] : []),
     ...(requestId ? [`request_id="${requestId.wireName}",`] : []),
     ...(batch ? [`request_id="${batch.requestId.wireName}",`, `batch="${batch.items.wireName}",`] : []),
+    ...(call.selection ? [`selection="${call.selection.isLenient ? 'lenient' : 'strict'}",`] : []),
     ...(wait ? [`wait=("${wait.field.wireName}", ${wait.defaultMs}),`] : []),
   ];
   return [`${callConstantOf(call)}: Call[${resultOf(call)}] = Call(`, ...indented(lines), ')'];

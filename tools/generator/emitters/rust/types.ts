@@ -1,5 +1,5 @@
 /** The structs and enums that programs see. All can grow without breaking a program. */
-import type { Enum, Field, Message } from '../../model.ts';
+import type { Call, Enum, Field, Message } from '../../model.ts';
 import { pascal } from '../../text.ts';
 import { block, docOf, identifier, isOption, itemType } from './syntax.ts';
 
@@ -18,19 +18,30 @@ export function enumOf({ name, doc, values }: Enum): string[] {
   ];
 }
 
-export function structOf(message: Message): string[] {
+export function structOf(message: Message, calls: readonly Call[]): string[] {
   const { name, doc, fields, isSent } = message;
   const hasDefault = isSent && !fields.some((field) => field.isRequired);
   const members = fields.flatMap((field) => [...docOf(field.doc), `pub ${identifier(field.name)}: ${fieldType(field, message)},`]);
-  const setters = fields.filter((field) => !field.isRequired).flatMap((field) => setterOf(field, message));
+  // A `Vec` that was left out is empty too, so the filter of a bulk call notes what its setters get.
+  const noted = calls.some(({ selection }) => selection?.filter === message) ? fields.filter(({ isList }) => isList) : [];
+  const setters = fields.filter((field) => !field.isRequired).flatMap((field) => setterOf(field, message, noted.includes(field)));
   return [
     '',
     ...docOf(doc),
     `#[derive(Debug, ${hasDefault ? 'Default, ' : ''}Clone, PartialEq)]`,
     '#[non_exhaustive]',
-    ...block(`pub struct ${name}`, members),
-    ...(isSent ? ['', ...block(`impl ${name}`, [...constructorOf(message), ...setters])] : []),
+    ...block(`pub struct ${name}`, [...members, ...noted.map((list) => `${noteOf(list)}: bool,`)]),
+    ...(isSent ? ['', ...block(`impl ${name}`, [...constructorOf(message), ...setters, ...emptyListOf(noted)])] : []),
   ];
+}
+
+const noteOf = ({ name }: Field): string => `has_got_no_${name}`;
+
+function emptyListOf(lists: readonly Field[]): string[] {
+  if (lists.length === 0) return [];
+  const named = (list: Field) =>
+    block(`if self.${noteOf(list)} && self.${identifier(list.name)}.is_empty()`, [`return Some("${list.name}");`]);
+  return ['', ...block("pub(super) fn empty_list(&self) -> Option<&'static str>", [...lists.flatMap(named), 'None'])];
 }
 
 function fieldType(field: Field, owner: Message): string {
@@ -46,10 +57,11 @@ function constructorOf({ fields }: Message): string[] {
   return ['/// Takes the fields that are required.', ...block(`pub fn new(${parameters.join(', ')}) -> Self`, block('Self', values))];
 }
 
-function setterOf(field: Field, owner: Message): string[] {
+function setterOf(field: Field, owner: Message, isNoted: boolean): string[] {
   const name = identifier(field.name);
   const { parameter, value } = argumentOf(field);
-  const body = [`self.${name} = ${isOption(field, owner) ? `Some(${value})` : value};`, 'self'];
+  const note = isNoted ? [`self.${noteOf(field)} = self.${name}.is_empty();`] : [];
+  const body = [`self.${name} = ${isOption(field, owner) ? `Some(${value})` : value};`, ...note, 'self'];
   return ['', ...docOf(field.doc), '#[must_use]', ...block(`pub fn ${name}(mut self, ${parameter}) -> Self`, body)];
 }
 

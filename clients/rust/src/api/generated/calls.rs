@@ -594,6 +594,7 @@ impl<'a> Api<'a> {
     ///
     /// Errors: INVALID_ARGUMENT for a filter without a condition.
     pub async fn cancel_runs(self, request: CancelRunsRequest) -> Result<CancelRunsResponse, Error> {
+        self.check_list(request.filter.empty_list(), true)?;
         let rpc = rpcs::CANCEL_RUNS;
         self.send(rpc, request).await
     }
@@ -613,6 +614,7 @@ impl<'a> Api<'a> {
 
     /// Retries one page of the runs that match, the oldest first. Repeat it until there is no next page.
     pub async fn retry_runs(self, request: RetryRunsRequest) -> Result<RetryRunsResponse, Error> {
+        self.check_list(request.filter.as_ref().and_then(RunFilter::empty_list), true)?;
         let rpc = rpcs::RETRY_RUNS;
         self.send(rpc, request).await
     }
@@ -635,6 +637,7 @@ impl<'a> Api<'a> {
     ///
     /// Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
     pub async fn delete_runs(self, request: DeleteRunsRequest) -> Result<DeleteRunsResponse, Error> {
+        self.check_list(request.filter.empty_list(), false)?;
         let rpc = rpcs::DELETE_RUNS;
         self.send(rpc, request).await
     }

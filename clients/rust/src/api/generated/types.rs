@@ -5350,6 +5350,9 @@ pub struct RunFilter {
     pub tenant_id: String,
     /// In this queue. An empty name matches no run.
     pub queue: Option<String>,
+    has_got_no_types: bool,
+    has_got_no_states: bool,
+    has_got_no_tags: bool,
 }
 
 impl RunFilter {
@@ -5362,6 +5365,7 @@ impl RunFilter {
     #[must_use]
     pub fn types(mut self, types: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.types = types.into_iter().map(Into::into).collect();
+        self.has_got_no_types = self.types.is_empty();
         self
     }
 
@@ -5369,6 +5373,7 @@ impl RunFilter {
     #[must_use]
     pub fn states(mut self, states: impl IntoIterator<Item = RunState>) -> Self {
         self.states = states.into_iter().collect();
+        self.has_got_no_states = self.states.is_empty();
         self
     }
 
@@ -5376,6 +5381,7 @@ impl RunFilter {
     #[must_use]
     pub fn tags(mut self, tags: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.tags = tags.into_iter().map(Into::into).collect();
+        self.has_got_no_tags = self.tags.is_empty();
         self
     }
 
@@ -5398,6 +5404,19 @@ impl RunFilter {
     pub fn queue(mut self, queue: impl Into<String>) -> Self {
         self.queue = Some(queue.into());
         self
+    }
+
+    pub(super) fn empty_list(&self) -> Option<&'static str> {
+        if self.has_got_no_types && self.types.is_empty() {
+            return Some("types");
+        }
+        if self.has_got_no_states && self.states.is_empty() {
+            return Some("states");
+        }
+        if self.has_got_no_tags && self.tags.is_empty() {
+            return Some("tags");
+        }
+        None
     }
 }
 

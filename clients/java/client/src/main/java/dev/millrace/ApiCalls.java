@@ -13,6 +13,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.slf4j.LoggerFactory;
 
 /**
  * What the generated package {@code dev.millrace.api} needs of a client. It is not for
@@ -51,6 +52,22 @@ public final class ApiCalls {
 
   public Optional<String> tenant() {
     return tenantId.isEmpty() ? Optional.empty() : Optional.of(tenantId);
+  }
+
+  /** Keeps an empty list from widening a bulk call. {@code name} is null if there is none. */
+  public void checkList(String name, boolean isLenient) {
+    if (name == null) {
+      return;
+    }
+    var problem =
+        invalid(
+            "at least one value in "
+                + name
+                + ", but it is empty, which matches every run. Skip the call, or leave the condition out");
+    if (!isLenient || client.edition != Edition.NONE) {
+      throw problem;
+    }
+    LoggerFactory.getLogger(MillraceClient.class).warn(problem.getMessage());
   }
 
   public <Q, A> A send(MethodDescriptor<Q, A> method, Q request) {

@@ -58,6 +58,10 @@ public final class DeleteRunsRequest {
     return wire;
   }
 
+  String emptyList() {
+    return this.filter == null ? null : this.filter.emptyList();
+  }
+
   private Object[] fieldValues() {
     return new Object[] {filter, pageToken, pageSize};
   }

@@ -51,6 +51,10 @@ public final class RetryRunsRequest {
     return wire;
   }
 
+  String emptyList() {
+    return this.filter == null ? null : this.filter.emptyList();
+  }
+
   private Object[] fieldValues() {
     return new Object[] {filter, pageToken, pageSize};
   }

@@ -95,6 +95,19 @@ public final class RunFilter {
     return wire;
   }
 
+  String emptyList() {
+    if (this.types != null && this.types.isEmpty()) {
+      return "types";
+    }
+    if (this.states != null && this.states.isEmpty()) {
+      return "states";
+    }
+    if (this.tags != null && this.tags.isEmpty()) {
+      return "tags";
+    }
+    return null;
+  }
+
   private Object[] fieldValues() {
     return new Object[] {types, states, tags, before, tenantId, queue};
   }

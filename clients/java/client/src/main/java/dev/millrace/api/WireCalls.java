@@ -657,6 +657,7 @@ public final class WireCalls {
   }
 
   public dev.millrace.contract.v1.CancelRunsResponse cancelRuns(CancelRunsRequest request) {
+    calls.checkList(request.emptyList(), true);
     return cancelRuns(request.toWire(calls));
   }
 
@@ -666,6 +667,7 @@ public final class WireCalls {
   }
 
   public Stream<dev.millrace.contract.v1.CancelRunsResponse> cancelRunsPages(CancelRunsRequest request) {
+    calls.checkList(request.emptyList(), true);
     var wire = request.toWire(calls);
     return ApiCalls.pages(
         wire.getPageToken(),
@@ -674,6 +676,7 @@ public final class WireCalls {
   }
 
   public dev.millrace.contract.v1.RetryRunsResponse retryRuns(RetryRunsRequest request) {
+    calls.checkList(request.emptyList(), true);
     return retryRuns(request.toWire(calls));
   }
 
@@ -683,6 +686,7 @@ public final class WireCalls {
   }
 
   public Stream<dev.millrace.contract.v1.RetryRunsResponse> retryRunsPages(RetryRunsRequest request) {
+    calls.checkList(request.emptyList(), true);
     var wire = request.toWire(calls);
     return ApiCalls.pages(
         wire.getPageToken(),
@@ -691,6 +695,7 @@ public final class WireCalls {
   }
 
   public dev.millrace.contract.v1.DeleteRunsResponse deleteRuns(DeleteRunsRequest request) {
+    calls.checkList(request.emptyList(), false);
     return deleteRuns(request.toWire(calls));
   }
 
@@ -700,6 +705,7 @@ public final class WireCalls {
   }
 
   public Stream<dev.millrace.contract.v1.DeleteRunsResponse> deleteRunsPages(DeleteRunsRequest request) {
+    calls.checkList(request.emptyList(), false);
     var wire = request.toWire(calls);
     return ApiCalls.pages(
         wire.getPageToken(),
