@@ -87,6 +87,27 @@ asyncio.run(work())
     assert output(broker, FORKING + program) == ["{'is_own': True}"] * 2
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux lists native threads")
+async def test_a_fork_waits_for_the_native_threads_of_grpc(broker: TestBroker) -> None:
+    program = """
+from pathlib import Path
+names = set()
+def note():
+    for thread in Path("/proc/self/task").iterdir():
+        with contextlib.suppress(OSError):
+            names.add((thread / "comm").read_text())
+note()
+before = set(names)
+os.register_at_fork(after_in_parent=note)
+for _ in range(100):
+    for _ in range(2):
+        asyncio.run(client.topology())
+    os.waitpid(os.fork() or os._exit(0), 0)
+print(names - before)
+"""
+    assert output(broker, "import contextlib" + FORKING + program) == ["set()"]
+
+
 async def test_the_child_of_a_running_worker_is_told_the_cure(
     broker: TestBroker, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import concurrent.futures
+import contextlib
 import gc
+import glob
 import os
 import sys
 import threading
+import time
 import weakref
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from millrace.errors import MillraceError
@@ -20,6 +24,9 @@ T = TypeVar("T")
 
 _RELEASE_MAX = 2.0
 """Longest time that a fork waits for idle channels to close, in seconds."""
+_LOOK_SECONDS = 0.001
+_NATIVE_THREADS = ("event_engine", "lifeguard", "grpc_")
+"""How the names of gRPC's own threads begin."""
 
 
 class ChannelOwner(Protocol):
@@ -43,6 +50,8 @@ class _Process:
         self.grpc_pid: int | None = None
         """The process that has started gRPC. A fork tells nobody if it bypasses Python's hooks."""
         self._is_released = False
+        self._is_grpc_shared = False
+        """Its native threads have outlasted a wait, so another library has channels."""
 
     @property
     def is_unusable(self) -> bool:
@@ -97,6 +106,11 @@ class _Process:
             if not any(owner.is_busy for owner in owners):
                 self._release(owners)
         self._is_released = not _is_grpc_running()
+        # gRPC ends in threads of its own, and holds a lock meanwhile that the child would need.
+        until = time.monotonic() + _RELEASE_MAX
+        while self._is_released and not self._is_grpc_shared and _has_native_threads():
+            self._is_grpc_shared = time.monotonic() > until
+            time.sleep(_LOOK_SECONDS)
 
     def after_fork_in_parent(self) -> None:
         """Expect new channels before the next fork."""
@@ -120,6 +134,15 @@ class _Process:
 def _is_grpc_running() -> bool:
     """Return whether `grpc.aio` has its thread. It has no public way to ask."""
     return any(thread.name.endswith("(_poll_wrapper)") for thread in threading.enumerate())
+
+
+def _has_native_threads() -> bool:
+    """Return whether gRPC's library has a thread. Only Linux tells."""
+    for thread in glob.glob("/proc/self/task/*"):
+        with contextlib.suppress(OSError, ValueError):  # It has ended, or its name is no UTF-8.
+            if Path(thread, "comm").read_text().startswith(_NATIVE_THREADS):
+                return True
+    return False
 
 
 def running_loop() -> asyncio.AbstractEventLoop | None:
