@@ -12,6 +12,7 @@ import pytest
 from conftest import ROOT
 from pydantic import BaseModel, ConfigDict
 from runner_setup import until
+from typing_extensions import assert_type
 
 from millrace import Client, Job, JobDefinition, MillraceError, Worker
 from millrace._json import dump_value, dump_variables, load_variables
@@ -120,3 +121,47 @@ async def test_results_and_calls_have_their_declared_type(broker: TestBroker) ->
         assert seen == [(None, Receipt())]
         check = await check_replay(client, "caller", caller)
         assert (check.checked, check.departures) == (1, ())
+
+
+class Scan(BaseModel):
+    """JSON has none of its types."""
+
+    image: bytes
+    took: timedelta
+    price: Decimal
+
+
+SCAN = Scan(image=b"\xff\x00", took=timedelta(seconds=90), price=Decimal("19.90"))
+LONG = Decimal("12345678901234567890.1234567890")
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_values_of_steps_and_messages_are_read_as_a_type(broker: TestBroker) -> None:
+    async def handler(job: Job[Any]) -> str:
+        values = [await job.step("scan", lambda: SCAN), await job.step("long", lambda: LONG)]
+        await job.sleep("replay", 0)
+        message = await job.receive("scan")
+        assert message is not None
+        with pytest.raises(MillraceError, match=r"MALFORMED_ANSWER.*value.image"):
+            job.read(Scan, {})
+        sent: Scan = job.read(Scan, message.data)
+        return repr([job.read(Scan | None, values[0]), job.read(Decimal, values[1]), sent])
+
+    async with Client(broker.address, tls=False, edition=2027) as client:
+        worker = Worker(client)
+        worker.task("typed")(handler)
+        async with worker:
+            run = await client.enqueue("typed", attempts=1)
+            await client.runs.send(run, "scan", SCAN)
+            assert await client.result(run) == repr([SCAN, LONG, SCAN])
+
+
+async def test_run_handler_has_the_types_of_a_definition() -> None:
+    def price(scan: Scan) -> Decimal:
+        return scan.price
+
+    priced = JobDefinition[Scan, Decimal]("price")
+    result = await run_handler(price, SCAN, job=priced, edition=2027)
+    assert repr(assert_type(result, Decimal)) == repr(SCAN.price)
+    is_free = JobDefinition[dict[str, int], bool]("is-free")
+    assert await run_handler(lambda job: False, {}, job=is_free) is False

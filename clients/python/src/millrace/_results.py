@@ -58,7 +58,7 @@ def note_definition(handler: object, definition: object) -> None:
             _definitions[handler] = None
 
 
-def definition_served_by(handler: object) -> object:
+def definition_served_by(handler: object) -> Any:
     """Return that definition, or None."""
     with contextlib.suppress(TypeError):
         return _definitions.get(handler)
@@ -100,12 +100,19 @@ def as_declared(
     problems = []
     for reading in readings:
         try:
-            given = from_standard_form(declared, reading, Form(edition, keeps_text))
-            return to_type(declared, given, "result")
-        except MisfitError as error:
+            return read_as(declared, reading, Form(edition, keeps_text), "result")
+        except MillraceError as error:
             problems.append(error)
-    reason = f"Expected a result that fits the type of its definition, but {problems[0]}"
-    raise MillraceError("MALFORMED_ANSWER", reason)
+    raise problems[0]
+
+
+def read_as(kind: Any, value: object, form: Form, name: str) -> Any:
+    """Return a value of JSON as a type. Raise MALFORMED_ANSWER, whose places begin with `name`."""
+    try:
+        return to_type(kind, from_standard_form(kind, value, form), name)
+    except MisfitError as error:
+        reason = f"Expected a {name} that fits its declared type, but {error}"
+        raise MillraceError("MALFORMED_ANSWER", reason) from None
 
 
 def _is_single(kind: object) -> bool:

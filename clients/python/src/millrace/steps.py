@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import functools
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypedDict, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypedDict, TypeVar, cast, overload
+
+from millrace._results import read_as
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Sequence
@@ -23,6 +25,7 @@ if TYPE_CHECKING:
     Operand = Coroutine[Any, Any, Any] | Callable[[], object]
     Outcomes = list[Any | StepFailedError | BpmnError]
 
+T = TypeVar("T")
 F = TypeVar("F", bound="Callable[..., Any]")
 
 _BACKOFF = (1.0, 60.0)
@@ -108,6 +111,21 @@ class Steps:
         """The same calls for code in a thread. They block."""
         return SyncSteps(self._uses())
 
+    @overload
+    def read(self, kind: type[T], value: object) -> T: ...
+
+    @overload
+    def read(self, kind: Any, value: object) -> Any: ...
+
+    def read(self, kind: Any, value: object) -> Any:
+        """Give a type to the value of a step, wait or message, as an input gets that of its model.
+
+            total = job.read(Decimal, await job.step("price", price))
+
+        Raises MALFORMED_ANSWER, with the place that does not fit.
+        """
+        return read_as(kind, value, self._uses().form, "value")
+
     @_noting_defaults
     def step(
         self,
@@ -120,7 +138,7 @@ class Steps:
         timeout: Duration | None = None,
         undo: Callable[..., object] | None = None,
     ) -> Coroutine[Any, Any, Any]:
-        """Run `code` unless the journal has its result. Return that as it is read from JSON.
+        """Run `code` unless the journal has its result. Return that as JSON has it: see `read`.
 
         `code` takes no argument, or a `RunningStep`. Like a handler it runs in a thread unless it
         is `async`, and a coroutine that it returns is awaited. It is tried `attempts` times, with

@@ -10,7 +10,7 @@ import shutil
 import sys
 import tempfile
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, overload
 
 import grpc
 
@@ -23,6 +23,7 @@ from millrace._lazy import api
 from millrace._names import names
 from millrace._numbers import read_exactly
 from millrace._program import reader_for
+from millrace._results import definition_served_by
 from millrace._standard_form import in_standard_form
 from millrace._steps.legacy.uses import LegacyUses
 from millrace._testing.answers import Answers
@@ -43,7 +44,7 @@ if TYPE_CHECKING:
     from millrace._values import Record
     from millrace.client import ProcessInstance
     from millrace.job import LostReason
-    from millrace.jobs import JobDefinition, JobRun, NewJob
+    from millrace.jobs import In, JobDefinition, JobRun, NewJob, Out
     from millrace.steps import Message
 
 _START_MAX = 60.0
@@ -109,10 +110,40 @@ def make_job(
     return Job(wire, dict(variables or {}), dict(headers or {}), lease, attempt)
 
 
+@overload
+async def run_handler(
+    handler: Callable[..., Any],
+    variables: In,
+    *,
+    job: JobDefinition[In, Out],
+    strict: bool = True,
+    edition: Edition | None = None,
+    on_wait: Callable[[str, str], object] | None = None,
+    on_call: Callable[[str, dict[str, Any]], object] | None = None,
+    on_enqueue: Callable[[NewJob], object] | None = None,
+    messages: Iterable[Message] = (),
+) -> Out: ...
+
+
+@overload
 async def run_handler(
     handler: Callable[..., Any],
     variables: Record | None = None,
     *,
+    strict: bool = True,
+    edition: Edition | None = None,
+    on_wait: Callable[[str, str], object] | None = None,
+    on_call: Callable[[str, dict[str, Any]], object] | None = None,
+    on_enqueue: Callable[[NewJob], object] | None = None,
+    messages: Iterable[Message] = (),
+) -> Any: ...
+
+
+async def run_handler(
+    handler: Callable[..., Any],
+    variables: Any = None,
+    *,
+    job: JobDefinition[Any, Any] | None = None,
     strict: bool = True,
     edition: Edition | None = None,
     on_wait: Callable[[str, str], object] | None = None,
@@ -128,20 +159,24 @@ async def run_handler(
     The job has one attempt. If that fails, the undos run, and this raises the `BpmnError`, or
     `NonRetryableError` with the message of the failure.
 
+    With the definition `job`, the result is as `Client.result` gives it, also for type checkers.
+
     The edition is by default that of Django's setting `MILLRACE`, else `MILLRACE_EDITION`. With it,
-    the result is as a caller gets it, with the type of the definition for which the handler is
-    registered, if there is only one. The results of calls have their declared types, and strict
-    steps follow its rules. What a worker would hand back raises `NonRetryableError`.
+    `job` is by default the definition for which the handler is registered, if there is only one.
+    The results of calls have their declared types, and strict steps follow its rules. What a worker
+    would hand back raises `NonRetryableError`.
 
     In Django's `TestCase`, the handler works in the transaction of the test.
     """
     if edition is None and "millrace.django.apps" in sys.modules:  # The app is installed.
         edition = sys.modules["millrace.django._settings"].worker_edition()
     edition = resolve_edition(edition)
+    if job is None and edition:
+        job = definition_served_by(handler)
     answers = Answers(on_wait, on_call, on_enqueue, list(messages), edition if strict else None)
     run = MemoryRun(dump_variables(in_standard_form(variables, edition)), answers)
     async with sharing_with_test():
-        return await run.result_of(handler, edition, is_strict=strict)
+        return await run.result_of(handler, job, edition, is_strict=strict)
 
 
 @dataclass(frozen=True)

@@ -12,7 +12,7 @@ from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import dump_variables
 from millrace._loops import running_loop
 from millrace._results import as_declared
-from millrace._standard_form import form_of, in_standard_form
+from millrace._standard_form import Form, form_of, in_standard_form
 from millrace._steps import calls, entries
 from millrace._steps.callers import LoopCaller, ThreadCaller, inside_step
 from millrace._steps.groups import (
@@ -88,6 +88,12 @@ class Uses(abc.ABC):
         self._root = Branch()
         self._counts: Counter[tuple[int, str]] = Counter()
         self._unstarted: dict[object, tuple[str, object, Coroutine[Any, Any, Any]]] = {}
+
+    @property
+    def form(self) -> Form:
+        """How the values of the journal are written."""
+        edition = self._journal_edition
+        return Form(edition or self._rules.edition, keeps_text=not edition)
 
     def _pack(self, value: object) -> Any:
         plain = in_standard_form(value, self._journal_edition, has_codec=self._has_codec)

@@ -12,7 +12,7 @@ from millrace._contract.millrace.v1 import attempts_pb2, jobs_pb2
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import JOB_ID_HEADER, dump_variables, load_variables
 from millrace._numbers import read_exactly
-from millrace._results import as_declared, definition_served_by
+from millrace._results import as_declared
 from millrace._steps.names import STEP, id_of, kind_of
 from millrace._steps.rules import StepRules
 from millrace._testing.answers import end_ms, missing_answer, unanswered
@@ -52,7 +52,7 @@ class MemoryRun:
         self._end: BaseException | None = None
 
     async def result_of(
-        self, handler: Callable[..., Any], edition: Edition | None, *, is_strict: bool
+        self, handler: Callable[..., Any], job: object, edition: Edition | None, *, is_strict: bool
     ) -> Any:
         """Deliver the job until it has ended."""
         rules = StepRules(is_strict=is_strict, replays_each_step=True, edition=edition)
@@ -72,8 +72,7 @@ class MemoryRun:
             if isinstance(outcome, HandedOver):
                 return {}
             if isinstance(outcome, Completed):
-                definition = definition_served_by(handler) if edition else None
-                return as_declared(definition, load_variables(outcome.variables), edition)
+                return as_declared(job, load_variables(outcome.variables), edition)
             if isinstance(outcome, Failed | ErrorThrown):
                 self._fail(outcome)
         raise NonRetryableError(
