@@ -57,6 +57,11 @@ export function missingPermits(bucket: Bucket): number {
   return Math.max(0, Math.min(waiting - usable, room, startsAllowed(limit, 0, 0), WANTED_MAX));
 }
 
+/** Jobs for which an activation is worth its command: those that can start, and one if it would ask for permits. */
+export function offeredPermits(bucket: Bucket): number {
+  return usablePermits(bucket) + Math.min(1, missingPermits(bucket));
+}
+
 /** When the permits that no job uses go back to the lender. Undefined if there are none. */
 export function returnAtMs(bucket: Bucket): number | undefined {
   const { waiting, holding } = bucket;

@@ -4,7 +4,7 @@
  */
 import { QUEUE_PREFIX } from '../../protocol/run-queue.ts';
 import type { Holding } from '../../protocol/values/job-limit.ts';
-import { type Bucket, NO_HOLDING, returnAtMs } from './job-buckets.ts';
+import { type Bucket, NO_HOLDING, offeredPermits, returnAtMs } from './job-buckets.ts';
 import { type JobLimits, keyRevisionOf } from './job-limits.ts';
 import { byTurn, type Group, type LaneRow, Turns } from './job-turns.ts';
 import type { PartitionState } from './partition-state.ts';
@@ -32,6 +32,17 @@ interface Job {
 }
 
 type OwnBucket = { -readonly [N in keyof Bucket]: Bucket[N] } & { groups: Group[] };
+
+/** A bucket of a queue, as one of its job types sees it. */
+export interface ContestedBucket {
+  readonly name: string;
+  /** For all job types together. */
+  readonly permits: number;
+  /** What this type would take of them. */
+  readonly offered: number;
+  /** The types whose turn comes earlier, in that order. */
+  typesAhead(): readonly string[];
+}
 
 /** Names a lane. No tenant is empty, so no queue of a job type has such a name. */
 export function laneName(
@@ -133,16 +144,18 @@ export class JobLanes {
     return all.filter(({ type, queue }) => type === name || QUEUE_PREFIX + queue === name);
   }
 
-  /** The job types whose turn comes earlier for the permits that this one would take next, in that order. */
-  typesAhead(tenantId: string, type: string): readonly string[] {
+  /** The buckets whose permits a job type would take next, as far as other types wait for them, too. */
+  contested(tenantId: string, type: string): readonly ContestedBucket[] {
     return this.turnsOf(tenantId, type).flatMap((own) => {
       const first = own.queue === '' ? undefined : own.first();
-      if (first === undefined) return [];
-      const { groups } = this.#open(first.group.bucket.name);
-      const ahead = groups.flatMap(({ place, turns }) =>
-        place !== undefined && turns.type !== type && byTurn(place, first) < 0 ? place : [],
-      );
-      return ahead.sort(byTurn).map(({ group }) => group.turns.type);
+      const bucket = first && this.#open(first.group.bucket.name);
+      if (first === undefined || bucket === undefined || bucket.groups.length < 2) return [];
+      const typesAhead = (): readonly string[] =>
+        bucket.groups
+          .flatMap(({ place, turns }) => (place !== undefined && turns.type !== type && byTurn(place, first) < 0 ? place : []))
+          .sort(byTurn)
+          .map(({ group }) => group.turns.type);
+      return { name: bucket.name, permits: offeredPermits(bucket), offered: first.group.offered, typesAhead };
     });
   }
 

@@ -1,6 +1,6 @@
 /** The order in which the keys of one tenant and job type are served: the highest priority first, then in turn. */
 import { Heap } from './heap.ts';
-import { type Bucket, missingPermits, usablePermits } from './job-buckets.ts';
+import { type Bucket, offeredPermits } from './job-buckets.ts';
 
 /** The waiting jobs of one tenant, bucket and priority. They are served oldest first. */
 export interface LaneRow {
@@ -87,9 +87,7 @@ export class Turns {
 
   /** Returns whether the group offers more than before. `mustMove`: its jobs are under another limit now, so they need no permit. */
   refresh(group: Group, mustMove: boolean): boolean {
-    const offered = mustMove
-      ? group.waiting
-      : Math.min(group.waiting, usablePermits(group.bucket) + Math.min(1, missingPermits(group.bucket)));
+    const offered = mustMove ? group.waiting : Math.min(group.waiting, offeredPermits(group.bucket));
     const more = offered - group.offered;
     group.offered = offered;
     this.offered += more;

@@ -91,9 +91,9 @@ export class Replica implements Partition, CommittedLog {
     this.dispatch = new JobDispatch({
       level: () => this.state.partition.level,
       countWaiting: (tenantId, type) => (this.#loop === undefined ? 0 : offeredJobs(this.state, tenantId, type)),
-      typesAhead: (tenantIds, type) => {
+      contested: (tenantIds, type) => {
         const { lanes } = this.state.jobs;
-        return lanes.isUsed ? tenantIds.flatMap((tenantId) => lanes.typesAhead(tenantId, type)) : undefined;
+        return lanes.isUsed ? tenantIds.flatMap((tenantId) => lanes.contested(tenantId, type)) : undefined;
       },
       submit: (command) => this.submit(command, { exempt: true }),
       delivered: (type, jobs) => options.jobWaits?.add(type, jobs, this.#keyTimes),

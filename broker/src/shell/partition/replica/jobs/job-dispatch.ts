@@ -2,6 +2,7 @@
  * Activates jobs for the workers that wait for them. Each job type has one queue, oldest job first.
  * The least loaded worker gets the next job. A worker that finds no job costs nothing until there is one.
  */
+import type { ContestedBucket } from '../../../../core/engine/state/job-lanes.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { ATTEMPTS_LEVEL } from '../../../../core/protocol/values/job.ts';
@@ -12,6 +13,7 @@ import { TransientMap } from '../../../platform/transient-map.ts';
 import { type ActivatedJob, type Answer, type JobDemand, type JobSubscription, RECEIPT_TIMEOUT_MS } from '../partition.ts';
 import { CancelNotices } from './cancel-notices.ts';
 import { LeaseHolders } from './lease-holders.ts';
+import { QueueTurns } from './queue-turns.ts';
 import { type Waiter, WaiterGroup } from './waiter-group.ts';
 
 /** How long jobs are kept for a pool whose standing offer is used up, in milliseconds. See {@link Waiter.isStanding}. */
@@ -22,13 +24,14 @@ const RETRY_PAUSE_MS = 200;
 const PERMIT_WAIT_MS = 250;
 /** Job types for which the tenant that was served last is remembered. */
 const LAST_TENANTS_MAX = 10_000;
+const NO_BUCKETS: readonly ContestedBucket[] = [];
 
 /** What the dispatch needs of its partition. */
 export interface JobDispatchParts {
   /** Returns the number of jobs that can be activated. */
   countWaiting(tenantId: string, type: string): number;
-  /** The other job types of a queue that have an earlier turn for its permits. */
-  typesAhead?(tenantIds: readonly string[], type: string): readonly string[] | undefined;
+  /** The buckets of queues for whose permits other job types wait, too. */
+  contested?(tenantIds: readonly string[], type: string): readonly ContestedBucket[] | undefined;
   /** The feature level in force, on which lease tokens depend. Default: 0. */
   level?(): number;
   /** Appends a command, also when the inbox is full. */
@@ -62,7 +65,7 @@ export class JobDispatch {
   readonly #underWay = new TransientMap<AnyCommand, Promise<void>>();
   /** By job type, the tenant that a worker of several tenants got a job of last. The next one has the first turn. */
   readonly #lastTenants = new Map<string, string>();
-  #isServingAhead = false;
+  readonly #turns = new QueueTurns((type) => this.available(type));
 
   constructor(parts: JobDispatchParts) {
     this.#parts = parts;
@@ -145,19 +148,22 @@ export class JobDispatch {
   #serve(group: WaiterGroup, expected = 0): boolean {
     if (group.ready.size === 0) return false;
     const { type, tenantIds } = group;
-    const waiting = tenantIds.reduce((sum, tenantId) => sum + this.#parts.countWaiting(tenantId, type), expected) - this.reserved(type);
+    const reserved = this.reserved(type);
+    const offered = tenantIds.reduce((sum, tenantId) => sum + this.#parts.countWaiting(tenantId, type), expected) - reserved;
+    if (offered <= 0) return false;
+    const buckets = this.#parts.contested?.(tenantIds, type) ?? NO_BUCKETS;
+    const waiting = buckets.length === 0 ? offered : this.#turns.share(type, buckets, offered, reserved);
     if (waiting <= 0) return false;
     let isServed = false;
     for (const [waiter, part] of group.divide(waiting, this.#parts.partitionId ?? 1)) {
       if (waiter.credits === 0) continue;
-      if (!isServed) this.#serveAhead(waiter);
       isServed = true;
-      this.#activate(waiter, Math.min(part, waiter.credits));
+      this.#activate(waiter, Math.min(part, waiter.credits), buckets);
     }
     return isServed;
   }
 
-  #activate(waiter: Waiter, count: number): void {
+  #activate(waiter: Waiter, count: number, buckets: readonly ContestedBucket[]): void {
     const { type, worker, timeoutMs, fetchVariables } = waiter.subscription;
     waiter.credits -= count;
     waiter.requested += count;
@@ -183,20 +189,16 @@ export class JobDispatch {
       leavesUnfit: level >= STEP_RULES_LEVEL && !servesEdition && waiter.group.hasFitting,
     });
     const command: AnyCommand = { valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value };
+    const release = buckets.length === 0 ? undefined : this.#turns.claim(buckets, count);
     const answered = this.#parts.submit(command).then((answer) => {
       this.#underWay.delete(command);
+      release?.();
       this.#answered(waiter, count, answer);
+      if (release === undefined) return;
+      if (answer.kind === 'record') this.#turns.resume();
+      else this.#parts.timers.schedule(RETRY_PAUSE_MS, () => this.#turns.resume());
     });
     this.#underWay.set(command, answered);
-  }
-
-  /** The engine cannot keep the turns between job types, because it does not know which of them have a worker. */
-  #serveAhead({ tenantIds, subscription }: Waiter): void {
-    const types = this.#isServingAhead ? undefined : this.#parts.typesAhead?.(tenantIds, subscription.type);
-    if (types === undefined) return;
-    this.#isServingAhead = true;
-    for (const type of types) this.available(type);
-    this.#isServingAhead = false;
   }
 
   /** The tenants of a waiter, beginning behind the one that was served last. */
