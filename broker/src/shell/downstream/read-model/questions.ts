@@ -137,6 +137,8 @@ export interface Search<C extends CollectionName> {
   readonly fullValues?: boolean | undefined;
   /** Whether a page of more than 16 MiB ends early, see {@link Page.isShortened}. Default: it is refused. */
   readonly mayShorten?: boolean | undefined;
+  /** The caller does not read `totalItems`, which costs more than a page. An older broker still counts. */
+  readonly skipsTotal?: boolean | undefined;
 }
 
 export interface Sort<C extends CollectionName> {

@@ -202,6 +202,14 @@ test.each([10, 2_001])('a search by state finds exactly its runs among %i candid
     expect(await history.search('runs', { filter: { ...filter, nextKey: { $exists: false } }, page: { limit: 0 } })).toMatchObject({
       totalItems,
     });
+  const [filter, keys] = [{ state: 'FAILED', nextKey: { $exists: false } } as const, new Set<string>()];
+  for (let after: string | undefined, isLast = false; !isLast; ) {
+    const page = await history.search('runs', { filter, skipsTotal: true, page: { limit: 700, after } });
+    if (!('items' in page)) throw new Error(page.problem);
+    for (const { processInstanceKey } of page.items) keys.add(processInstanceKey);
+    [after, isLast] = [page.endCursor ?? undefined, page.items.length < 700];
+  }
+  expect(keys.size).toBe(n);
 });
 
 test('a job counts as failing from its third failure until it has an incident, whatever others do', async () => {

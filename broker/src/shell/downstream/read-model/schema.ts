@@ -293,6 +293,8 @@ const RUN_STATES_SCRIPT = `
 ALTER TABLE job ADD COLUMN run_state INTEGER;
 ALTER TABLE job ADD COLUMN failing INTEGER;
 CREATE INDEX job_failing ON job (definition, type, run_state, failing, ended) WHERE ended IS NULL AND failing >= ${FAILURES_IN_A_ROW};
+CREATE INDEX job_leased ON job (instance) WHERE ended IS NULL AND deadline IS NOT NULL;
+CREATE INDEX run_queue ON run (queue) WHERE queue IS NOT NULL;
 INSERT INTO meta VALUES ('${HAS_RUN_STATES}', '1');
 `;
 

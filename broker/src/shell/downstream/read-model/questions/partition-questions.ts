@@ -38,6 +38,7 @@ const LIMIT_DEFAULT = 100;
 /** The items of a partition come with their places if they have at most their share of this, or at most this each; bytes. */
 const INLINE_BYTES_MAX = 1024 * 1024;
 const SMALL_ITEM_BYTES = 1024;
+const NO_TOTAL = { count: 0, hasMore: false };
 const BY_KEY: Order = { columns: [], isDescending: false };
 
 /** An item with its place in the order. */
@@ -127,9 +128,10 @@ export class PartitionQuestions {
     if (isProblem<QuestionProblem>(order)) return order;
     const range = rangeOf(search.page);
     if (isProblem<QuestionProblem>(range)) return range;
-    const filter = yield* this.#condition(collection, search.filter, scope);
-    if (isProblem<QuestionProblem>(filter)) return filter;
     const cursor = search.page?.after ?? search.page?.before;
+    const isLaterPage = cursor !== undefined && search.skipsTotal === true;
+    const filter = yield* this.#condition(collection, search.filter, scope, isLaterPage);
+    if (isProblem<QuestionProblem>(filter)) return filter;
     const isBackward = search.page?.before !== undefined;
     const place = cursor === undefined ? undefined : readCursor(order, cursor);
     if (isProblem<QuestionProblem>(place)) return place;
@@ -146,7 +148,7 @@ export class PartitionQuestions {
     }));
     const selection = { isBackward, isCut: search.fullValues !== true, itemBytesMax, scope, shared: beyond };
     const items = yield* this.#select(collection, order, joined('AND', parts), limit, selection);
-    return { items, ...(yield* this.#count(collection, filter, shared)) };
+    return { items, ...(search.skipsTotal === true ? NO_TOTAL : yield* this.#count(collection, filter, shared)) };
   }
 
   *#items({ collection, keys, fullValues }: Extract<Question, { kind: 'items' }>, scope: Scope): Statements<Answers['items']> {
@@ -188,6 +190,7 @@ export class PartitionQuestions {
     collection: CollectionName,
     filter: LooseFilter | undefined,
     { visible, hasPacks, hasDocuments }: Scope,
+    isLaterPage = false,
   ): Statements<FilterSql | QuestionProblem> {
     const context = { collection, numbers: this.#numbers, dialect: this.#dialect, frequent: new Set<string>(), hasPacks };
     const checked = filterSql(context, filter);
@@ -197,7 +200,7 @@ export class PartitionQuestions {
     const frequent = this.#dialect.needsFrequentValues ? yield* frequentValues({ ...context, documents }, filter) : context.frequent;
     const own = documents === undefined && frequent.size === 0 ? checked : filterSql({ ...context, documents, frequent }, filter);
     if (isProblem<QuestionProblem>(own)) return own;
-    const narrowed = collection === 'runs' ? yield* withRunCandidates(this.#dialect, own, filter) : own;
+    const narrowed = collection === 'runs' ? yield* withRunCandidates(this.#dialect, own, filter, isLaterPage) : own;
     return visible === undefined ? narrowed : joined('AND', [narrowed, visibleSql(collection, visible)]);
   }
 

@@ -16,6 +16,7 @@ const LOOKED_UP_MAX = 2_000;
 const COLLECTED_MAX = 100_000;
 
 const TAGGED = 'SELECT instance AS key FROM run_tag WHERE tag = ?';
+const QUEUED = 'SELECT r.key FROM :runRows r WHERE r.queue = ?';
 const OPEN = 'x.state = 0';
 const openJobs = (condition: string): string => `SELECT o.instance AS key FROM definition f CROSS JOIN job o
   WHERE o.ended IS NULL AND o.type = f.name AND o.definition = f.key AND ${condition}`;
@@ -37,46 +38,73 @@ const STATES: Readonly<Record<RunState, { readonly row: string; readonly keys?: 
 
 const plain = (text: string): Sql => ({ text, parameters: [] });
 
-/** `own`: the condition of the filter. Its SELECT of keys is left out, because that has other instances than runs, too. */
-export function* withRunCandidates(dialect: Dialect, own: Sql, filter: LooseFilter = {}): Statements<Sql> {
-  const { text, parameters } = joined('AND', [yield* candidates(dialect, filter), own]);
-  return { text, parameters };
+/** What follows from a part of a filter. */
+interface Candidates {
+  /** Selects at least the keys of the matching runs. */
+  readonly keys?: Sql | undefined;
+  /** A cheap condition on the row of the instance. */
+  readonly row?: Sql;
 }
 
-function* candidates(dialect: Dialect, filter: LooseFilter): Statements<Sql> {
-  const { state, tags, nextKey, processInstanceKey } = filter;
-  if (processInstanceKey !== undefined) return ALL;
+/**
+ * `own`: the condition of the filter. Its SELECT of keys is left out, because that has other instances than runs, too.
+ * `isLaterPage`: a cursor says where to begin. To collect all candidates for each page would make a list cost the square of its length.
+ */
+export function* withRunCandidates(dialect: Dialect, own: Sql, filter: LooseFilter = {}, isLaterPage = false): Statements<Sql> {
+  const parts = filter['processInstanceKey'] === undefined ? [ofQueue(filter), yield* ofTags(dialect, filter), ofStates(filter)] : [];
+  const { text, parameters } = joined('AND', [...parts.flatMap(({ row }) => row ?? []), own]);
+  const selects = parts.flatMap(({ keys }) => keys ?? []);
+  for (const select of selects) {
+    const keys = (yield query(`${select.text} LIMIT ${LOOKED_UP_MAX + 1}`, select.parameters)).map(({ key }) => Number(key));
+    // SQLite would prefer the index of a job type, unless a function hides the other conditions.
+    if (keys.length <= LOOKED_UP_MAX)
+      return joined('AND', [yield* withTimes(among(dialect, 'x.key', keys)), { text: `coalesce((${text}), FALSE)`, parameters }]);
+  }
+  const narrowed: Sql[] = [];
+  for (const select of selects) narrowed.push(yield* amongMany(select, isLaterPage));
+  return joined('AND', [...narrowed, { text, parameters }]);
+}
+
+function ofQueue({ queue }: LooseFilter): Candidates {
+  return typeof queue === 'string' ? { keys: { text: QUEUED, parameters: [queue] } } : {};
+}
+
+function ofStates({ state, nextKey }: LooseFilter): Candidates {
   const words = [isObject(state) ? state['$in'] : state].flat();
-  const isKnown = words.every((word) => typeof word === 'string' && Object.hasOwn(STATES, word));
-  const states = isKnown ? [...new Set(words)].map((word) => STATES[word as RunState]) : [];
-  const ofTags = yield* withTags(dialect, [tags ?? []].flat().map(String));
-  if (states.length === 0) return ofTags;
-  const rows = joined('OR', [...new Set(states.map(({ row }) => row))].map(plain));
+  if (words.length === 0 || !words.every((word) => typeof word === 'string' && Object.hasOwn(STATES, word))) return {};
+  const states = [...new Set(words)].map((word) => STATES[word as RunState]);
   const hasKeys = isObject(nextKey) && nextKey['$exists'] === false && states.every(({ keys }) => keys !== undefined);
-  const keys = hasKeys ? yield* amongKeys(dialect, plain(states.map((one) => one.keys).join(' UNION ALL '))) : ALL;
-  return joined('AND', [keys, rows, ofTags]);
+  return {
+    keys: hasKeys ? plain(states.map(({ keys }) => keys).join(' UNION ALL ')) : undefined,
+    row: joined('OR', [...new Set(states.map(({ row }) => row))].map(plain)),
+  };
 }
 
 /** The rarest tag names the candidates. */
-function* withTags(dialect: Dialect, tags: readonly string[]): Statements<Sql> {
+function* ofTags(dialect: Dialect, filter: LooseFilter): Statements<Candidates> {
+  const tags = [...new Set([filter['tags'] ?? []].flat().map(String))];
   // To look for a text costs much less than to parse the list.
-  const texts = tags.map((tag) => ({ text: `${dialect.indexOf}(x.tags, ?) > 0`, parameters: [JSON.stringify(tag)] }));
-  if (tags.length === 0 || (yield* readNumber(HAS_RUNS)) === undefined) return joined('AND', texts);
-  let rarest = { tag: '', count: COLLECTED_MAX + 1 };
-  for (const tag of new Set(tags)) {
+  const row = joined(
+    'AND',
+    tags.map((tag) => ({ text: `${dialect.indexOf}(x.tags, ?) > 0`, parameters: [JSON.stringify(tag)] })),
+  );
+  if (tags[0] === undefined || (yield* readNumber(HAS_RUNS)) === undefined) return { row };
+  let rarest = { tag: tags[0], count: COLLECTED_MAX + 1 };
+  for (const tag of tags.length > 1 ? tags : []) {
     const [found] = yield query(`SELECT count(*) AS count FROM (${TAGGED} LIMIT ?) c`, [tag, rarest.count]);
     const count = Number(found?.['count']);
-    if (tag === tags[0] || count < rarest.count) rarest = { tag, count };
+    if (count < rarest.count) rarest = { tag, count };
   }
-  return joined('AND', [yield* amongKeys(dialect, { text: TAGGED, parameters: [rarest.tag] }), ...texts]);
+  return { row, keys: { text: TAGGED, parameters: [rarest.tag] } };
 }
 
 /** A plus keeps SQLite to the index that gives the order. */
-function* amongKeys(dialect: Dialect, { text: select, parameters }: Sql): Statements<Sql> {
-  const keys = (yield query(`${select} LIMIT ${LOOKED_UP_MAX + 1}`, parameters)).map(({ key }) => Number(key));
-  if (keys.length <= LOOKED_UP_MAX) return yield* withTimes(among(dialect, 'x.key', keys));
-  const [all = {}] = yield query(`SELECT count(*) AS count, min(c.key) AS first, max(c.key) AS last FROM (${select}) c`, parameters);
-  if (Number(all['count']) <= COLLECTED_MAX)
+function* amongMany({ text: select, parameters }: Sql, isLaterPage: boolean): Statements<Sql> {
+  const read = isLaterPage ? `${select} LIMIT ${COLLECTED_MAX + 1}` : select;
+  const [all = {}] = yield query(`SELECT count(*) AS count, min(c.key) AS first, max(c.key) AS last FROM (${read}) c`, parameters);
+  const areMany = Number(all['count']) > COLLECTED_MAX;
+  if (isLaterPage && areMany) return ALL;
+  if (!isLaterPage && !areMany)
     return yield* withTimes({ text: `x.key IN (${select})`, parameters }, { text: `(+x.key) IN (${select})`, parameters });
   return { text: '+x.key BETWEEN ? AND ?', parameters: [Number(all['first']), Number(all['last'])] };
 }

@@ -76,7 +76,7 @@ export class RunHistory {
     const after = catchesUp ? await allPositions(this.#context) : [];
     return isProblem<Refusal>(after)
       ? after
-      : await this.#ask({ after }, (model, options) => model.search('runs', { ...search, mayShorten: true }, options));
+      : await this.#ask({ after }, (model, options) => model.search('runs', { ...search, mayShorten: true, skipsTotal: true }, options));
   }
 
   /** At most `max` runs. It does not wait for the latest writes. */
