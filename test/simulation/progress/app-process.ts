@@ -4,6 +4,7 @@
  * immediate belong to the process that the event has entered.
  */
 import crypto from 'node:crypto';
+import diagnostics from 'node:diagnostics_channel';
 import { EventEmitter } from 'node:events';
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers';
@@ -163,13 +164,21 @@ function openChannel(address: string): SdkChannel {
 
 /** Application processes work only within this. */
 export async function withAppProcesses<T>(run: () => Promise<T>): Promise<T> {
+  // A worker unsubscribes when it stops. One that is killed or still runs would keep its whole world in memory.
+  const subscriptions: Parameters<typeof diagnostics.subscribe>[] = [];
+  const { subscribe } = diagnostics;
+  const subscribing = inApps(diagnostics, 'subscribe', (_, ...given: Parameters<typeof subscribe>) => {
+    subscriptions.push(given);
+    subscribe(...given);
+  });
   try {
-    return await withProperties(nodeMembers(), () => {
+    return await withProperties([...nodeMembers(), subscribing], () => {
       syncBuiltinESMExports();
       return withChannels(openChannel, run);
     });
   } finally {
     enter(undefined);
     syncBuiltinESMExports();
+    for (const given of subscriptions) diagnostics.unsubscribe(...given);
   }
 }
