@@ -43,12 +43,31 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
     expect(isInterrupted(run.attempt())).toBe(true);
   });
 
-  test.each(['YIELD', 'FAIL'] as const)('tells of a step with an undo that has no outcome after %s', (intent) => {
+  test.each(['YIELD', 'FAIL'] as const)('tells of an attempt that %s has ended inside a step, and of no other', (intent) => {
     const run = new RunEngines(mode, { attempts: 5, backoffFromMs: 0, backoffToMs: 0 });
-    const job = run.attempt();
-    run.write(job, [ruled(UNDO)], { startedSteps: [{ name: 'pay', occurrence: 1 }] });
-    run.end(job, intent, { retries: 4 });
+    const told = [false, true, false].map((wasCutOff) => {
+      const job = run.attempt();
+      run.end(job, intent, { retries: 4, wasCutOff });
+      return isInterrupted(job);
+    });
+    expect(told).toEqual([false, false, true]);
+  });
+
+  test('tells of a step that was cut off before the run was handed back', () => {
+    const run = new RunEngines(mode);
+    run.write(run.attempt(), [], { handBack: 'no codec', wasCutOff: true });
+    run.pass(1);
     expect(isInterrupted(run.attempt())).toBe(true);
+  });
+
+  test('keeps a failure at a retry if a step was cut off after it', () => {
+    const run = new RunEngines(mode, { attempts: 1 });
+    const job = run.attempt();
+    run.write(job, [failed('ship')]);
+    run.end(job, 'FAIL', { retries: 0, wasCutOff: true });
+    run.toRun('RETRY');
+    const next = run.attempt();
+    expect([isInterrupted(next), next.journal.settled.length]).toEqual([true, 1]);
   });
 
   test('is retrying between two attempts of a step, and a retry ends only that pause', () => {

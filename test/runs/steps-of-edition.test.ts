@@ -1,7 +1,7 @@
 /** The rules of steps that need both a worker and a broker: rollouts, races, cancellations and attempts. */
 import { once } from 'node:events';
 import { createCodec } from '@millrace/codec';
-import { type Branches, type DurableContext, type Job, silentLogger, type WorkerOptions } from '@millrace/worker';
+import { type Branches, type DurableContext, type Job, silentLogger, timeOut, type WorkerOptions } from '@millrace/worker';
 import { checkReplay, createTestBroker, type TestBroker } from '@millrace/worker/testing';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
@@ -212,6 +212,22 @@ test('gives a caller the code and the cause of a failure two calls below it', as
   const { after } = await begin('shop');
   const message = "The step or call 'charge' failed: The step or call 'pay' failed: declined";
   expect((await after())?.result).toEqual({ code: 'E42', message });
+});
+
+test('a step that a timeout has cut off is not replaced by a new patch after a manual retry', async () => {
+  const paid: string[] = [];
+  const hang: Handler = (_job, ctx) => ctx.step('pay', ({ signal }) => once(signal, 'abort'));
+  const stopOld = serve('cut-off', hang, { ...EDITION, use: [timeOut({ limit: '2s' })] });
+  const { key } = await begin('cut-off', 1);
+  await vi.waitFor(async () => expect((await broker.client.runs.get(key))?.state).toBe('failed'), { timeout: 30_000 });
+  await stopOld();
+  serve('cut-off', async (_job, ctx) => {
+    const name = (await ctx.patched('new')) ? 'charge' : 'pay';
+    await ctx.step(name, () => paid.push(name));
+  });
+  await broker.client.runs.retry(key);
+  await broker.untilIdle();
+  expect(paid).toEqual(['pay']);
 });
 
 test('resumes each step from its own checkpoint, if that names the step', async () => {

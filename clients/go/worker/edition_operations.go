@@ -22,6 +22,7 @@ import (
 const (
 	strayProblem = "the worker refused an operation inside a step, or in a goroutine that the handler has started. " +
 		"Move it out of the step, or use worker.All or worker.Race in place of the goroutine"
+	oldWayProblem  = "the run has taken the old way of a patch that is deprecated. Run a worker with the code that has both ways"
 	contextProblem = "the worker refused %q, because the handler has given its context a deadline or has canceled it, which a replay " +
 		"cannot repeat. Use worker.StepTimeout, the timeout of the wait or call, or worker.Race; or derive the context inside a step"
 )
@@ -171,6 +172,10 @@ func (r *editionRun) runTry(ctx context.Context, q *request) {
 	var result any
 	beganAt, thrown := time.Now(), errors.New("the step called runtime.Goexit")
 	defer func() {
+		if deadline, hasDeadline := r.ctx.Deadline(); hasDeadline && !time.Now().Before(deadline) {
+			// The timer of the step's context may be the first. The task's timeout is no failure of the step.
+			<-r.ctx.Done()
+		}
 		entry, problem := r.entryOfTry(q, result, thrown)
 		r.journal.mu.Lock()
 		defer r.journal.mu.Unlock()
@@ -266,7 +271,7 @@ func (r *editionRun) outcomesOf(_ *millracepb.CallAllEntry, result *millracepb.J
 	return outcomes, nil
 }
 
-// patched does not write a false answer. That stays false, because the entries that show it stay.
+// patched writes a new marker before the next step.
 func (r *editionRun) patched(ctx context.Context, name, marker string) (bool, error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
@@ -278,13 +283,22 @@ func (r *editionRun) patched(ctx context.Context, name, marker string) (bool, er
 	}
 	key := entryKey{stepKind, name, 1}
 	r.ask(key)
-	// A step of the old code may have run without an entry.
-	isInterrupted := marker != deprecatedMarker && r.given <= r.replayed && brokerHeader(r.journal.held.wire, interruptedHeader) != ""
-	answer := r.journal.position(key) >= 0
-	if !answer && len(r.unread) == 0 && !r.isUndoing && !isInterrupted {
-		answer, r.unsent = true, append(r.unsent, operation{branch: &r.root, beganAfter: r.given}.stamp(stepEntry(key, &millracepb.StepEntry{Value: marker})))
+	isDeprecated := marker == deprecatedMarker
+	switch position := r.journal.position(key); {
+	case position >= 0:
+		if marker = r.journal.settled[position].Value; marker == oldWayMarker && isDeprecated && !r.isUndoing {
+			r.end(unfit(errors.New(oldWayProblem)))
+		}
+	case len(r.unread) > 0 || r.isUndoing:
+		marker = oldWayMarker
+	default:
+		// A step of the old code may have run without an entry.
+		if !isDeprecated && r.given <= r.replayed && brokerHeader(r.journal.held.wire, interruptedHeader) != "" {
+			marker = oldWayMarker
+		}
+		r.unsent = append(r.unsent, operation{branch: &r.root, beganAfter: r.given}.stamp(stepEntry(key, &millracepb.StepEntry{Value: marker})))
 	}
-	r.patches[name] = answer || marker == deprecatedMarker
+	r.patches[name] = isDeprecated || marker != oldWayMarker
 	return r.patches[name], nil
 }
 

@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -109,7 +108,7 @@ func (r *editionRun) takeSettled() {
 	for j := r.journal; r.seen < len(j.settled); r.seen++ {
 		entry := j.settled[r.seen]
 		key := keyOf(entry)
-		isOptional := key.occurrence >= holderOccurrence || key == undoKey || key == undoingKey || (isPatch(key) && entry.Value == deprecatedMarker)
+		isOptional := key.occurrence >= holderOccurrence || key == undoKey || key == undoingKey || (isPatch(key) && (entry.Value == deprecatedMarker || entry.Value == oldWayMarker))
 		if q := r.waiting[key]; q != nil {
 			delete(r.waiting, key)
 			q.position, r.ready = r.seen, append(r.ready, q)
@@ -135,11 +134,18 @@ func (r *editionRun) abortSteps(isMeant func(*request) bool) {
 	}
 }
 
-// dropSteps aborts the steps without an undo in a branch, and does not wait for them.
+// dropSteps aborts the steps without an undo in a branch, and does not wait for them. Any branch but the root has lost a race.
 func (r *editionRun) dropSteps(within *branch) {
 	isMeant := func(q *request) bool { return q.step.undo == nil && q.branch.isWithin(within) }
 	r.abortSteps(isMeant)
-	maps.DeleteFunc(r.running, func(q *request, _ bool) bool { return isMeant(q) })
+	for q := range r.running {
+		if isMeant(q) {
+			delete(r.running, q)
+			if within != &r.root {
+				r.journal.held.unrecorded.Delete(q.key)
+			}
+		}
+	}
 }
 
 func (r *editionRun) lockAndAdvance() {
@@ -272,6 +278,7 @@ func (r *editionRun) start(steps []*request) {
 		var ctx context.Context
 		ctx, q.abort = context.WithCancel(context.WithoutCancel(q.ctx))
 		r.running[q] = true
+		r.journal.held.unrecorded.Store(q.key, true)
 		go r.runTry(ctx, q)
 	}
 }

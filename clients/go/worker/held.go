@@ -64,6 +64,8 @@ type heldJob struct {
 	// journal and reporter are nil until the handler uses them. They need no lock.
 	journal  atomic.Pointer[journal]
 	reporter atomic.Pointer[reporter]
+	// unrecorded has the keys of the steps that have begun, and have neither an entry nor lost a race. It needs no lock.
+	unrecorded sync.Map
 	// codec is nil without one. It is set before the handler runs, and needs no lock.
 	codec *jobCodec
 	// panicStack is that of a handler in a goroutine of its own. It needs no lock.
@@ -74,6 +76,16 @@ type heldJob struct {
 	cancel context.CancelCauseFunc
 	// progress is locked while a checkpoint is written, and before the session.
 	progress sync.Mutex
+}
+
+// lastDelivery returns the delivery with the token for a command that ends the attempt.
+func (h *heldJob) lastDelivery(delivery *gatewaypb.ActivatedJob) *gatewaypb.ActivatedJob {
+	h.unrecorded.Range(func(_, _ any) bool {
+		token := delivery.GetJobLeaseToken() + cutOffSuffix
+		delivery = &gatewaypb.ActivatedJob{Key: delivery.Key, JobLeaseToken: &token}
+		return false
+	})
+	return delivery
 }
 
 // delivery returns the job with the lease token and the retries that count.

@@ -174,6 +174,7 @@ func (j *journal) add(entries []*millracepb.JournalEntry) error {
 		j.positions[key] = len(j.settled)
 		// Two workers can write one step under two aliases. The first counts.
 		key.name = entry.Name
+		j.held.unrecorded.Delete(key)
 		if _, isKnown := j.positions[key]; !isKnown {
 			j.positions[key] = len(j.settled)
 		}
@@ -207,7 +208,9 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 	}
 	for _, part := range partsOf(request) {
 		err = h.fenced(func(delivery *gatewaypb.ActivatedJob) (err error) {
-			sent = delivery
+			if sent = delivery; part.HandBack != nil {
+				delivery = h.lastDelivery(delivery)
+			}
 			answer, err = h.session.writeJournal(ctx, delivery, part)
 			return err
 		})

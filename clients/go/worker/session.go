@@ -280,7 +280,7 @@ func (s *session) report(held *heldJob, end *outcome, cause error) {
 		s.handOver(held)
 		return
 	}
-	end = withToken(end, held.delivery())
+	end = withToken(end, held.lastDelivery(held.delivery()))
 	if fail := end.GetFail(); fail != nil && !held.isPostponed.Load() {
 		held.noteFailure(fail, cause)
 	}
@@ -305,7 +305,7 @@ func (s *session) settle(held *heldJob, end *outcome, deadline time.Time, err er
 	how, err := s.repeat(held, end, deadline, err)
 	if fail := withoutVariables(end, err); how == endRefused && fail != nil {
 		held.noteFailure(fail, err)
-		end = withToken(failed(held.wire.Key, fail), held.delivery())
+		end = withToken(failed(held.wire.Key, fail), held.lastDelivery(held.delivery()))
 		how, _ = s.repeat(held, end, deadline, s.send(held, end, deadline))
 	}
 	s.finish(held, how, err)

@@ -15,9 +15,12 @@ const (
 	nameMax     = 256
 	patchPrefix = "millrace:patch:"
 	restartName = "millrace:restart"
-	// The values of the marker of a patch. A worker need not know a deprecated one.
+	// The values of the marker of a patch. A worker need only know the first. The last is a false answer that no entry would show.
 	patchMarker      = "true"
 	deprecatedMarker = `"deprecated"`
+	oldWayMarker     = "false"
+	// cutOffSuffix ends the lease token of an outcome while a step has run that has no entry.
+	cutOffSuffix = "+interrupted"
 )
 
 var (

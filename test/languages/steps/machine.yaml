@@ -12,6 +12,7 @@ running:
   check refuses: ending
   run is canceled: ending
   handler ends: ending
+  attempt times out: ended
   worker dies: ended
 committing:
   failure is written: running

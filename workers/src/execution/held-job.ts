@@ -9,6 +9,7 @@ import type { RawJob } from '../connection/gateway.ts';
 import type { SourceCredits } from '../flow-control/credit-pool.ts';
 import { Slot } from '../flow-control/slots.ts';
 import { hasStoredBackoff } from '../job/job.ts';
+import type { Journal } from '../steps/journal.ts';
 import type { Task } from '../task.ts';
 import type { FailureHook } from './failure-hook.ts';
 import type { JobRun } from './job-run.ts';
@@ -79,6 +80,8 @@ export class HeldJob {
   redelivery: Delivery | undefined;
   /** Its interceptors and its handler, until they have ended or are abandoned. */
   run: JobRun | undefined;
+  /** That of the run, from then on. */
+  journal: Journal | undefined;
 
   constructor(id: string, { raw, credits, task, cluster, sinceMs }: Delivery, attempt: number, lease: Lease) {
     this.id = id;

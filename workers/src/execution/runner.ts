@@ -268,6 +268,7 @@ export class Runner {
     const { run } = held;
     if (!run) return this.#reportLate(held, own);
     held.run = undefined;
+    held.journal = run.journal;
     const end = own.kind === 'later' || own.kind === 'giveBack' ? own : guardingUndo(run.refusal ?? own, run.journal);
     const nowMs = timing.now();
     metricsOf(held.task.type).handlerMs += nowMs - run.beganAtMs;
@@ -332,7 +333,7 @@ export class Runner {
       deadlineMs: Math.max(held.lease.deadline(), nowMs + LAST_REPORT_MS),
       stop,
       failure: held.task.failure,
-      leaseToken,
+      leaseToken: leaseToken && (held.journal?.lastToken(leaseToken) ?? leaseToken),
       onFailure(command, cause) {
         held.failureHook?.note(command, cause);
         failures.write(held, command, cause);

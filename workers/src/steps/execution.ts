@@ -11,7 +11,7 @@ import type { Cancel } from '../time/timing.ts';
 import { hasLost, hasLostRace, type Operation, raceOf } from './branches.ts';
 import { isInsideStep } from './inside-step.ts';
 import { idOf, type Journal } from './journal.ts';
-import { DEPRECATED_PATCH, type Identity, PATCH_PREFIX, UNDO_ANNOUNCED } from './names.ts';
+import { DEPRECATED_PATCH, type Identity, OLD_WAY, PATCH_PREFIX, UNDO_ANNOUNCED } from './names.ts';
 import { handBack, refusalOf } from './refusal.ts';
 import type { StepEntry } from './step-code.ts';
 import { retryMarkOf } from './step-failed.ts';
@@ -20,6 +20,8 @@ import { UnreadEntries } from './unread-entries.ts';
 
 /** How long a waiting handler gets to ask for an unread entry, in milliseconds. Another branch of it may be busy outside of steps. */
 const UNREAD_MS_MAX = 500;
+
+const NEEDS_OLD_WAY = 'It has taken the old way of a patch that is deprecated. Run a worker with the code that has both ways';
 
 type State = 'writing' | 'starting' | 'ending' | 'replaying' | 'undoing' | 'unaccounted' | 'running';
 
@@ -125,15 +127,18 @@ export class Execution {
     this.#noteActivity();
   }
 
-  /** Returns whether the run takes the new way at a patch. If it begins to do so now, the marker is written before the next step. */
+  /** Returns whether the run takes the new way at a patch. A new marker is written before the next step. */
   takesPatch(marker: StepEntry): boolean {
     this.#unread.take(idOf(marker));
-    if (this.#journal.positionOf(idOf(marker)) !== undefined) return true;
+    const isDeprecated = marker.value === DEPRECATED_PATCH;
+    const stored = this.#journal.settled[this.#journal.positionOf(idOf(marker)) ?? -1];
+    if (stored?.value === OLD_WAY && isDeprecated && !this.undoing) this.refuse(refusalOf('the run', NEEDS_OLD_WAY), true);
+    if (stored) return stored.value !== OLD_WAY;
     if (!this.#unread.isEmpty || this.undoing) return false;
     // A step of the old way may have run without an entry.
-    if (this.#journal.isInterrupted && this.given <= this.#replayedCount && marker.value !== DEPRECATED_PATCH) return false;
-    this.#unsent.push({ ...marker, beganAfter: this.given });
-    return true;
+    const isOld = this.#journal.isInterrupted && this.given <= this.#replayedCount && !isDeprecated;
+    this.#unsent.push({ ...marker, ...(isOld && { value: OLD_WAY }), beganAfter: this.given });
+    return !isOld;
   }
 
   /**
@@ -145,7 +150,8 @@ export class Execution {
     const answered = this.#ready.filter(({ position }) => this.#journal.settled[position]?.failure?.type !== 'Lost');
     const losers = [...this.#waiting.values(), ...answered.map(({ request }) => request)].filter(({ operation }) => hasLost(operation));
     for (const { entry, operation, run } of losers) if (hasLostRace(operation) && !run) this.#waiting.delete(idOf(entry));
-    this.#dropSteps((step) => hasLostRace(step.operation) && !step.hasUndo);
+    for (const { entry } of this.#dropSteps((step) => hasLostRace(step.operation) && !step.hasUndo))
+      this.#journal.unrecorded.delete(idOf(entry));
     return losers.map(({ operation }) => operation);
   }
 
@@ -200,12 +206,14 @@ export class Execution {
   }
 
   /** Aborts them, and does not wait for their end. */
-  #dropSteps(isMeant: (step: Step) => boolean): void {
+  #dropSteps(isMeant: (step: Step) => boolean): Step[] {
     this.#abortSteps(isMeant);
-    for (const step of [...this.#running.keys()].filter(isMeant)) {
+    const dropped = [...this.#running.keys()].filter(isMeant);
+    for (const step of dropped) {
       this.#running.delete(step);
       this.#waiting.delete(idOf(step.entry));
     }
+    return dropped;
   }
 
   /** The tick comes when the handler has done all that it can do without input. */
@@ -347,6 +355,7 @@ export class Execution {
     for (const step of steps) {
       const controller = new AbortController();
       this.#running.set(step, controller);
+      this.#journal.unrecorded.add(idOf(step.entry));
       void step
         .run(() => controller.signal)
         .then((entry) => {

@@ -18,7 +18,7 @@ import { asDeparture, type Outcome, outcomeOfError } from '../job/outcome.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { backoffMs } from '../time/backoff.ts';
 import { pause, type Timing } from '../time/timing.ts';
-import { type Identity, UNDO_ANNOUNCED, UNDO_WANTED } from './names.ts';
+import { CUT_OFF_SUFFIX, type Identity, UNDO_ANNOUNCED, UNDO_WANTED } from './names.ts';
 import { encodeEntries, encodeMarks, requestsOf } from './write-parts.ts';
 
 export const JOURNAL_HEADER = 'millrace:journal';
@@ -107,8 +107,10 @@ export class Journal {
   open: readonly JournalEntry[] = [];
   /** The job has come to have its steps undone. */
   isUndoing = false;
-  /** The last lease was lost, so a step may have run that has no entry. */
+  /** In an earlier delivery, a step may have run that has no entry. */
   isInterrupted = false;
+  /** The ids of the steps that have begun in this delivery, and have neither an entry nor lost a race. */
+  readonly unrecorded = new Set<string>();
   /** The run was canceled or has failed for good, perhaps while the worker had its job. */
   isRunOver = false;
   /** Those of the fan-outs that were read. */
@@ -171,6 +173,11 @@ export class Journal {
     return this.#positions.get(id);
   }
 
+  /** The lease token for a command that ends the attempt. */
+  lastToken(token: string): string {
+    return this.unrecorded.size > 0 ? token + CUT_OFF_SUFFIX : token;
+  }
+
   /** Takes over what the headers of a delivery know. */
   merge(headersJson: string): void {
     this.isInterrupted ||= !this.#isMade && headersJson.includes(INTERRUPTED_HEADER);
@@ -215,7 +222,8 @@ export class Journal {
   async handBack(problem: string): Promise<boolean> {
     const { job, log } = this.#parts;
     const isTaken = await this.#persist(async (leaseToken, limitMs) => {
-      const written = await this.#call({ jobKey: job.key, leaseToken, known: this.settled.length, handBack: problem }, limitMs);
+      const request = { jobKey: job.key, leaseToken: this.lastToken(leaseToken), known: this.settled.length, handBack: problem };
+      const written = await this.#call(request, limitMs);
       this.#accept({ ...written, settled: [] }, leaseToken);
       return written.parked;
     });
@@ -272,6 +280,7 @@ export class Journal {
 
   #add(entry: JournalEntry): void {
     const id = idOf(entry);
+    this.unrecorded.delete(id);
     this.isRunOver ||= entry.name === UNDO_WANTED.name;
     if (!this.#positions.has(id)) this.#positions.set(id, this.settled.push(entry) - 1);
   }

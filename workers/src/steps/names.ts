@@ -10,6 +10,10 @@ const NAME_LENGTH_MAX = 256;
 export const PATCH_PREFIX = 'millrace:patch:';
 /** The value of such a step that a worker need not know. */
 export const DEPRECATED_PATCH = '"deprecated"';
+/** Another such value. It records a false answer that no entry would show. */
+export const OLD_WAY = 'false';
+/** Ends the lease token of an outcome while a step has run that has no entry. */
+export const CUT_OFF_SUFFIX = '+interrupted';
 /** Tells the broker that steps with an undo follow. */
 export const UNDO_ANNOUNCED = { kind: 'step', name: 'millrace:undo', occurrence: 1 } as const;
 /** The broker adds it when it ends a run whose job a worker has. */

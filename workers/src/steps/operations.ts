@@ -83,7 +83,6 @@ export class Operations implements StepMachine {
     });
   }
 
-  /** A false answer is not written. It stays false, because the entries that show it stay. */
   patched(given: string, options: PatchOptions | undefined): Promise<unknown> {
     return this.#guarded('a patch', () => {
       const name = patchOf(given, options);

@@ -1,7 +1,7 @@
 /** The entries of a journal that the handler has not asked for. While there is one, the worker cannot account for the journal. */
 import type { JournalEntry } from '@millrace/client';
 import { idOf } from './journal.ts';
-import { DEPRECATED_PATCH, PATCH_PREFIX, UNDO_ANNOUNCED, UNDO_WANTED } from './names.ts';
+import { DEPRECATED_PATCH, OLD_WAY, PATCH_PREFIX, UNDO_ANNOUNCED, UNDO_WANTED } from './names.ts';
 
 /** From here on, occurrences belong to a codec: docs/reference/codec-format.md, "Names of steps". */
 const CODEC_OCCURRENCE_MIN = 1_000_000;
@@ -10,7 +10,7 @@ const isPatch = ({ name }: JournalEntry): boolean => name.startsWith(PATCH_PREFI
 
 function isOptional(entry: JournalEntry): boolean {
   const { name, occurrence, value } = entry;
-  if (isPatch(entry)) return value === DEPRECATED_PATCH;
+  if (isPatch(entry)) return value === DEPRECATED_PATCH || value === OLD_WAY;
   return occurrence >= CODEC_OCCURRENCE_MIN || name === UNDO_ANNOUNCED.name || name === UNDO_WANTED.name;
 }
 

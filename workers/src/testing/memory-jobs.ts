@@ -3,6 +3,7 @@
  */
 import type { WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import { GatewayError, type JobCommand, type RawJob, type Subscription } from '../connection/gateway.ts';
+import { CUT_OFF_SUFFIX } from '../steps/names.ts';
 import type { Cancel, Timing } from '../time/timing.ts';
 import { MemoryJournal, type StepAnswers } from './memory-journal.ts';
 
@@ -93,7 +94,7 @@ export class MemoryJobs {
     if (!this.#steps) throw new GatewayError('UNIMPLEMENTED', 'This gateway has no journals: give it the option `steps`');
     const key = String(request.jobKey);
     const { journal, leaseToken } = this.#journals.get(key) ?? {};
-    if (!journal || leaseToken !== request.leaseToken)
+    if (!journal || leaseToken !== request.leaseToken.replace(CUT_OFF_SUFFIX, ''))
       throw new GatewayError('NOT_FOUND', `Expected job ${key}, but no such job was found`);
     const written = journal.write(request);
     const job = this.#held.get(key);

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -73,6 +74,7 @@ func (r *run) backoff() (from, to int64) {
 
 // withJob changes the run of a job, unless the token is out of date.
 func (b *broker) withJob(key int64, token string, change func(*run)) error {
+	token = strings.TrimSuffix(token, "+interrupted")
 	r := b.find(func(r *run) bool { return r.jobKey == key && r.state != ended && (token == "" || token == r.token) })
 	if r == nil {
 		return status.Errorf(codes.NotFound, "expected the job %d, but it has ended or has another attempt", key)

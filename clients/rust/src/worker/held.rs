@@ -68,7 +68,7 @@ pub(super) struct Claim {
     pub(super) has_backoff: bool,
     /// The job has come with a journal.
     pub(super) has_journal: bool,
-    /// Its last lease was lost.
+    /// In an earlier delivery, a step may have run that has no entry.
     pub(super) is_interrupted: bool,
     /// That of the program which has started its run, if the broker says. 0: none.
     pub(super) run_edition: Option<i32>,

@@ -77,7 +77,8 @@ impl Session {
         state.working -= 1;
         held.phase = Phase::Reporting;
         let deadline = held.ends_at.max(now + LAST_REPORT);
-        let report = Report { task, key, token: held.token.take(), retries: held.claim.retries, deadline };
+        let token = held.token.take().map(|token| held.claim.last_token(token));
+        let report = Report { task, key, token, retries: held.claim.retries, deadline };
         let outcome = match outcome {
             // Without a token it would hit the attempt of another worker.
             Ok(Kind::Fail(_) | Kind::GiveBack(_)) if now >= held.ends_at => Err(StopReason::LeaseEnded),

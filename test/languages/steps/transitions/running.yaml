@@ -226,3 +226,31 @@
   plan: [step: pay]
   events: [await: pay:1, deploy: [{ patched: new, branches: [[step: charge], [step: pay]] }], kill]
   expect: { state: completed, effects: 'pay:1, pay:1' }
+
+- case: a step that a timeout has cut off is not replaced by a new patch
+  event: attempt times out
+  next: ended
+  steps: edition
+  worker: { timeoutMs: 5000 }
+  run: { attempts: 10 } # On a busy machine, an attempt can time out before its request is sent.
+  answers: { 'pay:1': [hold] }
+  plan: [step: pay]
+  events: [await: pay:1, deploy: [{ patched: new, branches: [[step: charge], [step: pay]] }]]
+  expect: { state: completed, effects: 'pay:1, pay:1' }
+
+- case: a run that an interruption has sent the old way does not fit a deprecated patch
+  event: worker dies
+  next: ended
+  steps: edition
+  answers: { 'first:1': [hold], 'pay:1': [hold] }
+  plan: [step: first]
+  events:
+    - await: first:1
+    - deploy: &both-ways [{ patched: new, branches: [[step: charge], [step: pay]] }]
+    - kill
+    - await: pay:1
+    - deploy: [{ patched: new, deprecated: true, branches: [[step: charge], []] }]
+    - kill
+    - expect: { state: handed back, error: both ways }
+    - deploy: *both-ways
+  expect: { state: completed, effects: 'first:1, pay:1, pay:1' }

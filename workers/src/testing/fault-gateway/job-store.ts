@@ -1,4 +1,5 @@
 /** The jobs of a scripted gateway: waiting, leased, done. It knows no transport. */
+import { CUT_OFF_SUFFIX } from '../../steps/names.ts';
 
 export interface StoredJob {
   readonly key: bigint;
@@ -97,7 +98,7 @@ export class JobStore {
 
   /** Whether a command with this token may act on a job: it has none, or that of the present attempt. */
   accepts(key: bigint, leaseToken: string | undefined): boolean {
-    return !leaseToken || this.#leased.get(key)?.leaseToken === leaseToken;
+    return !leaseToken || this.#leased.get(key)?.leaseToken === leaseToken.replace(CUT_OFF_SUFFIX, '');
   }
 
   leasedJob(key: bigint): StoredJob | undefined {

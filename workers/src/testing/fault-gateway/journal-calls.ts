@@ -1,8 +1,10 @@
 /** The services for journals and progress as a scripted gateway serves them. */
+
 import type { ServerUnaryCall, sendUnaryData, UntypedServiceImplementation } from '@grpc/grpc-js';
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import type { NewEntry, WriteJournalRequest, WriteJournalResponse } from '@millrace/proto/v1/journal';
 import type { ReportProgressRequest } from '@millrace/proto/v1/progress';
+import { CUT_OFF_SUFFIX } from '../../steps/names.ts';
 import { entryToWire, MemoryJournal } from '../memory-journal.ts';
 import { type GatewayState, refusal } from './gateway-calls.ts';
 import type { StoredJob } from './job-store.ts';
@@ -50,7 +52,7 @@ class JobJournal implements RecordedJournal {
   /** The job, if the token is that of its present attempt. */
   jobOf(key: bigint, leaseToken: string): StoredJob | undefined {
     const job = this.#state.store.leasedJob(key) ?? (this.#parked?.leaseToken === leaseToken ? this.#parked.job : undefined);
-    return job?.leaseToken === leaseToken ? job : undefined;
+    return job?.leaseToken === leaseToken.replace(CUT_OFF_SUFFIX, '') ? job : undefined;
   }
 
   write(job: StoredJob, request: WriteJournalRequest): WriteJournalResponse {

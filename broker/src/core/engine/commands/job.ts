@@ -22,7 +22,7 @@ import { announceJob, NO_RETRIES, revokeJob } from '../lifecycle/jobs.ts';
 import { withdrawEntries } from '../lifecycle/journal.ts';
 import { instanceCalledByJob, throwToJob } from '../lifecycle/journal-calls.ts';
 import { isOfEndedAttempt, refuseStaleLease, tokenAfterAttempt } from '../lifecycle/lease-tokens.ts';
-import { afterOutcome, asCutOff, isPostponed, loseLease } from '../lifecycle/lost-leases.ts';
+import { asCutOff, isPostponed, loseLease } from '../lifecycle/lost-leases.ts';
 import { exhaustJob } from '../lifecycle/run-end.ts';
 import { canTrigger, storeTrigger, triggerEvent } from '../lifecycle/trigger.ts';
 import { beginUndo, isInterrupted, offerUndo, UNDO_UNKNOWN } from '../lifecycle/undo.ts';
@@ -152,7 +152,7 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
   const retryBackoff = storedMs > 0 ? Math.max(storedMs, command.value.retryBackoff) : command.value.retryBackoff;
   const backsOff = retries > 0 && retryBackoff > 0;
   const failed = {
-    ...afterOutcome(p, command.key, row.value),
+    ...(command.value.wasCutOff ? asCutOff(p, row.value) : row.value),
     retries,
     attempt,
     errorMessage: message,
@@ -207,14 +207,14 @@ function yieldJob(p: Processing, command: Command): Rejection | undefined {
       `Expected to yield job ${command.key} with the deadline ${deadline}, but it has ${row.value.deadline}`,
     );
   if (isInterrupted(p, command.key, row.value)) return yieldForUndo(p, command, row);
-  // Unlike a plain yield, this ends the attempt, so the failure that its worker is about to report is refused.
+  // Unlike a plain yield, this ends the attempt wherever it stands, so the failure that its worker is about to report is refused.
   if (command.intent === 'YIELD' && command.value.retryBackoff > 0)
-    return failJob(p, { ...command, value: { ...command.value, retries: row.value.retries, errorMessage: GIVEN_BACK } });
+    return failJob(p, { ...command, value: { ...command.value, retries: row.value.retries, errorMessage: GIVEN_BACK, wasCutOff: true } });
   if (command.value.lostLeases > 0 && row.value.lostLeasesMax > 0) p.answer(loseLease(p, 'YIELDED', command.key, row.value));
   else {
     // Only a broker names the deadline. Then no worker has seen the job.
     const giveBacks = deadline < 0 ? countGiveBack(p, command.key, row) : 0;
-    const ended = command.value.lostLeases > 0 ? asCutOff(p, row.value) : afterOutcome(p, command.key, row.value);
+    const ended = command.value.lostLeases > 0 || command.value.wasCutOff ? asCutOff(p, row.value) : row.value;
     const yielded = { ...ended, deadline: -1, handBacks: 0 };
     p.answer(p.emit('JOB', 'YIELDED', command.key, yielded));
     offerGivenBack(p, command.key, yielded, giveBacks);

@@ -64,8 +64,9 @@ function write(p: Processing, command: Command): Rejection | undefined {
 function handBack(p: Processing, { key, value: request }: Command): Answer {
   const { state, value } = p.state.jobs.get(key) as JobRow;
   if (state !== 'ACTIVATED') return PARKED;
+  const wasCutOff = value.wasCutOff || request.wasCutOff;
   if (isInterrupted(p, key, value)) offerUndo(p, key);
-  else awaitFittingWorker(p, key, p.emit('JOB', 'YIELDED', key, { ...value, deadline: -1 }).value, request.handBack);
+  else awaitFittingWorker(p, key, p.emit('JOB', 'YIELDED', key, { ...value, deadline: -1, wasCutOff }).value, request.handBack);
   return PARKED;
 }
 

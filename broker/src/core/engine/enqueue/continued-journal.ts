@@ -17,10 +17,11 @@ export function continueJournal(p: Processing, processInstanceKey: number, { jou
   if (run?.job === undefined) return;
   const { elementInstanceKey, tenantId } = run.job.value;
   if (checkpoint !== '') setLocal(p, run.instance, elementInstanceKey, checkpoint);
+  if (journal.some(({ form }) => form === 'CUT_OFF')) p.emit('JOB', 'UPDATED', run.jobKey, { ...run.job.value, wasCutOff: true });
   const place = { jobKey: run.jobKey, processInstanceKey, elementInstanceKey, tenantId, startTime: p.nowMs };
   for (const mark of journal) if (MARKS.has(mark.form)) addMark(p, run.jobKey, { ...mark, kind: 'STEP', occurrence: 1 });
   const { edition } = p.state.journals.of(run.jobKey);
-  for (const [index, kept] of journal.filter(({ form }) => form !== 'MESSAGE' && !MARKS.has(form)).entries()) {
+  for (const [index, kept] of journal.filter(({ form }) => form !== 'MESSAGE' && form !== 'CUT_OFF' && !MARKS.has(form)).entries()) {
     const placed = journalEntry.codec.complete({
       ...kept,
       ...place,

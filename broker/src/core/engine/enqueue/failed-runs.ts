@@ -40,7 +40,7 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
   const run = p.state.partition.level < FAILED_RUNS_LEVEL ? undefined : openRun(p, key);
   if (run?.job === undefined || run.instance.parentProcessInstanceKey >= 0) return;
   const { failedRunKeepMs = KEEP_MS_DEFAULT, partition } = p.config;
-  const { tenantId, bpmnProcessId, priority, backoffFromMs, backoffToMs, customHeaders, run: own } = run.job.value;
+  const { tenantId, bpmnProcessId, priority, backoffFromMs, backoffToMs, customHeaders, wasCutOff, run: own } = run.job.value;
   const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, edition } = own;
   const keeps = { keepIdMs, keepCompletedMs, keepFailedMs, edition };
   const view = { ...viewOfRun(p, run, false), state: 'FAILED', error, isUndoing: false } as const;
@@ -56,6 +56,7 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
     expiresAt: p.nowMs + Math.max(RUN_KEEP_MS_MIN, keepFailedMs < 0 ? failedRunKeepMs : Math.min(keepFailedMs, failedRunKeepMs)),
     options: jobOptions.complete({ attempts, priority, backoffFromMs, backoffToMs, failsWhenExhausted, ...keeps }),
     jobId: customHeaders[JOB_ID_HEADER] ?? String(wireKey(partition, run.jobKey)),
+    wasCutOff,
     isSuperseded: isOutdated || hasOpenSuccessor(p, id, view, key),
     isOutdated,
   });

@@ -8,7 +8,7 @@ import { wireKey } from '../../protocol/key.ts';
 import { isProblem, type Problem } from '../../protocol/problem.ts';
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
-import { journalEntry, type keptEntry, STEP_RULES_LEVEL } from '../../protocol/values/journal.ts';
+import { CUT_OFF, journalEntry, type keptEntry, STEP_RULES_LEVEL } from '../../protocol/values/journal.ts';
 import type { Settlement } from '../lifecycle/journal.ts';
 import { awaitingEntry } from '../lifecycle/journal-calls.ts';
 import { addMark, dropMark, needsUndo } from '../lifecycle/journal-marks.ts';
@@ -48,11 +48,18 @@ export function retriedJournal(p: Processing, jobKey: number, fromStep: string):
     hasEdition: journal.edition > 0,
     settled: journal.settledAfter(0),
     unsettled: rowsOf([...journal.open(), ...journal.marks('STARTED')]),
+    wasCutOff: mayBeInStep(p, jobKey),
     causes: rowsOf(journal.marks('FAILED')),
     outcomeMarksOf: (entry: Entry) =>
       entry.form === 'FAN_OUT' && children.size > 0 ? outcomeMarks(entry, packOutcomes(journals, entry) ?? '', children) : undefined,
   };
   return keptEntries(parts, fromStep);
+}
+
+/** A child that still runs is canceled with its caller. */
+function mayBeInStep(p: Processing, jobKey: number): boolean {
+  const job = p.state.jobs.get(jobKey);
+  return job?.value.wasCutOff === true || job?.state === 'ACTIVATED';
 }
 
 /** Must be called before the call of a run that ends as failed is settled. */
@@ -126,11 +133,12 @@ function progressOf(p: Processing, jobKey: number, job: JobRow['value']): KeptCh
     const value = form === 'FAN_OUT' ? packOutcomes(journals, row) : row.value;
     return { kind, form, name, occurrence, value: value ?? '', ...(isFailed && { isFailed, failureType, failureMessage, failureCode }) };
   });
+  const cutOff = mayBeInStep(p, jobKey) ? [CUT_OFF] : [];
   if (rows.some(({ form, value }) => form === 'FAN_OUT' && value === '')) return {};
   return {
     ...(job.run.hasRestarted && { input: documentOfVariables(variables.of(job.processInstanceKey).values()) }),
     checkpoint: documentOfVariables(variables.of(job.elementInstanceKey).values()),
-    journal: [...rows, ...childMarks.map((mark) => ({ ...mark, form: 'KEPT_CHILD' }) as const)],
+    journal: [...rows, ...cutOff, ...childMarks.map((mark) => ({ ...mark, form: 'KEPT_CHILD' }) as const)],
   };
 }
 

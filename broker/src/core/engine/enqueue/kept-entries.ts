@@ -13,6 +13,8 @@ interface RetriedJournal<E> {
   readonly hasEdition: boolean;
   readonly settled: readonly E[];
   readonly unsettled: readonly Pick<Entry, 'openedAfter'>[];
+  /** A step may have begun that has no entry. */
+  readonly wasCutOff: boolean;
   /** The marks of the failures that have ended the run. */
   readonly causes: readonly Pick<Entry, 'name' | 'occurrence'>[];
   /** Returns a result of `outcomeMarks`. A fan-out that has one counts as a failure. */
@@ -69,7 +71,9 @@ function isLoser({ kind, failureType }: Settled): boolean {
 }
 
 /** Leaves out the failures after which the handler has begun nothing, with their earlier tries and the losers of their races. */
-function withoutUnhandledFailures<E extends Row>({ settled, unsettled, causes }: RetriedJournal<E>): readonly E[] | Problem {
+function withoutUnhandledFailures<E extends Row>({ settled, unsettled, causes, wasCutOff }: RetriedJournal<E>): readonly E[] | Problem {
+  // The step that was cut off may have been a compensation. A handler that has come to throw a failure has finished those.
+  if (wasCutOff && causes.length === 0) return settled;
   const seen = [...settled.filter((entry) => !isLoser(entry)), ...unsettled].reduce((max, one) => Math.max(max, one.openedAfter), 0);
   const failures = settled.filter((entry) => entry.isFailed && !isLoser(entry) && !(entry.kind === 'STEP' && entry.value === RETRIED));
   const isCause = ({ name, occurrence }: E): boolean => causes.some((cause) => cause.name === name && cause.occurrence === occurrence);

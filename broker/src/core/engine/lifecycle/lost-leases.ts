@@ -50,14 +50,9 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
   return event;
 }
 
-/** Patches must know of a lost lease, also if it is not counted. */
+/** Patches must know that a step may have run without an entry, also after a lost lease that is not counted. */
 export function asCutOff(p: Processing, job: Job): Job {
   return p.state.partition.level < STEP_RULES_LEVEL || job.leaseToken === '' ? job : { ...job, wasCutOff: true };
-}
-
-/** A timeout or the deadline of a drain may end an attempt inside a step. Only the start of a step with an undo is recorded. */
-export function afterOutcome(p: Processing, key: number, job: Job): Job {
-  return p.state.journals.of(key).marks('STARTED').length > 0 ? asCutOff(p, job) : job;
 }
 
 /**

@@ -21,6 +21,8 @@ const runFields = {
   /** The idempotency key of its job. */
   jobId: text(),
   checkpoint: longText(),
+  /** As in its job. */
+  wasCutOff: flag(),
   /** Its journal, and then its mailbox. A fan-out has the outcomes of its children as its value, unless they are too large. */
   entries: list(keptFailedEntry),
   /** A later run has had its id. */

@@ -44,6 +44,9 @@ const jobResult = shape({
 /** The header in which a job that has moved has its id: its first key. The id of any other job is its key. */
 export const JOB_ID_HEADER = 'millrace:jobId';
 
+/** Ends the lease token of an outcome whose attempt has ended inside a step. Zeebe's FailJob, which all workers may use, has no field for that. */
+export const CUT_OFF_SUFFIX = '+interrupted';
+
 /** The feature level of fenced attempts. */
 export const ATTEMPTS_LEVEL = 3;
 
@@ -94,7 +97,7 @@ export const jobFields = {
   run: since(4, runOptions),
   /** Workers in a row that could not continue its journal. */
   handBacks: since(5, int()),
-  /** A step may have run that has no entry: since the last one ended, a lease was lost, or an attempt has ended inside a step. */
+  /** A step may have run that has no entry: since the last one ended, a lease was lost, or an attempt has ended inside a step, as a command says. */
   wasCutOff: since(5, flag()),
   /** Of a parked job: when a step that has failed is tried again. */
   stepDueAt: since(5, int(-1)),

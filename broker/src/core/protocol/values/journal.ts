@@ -11,8 +11,8 @@ export const STEP_RULES_LEVEL = 5;
 export const ENTRY_KINDS = ['STEP', 'SLEEP', 'WAIT', 'CALL'] as const;
 
 /**
- * What an entry is beyond its kind. UNDO announces steps that are UNDOABLE, and UNDOING says that their run ends. RESTART and UNDONE
- * are never stored. Those from MESSAGE on are stored like entries, but are no part of the journal: see "Journals" in the engine's README.
+ * What an entry is beyond its kind. UNDO announces steps that are UNDOABLE, and UNDOING says that their run ends. RESTART, UNDONE and
+ * CUT_OFF are never stored. Those from MESSAGE on are stored like entries, but are no part of the journal: see "Journals" in the engine's README.
  */
 const ENTRY_FORMS = [
   'PLAIN',
@@ -31,9 +31,10 @@ const ENTRY_FORMS = [
   'FAILED',
   'KEPT_CHILD',
   'ENDING_CHILD',
+  'CUT_OFF',
 ] as const;
 export type EntryForm = (typeof ENTRY_FORMS)[number];
-export const form = since(4, word(ENTRY_FORMS, 'PLAIN', { EDITION: 5, STARTED: 5, FAILED: 5, KEPT_CHILD: 5, ENDING_CHILD: 5 }));
+export const form = since(4, word(ENTRY_FORMS, 'PLAIN', { EDITION: 5, STARTED: 5, FAILED: 5, KEPT_CHILD: 5, ENDING_CHILD: 5, CUT_OFF: 5 }));
 
 /** The failure of an entry that has lost a race. */
 export const LOST = 'Lost';
@@ -65,6 +66,9 @@ export const entryFields = {
 
 /** An entry that a retry takes over from the run that has ended. */
 export const keptEntry = shape({ ...entryFields, form });
+
+/** Tells the retry of a run that its job `wasCutOff`. */
+export const CUT_OFF = { kind: 'SLEEP', form: 'CUT_OFF', name: 'millrace:interrupted', occurrence: 0 } as const;
 
 /** Characters that the history keeps of each text of an entry, unless its run ends as failed. */
 export const ENTRY_TEXT_LENGTH_MAX = 1_000;
@@ -168,5 +172,7 @@ export const journal = valueType({
     /** Of the answer. 0: the journal has none. -1: the feature level is too low for one. */
     edition: since(5, int(-1)),
     abortedSteps: since(5, stepRefs),
+    /** With `handBack`, as in a job. */
+    wasCutOff: since(5, flag()),
   },
 });

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._steps.activity import Activity
 from millrace._steps.entries import retry_mark_of
-from millrace._steps.names import PATCH_PREFIX, RESTART, UNDO, id_of
+from millrace._steps.names import DEPRECATED_PATCH, OLD_WAY, PATCH_PREFIX, RESTART, UNDO, id_of
 from millrace._steps.refusal import DepartureError, RefusalError, stopped
 from millrace._steps.undoing import Undoing
 from millrace._steps.unread import Unread
@@ -37,6 +37,10 @@ T = TypeVar("T")
 
 _UNREAD_MAX = 0.5
 """How long a waiting handler gets to ask for an unread entry, in seconds."""
+_NEEDS_OLD_WAY = (
+    "It has taken the old way of a patch that is deprecated. Run a worker with the code that has "
+    "both ways"
+)
 _CUT_OFF = (
     "parking stops a branch that is in no step, sleep, wait or call. Unless it only waits for "
     "another branch, put what it waits for into a step"
@@ -178,19 +182,26 @@ class Execution:
         """Return whether the run takes the new way. A new marker is written before any step."""
         journal = self._journal
         self.unread.take(id_of(marker))
-        if id_of(marker) in journal.positions:
-            return True
-        # After a crash, a step of the old code may have run without an entry.
-        is_unsure = self.given <= journal.interrupted_after and marker.step.value == "true"
-        if self.unread or self.undoing is not None or is_unsure:
+        is_deprecated = marker.step.value == DEPRECATED_PATCH
+        if (position := journal.positions.get(id_of(marker))) is not None:
+            is_old = journal.settled[position].value == OLD_WAY
+            if is_old and is_deprecated and self.undoing is None:
+                self._end(stopped("the run", _NEEDS_OLD_WAY), is_unfit=True)
+            return not is_old
+        if self.unread or self.undoing is not None:
             return False
+        # A step of the old code may have run without an entry.
+        if self.given <= journal.interrupted_after and not is_deprecated:
+            marker.step.value = OLD_WAY
         marker.began_after = self.given
         self._unsent.append(marker)
-        return True
+        return marker.step.value != OLD_WAY
 
     def drop_losers(self) -> None:
         """Abort the steps that have lost a race, unless they have an undo."""
-        self._drop_steps(lambda step: step.waiter.branch.has_lost and not step.has_undo)
+        lost = [s for s in self._running.values() if s.waiter.branch.has_lost and not s.has_undo]
+        self._journal.unrecorded.difference_update(step.id for step in lost)
+        self._drop_steps(lost.__contains__)
 
     async def refuse(
         self, waiter: Waiter, failure: Failed, *, is_unfit: bool, is_nested: bool
@@ -410,6 +421,7 @@ class Execution:
             # A task of its own: the step goes on when its caller is cancelled.
             task = step.context.run(self._loop.create_task, self._run(step))
             self._running[task] = step
+            self._journal.unrecorded.add(step.id)
             task.add_done_callback(self._on_code_end)
         self.activity.note()
 

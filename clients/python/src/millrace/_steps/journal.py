@@ -16,7 +16,7 @@ from google.protobuf.message import DecodeError, Message
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import BACKOFF_HEADER, INTERRUPTED_HEADER, JOURNAL_HEADER, load_variables
-from millrace._steps.names import CALL, UNDO, UNDOING, id_of
+from millrace._steps.names import CALL, CUT_OFF_SUFFIX, UNDO, UNDOING, id_of
 from millrace._steps.refusal import INCIDENT
 from millrace._time import Backoff
 from millrace._worker.held import Phase
@@ -89,6 +89,8 @@ class Journal:
         self._unread: Sequence[pb.JournalEntry] = ()
         self.positions: dict[EntryId, int] = {}
         self.settled: list[pb.JournalEntry] = []
+        self.unrecorded: set[EntryId] = set()
+        """The steps that have begun in this delivery, and have neither an entry nor lost a race."""
         self.open: list[EntryId] = []
         """The open calls with which the job has come; under the edition, all open entries."""
         self.outcomes: dict[int, list[pb.JournalEntry]] = {}
@@ -221,7 +223,7 @@ class Journal:
         answer = await self._repeat(_WRITE, request, phase=Phase.SAVING)
         if answer is None or not answer.parked:
             return False
-        self._note_parking(answer, request.lease_token)
+        self._note_parking(answer, request.lease_token.removesuffix(CUT_OFF_SUFFIX))
         log: dict[str, Any] = {"type": wire.type, "job_key": wire.key, "problem": problem}
         event(logging.WARNING, "worker-run-handed-back", "run handed back", **log)
         return True
@@ -287,6 +289,7 @@ class Journal:
 
     def _add(self, entry: pb.JournalEntry) -> None:
         count = len(self.settled)
+        self.unrecorded.discard(id_of(entry))
         if self.positions.setdefault(id_of(entry), count) == count:
             self.settled.append(entry)
 
@@ -375,7 +378,8 @@ class Journal:
             if left <= 0:
                 runner.lose(held, "ended")
                 break
-            request.lease_token = held.wire.jobLeaseToken
+            token = held.wire.jobLeaseToken
+            request.lease_token = held.last_wire.jobLeaseToken if phase is Phase.SAVING else token
             try:
                 return await runner._connection.call(
                     method, request, deadline=min(_WRITE_MAX, left), wait=wait, is_repeated=False
@@ -386,7 +390,7 @@ class Journal:
                     break
                 if error.code != "NOT_FOUND":
                     await asyncio.sleep(min(backoff.next(), held.deadline - runner.now()))
-                elif request.lease_token == held.wire.jobLeaseToken:
+                elif token == held.wire.jobLeaseToken:
                     runner.lose(held, "gone")
         return None
 

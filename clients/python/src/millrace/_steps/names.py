@@ -27,6 +27,10 @@ NOTE_OCCURRENCE_MIN = 1_000_000
 PATCH_PREFIX = "millrace:patch:"
 DEPRECATED_PATCH = '"deprecated"'
 """The value of a patch's marker that a worker need not know."""
+OLD_WAY = "false"
+"""Another such value. It records a false answer that no entry would show."""
+CUT_OFF_SUFFIX = "+interrupted"
+"""Ends the lease token of an outcome while a step has run that has no entry."""
 SEALED = "<sealed>"
 """Begins a name that only a codec can read."""
 

@@ -228,7 +228,7 @@ class Operations(Uses):
         return outcomes
 
     async def _patch(self, named: Named, is_deprecated: bool) -> bool:
-        """Return the run's answer. A false one is not written: the entries that show it stay."""
+        """Return the run's answer."""
         with checked():
             name = entry_name(PATCH_PREFIX + named.name)
         if name not in self._patches:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from millrace._steps.names import (
     DEPRECATED_PATCH,
     NOTE_OCCURRENCE_MIN,
+    OLD_WAY,
     PATCH_PREFIX,
     SEALED,
     UNDO,
@@ -35,8 +36,8 @@ class Unread:
 
     def add(self, entry: EntryId, value: str = "") -> None:
         """Note an entry of the journal."""
-        is_retired = entry.name.startswith(PATCH_PREFIX) and value == DEPRECATED_PATCH
-        if not (entry in self._asked or is_retired or entry.occurrence >= NOTE_OCCURRENCE_MIN):
+        is_optional = entry.name.startswith(PATCH_PREFIX) and value in {DEPRECATED_PATCH, OLD_WAY}
+        if not (entry in self._asked or is_optional or entry.occurrence >= NOTE_OCCURRENCE_MIN):
             self._entries[entry] = None
 
     def take(self, entry: EntryId) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import copy
 import random
 from dataclasses import dataclass, field
 from enum import Enum
@@ -11,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from millrace._edition import LATEST_EDITION
 from millrace._json import ATTEMPT_HEADER, BACKOFF_HEADER, broker_header
 from millrace._loops import in_loop
+from millrace._steps.names import CUT_OFF_SUFFIX
 from millrace._steps.rules import StepRules
 from millrace._worker.gate import Gate
 from millrace._worker.outcome import GivenBack, default_backoff
@@ -154,6 +156,15 @@ class HeldJob:
     def is_parked(self) -> bool:
         """Whether the broker has parked the job."""
         return self.journal is not None and self.journal.is_parked
+
+    @property
+    def last_wire(self) -> ActivatedJob:
+        """The job with the lease token for a command that ends the attempt."""
+        if self.journal is None or not self.journal.unrecorded:
+            return self.wire
+        wire = copy.copy(self.wire)
+        wire.jobLeaseToken += CUT_OFF_SUFFIX
+        return wire
 
     def counted_attempt(self) -> int:
         """Return the number of the attempt. A broker that gives lease tokens counts them."""

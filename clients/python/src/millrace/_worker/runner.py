@@ -320,7 +320,7 @@ class Runner:
             await hand_over(self._connection, held)
         if (stream := self._stream_for(outcome)) is not None:
             held.reported = self.now()
-            stream.report(held.wire, outcome, held.answered)
+            stream.report(held.last_wire, outcome, held.answered)
             return None
         return await self._report(held)
 
@@ -382,7 +382,7 @@ class Runner:
             if failure is None:
                 limit = min(_ATTEMPT_MAX, max(0.001, deadline - loop.time()))
                 try:
-                    await self._send(held.wire, held.outcome, limit)
+                    await self._send(held.last_wire, held.outcome, limit)
                     return self._finish(held)
                 except MillraceError as error:
                     failure = error

@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use super::branches::{Branch, are_in_one_group};
 use super::journal::Entries;
-use super::names::{DEPRECATED_PATCH, EntryId, PATCH_PREFIX, SEALED, entry_of, id_of, is_internal, label_of, only_step};
+use super::names::{DEPRECATED_PATCH, EntryId, OLD_WAY, PATCH_PREFIX, SEALED, entry_of, id_of, is_internal, label_of, only_step};
 use super::replay::{Action, Run, new_step};
 use super::requests::{Origin, Request, Stage};
 use super::turns::Awaited;
@@ -17,6 +17,8 @@ use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry};
 
 const DROPPED: &str = "it has an undo, and was dropped while it ran, so its outcome is lost. Use job.race or job.all, which let it finish";
+const NEEDS_OLD_WAY: &str =
+    "the worker refused the run: it has taken the old way of a patch that is deprecated. Run a worker with the code that has both ways";
 
 #[derive(Default)]
 pub(super) struct Execution {
@@ -27,7 +29,7 @@ pub(super) struct Execution {
     seen: usize,
     /// The answers, by the names of their markers.
     patches: HashMap<String, bool>,
-    /// Patches without a marker, with the value of that. They are answered when the handler is idle, so that the order in
+    /// Patches without a true marker, with its value. They are answered when the handler is idle, so that the order in
     /// which it polls its branches does not matter.
     unanswered: Vec<(String, &'static str, Awaited)>,
     /// The pending waits that were never beside another use, by the numbers of their requests.
@@ -57,7 +59,8 @@ impl Execution {
     }
 
     fn note(&mut self, entry: &JournalEntry) {
-        let is_optional = is_internal(entry) || (entry.name.starts_with(PATCH_PREFIX) && entry.value == DEPRECATED_PATCH);
+        let is_optional =
+            is_internal(entry) || (entry.name.starts_with(PATCH_PREFIX) && [DEPRECATED_PATCH, OLD_WAY].contains(&&*entry.value));
         if !is_optional && !self.asked.contains(&id_of(entry)) {
             self.unread.insert(id_of(entry));
         }
@@ -95,7 +98,8 @@ impl Execution {
     pub(super) fn patch(&mut self, journal: &Entries, name: &str, value: &'static str, awaited: Awaited) -> Option<bool> {
         let marker = only_step(name);
         self.take(&marker);
-        let answer = self.patches.get(name).copied().or(journal.position(&marker).map(|_| true));
+        let is_new = journal.position(&marker).is_some_and(|at| journal.settled[at].value != OLD_WAY);
+        let answer = self.patches.get(name).copied().or(is_new.then_some(true));
         if answer.is_none() {
             self.unanswered.push((name.to_owned(), value, awaited));
         }
@@ -138,8 +142,11 @@ impl Run {
     }
 
     /// The handler has its entry, or has dropped the use. The broker withdraws only the losers of `race`.
-    pub(super) fn note_withdrawn(&mut self, number: u64, request: &Request) {
+    pub(super) fn note_withdrawn(&mut self, journal: &mut Entries, number: u64, request: &Request) {
         let is_withdrawn = request.branch().is_some_and(|branch| branch.is_withdrawn());
+        if is_withdrawn && !request.has_undo {
+            journal.unrecorded.remove(&request.id);
+        }
         if let Some((messages, _)) = self.execution.lone_waits.remove(&number)
             && !(matches!(request.stage, Stage::Taken) || is_withdrawn)
         {
@@ -150,19 +157,23 @@ impl Run {
         }
     }
 
-    /// A false answer is not written. It stays false, because the entries that show it stay.
     fn answer_patches(&mut self, journal: &Entries) -> Option<Action> {
-        // After a lost lease, the step that follows may have run without an entry.
+        // A step of the old way may have run without an entry.
         let may_have_passed = self.rules.is_interrupted && self.given <= self.replayed;
         let is_at_end = !self.execution.has_unread() && !journal.is_undoing;
         let mut woken = Vec::new();
         for (name, value, awaited) in std::mem::take(&mut self.execution.unanswered) {
             woken.push(awaited);
             if !self.execution.patches.contains_key(&name) {
-                let is_new = is_at_end && (!may_have_passed || value == DEPRECATED_PATCH);
+                let (is_deprecated, has_marker) = (value == DEPRECATED_PATCH, journal.position(&only_step(&name)).is_some());
+                if has_marker && is_deprecated && !journal.is_undoing {
+                    self.stop(NEEDS_OLD_WAY.to_owned(), true);
+                }
+                let value = if may_have_passed && !is_deprecated { OLD_WAY } else { value };
+                let is_written = is_at_end && !has_marker;
                 let marker = new_step(JournalEntry { value: value.to_owned(), ..entry_of(only_step(&name)) }, 0);
-                self.unsent.extend(is_new.then_some(NewEntry { began_after: Some(self.given as u32), ..marker }));
-                self.execution.patches.insert(name, is_new || value == DEPRECATED_PATCH);
+                self.unsent.extend(is_written.then_some(NewEntry { began_after: Some(self.given as u32), ..marker }));
+                self.execution.patches.insert(name, is_deprecated || (is_written && value != OLD_WAY));
             }
         }
         (!woken.is_empty()).then_some(Action::Wake(woken))

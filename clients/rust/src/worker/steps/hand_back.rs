@@ -14,6 +14,11 @@ use crate::worker::session::Session;
 use crate::{JobError, StopReason};
 
 impl Claim {
+    /// The lease token for a command that ends the attempt.
+    pub(in crate::worker) fn last_token(&self, token: String) -> String {
+        if self.journal.get().is_some_and(|journal| !journal.lock().unrecorded.is_empty()) { token + "+interrupted" } else { token }
+    }
+
     /// Whether the job gets an incident if this error has used its last attempt. `None` stands for an outcome that was refused.
     pub(in crate::worker) fn needs_incident(&self, error: Option<&JobError>) -> bool {
         let Some(journal) = self.journal.get().map(|journal| journal.lock()) else { return false };
@@ -44,11 +49,8 @@ impl Session {
         claim.checkpoints.flush().await;
         claim.flush_log(false).await;
         while let Some(token) = self.token_of_attempt(claim) {
-            let hand_back = Some(problem.clone());
-            match self
-                .call_journal(WriteJournalRequest { job_key, lease_token: token.clone(), known, hand_back, ..Default::default() })
-                .await
-            {
+            let (lease_token, hand_back) = (claim.last_token(token.clone()), Some(problem.clone()));
+            match self.call_journal(WriteJournalRequest { job_key, lease_token, known, hand_back, ..Default::default() }).await {
                 Ok(answer) => {
                     warn!(code = "worker-run-handed-back", r#type = self.tasks[claim.task].job_type, job_key, problem, "run handed back");
                     // The job may have come again before this answer.

@@ -1,6 +1,6 @@
 //! The journal of one job in hand: the entries that have settled, and the writes that add more. All its attempts share it.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -29,7 +29,7 @@ use crate::worker::session::Session;
 use crate::worker::signal::StopReason;
 
 pub(in crate::worker) const JOURNAL_HEADER: &str = "millrace:journal";
-/// The last lease of the job was lost.
+/// In an earlier delivery, a step may have run that has no entry.
 pub(in crate::worker) const INTERRUPTED_HEADER: &str = "millrace:interrupted";
 /// The edition whose rules for journals this worker knows.
 pub(in crate::worker) const EDITION: u32 = 2027;
@@ -68,6 +68,8 @@ pub(super) struct Entries {
     positions: HashMap<EntryId, usize>,
     /// The calls that were open at the latest delivery; under the edition, all open entries.
     pub(super) open: Vec<JournalEntry>,
+    /// The steps that have begun in this delivery, and have neither an entry nor lost a race.
+    pub(super) unrecorded: HashSet<EntryId>,
     pub(super) is_undoing: bool,
     /// `None` until the first entry decides it.
     pub(super) has_edition: Option<bool>,
@@ -179,6 +181,7 @@ impl Entries {
     pub(super) fn add(&mut self, entries: Vec<JournalEntry>) {
         for entry in entries {
             let next = self.settled.len();
+            self.unrecorded.remove(&id_of(&entry));
             if *self.positions.entry(id_of(&entry)).or_insert(next) == next {
                 self.settled.push(entry);
             }

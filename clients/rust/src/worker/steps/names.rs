@@ -12,6 +12,8 @@ pub(super) const NAME_MAX: usize = 256;
 pub(super) const PATCH_PREFIX: &str = "millrace:patch:";
 /// The value of the marker of a patch that a worker need not know.
 pub(super) const DEPRECATED_PATCH: &str = r#""deprecated""#;
+/// The value of a patch's marker for a false answer that no entry would show.
+pub(super) const OLD_WAY: &str = "false";
 /// Begins a name that only a codec can read.
 pub(super) const SEALED: &str = "<sealed>";
 /// From this occurrence on, a step only holds a name for a codec.

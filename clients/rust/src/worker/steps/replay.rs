@@ -41,7 +41,7 @@ pub(in crate::worker) struct Rules {
     pub(in crate::worker) has_edition: bool,
     pub(in crate::worker) is_strict: bool,
     pub(in crate::worker) replays_each_step: bool,
-    /// The last lease of the job was lost.
+    /// In an earlier delivery, a step may have run that has no entry.
     pub(super) is_interrupted: bool,
     /// Nothing new begins, and the journal names all its open entries.
     pub(super) is_dry: bool,
@@ -263,7 +263,7 @@ impl Run {
             }
         } else if self.any(|request| matches!(request.stage, Stage::Marked)) {
             // Nothing comes between a start mark and its step, or the step would count as lost.
-            return if journal.is_writing { Action::Wait(None) } else { self.start_marked() };
+            return if journal.is_writing { Action::Wait(None) } else { self.start_marked(journal) };
         }
         // Another worker has written the first entry meanwhile, by other rules.
         if journal.has_edition.is_some_and(|has_edition| has_edition != self.rules.has_edition) {
@@ -377,7 +377,7 @@ impl Run {
             self.requests.entry(number).and_modify(|request| request.stage = Stage::Marked);
         }
         if started.is_empty() {
-            return Some(self.start_marked());
+            return Some(self.start_marked(journal));
         }
         let mut entries = std::mem::take(&mut self.unsent);
         entries.extend(journal.position(&only_step(UNDO)).is_none().then(|| undo_entry(false)));
@@ -386,11 +386,13 @@ impl Run {
         Some(Action::Write(write))
     }
 
-    fn start_marked(&mut self) -> Action {
+    fn start_marked(&mut self, journal: &mut Entries) -> Action {
         self.is_past_journal = true;
+        let has_edition = self.rules.has_edition;
         let marked = self.requests.values_mut().filter(|request| matches!(request.stage, Stage::Marked));
         let awaited = marked.filter_map(|request| {
             request.stage = Stage::Running;
+            journal.unrecorded.extend(has_edition.then(|| request.id.clone()));
             request.awaited.take()
         });
         Action::Wake(awaited.collect())

@@ -165,7 +165,7 @@ impl Drop for Asked<'_> {
         let _dropped_after_the_lock = self.replay.with(|run, journal| {
             let request = run.requests.remove(&self.number)?;
             if run.with_legacy(|legacy, run| legacy.withdraw(run, journal, self.number, &request)).is_none() {
-                run.note_withdrawn(self.number, &request);
+                run.note_withdrawn(journal, self.number, &request);
             }
             Some(request)
         });

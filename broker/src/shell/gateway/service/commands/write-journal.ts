@@ -14,6 +14,7 @@ import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { ensureJobDefinition } from '../enqueue/job-definitions.ts';
 import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
+import { readToken } from '../jobs/job-command.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { type Requester, submitCommand } from '../submit.ts';
@@ -41,7 +42,7 @@ export const journalCommand: CommandRpc<proto.WriteJournalRequest, JournalWritte
     const stayMs = park ? stayMsOf(request, context) : 0;
     const resumeWithParkDelayMs = Math.min(request.resumeWithParkDelayMs, PARK_DELAY_MS_MAX);
     const value = journal.codec.complete({
-      leaseToken,
+      ...readToken(leaseToken),
       known,
       entries,
       park,

@@ -2,7 +2,7 @@
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { CommandOf } from '../../../../core/protocol/record.ts';
-import { job } from '../../../../core/protocol/values/job.ts';
+import { CUT_OFF_SUFFIX, job } from '../../../../core/protocol/values/job.ts';
 import type { Refusal } from '../refusal.ts';
 import { operationReferenceOf } from '../request-fields.ts';
 
@@ -15,6 +15,11 @@ export interface OfJob {
   readonly operationReference?: bigint | undefined;
 }
 
+export function readToken(given: string): { readonly leaseToken: string; readonly wasCutOff: boolean } {
+  const wasCutOff = given.endsWith(CUT_OFF_SUFFIX);
+  return { leaseToken: wasCutOff ? given.slice(0, -CUT_OFF_SUFFIX.length) : given, wasCutOff };
+}
+
 /** Returns the command, or a refusal if the operation reference is too large. */
 export function jobCommand(
   { jobKey, jobLeaseToken: leaseToken, operationReference }: OfJob,
@@ -23,7 +28,8 @@ export function jobCommand(
 ): JobCommand | Refusal {
   // Nearly every outcome has a token, and a spread would cost more than the rest of this function.
   const value: ReturnType<typeof job.codec.copy> = job.codec.complete(members);
-  if (leaseToken !== undefined) value.leaseToken = leaseToken;
+  if (leaseToken?.endsWith(CUT_OFF_SUFFIX)) Object.assign(value, readToken(leaseToken));
+  else if (leaseToken !== undefined) value.leaseToken = leaseToken;
   const command: JobCommand = { valueType: 'JOB', intent, key: counterOfKey(jobKey), value };
   if (operationReference === undefined) return command;
   const reference = operationReferenceOf(operationReference);

@@ -76,10 +76,10 @@ export const failedRunsAt: CommandRpc<FailedRunsQuery, FailedRunsAnswer> = {
 
 function keptRunOf(partition: number, run: FailedRun): KeptRun {
   const { processInstanceKey, nextKey, tenantId, bpmnProcessId, view, endedAt, expiresAt, jobId, checkpoint, entries } = run;
-  const { isSuperseded, isOutdated, isAway, place, hasLateMail } = run;
+  const { isSuperseded, isOutdated, isAway, place, hasLateMail, wasCutOff } = run;
   const { runKey: _runKey, inSequence: _inSequence, retryOf: _retryOf, ...options } = run.options;
   const keys = { key: String(wireKey(partition, processInstanceKey)), nextKey: nextKey < 0n ? undefined : String(nextKey) };
-  const standing = { isSuperseded, isOutdated, isAway, place, hasLateMail };
+  const standing = { isSuperseded, isOutdated, isAway, place, hasLateMail, wasCutOff };
   return { ...keys, ...standing, tenantId, bpmnProcessId, view, endedAt, expiresAt, options, jobId, checkpoint, entries };
 }
 

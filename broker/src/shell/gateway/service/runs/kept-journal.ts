@@ -6,7 +6,7 @@ import { hasForm, markOf } from '../../../../core/protocol/entry-values.ts';
 import { outcomeMarks } from '../../../../core/protocol/kept-child.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { ENTRY_KINDS, type EntryForm, keptEntry } from '../../../../core/protocol/values/journal.ts';
+import { CUT_OFF, ENTRY_KINDS, type EntryForm, keptEntry } from '../../../../core/protocol/values/journal.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import { stateOf } from '../../../downstream/read-model/projection/journal.ts';
 import { type Refusal, refuse } from '../refusal.ts';
@@ -35,18 +35,25 @@ export function entriesOfKept({ entries }: KeptRun): readonly Stored[] {
   }));
 }
 
+const CUT_OFF_ENTRY: JournalEntry = { kind: EntryKind.ENTRY_KIND_SLEEP, name: CUT_OFF.name, occurrence: 0, value: '' };
+
 export function wasUndone(entries: readonly Stored[]): boolean {
   return entries.some((entry) => hasForm(entry, 'UNDOING'));
 }
 
 /** The entries that stay, and then the marks that do and the messages of the mailbox, which have the occurrence 0. */
-export function journalOf(run: Pick<Item<'runs'>, 'jobKey'>, entries: readonly Stored[], fromStep: string): JournalEntry[] | Refusal {
+export function journalOf(
+  run: Pick<Item<'runs'>, 'jobKey'> & { readonly wasCutOff?: boolean },
+  entries: readonly Stored[],
+  fromStep: string,
+): JournalEntry[] | Refusal {
   const own = entries.filter(({ jobKey }) => jobKey === run.jobKey);
+  const wasCutOff = run.wasCutOff === true && fromStep === '' && !wasUndone(own);
   const settled = own
     .filter(({ state, order }) => order !== null && state !== 'WITHDRAWN')
     .sort((one, other) => (one.order ?? 0) - (other.order ?? 0));
   const children = fromStep === '' && !wasUndone(own) ? own.filter((entry) => hasForm(entry, 'KEPT_CHILD')) : [];
-  const retried = keptOf(own, settled, fromStep, children);
+  const retried = keptOf(own, settled, fromStep, children, wasCutOff);
   if (isProblem<Refusal>(retried)) return retried;
   const { kept, childMarks } = retried;
   const staying = new Set(kept.map(({ entryKey }) => entryKey));
@@ -65,6 +72,7 @@ export function journalOf(run: Pick<Item<'runs'>, 'jobKey'>, entries: readonly S
     refuseIncomplete(kept, messages) ?? [
       ...kept.map(wireEntry),
       ...childRows,
+      ...(wasCutOff ? [CUT_OFF_ENTRY] : []),
       ...[...marks, ...messages].map((entry) => ({ ...wireEntry(entry), occurrence: 0 })),
     ]
   );
@@ -75,6 +83,7 @@ function keptOf(
   settled: readonly Stored[],
   fromStep: string,
   childMarks: readonly Stored[],
+  wasCutOff: boolean,
 ): Retried<Timeless> | Refusal {
   if (wasUndone(own))
     return fromStep === ''
@@ -103,6 +112,7 @@ function keptOf(
     hasEdition: own.some((entry) => hasForm(entry, 'EDITION')),
     settled: timed,
     unsettled: own.flatMap(({ order, openedAfter = 0 }) => (order === null ? { openedAfter } : [])),
+    wasCutOff,
     causes: own.filter((entry) => hasForm(entry, 'FAILED')),
     outcomeMarksOf: (entry: (typeof timed)[number]) =>
       hasForm(entry, 'FAN_OUT') ? outcomeMarks(entry, entry.value ?? '', children) : undefined,
@@ -162,6 +172,7 @@ export function keptEntryOf(entry: JournalEntry): typeof keptEntry.initial {
 
 function formOf({ kind, occurrence, hasUndo, fanOut }: JournalEntry): EntryForm {
   if (occurrence === 0 && kind === EntryKind.ENTRY_KIND_CALL) return 'KEPT_CHILD';
+  if (occurrence === 0 && kind === EntryKind.ENTRY_KIND_SLEEP) return 'CUT_OFF';
   if (occurrence === 0) return kind === EntryKind.ENTRY_KIND_STEP ? 'EDITION' : 'MESSAGE';
   if (fanOut !== undefined) return 'FAN_OUT';
   if (hasUndo !== false) return hasUndo ? 'UNDOABLE' : 'PLAIN';

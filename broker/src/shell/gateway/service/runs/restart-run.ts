@@ -208,7 +208,7 @@ export async function restartEnded(
 
 function sourceInState(kept: KeptRun, { fromStep }: Change): Source | Refusal {
   const entries = entriesOfKept(kept);
-  const journal = journalOf({ jobKey: '' }, entries, fromStep);
+  const journal = journalOf({ jobKey: '', wasCutOff: kept.wasCutOff }, entries, fromStep);
   if (isProblem<Refusal>(journal)) return journal;
   const goesOn = !wasUndone(entries);
   const checkpoint = goesOn && fromStep === '' ? kept.checkpoint : '';

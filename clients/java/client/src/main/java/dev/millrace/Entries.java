@@ -32,6 +32,9 @@ final class Entries {
   /** The value of the marker of a patch that a worker need not know. */
   static final String DEPRECATED_PATCH = "\"deprecated\"";
 
+  /** The value of a patch's marker for a false answer that no entry would show. */
+  static final String OLD_WAY = "false";
+
   /** What identifies an entry. */
   record Id(EntryKind kind, String name, int occurrence) {
     static Id of(JournalEntry entry) {

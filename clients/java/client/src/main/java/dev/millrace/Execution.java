@@ -33,6 +33,9 @@ final class Execution {
     UNFIT
   }
 
+  private static final String NEEDS_OLD_WAY =
+      "It has taken the old way of a patch that is deprecated. Run a worker with the code that has both ways";
+
   final Journal journal;
   final Strands strands;
   final Outgoing outgoing;
@@ -187,6 +190,7 @@ final class Execution {
   void start(Request step) {
     isCaughtUp = true;
     running.add(step);
+    journal.job.unrecorded.add(step.id);
     step.isDue = true;
     step.strand.signal.signal();
   }
@@ -226,17 +230,23 @@ final class Execution {
   /** Whether the run takes the new way at a patch. A new marker precedes the next step. */
   boolean takesPatch(Entries.Id marker, boolean isDeprecated) {
     unread.take(marker);
-    if (journal.get(marker) != null) {
-      return true;
+    var stored = journal.get(marker);
+    if (stored != null) {
+      var isOld = Entries.OLD_WAY.equals(stored.entry().getValue());
+      if (isOld && isDeprecated && undoing == null) {
+        endWith(End.UNFIT, JobFailure.refused("the run", NEEDS_OLD_WAY));
+      }
+      return !isOld || isDeprecated;
     }
-    // A step of the old way may have run without an entry.
-    var isUnsure = journal.isInterrupted && !hasNewResult() && !isDeprecated;
-    if (isUnsure || !unread.isEmpty() || undoing != null) {
+    if (!unread.isEmpty() || undoing != null) {
       return isDeprecated;
     }
-    outgoing.entries.add(marker.named(Entries.patch(isDeprecated).setBeganAfter(given)));
+    // A step of the old way may have run without an entry.
+    var isOld = journal.isInterrupted && !hasNewResult() && !isDeprecated;
+    var entry = isOld ? Entries.step(Entries.OLD_WAY) : Entries.patch(isDeprecated);
+    outgoing.entries.add(marker.named(entry.setBeganAfter(given)));
     outgoing.holdsSteps = true;
-    return true;
+    return !isOld;
   }
 
   /** Drops what losers have not begun, and aborts the steps without an undo that lost a race. */
@@ -254,7 +264,9 @@ final class Execution {
     }
     waiting.values().removeIf(one -> !one.strand.isLive());
     ready.values().removeIf(one -> !one.strand.isLive());
-    drop(step -> step.strand.hasLostRace() && !step.hasUndo);
+    Predicate<Request> isLoser = step -> step.strand.hasLostRace() && !step.hasUndo;
+    running.stream().filter(isLoser).forEach(step -> journal.job.unrecorded.remove(step.id));
+    drop(isLoser);
     strands.signalAll();
   }
 

@@ -2,6 +2,8 @@ package dev.millrace;
 
 import dev.millrace.contract.gateway.ActivatedJob;
 import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
@@ -11,6 +13,9 @@ import java.util.concurrent.TimeUnit;
 final class Held {
   /** The latest delivery, whose lease token counts. */
   volatile ActivatedJob wire;
+
+  /** The steps that have begun, and have neither an entry nor lost a race. It needs no lock. */
+  final Set<Entries.Id> unrecorded = ConcurrentHashMap.newKeySet();
 
   final int task;
   final Slots.Slot slot = new Slots.Slot();
@@ -114,5 +119,14 @@ final class Held {
     if (run != null) {
       run.stop();
     }
+  }
+
+  /** A delivery with the lease token for a command that ends the attempt. */
+  ActivatedJob last(ActivatedJob delivery) {
+    return unrecorded.isEmpty()
+        ? delivery
+        : delivery.toBuilder()
+            .setJobLeaseToken(delivery.getJobLeaseToken() + "+interrupted")
+            .build();
   }
 }

@@ -52,7 +52,7 @@ final class Journal {
   /** Whose rules it keeps. */
   final Edition edition;
 
-  /** The last lease was lost, so a step may have run that has no entry. */
+  /** In an earlier delivery, a step may have run that has no entry. */
   final boolean isInterrupted;
 
   /** Another worker has written the first entry meanwhile, by other rules. */
@@ -137,6 +137,7 @@ final class Journal {
       if (!settled.containsKey(id)) {
         var known = new Settled(count, revealed(entry));
         count++;
+        job.unrecorded.remove(Entries.Id.of(known.entry()));
         // Two workers can write one step under two aliases. The first counts.
         if (settled.putIfAbsent(Entries.Id.of(known.entry()), known) == null) {
           inOrder.add(known);
@@ -303,7 +304,8 @@ final class Journal {
   }
 
   WriteJournalResponse send(WriteJournalRequest.Builder request, ActivatedJob wire) {
-    request.setJobKey(wire.getKey()).setLeaseToken(wire.getJobLeaseToken());
+    var sent = request.hasHandBack() ? job.last(wire) : wire;
+    request.setJobKey(wire.getKey()).setLeaseToken(sent.getJobLeaseToken());
     return session.client.callOnce(
         JournalGrpc.getWriteJournalMethod(),
         request.build(),

@@ -185,7 +185,6 @@ final class Operations implements StepMachine {
     return execution.unwinding();
   }
 
-  /** A false answer is not written. It stays false, because the entries that show it stay. */
   @Override
   public boolean patched(String name, String key, boolean isDeprecated)
       throws InterruptedException {

@@ -125,7 +125,7 @@ final class Report {
               .build();
       job.failure = new Observers.Failure(result.problem, true);
       session.failures.write(job.wire, fail, result.problem);
-      var failed = Outcomes.addressed(Outcome.newBuilder().setFail(fail), job.wire);
+      var failed = Outcomes.addressed(Outcome.newBuilder().setFail(fail), job.last(job.wire));
       var first = attempt(failed, job.wire.getRetries(), left(deadline));
       var second = repeat(job, failed, deadline, first);
       session.finish(job, second.how, second.problem, false);

@@ -499,7 +499,7 @@ final class Run {
         && isCodeAtFault(verdict.failure())) {
       verdict.outcome().getFailBuilder().setRetries(JobFailure.STOPPED);
     }
-    var outcome = verdict.redacted(json).of(job.wire);
+    var outcome = verdict.redacted(json).of(job.last(job.wire));
     if (verdict.failure() != null) {
       job.failure = new Observers.Failure(verdict.failure(), outcome.getFail().getRetries() <= 0);
       session.failures.write(job.wire, outcome.getFail(), verdict.failure());

@@ -20,7 +20,8 @@ final class UnreadEntries {
 
   void add(JournalEntry settled) {
     var id = Entries.Id.of(settled);
-    if (!isPatch(id) || !Entries.DEPRECATED_PATCH.equals(settled.getValue())) {
+    var value = settled.getValue();
+    if (!isPatch(id) || !Entries.DEPRECATED_PATCH.equals(value) && !Entries.OLD_WAY.equals(value)) {
       add(id);
     }
   }

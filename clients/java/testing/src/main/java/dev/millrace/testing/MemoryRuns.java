@@ -106,7 +106,8 @@ final class MemoryRuns {
   }
 
   MemoryRun held(long jobKey, String token) {
-    return find(run -> run.isHeld(jobKey, token)).orElseThrow(() -> notFound("job"));
+    var given = token.replace("+interrupted", "");
+    return find(run -> run.isHeld(jobKey, given)).orElseThrow(() -> notFound("job"));
   }
 
   GetResultResponse result(GetResultRequest request) {
