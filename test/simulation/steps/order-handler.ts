@@ -9,13 +9,13 @@ import {
   type Operation,
   type OrderProgram,
   type Patch,
-  patchId,
   perform,
   STAGES,
   type Step,
   scopesOf,
   WrappedError,
 } from './order-program.ts';
+import type { Moment } from './patch-oracle.ts';
 
 export type OrderContext = DurableContext & Branches;
 export type Release = 'old' | 'new' | 'bad';
@@ -29,6 +29,9 @@ export interface Host {
   readonly hasEdition: boolean;
   /** Called when the code of a step has begun. The process may die in it. */
   onStep(): void;
+  /** Called before that, except for an undo. */
+  onTry(name: string, signal: AbortSignal): void;
+  note(moment: Moment): void;
   /** Called when a step without an undo has run for all its time, and was not aborted. */
   onUnaborted(): void;
 }
@@ -75,9 +78,18 @@ export class OrderHandler implements Calls {
   }
 
   begin(operation: Operation, given: number): Promise<unknown> {
+    const name = operation.kind === 'receive' ? `receive:${operation.name}` : operation.name;
+    const onEnd = (): void => this.#host.note({ kind: 'gets', name });
+    this.#begun += 1;
+    this.#host.note({ kind: 'asks', name });
+    const result = this.#operate(operation, given);
+    result.then(onEnd, onEnd);
+    return result;
+  }
+
+  #operate(operation: Operation, given: number): Promise<unknown> {
     const ctx = this.#ctx;
     const { name } = operation;
-    this.#begun += 1;
     if (operation.kind === 'sleep') return ctx.sleep(name, operation.ms);
     if (operation.kind === 'receive') return ctx.receive(name);
     if (operation.kind === 'step') return this.#step(operation, given);
@@ -102,21 +114,35 @@ export class OrderHandler implements Calls {
   }
 
   async race(name: string, operands: Operands): Promise<{ winner: string; value: unknown }> {
-    const won = await this.#ctx.race(operands);
+    const { note } = this.#host;
+    // The end of a function is an entry, unless it throws an error of its own.
+    const ends = new Map<unknown, string>();
+    const noted = (label: string, run: () => Promise<unknown>) => async (): Promise<unknown> => {
+      const [end] = await Promise.allSettled([run()]);
+      if (end.status === 'fulfilled' || !(end.reason instanceof WrappedError)) {
+        note({ kind: 'asks', race: name, name: label });
+        ends.set(end.status === 'fulfilled' ? label : end.reason, label);
+      }
+      return end.status === 'fulfilled' ? end.value : Promise.reject(end.reason);
+    };
+    const onEnd = (end: unknown): void => (ends.has(end) ? note({ kind: 'gets', race: name, name: ends.get(end) ?? '' }) : undefined);
+    const watched = Object.entries(operands).map(([label, one]) => [label, typeof one === 'function' ? noted(label, one) : one] as const);
+    note({ kind: 'races', race: name });
+    const race = this.#ctx.race(Object.fromEntries(watched));
+    race.then(({ winner }) => onEnd(winner), onEnd);
+    const won = await race;
     this.#ledger.noteWinner(name, won.winner);
     return won;
   }
 
   patched(patch: Patch): Promise<boolean> | boolean {
     const { name, key, oldStage } = patch;
-    const stage = STAGES[oldStage + (this.#host.release === 'old' ? 0 : 1)];
+    const stage = STAGES[oldStage + (this.#host.release === 'old' ? 0 : 1)] as (typeof STAGES)[number];
+    const moment: Extract<Moment, { kind: 'passes' }> = { kind: 'passes', patch, stage };
+    this.#host.note(moment);
     if (stage === 'absent' || stage === 'removed') return stage === 'removed';
     const answer = this.#ctx.patched(name, { ...(key !== undefined && { key }), deprecated: stage === 'deprecated' });
-    if (stage !== 'asked') return answer.then(() => true);
-    return answer.then((isNew) => {
-      if (!isNew && oldStage > 0) this.#ledger.oldWays.add(patchId(patch));
-      return isNew;
-    });
+    return answer.then((isNew) => (moment.answer = isNew) || stage === 'deprecated');
   }
 
   #hasBegunAfter(error: unknown): boolean {
@@ -127,6 +153,7 @@ export class OrderHandler implements Calls {
     const { scope } = this.#input;
     const code = async ({ id, signal }: RunningStep): Promise<number> => {
       const result = this.#ledger.attempt(step, scope, id, given);
+      this.#host.onTry(step.name, signal);
       this.#host.onStep();
       if (step.ms > 0) await pause(realTiming, result === undefined ? 20 : step.ms, signal);
       // As with a request whose effect has happened, but whose answer is slow.

@@ -7,7 +7,7 @@ export const JOB_ATTEMPTS = 3;
 
 export const BAD_RELEASE = 'a bad release';
 
-/** How the handler of an order has thrown. */
+/** How the handler of an order has thrown. A release whose timeout is too short counts as a bad one. */
 export interface Throw {
   readonly cause: 'failure' | 'wrapped failure' | 'bad release';
   /** It began an operation after the failure, or it has left results unread. */
@@ -34,8 +34,6 @@ export class OrderLedger implements Facts {
   readonly throws: Throw[] = [];
   /** An incident has said of these steps that their effect may be left. */
   readonly inDoubt = new Set<string>();
-  /** The patches that every release knows, but that have answered false. */
-  readonly oldWays = new Set<string>();
   readonly #witness: Witness;
   readonly #jobIds = new Map<string, string>();
   readonly #deedsByKey = new Map<string, string>();
@@ -45,17 +43,11 @@ export class OrderLedger implements Facts {
   #hasFailed = false;
   isRepaired = false;
   isCanceled = false;
-  /** The broker has taken the order's own job from a worker. */
-  hasLostLease = false;
   /** Crashes and ended attempts. Each may lose the record of one try of a step. */
   interruptions = 0;
 
   constructor(witness: Witness) {
     this.#witness = witness;
-  }
-
-  get doubtedPatches(): string[] {
-    return this.hasLostLease ? [...this.oldWays] : [];
   }
 
   /** A handler runs from its top. Only a job that was undone may start afresh. */
@@ -114,7 +106,7 @@ export class OrderLedger implements Facts {
 
   /** The run has ended with this error. A bad release also throws in the replay for an undo, which ends nothing. */
   noteEnd(error: string): void {
-    const isBlamed = error.includes(BAD_RELEASE);
+    const isBlamed = error.includes(BAD_RELEASE) || error.includes('to end within');
     const last = this.throws.findLastIndex(({ cause }) => cause !== 'bad release');
     if (!isBlamed && last >= 0) this.throws.length = last + 1;
   }

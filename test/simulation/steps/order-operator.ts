@@ -5,8 +5,9 @@ import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { JOB_OPTIONS, type OrderInput } from './order-handler.ts';
 import { OrderLedger, type Witness } from './order-ledger.ts';
-import { differencesOf, type Ending } from './order-oracle.ts';
+import { type Ending, OrdinaryRun } from './order-oracle.ts';
 import { FIRST_STEP, type OrderProgram } from './order-program.ts';
+import { PatchOracle } from './patch-oracle.ts';
 
 /** The run of the order, or of a child. */
 interface Run {
@@ -20,6 +21,8 @@ interface Run {
 export interface Desk extends Witness {
   readonly program: OrderProgram;
   readonly random: Random;
+  /** The broker's log so far. */
+  readonly records: readonly AnyRecord[];
   nowMs(): number;
   idle(): Promise<void>;
   /** Makes calls in the process of the operator. */
@@ -28,6 +31,7 @@ export interface Desk extends Witness {
 
 export class OrderOperator {
   readonly ledger: OrderLedger;
+  readonly patches: PatchOracle;
   readonly #desk: Desk;
   readonly #order: number;
   readonly #runs = new Map<string, Run>();
@@ -36,8 +40,8 @@ export class OrderOperator {
   /** That of the order's latest run. */
   #key = '';
   #callCount = 0;
-  #effectCountAtRetry = 0;
-  #hasSeenCrash = false;
+  #progressAtRetry = 0;
+  #wasInterrupted = false;
   /** When the broker confirmed the cancellation. */
   canceledAtMs = Infinity;
   isDone = false;
@@ -46,6 +50,7 @@ export class OrderOperator {
     this.#order = order;
     this.#desk = desk;
     this.ledger = new OrderLedger(desk);
+    this.patches = new PatchOracle(desk.records);
   }
 
   /** No call of the operator is under way or planned. */
@@ -53,8 +58,9 @@ export class OrderOperator {
     return this.#callCount === 0;
   }
 
-  noteCrash(): void {
-    this.#hasSeenCrash = true;
+  /** A crash, a timeout or the deadline of a drain may have cut off a step. */
+  noteInterruption(): void {
+    this.#wasInterrupted = true;
     this.ledger.interruptions += 1;
   }
 
@@ -83,7 +89,6 @@ export class OrderOperator {
     const run = this.#runs.get(key) ?? { key, state: 'open' };
     this.#runs.set(key, run);
     if (record.valueType === 'INCIDENT') run.incident = record.intent === 'CREATED' ? record.value.errorMessage : undefined;
-    if (record.valueType === 'JOB' && record.value.type === 'order' && record.value.lostLeases > 0) this.ledger.hasLostLease = true;
     if (record.valueType === 'JOB' && record.intent === 'COMPLETED') run.result = JSON.parse(record.value.variables);
     if (record.valueType === 'FAILED_RUN' && record.intent === 'KEPT')
       Object.assign(run, { state: 'failed', error: record.value.view.error });
@@ -112,10 +117,13 @@ export class OrderOperator {
   }
 
   async #compare({ state, result, error }: Run): Promise<void> {
-    const { program, idle, fail } = this.#desk;
+    const { program, idle, fail, hasEdition } = this.#desk;
     const hasThrown = state === 'failed' && this.ledger.throws.at(-1)?.cause !== 'bad release';
     const ending: Ending = state === 'completed' ? { result } : hasThrown ? 'threw' : 'cut short';
-    const differences = await differencesOf(program, this.ledger, ending, idle);
+    const { problems, applied } = this.patches.judge(program.patches);
+    const ordinary = new OrdinaryRun(program, this.ledger, applied);
+    await idle();
+    const differences = [...ordinary.differences(ending), ...(hasEdition ? problems : [])];
     if (differences.length > 0) fail([...differences, ...(error ? [`its error: ${error}`] : [])].join('; '));
   }
 
@@ -139,9 +147,9 @@ export class OrderOperator {
     else this.cancel(0);
   }
 
-  /** The steps that an incident names, if a crash may have lost their outcome. */
+  /** The steps that an incident names, if an interruption may have lost their outcome. */
   #doubtsOf({ incident = '' }: Run): string[] {
-    if (!this.#hasSeenCrash || !/outcome/.test(incident)) return [];
+    if (!this.#wasInterrupted || !/outcome/.test(incident)) return [];
     return [...incident.matchAll(/'(\w+)'/g)].flatMap(([, name]) => name ?? []);
   }
 
@@ -159,9 +167,10 @@ export class OrderOperator {
     const { fail, tell, mark, hasEdition } = this.#desk;
     const last = ledger.throws.at(-1);
     const mayBeRefused = ledger.throws.some(({ cause, isAhead }) => cause !== 'bad release' && isAhead);
-    // A retry may cure a clean-up, and so uncover the failure before it.
-    const isRepeat = ledger.isRepaired && !(last?.isAhead && ledger.effects.size > this.#effectCountAtRetry);
-    this.#effectCountAtRetry = ledger.effects.size;
+    const progress = ledger.effects.size + ledger.confirmed.size;
+    // A retry may cure or finish a clean-up, and so uncover the failure before it.
+    const isRepeat = ledger.isRepaired && !(last?.isAhead && progress > this.#progressAtRetry);
+    this.#progressAtRetry = progress;
     ledger.isRepaired = true;
     this.#call(0, async (client) => {
       tell('is retried');
@@ -189,7 +198,7 @@ export class OrderOperator {
   /** No client repeats a retry, which is not idempotent. So after a crash of the broker, the operator looks whether it has arrived. */
   #retryRun(client: Client, key: string, options: { readonly fromStep?: string } = {}): Promise<{ readonly key: string }> {
     return client.runs.retry(key, options).catch(async (error: MillraceError) => {
-      if (error.code !== 'UNAVAILABLE' || !this.#hasSeenCrash) throw error;
+      if (error.code !== 'UNAVAILABLE' || !this.#wasInterrupted) throw error;
       const run = await client.runs.get(key);
       return run === undefined || run.state === 'failed' ? client.runs.retry(key, options) : run;
     });

@@ -17,25 +17,25 @@ export interface Facts {
   /** The failed tries of each deed. */
   readonly failures: ReadonlyMap<string, number>;
   readonly winners: ReadonlyMap<string, string>;
-  /** The patches that every release knows, but that have answered false after a lost lease. */
-  readonly doubtedPatches: readonly string[];
 }
 
 /** How a run has ended, as far as ordinary code must agree. One that was `cut short` may have stopped anywhere. */
 export type Ending = { readonly result: unknown } | 'threw' | 'cut short';
 
-const NEVER = new Promise<never>(() => {});
+/** A shared one would keep all runs in memory. */
+const never = (): Promise<never> => new Promise(() => {});
 
 export const resultOfStep = (deed: string, given: number): number => mix(deed, given);
 
 /** A step succeeds if its effect has happened, throws if it has only failed, and otherwise never ends. */
-class OrdinaryRun {
+export class OrdinaryRun {
   readonly #facts: Facts;
   readonly #applied: readonly string[];
   /** What each deed was given. */
   readonly #reached = new Map<string, number>();
   #end: Exclude<Ending, 'cut short'> | undefined;
 
+  /** `applied` are the ids of the patches that answer true. */
   constructor(program: OrderProgram, facts: Facts, applied: readonly string[]) {
     this.#facts = facts;
     this.#applied = applied;
@@ -45,6 +45,7 @@ class OrdinaryRun {
     );
   }
 
+  /** Must be called when no promise is left to settle. */
   differences(ending: Ending): string[] {
     const differences = [...this.#facts.effects].flatMap(([deed, { given }]) => {
       if (!this.#reached.has(deed)) return `${deed} happens, but not in ordinary code`;
@@ -69,13 +70,12 @@ class OrdinaryRun {
       race: async (name, operands) => {
         const running = Object.values(operands).map((one) => (typeof one === 'function' ? one() : one));
         const winner = this.#facts.winners.get(name);
-        const failure = Promise.race(running.map((one) => one.then(() => NEVER)));
+        const failure = Promise.race(running.map((one) => one.then(never)));
         if (winner === undefined) return failure;
         failure.catch(() => {});
         return { winner, value: await running[Number(winner)] };
       },
-      patched: (patch) =>
-        (patch.oldStage > 0 && !this.#facts.doubtedPatches.includes(patchId(patch))) || this.#applied.includes(patchId(patch)),
+      patched: (patch) => this.#applied.includes(patchId(patch)),
     };
   }
 
@@ -83,24 +83,12 @@ class OrdinaryRun {
     this.#reached.set(deed, given);
     if (this.#facts.effects.has(deed)) return resultOfStep(deed, given);
     if (this.#facts.failures.has(deed)) throw new Error(`${deed} has failed`);
-    return NEVER;
+    return never();
   }
 
   async #child({ child }: Call, scope: string, given: number): Promise<object> {
     const value = await perform(child, given, this.#callsIn(scope));
     const isUndone = [...this.#facts.effects.values()].some((effect) => effect.scope === scope && effect.undoKey !== undefined);
-    return isUndone ? NEVER : { value };
+    return isUndone ? never() : { value };
   }
-}
-
-/**
- * Says how a run differs from the nearest ordinary one, in which each new patch has one answer. Empty if it does not.
- * `idle` resolves when no promise is left to settle.
- */
-export async function differencesOf(program: OrderProgram, facts: Facts, ending: Ending, idle: () => Promise<void>): Promise<string[]> {
-  const added = new Set([...program.patches.filter(({ oldStage }) => oldStage === 0).map(patchId), ...facts.doubtedPatches]);
-  const choices = [...added].reduce<string[][]>((all, id) => all.flatMap((applied) => [applied, [...applied, id]]), [[]]);
-  const runs = choices.map((applied) => new OrdinaryRun(program, facts, applied));
-  await idle();
-  return runs.map((run) => run.differences(ending)).reduce((best, one) => (one.length < best.length ? one : best));
 }

@@ -5,8 +5,10 @@ import { pick } from '../workers/plan.ts';
 import { mix } from './program.ts';
 
 const FORMS = ['catch', 'finally', 'all', 'race', 'receive', 'call', 'callAll', 'patch', 'patch asked twice'] as const;
+/** With `timeout`, that of the old release is too short for the longest steps. */
+const INTERRUPTIONS = ['crash', 'broker crash', 'drain deadline', 'timeout'] as const;
 /** A seed has about half of them, so that each is also tried without the others. */
-const FEATURES = [...FORMS, 'undo', 'flaky', 'outage', 'rollback', 'bad release', 'cancel', 'crash', 'broker crash'] as const;
+const FEATURES = [...FORMS, 'undo', 'flaky', 'outage', 'rollback', 'bad release', 'cancel', ...INTERRUPTIONS] as const;
 export type Feature = (typeof FEATURES)[number] | 'adoption';
 /** In an `adoption`, only the new release has the edition. So the handler must be right by the released rules, too. */
 const ADOPTION: readonly Feature[] = ['adoption', 'receive', 'call', 'callAll', 'undo', 'flaky', 'rollback', 'cancel', 'crash'];

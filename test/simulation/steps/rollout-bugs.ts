@@ -59,9 +59,31 @@ export const plantedBugs: readonly RolloutBug[] = [
   {
     name: 'a patch takes the old way without a lost lease',
     features: ['patch', 'rollback'],
-    breaks: /but not in ordinary code/,
+    breaks: /the patch .* answers false/,
     member: takingLeaseAsLost(true),
   },
+  {
+    name: 'a patch takes the old way after a new result',
+    features: ['patch', 'crash'],
+    seed: 13,
+    breaks: /the patch .* answers false/,
+    member: method(Execution.prototype, 'takesPatch', function (sound, marker) {
+      const { given } = this;
+      this.given = 0;
+      const answer = sound(marker);
+      this.given = given;
+      return answer;
+    }),
+  },
+  ...(['drain deadline', 'timeout'] as const).map(
+    (cause): RolloutBug => ({
+      name: `a step that a ${cause} has cut off pays again under a new name`,
+      features: ['patch', cause],
+      seed: cause === 'timeout' ? 4 : 17,
+      breaks: /but not in ordinary code/,
+      member: method(Journal.prototype, 'lastToken', (_, token) => token),
+    }),
+  ),
   {
     name: 'a cancellation after a crash skips an undo',
     features: ['undo', 'crash', 'cancel'],

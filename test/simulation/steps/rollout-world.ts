@@ -4,10 +4,11 @@
  */
 import { crc32 } from 'node:zlib';
 import { type Client, createClient } from '@millrace/client';
+import { counterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { createSimScheduler } from '../../../broker/src/shell/platform/simulated/sim-scheduler.ts';
-import { type Job, type RunningWorker, worker } from '../../../workers/src/index.ts';
+import { type Job, type JobContext, type RunningWorker, worker } from '../../../workers/src/index.ts';
 import { failureOf } from '../broken-promise.ts';
 import { SimGrpc } from '../fleet/sim-grpc.ts';
 import { Lines } from '../fleet/sim-lines.ts';
@@ -19,6 +20,7 @@ import { pick } from '../workers/plan.ts';
 import { type Host, type OrderContext, OrderHandler, type OrderInput, type Release } from './order-handler.ts';
 import { OrderOperator, runKeyOf } from './order-operator.ts';
 import { drawOrderProgram, type Feature, type OrderProgram } from './order-program.ts';
+import type { Moment } from './patch-oracle.ts';
 
 const ORDERS = 3;
 const WORKERS = 2;
@@ -31,6 +33,9 @@ const ENQUEUE_MS = 2_000;
 /** A worker learns of a cancellation within a third of its lease, and so aborts a step within this time, ms. */
 const ABORT_MS = 1_800;
 const LEASE_MS = 3_000;
+/** These end an attempt inside its longer steps, ms. */
+const DRAIN_DEADLINES_MS = [10, 200, 1_000];
+const TIMEOUTS_MS = [250, 1_000];
 const CRASHES_MAX = 3;
 const DEPLOYMENTS_MAX = 6;
 
@@ -58,6 +63,7 @@ class Rollout {
   readonly #brokers: Brokers;
   readonly #orders: readonly OrderOperator[];
   readonly #ordersByKey = new Map<string, OrderOperator>();
+  readonly #records: AnyRecord[] = [];
   readonly #workers: Deployed[] = [];
   #address = '';
   #processCount = 0;
@@ -78,6 +84,7 @@ class Rollout {
       return new OrderOperator(order, {
         program: this.#program,
         random,
+        records: this.#records,
         hasEdition: hasEdition && !this.#program.features.includes('adoption'),
         nowMs: () => this.nowMs,
         idle: () => this.#grpc.lines.scheduler.runFor(0),
@@ -130,11 +137,11 @@ class Rollout {
     }
   }
 
-  /** As the manual says, one worker keeps the old code of a retired patch for the runs that a lost lease has sent that way. */
+  /** As the manual says, one worker keeps the old code of a patch while a run has taken that way. */
   #serveOldWays(): void {
-    const isNeeded = this.#orders.some(({ isDone, ledger }) => !isDone && ledger.doubtedPatches.length > 0);
-    if (!isNeeded || this.#workers[WORKERS] !== undefined) return;
-    this.#mark('old ways after a lost lease');
+    if (this.#workers[WORKERS] !== undefined) return;
+    if (!this.#orders.some(({ isDone, patches }) => !isDone && patches.needsOldCode(this.#program.patches))) return;
+    this.#mark('old code kept');
     this.#deploy(WORKERS, 'old');
   }
 
@@ -149,10 +156,11 @@ class Rollout {
     const tell = (text: string): void => this.#tell(`${name}: ${text}`);
     this.#workers[slot] = deployed;
     tell(`replaces ${former?.process.host ?? 'nobody'}`);
-    const handler = (job: Job<OrderInput>, ctx: OrderContext): Promise<object> => {
+    const handler = (job: Job<OrderInput>, ctx: OrderContext & JobContext): Promise<object> => {
       const { order: number, scope } = job.variables;
       const order = this.#orders[number] as OrderOperator;
       const host: Host = {
+        ...this.#watch(order, job, ctx.signal),
         release,
         hasEdition: this.#hasEdition,
         onStep: () => this.#maybeCrash(deployed, order),
@@ -170,9 +178,36 @@ class Rollout {
       const clusters = [{ id: 'main', address: this.#address, connect: { env: {} } }];
       const log = { debug: () => {}, info: () => {}, warn: () => {}, error: tell };
       const source = pick(this.#random, ['job-stream', 'job-stream', 'poll'] as const);
-      const built = worker({ ...rules, clusters, name, log, source, lease: LEASE_MS, maxLostLeases: 100, leakDetection: false });
-      deployed.running = built.task<OrderInput>('order', handler).task<OrderInput>('child', handler).run();
+      const { features } = this.#program;
+      const drain = features.includes('drain deadline') && { drainDeadline: pick(this.#random, DRAIN_DEADLINES_MS) };
+      const limit = features.includes('timeout') && release === 'old' && slot < WORKERS ? { timeout: pick(this.#random, TIMEOUTS_MS) } : {};
+      const built = worker({ ...rules, ...drain, clusters, name, log, source, lease: LEASE_MS, maxLostLeases: 100, leakDetection: false });
+      deployed.running = built.task<OrderInput>('order', limit, handler).task<OrderInput>('child', handler).run();
     });
+  }
+
+  /** Tells the order where an execution stands, and how its worker ends it. */
+  #watch(order: OrderOperator, job: Job<OrderInput>, ofAttempt: AbortSignal): Pick<Host, 'note' | 'onTry'> {
+    const isOwn = job.variables.scope === '';
+    const deed = () => ({ jobKey: counterOfKey(BigInt(job.key)), worker: job.worker, atMs: Date.now() });
+    const moments: Moment[] = [];
+    if (isOwn) order.patches.executions.push({ ...deed(), moments });
+    ofAttempt.addEventListener('abort', () => {
+      const { why } = ofAttempt.reason as { readonly why?: string };
+      if (why !== 'timeout' && why !== 'closing') return;
+      this.#tell(`${job.worker}: ends order ${job.variables.order} ${job.variables.scope} for ${why}`);
+      this.#mark(why === 'timeout' ? 'timeouts' : 'drain deadlines');
+      order.noteInterruption();
+      if (why === 'timeout') order.ledger.noteThrow({ cause: 'bad release', isAhead: false });
+    });
+    return {
+      note: (moment) => void moments.push(moment),
+      onTry: (name, signal) => {
+        const begun = { ...deed(), name, isLoser: false };
+        if (isOwn) order.patches.tries.push(begun);
+        signal.addEventListener('abort', () => (begun.isLoser = !ofAttempt.aborted));
+      },
+    };
   }
 
   /** The effect of a step has happened, and its result is lost. */
@@ -186,7 +221,7 @@ class Rollout {
       this.#tell(`${deployed.process.host} crashes`);
       this.#mark('crashes');
       deployed.process.exit(1);
-      for (const one of this.#orders) one.noteCrash();
+      for (const one of this.#orders) one.noteInterruption();
       if (features.includes('cancel') && random.integer(2) === 0) order.cancel(random.integer(LEASE_MS));
       if (this.#workers.includes(deployed)) this.#deploy(this.#workers.indexOf(deployed), deployed.release);
     });
@@ -200,11 +235,12 @@ class Rollout {
       this.#tell('the broker crashes');
       broker?.kill();
       broker?.start();
-      for (const order of this.#orders) order.noteCrash();
+      for (const order of this.#orders) order.noteInterruption();
     });
   }
 
   #note(partition: number, record: AnyRecord): void {
+    this.#records.push(record);
     if (record.recordType !== 'EVENT') return;
     const key = runKeyOf(partition, record);
     if (record.valueType === 'VARIABLE' && record.value.name === 'order')
