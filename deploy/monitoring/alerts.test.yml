@@ -12,14 +12,39 @@ tests:
         exp_alerts: &runsFailed
           - exp_labels: { severity: warning, type: sync }
             exp_annotations:
-              summary: Runs of sync have failed for good in the last 15 minutes
-              description: List them with 'millrace runs --state failed'. After a fix, run 'millrace runs retry-all'.
+              summary: Runs of sync have failed for good
+              description: List them with 'millrace runs --state failed'. After a fix, run 'millrace runs retry-all', or dismiss them with 'delete-all'.
       - eval_time: 30m
         alertname: MillraceRunsFailed
         exp_alerts: []
       - eval_time: 38m
         alertname: MillraceRunsFailed
         exp_alerts: *runsFailed
+  # With a history, the alert lasts exactly as long as the failed runs.
+  - interval: 1m
+    input_series:
+      - series: 'millrace_runs_failed_total{type="sync", instance="a"}'
+        values: _x5 1x30 2x5
+      - series: 'millrace_runs{type="sync", state="failed", instance="a"}'
+        values: 0x4 1x28 0x8
+    alert_rule_test:
+      - { alertname: MillraceRunsFailed, eval_time: 30m, exp_alerts: *runsFailed }
+      - { alertname: MillraceRunsFailed, eval_time: 38m, exp_alerts: [] }
+  - interval: 1m
+    input_series:
+      - series: 'millrace_jobs_failing{process="job.sync", type="sync", instance="a"}'
+        values: 20x20 0x5
+      - series: 'millrace_jobs_open{type="sync", state="running", instance="a"}'
+        values: 500x25
+    alert_rule_test:
+      - alertname: MillraceJobsKeepFailing
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: warning, type: sync }
+            exp_annotations:
+              summary: 20 jobs of type sync keep failing
+              description: "'millrace instances --state retrying' shows their errors."
+      - { alertname: MillraceJobsKeepFailing, eval_time: 22m, exp_alerts: [] }
   - interval: 1m
     input_series:
       - series: 'millrace_failed_runs_used_ratio{partition="1", instance="a"}'

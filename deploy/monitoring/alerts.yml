@@ -107,15 +107,23 @@ groups:
         annotations:
           summary: "{{ $value }} instances of {{ $labels.process }} are stuck at {{ $labels.element }} ({{ $labels.type }})"
       - alert: MillraceRunsFailed
-        # The first failure of a type creates its series, which increase() does not see.
+        # The counter serves brokers without a history. The first failure of a type creates its series, which increase() does not see.
         expr: >-
-          sum by (type) (
+          sum by (type) (millrace_runs{state="failed"}) > 0
+          or sum by (type) (
             (millrace_runs_failed_total unless millrace_runs_failed_total offset 15m) or increase(millrace_runs_failed_total[15m])
-          ) > 0
+          ) > 0 unless sum by (type) (millrace_runs)
         labels: { severity: warning }
         annotations:
-          summary: Runs of {{ $labels.type }} have failed for good in the last 15 minutes
-          description: List them with 'millrace runs --state failed'. After a fix, run 'millrace runs retry-all'.
+          summary: Runs of {{ $labels.type }} have failed for good
+          description: List them with 'millrace runs --state failed'. After a fix, run 'millrace runs retry-all', or dismiss them with 'delete-all'.
+      - alert: MillraceJobsKeepFailing
+        expr: sum by (type) (millrace_jobs_failing) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} jobs of type {{ $labels.type }} keep failing"
+          description: "'millrace instances --state retrying' shows their errors."
       - alert: MillraceFailedRunsNearLimit
         expr: max by (partition) (millrace_failed_runs_used_ratio) > 0.8
         labels: { severity: warning }

@@ -27,6 +27,8 @@ export type Fleet = FleetJson;
 export type FleetCluster = Fleet['clusters'][number];
 
 export type { CollectionName, Filter, Item, Page, Statistics };
+export type JobGroup = Statistics['jobs']['item'];
+export type RunType = Statistics['runTypes']['item'];
 
 /** What the broker did not do, with its own reason. */
 export class Refusal extends Error {

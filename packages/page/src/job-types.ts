@@ -1,9 +1,10 @@
 /** What is known of each job type: its open jobs, its workers, its limit and its suspension. */
 import { JOB_VERSION_TAG } from '../../../broker/src/core/protocol/job-definition.ts';
+import { countByState, type StateCounts } from '../../../broker/src/summaries/state-counts.ts';
+import type { JobGroup, RunType } from './api.ts';
 import { Refusal, read, search, statistics } from './api.ts';
 import { type JobLimitUse, limitsOf } from './limits.ts';
 import { runTypes } from './runs/questions.ts';
-import { countByState, type JobGroup, type RunType, type StateCounts } from './state-counts.ts';
 import { t } from './words.ts';
 
 /** Most job types that are listed only because a job of theirs was once enqueued, or because they are suspended. */

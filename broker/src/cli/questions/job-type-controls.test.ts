@@ -29,7 +29,7 @@ test('a waiting job names the limit or the suspension of its type', async () => 
   expect(await millrace('show', 'render')).toContain('does render, which is limited to 2 at once for each value of =customer.');
   await client.suspend({ jobType: 'render' });
   await expect.poll(() => millrace('show', 'render'), WAIT).toContain('waits until the job type render is resumed');
-  expect(await millrace('jobs', 'render')).toMatch(/STOPPED +SUSPENDED .*\nrender +0 +0 +0 +0 +1 /);
+  expect(await millrace('jobs', 'render')).toMatch(/FAILED +SUSPENDED .*\nrender +1 +0 +0 +0 +1 /);
 });
 
 test('a limit or suspension of a misspelled type names the type that may be meant', async () => {

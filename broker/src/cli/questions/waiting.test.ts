@@ -73,12 +73,23 @@ test('commands, the backlog and metrics tell jobs that wait, run, sleep and back
   await shown('backs-off', 'backing off', 'job', 'busy');
   const counts = { waiting: 0, running: 1, sleeping: 1, backingOff: 1 };
   expect(await client.getJobBacklog({ types: ['export'] })).toMatchObject({ ...counts, backlog: 1 });
-  expect(await millrace('jobs', 'export')).toMatch(/^3 open jobs.*\n.*RUNNING +SLEEPING +BACKING OFF.*\nexport +0 +1 +1 +1 +0 /);
+  expect(await millrace('jobs', 'export')).toMatch(/^3 open jobs.*\n.*RUNNING +DELAYED +RETRYING +FAILED.*\nexport +0 +1 +1 +1 +0 /);
   expect(await millrace('workers', 'export')).toMatch(/\nexport +0 +1 +1 +1 +0 +\d\n$/);
   const metrics = async (): Promise<string> => (await fetch(`http://${broker.managementAddress}/metrics`)).text();
   const text = await metrics();
   for (const state of ['running', 'sleeping', 'backing_off']) expect(text).toContain(`jobs_open{type="export",state="${state}"} 1\n`);
   for (const name of ['waiting', 'oldest_age_seconds']) expect(text).toContain(`jobs_${name}{process="job.export",type="export"} 0\n`);
+
+  for (const [state, number] of Object.entries(await client.runs.count({ job: 'export' })))
+    if (state !== 'completed' && state !== 'canceled') expect(text).toContain(`millrace_runs{type="export",state="${state}"} ${number}\n`);
+
+  await client.enqueue('lost', {}, { onExhausted: 'fail' });
+  for await (const { key } of client.activateJobs({ type: 'lost', lease: '1h', max: 1 })) await client.failJob({ jobKey: key, retries: 0 });
+  expect(await client.runs.count({ job: 'lost' })).toMatchObject({ failed: 1 });
+  expect(await millrace('jobs', 'lost')).toMatch(
+    /^0 open jobs, 0 stopped by incidents, 1 ended as failed.*\n.*FAILED.*\nlost +0 +0 +0 +1 /,
+  );
+  expect(await metrics()).toContain('millrace_runs{type="lost",state="failed"} 1\n');
 
   await client.enqueue('soon', {}, { delay: '1ms' });
   for await (const { key } of client.activateJobs({ type: 'soon', lease: '1h', max: 1, requestTimeout: '30s' }))

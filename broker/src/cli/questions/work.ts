@@ -1,7 +1,8 @@
 /** `millrace tasks` and `millrace jobs`: who has what to do. */
 
-import type { Client, JobState } from '@millrace/client';
-import { type JobsByPhase, jobsByPhase } from '../../summaries/job-counts.ts';
+import { type Client, type JobState, MillraceError, type StatisticsAnswer } from '@millrace/client';
+import { jobProcessId } from '../../core/protocol/job-definition.ts';
+import { type CountedState, countByState, isOfRuns, type RunsOfType } from '../../summaries/state-counts.ts';
 import { positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { print, printResult, printTable } from '../output.ts';
@@ -64,18 +65,38 @@ async function workersOf(client: Client, type: string): Promise<readonly string[
 
 /** The numbers of a job type behind those that wait. A rare one is shown only if a type has it. */
 const COLUMNS = [
-  ['running', 'RUNNING'],
-  ['sleeping', 'SLEEPING', 'rare'],
-  ['backingOff', 'BACKING OFF'],
-  ['stopped', 'STOPPED'],
-  ['suspended', 'SUSPENDED', 'rare'],
-  ['retrying', 'FAILED BEFORE', 'rare'],
+  ['RUNNING'],
+  ['DELAYED', 'rare'],
+  ['SLEEPING', 'rare'],
+  ['RETRYING'],
+  ['FAILED'],
+  ['SUSPENDED', 'rare'],
+  ['FAILED BEFORE', 'rare'],
 ] as const;
+
+const NO_JOBS = { waiting: 0, failed: 0, retrying: 0, oldestCreationTime: null };
+
+/** The client has no type for this statistic. Empty for a broker without runs. */
+async function runTypesOf(client: Client, type: string | undefined): Promise<readonly RunsOfType[]> {
+  const ask = client.statistics.bind(client) as (name: string, about: object) => Promise<StatisticsAnswer<RunsOfType>>;
+  try {
+    return (await ask('runTypes', {})).items.filter((runs) => type === undefined || runs.type === type);
+  } catch (error) {
+    if (MillraceError.is(error) && ['NOT_FOUND', 'INVALID_ARGUMENT'].includes(error.code)) return [];
+    throw error;
+  }
+}
 
 async function printJobs({ client, positional, json }: CommandCall): Promise<boolean> {
   const [type] = positional;
   const answer = await client.statistics('jobs', { ...(type !== undefined && { type }), withLeases: true });
-  const groups = await Promise.all(answer.items.map(async (group) => ({ ...group, workers: await workersOf(client, group.type) })));
+  const runTypes = json ? [] : await runTypesOf(client, type);
+  const onlyFailed = runTypes
+    .filter((runs) => runs.failed > 0 && !answer.items.some((group) => isOfRuns(group, runs)))
+    .map(({ type: own, tenantId }) => ({ ...NO_JOBS, type: own, tenantId, processDefinitionId: jobProcessId(own) }));
+  const groups = await Promise.all(
+    [...answer.items, ...onlyFailed].map(async (group) => ({ ...group, workers: await workersOf(client, group.type) })),
+  );
   if (json) {
     for (const group of groups) printResult(group, true);
     return true;
@@ -84,22 +105,33 @@ async function printJobs({ client, positional, json }: CommandCall): Promise<boo
     print(`no open jobs${freshness(answer)}`);
     return true;
   }
-  const counted = groups.map((group) => ({ ...group, ...jobsByPhase(group) }));
-  const total = (name: keyof JobsByPhase | 'retrying'): number => counted.reduce((sum, group) => sum + group[name], 0);
-  const open = count(total('waiting') + total('running') + total('sleeping') + total('backingOff'), 'open job');
-  const held = total('suspended') === 0 ? '' : `, ${total('suspended').toLocaleString('en-US')} suspended`;
-  print(`${open}${held}, ${total('stopped').toLocaleString('en-US')} stopped by incidents, oldest first${freshness(answer)}`);
-  const columns = COLUMNS.filter(([name, , isRare]) => isRare === undefined || total(name) > 0);
+  const counted = groups.map((group) => {
+    const { counts, suspended } = countByState(
+      [group],
+      runTypes.filter((runs) => isOfRuns(group, runs)),
+    );
+    return { ...group, ...counts, SUSPENDED: suspended, 'FAILED BEFORE': group.retrying };
+  });
+  const total = (name: CountedState | 'SUSPENDED' | 'FAILED BEFORE' | 'failed'): number =>
+    counted.reduce((sum, group) => sum + group[name], 0);
+  const open = count(
+    total('WAITING') - total('SUSPENDED') + total('RUNNING') + total('DELAYED') + total('SLEEPING') + total('RETRYING'),
+    'open job',
+  );
+  const also = (number: number, words: string): string => (number === 0 ? '' : `, ${number.toLocaleString('en-US')} ${words}`);
+  const stopped = `${total('failed').toLocaleString('en-US')} stopped by incidents${also(total('FAILED') - total('failed'), 'ended as failed')}`;
+  print(`${open}${also(total('SUSPENDED'), 'suspended')}, ${stopped}, oldest first${freshness(answer)}`);
+  const columns = COLUMNS.filter(([name, isRare]) => isRare === undefined || total(name) > 0).map(([name]) => name);
   const byAge = counted.sort((left, right) => (left.oldestCreationTime ?? '~').localeCompare(right.oldestCreationTime ?? '~'));
   const rows = byAge.map((group) => [
     group.type,
-    group.waiting.toLocaleString('en-US'),
+    group.WAITING.toLocaleString('en-US'),
     group.oldestCreationTime === null ? '' : span(Date.now() - Date.parse(group.oldestCreationTime)),
-    ...columns.map(([name]) => group[name].toLocaleString('en-US')),
+    ...columns.map((name) => group[name].toLocaleString('en-US')),
     group.processDefinitionId,
     group.workers.join(', ') || 'no worker has come yet',
   ]);
-  const numbers = ['WAITING', 'OLDEST', ...columns.map(([, title]) => title)];
+  const numbers = ['WAITING', 'OLDEST', ...columns];
   printTable(['TYPE', ...numbers, 'PROCESS', 'LAST WORKERS'], rows, { right: numbers, isCompact: true });
   return true;
 }
@@ -117,7 +149,7 @@ export const workCommands: readonly ClientCommand[] = [
   },
   {
     name: 'jobs',
-    description: 'show for each job type how many jobs wait, run, sleep and back off, and who works on them',
+    description: 'show for each job type how many jobs are in each state, and who works on them',
     arguments: '[type]',
     run: printJobs,
   },

@@ -2,8 +2,9 @@
 
 import { signal } from '@preact/signals';
 import { isJobDefinition, jobProcessId } from '../../../../broker/src/core/protocol/job-definition.ts';
+import { countRunTypes } from '../../../../broker/src/summaries/state-counts.ts';
+import type { RunType } from '../api.ts';
 import { type Filter, type Item, type Page, Refusal, read, type Statistics, search, statistics } from '../api.ts';
-import { countByState, type RunType } from '../state-counts.ts';
 import { type Run, type RunState, type Selection, searchFilters } from './selection.ts';
 
 export type RunError = Statistics['runErrors']['item'];
@@ -68,15 +69,12 @@ export function runTypes(): Promise<readonly RunType[]> {
 export async function countRuns(): Promise<readonly TypeCounts[]> {
   await requireRuns();
   const [types, jobs] = await Promise.all([statistics('runTypes', {}), statistics('jobs', { withLeases: true })]);
-  const jobsOf = Map.groupBy(jobs, ({ tenantId, processDefinitionId }) => `${tenantId} ${processDefinitionId}`);
-  return types
-    .toSorted((one, other) => (one.type < other.type ? -1 : 1))
-    .map((own): TypeCounts => {
-      const { type, tenantId } = own;
-      const { counts, capped } = countByState(jobsOf.get(`${tenantId} ${jobProcessId(type)}`) ?? [], [own]);
-      const all = { ...counts, COMPLETED: own.completed, CANCELED: own.canceled };
-      return { type, tenantId, counts: all, capped: own.hasMoreCanceled ? [...capped, 'CANCELED'] : capped };
-    });
+  const sorted = types.toSorted((one, other) => (one.type < other.type ? -1 : 1));
+  return countRunTypes(jobs, sorted).map(({ counts, capped, runs: own }): TypeCounts => {
+    const { type, tenantId } = own;
+    const all = { ...counts, COMPLETED: own.completed, CANCELED: own.canceled };
+    return { type, tenantId, counts: all, capped: own.hasMoreCanceled ? [...capped, 'CANCELED'] : capped };
+  });
 }
 
 /** The largest group comes first. */

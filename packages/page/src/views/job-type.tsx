@@ -1,5 +1,12 @@
 /** One job type: its open jobs, its workers and its limit, and what can be done with it. */
 import type { JSX } from 'preact';
+import {
+  COUNTED_STATES,
+  type CountedState,
+  countByState,
+  isOfRuns,
+  type StateCounts,
+} from '../../../../broker/src/summaries/state-counts.ts';
 import { link, type Query } from '../address.ts';
 import { type JobType, type JobTypes, jobTypesOf } from '../job-types.ts';
 import { limitChanges } from '../limits.ts';
@@ -11,7 +18,6 @@ import { StateWord } from '../parts/state.tsx';
 import { SuspendJobType } from '../parts/suspension.tsx';
 import { mayOperateRuns } from '../permissions.ts';
 import { STATE_WORDS } from '../runs/selection.ts';
-import { COUNTED_STATES, type CountedState, countByState, isOfRuns, type StateCounts } from '../state-counts.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';

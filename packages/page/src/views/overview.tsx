@@ -6,6 +6,7 @@ import { jobProcessId } from '../../../../broker/src/core/protocol/job-definitio
 import { acrossVersions } from '../../../../broker/src/summaries/error-groups.ts';
 import { jobsByPhase } from '../../../../broker/src/summaries/job-counts.ts';
 import { link, type Query } from '../address.ts';
+import type { JobGroup } from '../api.ts';
 import { search, statistics } from '../api.ts';
 import { brokerNowMs } from '../broker-clock.ts';
 import { causeAddress, type ErrorGroup, errorText } from '../causes.ts';
@@ -29,7 +30,6 @@ import { CountsOfType } from '../runs/counts.tsx';
 import { ErrorTable } from '../runs/errors.tsx';
 import { knowsRuns, type RunError, urgentRunErrors } from '../runs/questions.ts';
 import { runsAddress } from '../runs/selection.ts';
-import type { JobGroup } from '../state-counts.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { headOf } from '../trace-in-message.ts';
 import { useAnswer } from '../use-answer.ts';

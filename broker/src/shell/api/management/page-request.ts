@@ -90,3 +90,8 @@ export function startedGateway({ view }: PageRequest<ProcessView>): ServiceConte
   if (gateway === undefined) throw new RequestError(503, 'UNAVAILABLE', 'the broker is starting: retry when it is ready');
   return gateway;
 }
+
+/** The leader of a partition counts it, so that the sum over all brokers is right. */
+export function ledPartitions(view: ManagementView): readonly number[] {
+  return view.partitions().flatMap((partition) => (partition.status().role === 'leader' ? [partition.number] : []));
+}

@@ -6,7 +6,7 @@ import { Counter, Gauge, type Registry } from 'prom-client';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { jobsByPhase } from '../../../summaries/job-counts.ts';
 import type { Statistics } from '../../downstream/read-model/questions.ts';
-import type { ManagementView } from './page-request.ts';
+import { ledPartitions, type ManagementView } from './page-request.ts';
 import { boundedLabels } from './user-labels.ts';
 
 /** A metric with one value for each item of a statistic. */
@@ -56,6 +56,13 @@ const metrics = [
     value: (group) => jobsByPhase(group).waiting,
   }),
   metric({
+    name: 'millrace_jobs_failing',
+    help: 'Jobs that have failed three times in a row and will be retried, by process and type',
+    statistic: 'jobs',
+    labels: ({ processDefinitionId: process, type }) => ({ process, type }),
+    value: ({ failing = 0 }) => failing,
+  }),
+  metric({
     name: 'millrace_jobs_oldest_age_seconds',
     help: 'The longest time for which a job has been waiting for a worker, by process and type',
     statistic: 'jobs',
@@ -77,9 +84,7 @@ export function addProcessMetrics(registry: Registry, view: ManagementView): voi
       labelNames: [...(LABELS[statistic] ?? [])],
       registers: [registry],
       async collect() {
-        // The leader of a partition counts it, so that the sum over all brokers is right.
-        const partitions = view.partitions().flatMap((partition) => (partition.status().role === 'leader' ? [partition.number] : []));
-        const found = await view.readModel()?.statistics(statistic, about, { partitions });
+        const found = await view.readModel()?.statistics(statistic, about, { partitions: ledPartitions(view) });
         // Not before: two servers of Prometheus may ask at the same time.
         this.reset();
         if (found === undefined || isProblem(found)) return;

@@ -1,12 +1,13 @@
 /** Metrics of workers, and of the jobs that wait for them. Only the leader of a partition counts its jobs. */
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { isProblem } from '../../../core/protocol/problem.ts';
+import { COUNTED_STATES, countRunTypes } from '../../../summaries/state-counts.ts';
 import type { Refusal } from '../../gateway/service/refusal.ts';
 import { countJobs } from '../../gateway/service/workers/job-backlog.ts';
 import { JOB_COUNTS, localWorkers } from '../../gateway/service/workers/worker-list.ts';
 import { WAIT_BOUNDS_MS } from '../../partition/replica/jobs/job-waits.ts';
 import { histogramText } from './histogram-text.ts';
-import type { ManagementView, ProcessView } from './page-request.ts';
+import { ledPartitions, type ManagementView, type ProcessView } from './page-request.ts';
 import { boundedLabels } from './user-labels.ts';
 
 export function addWorkerMetrics(registry: Registry, view: ProcessView): void {
@@ -32,8 +33,7 @@ export function addBacklogMetrics(registry: Registry, view: ManagementView): voi
     labelNames: ['type', 'state'],
     registers: [registry],
     async collect() {
-      const partitions = view.partitions().flatMap((partition) => (partition.status().role === 'leader' ? [partition.number] : []));
-      const counts = await countJobs(view.readModel(), '', { partitions });
+      const counts = await countJobs(view.readModel(), '', { partitions: ledPartitions(view) });
       this.reset();
       const bounded = boundedLabels();
       for (const one of isProblem<Refusal>(counts) ? [] : counts)
@@ -44,6 +44,25 @@ export function addBacklogMetrics(registry: Registry, view: ManagementView): voi
 }
 
 export function addRunMetrics(registry: Registry, view: ManagementView): void {
+  new Gauge({
+    name: 'millrace_runs',
+    help: 'Runs by type and state, as runs.count has them: delayed, waiting, running, sleeping, retrying or failed',
+    labelNames: ['type', 'state'],
+    registers: [registry],
+    async collect() {
+      const [model, options] = [view.readModel(), { partitions: ledPartitions(view) }];
+      const [jobs, runs] = await Promise.all([
+        model?.statistics('jobs', { withLeases: true }, options),
+        model?.statistics('runTypes', {}, options),
+      ]);
+      this.reset();
+      if (jobs === undefined || runs === undefined || isProblem(jobs) || isProblem(runs)) return;
+      const bounded = boundedLabels();
+      for (const { counts, runs: own } of countRunTypes(jobs.items, runs.items))
+        for (const state of COUNTED_STATES)
+          this.inc({ ...bounded({ type: own.type }, own.tenantId), state: state.toLowerCase() }, counts[state]);
+    },
+  });
   new Counter({
     name: 'millrace_runs_failed_total',
     help: 'Runs that have ended as failed, by type; those with an incident are in millrace_incidents_open',
