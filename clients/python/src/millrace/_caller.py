@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Generic, Literal, NamedTuple, TypeVar
 
+from millrace._bounds import TIME_MS_MAX
 from millrace._json import decoded, dump_value, dump_variables, encoded, load_variables
 from millrace._lazy import api
 from millrace._names import names
@@ -28,8 +29,6 @@ if TYPE_CHECKING:
 R = TypeVar("R")
 
 _EPOCH = datetime.fromtimestamp(0, timezone.utc)
-_TIME_MS_MAX = 253_402_300_799_999
-"""The end of the year 9999, behind which Python has no dates."""
 _MATCHED = frozenset(
     {"id", "business_id", "message_id", "request_id", "correlation_key", "error_code"}
     | {"name", "signal_name", "sequence", "tags", "values"}
@@ -275,7 +274,8 @@ class Caller:
             case "duration":
                 return timedelta(milliseconds=value)
             case "time":
-                return _EPOCH + timedelta(milliseconds=min(value, _TIME_MS_MAX))
+                # Python has no later dates.
+                return _EPOCH + timedelta(milliseconds=min(value, TIME_MS_MAX))
         return None
 
     async def _field(self, wire: Any, one: Field) -> object:

@@ -356,7 +356,9 @@ def definition_of(
     chosen = {name: value for name in _OPTIONS if (value := getattr(own, name)) is not None}
     if edition and (isinstance(job, str) or job.on_exhausted is None):
         chosen.setdefault("on_exhausted", "fail")
-    return JobDefinition(job, **chosen) if isinstance(job, str) else replace(job, **chosen)
+    if isinstance(job, str):
+        return JobDefinition(job, **chosen)
+    return replace(job, **chosen) if chosen else job
 
 
 def options_of(job: JobOptions, edition: Edition | None = None) -> api.JobOptions | None:

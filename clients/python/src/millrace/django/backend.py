@@ -107,7 +107,7 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
             _update(result, enqueued_at=timezone.now())
             tasks.signals.task_enqueued.send(type(self), task_result=result)
 
-        options = {"id": id, "priority": int(task.priority), "at": at}
+        options = {"id": id, "priority": int(task.priority) or None, "at": at}
         _enqueue(self._job(task.queue_name), variables, options, announce=announce)
         return result
 
