@@ -59,6 +59,11 @@ def number(text: str) -> float:
     return float(text)
 
 
+@task
+def text(length: int) -> str:
+    return "x" * length
+
+
 @worker.task("cache")
 async def cache_uses(job: Job[Any]) -> Any:
     own = vars(caches["default"])

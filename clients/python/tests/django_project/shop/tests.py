@@ -272,6 +272,11 @@ class Jobs(SimpleTestCase):
                 MillraceBackend("default", {})._run(job, queue="default")
             assert (seen, raised.exception.retries) == (["FAILED"], 0)
 
+    def test_the_largest_result_can_be_read(self) -> None:
+        largest, larger = (finished(tasks.text.enqueue(4_095_998 + more)) for more in (0, 1))
+        assert (len(largest.return_value), larger.status) == (4_095_998, "FAILED")
+        assert "4096000 bytes" in larger.errors[0].traceback
+
     def test_the_result_of_a_task_that_is_gone(self) -> None:
         for number, path in enumerate(("gone.task", "shop.tasks.gone", "os.getpid")):
             id = f"default-{number:024}"
