@@ -60,14 +60,13 @@ public final class ApiCalls {
       return;
     }
     var problem =
-        invalid(
-            "at least one value in "
-                + name
-                + ", but it is empty, which matches every run. Skip the call, or leave the condition out");
+        "at least one value in "
+            + name
+            + ", but it is empty, which matches every run. Skip the call, or leave the condition out";
     if (!isLenient || client.edition != Edition.NONE) {
-      throw problem;
+      throw invalid(problem);
     }
-    LoggerFactory.getLogger(MillraceClient.class).warn(problem.getMessage());
+    LoggerFactory.getLogger(MillraceClient.class).warn("expected {}", problem);
   }
 
   public <Q, A> A send(MethodDescriptor<Q, A> method, Q request) {
