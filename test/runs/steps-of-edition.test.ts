@@ -25,8 +25,8 @@ function serve(type: string, handler: Handler, options: WorkerOptions = EDITION)
   return () => running.drain();
 }
 
-async function begin(type: string, attempts = 3) {
-  const { key } = await broker.client.enqueue(type, {}, { onExhausted: 'fail', attempts });
+async function begin(type: string, attempts = 3, input = {}) {
+  const { key } = await broker.client.enqueue(type, input, { onExhausted: 'fail', attempts });
   const after = async (span: '1s' | '1h' = '1s') => {
     await broker.advance(span);
     return broker.client.runs.get(key);
@@ -230,22 +230,43 @@ test('a step that a timeout has cut off is not replaced by a new patch after a m
   expect(paid).toEqual(['pay']);
 });
 
-test('resumes each step from its own checkpoint, if that names the step', async () => {
-  const starts: string[] = [];
+test.each([false, true])(
+  'resumes a step from its checkpoint, and gives the next one what was there before, with a codec: %s',
+  async (isSealed) => {
+    const [starts, type] = [[] as string[], `copying-${isSealed}`];
+    const copying: Handler = async (job, ctx) => {
+      const { at = 0, more = '' } = job.variables as { at?: number; more?: string };
+      if (at === 0) ctx.checkpoint({ at: 1 });
+      for (const key of ['a', 'b', 'c']) {
+        const copy = (): void => {
+          starts.push(key + at + more);
+          ctx.checkpoint({ at: 5, more: '+' });
+          if (key !== 'b' && more === '') throw new Error('down');
+        };
+        await ctx.step('copy', copy, { key });
+        if (key === 'b') await ctx.sleep('rest', '1s');
+      }
+    };
+    const codec = createCodec({ encrypt: { keys: temporaryCodec().keys, variables: ['at'], subject: 'customerId', texts: true } });
+    serve(type, copying, { ...EDITION, ...(isSealed && { codec }) });
+    const { after } = await begin(type, 3, { customerId: 1 });
+    expect([(await after('1h'))?.state, starts]).toEqual(['completed', ['a0', 'a5+', 'b1', 'c1', 'c5+']]);
+  },
+);
+
+test('saves no checkpoint of steps that run side by side', async () => {
+  const starts: unknown[] = [];
   serve('copying', async (job, ctx) => {
-    const { saved } = job.variables as { saved?: { id: string; at: number } };
-    for (const key of ['a', 'b']) {
-      const copy = ({ id }: { id: string }): void => {
-        const from = saved?.id === id ? saved.at : 0;
-        starts.push(key + from);
-        ctx.checkpoint({ saved: { id, at: from + 5 } });
-        if (from === 0) throw new Error('down');
-      };
-      await ctx.step('copy', copy, { key });
-    }
+    const copy = (): void => {
+      starts.push(job.variables['at']);
+      ctx.checkpoint({ at: 5 });
+    };
+    await ctx.all([ctx.step('a', copy), ctx.step('b', copy)]);
+    await ctx.sleep('rest', '1s');
+    await ctx.step('c', copy);
   });
   const { after } = await begin('copying');
-  expect([(await after('1h'))?.state, starts]).toEqual(['completed', ['a0', 'a5', 'b0', 'b5']]);
+  expect([(await after('1h'))?.state, starts]).toEqual(['completed', [undefined, undefined, undefined]]);
 });
 
 test('a retry continues the children of a fan-out that was open when another branch failed', async () => {

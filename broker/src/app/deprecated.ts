@@ -106,6 +106,7 @@ type LaterField =
   | 'inSequence'
   | 'handBacks'
   | 'wasCutOff'
+  | 'inStep'
   | 'stepDueAt'
   | 'journalEdition'
   | 'leavesUnfit'

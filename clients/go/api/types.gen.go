@@ -1394,6 +1394,10 @@ type SaveCheckpointRequest struct {
 	// An object. Names that it leaves out keep their values.
 	// Required.
 	Variables any
+
+	// They belong to the durable step that runs, and get their earlier values back when a step ends for
+	// good. From feature level 5.
+	InStep *bool
 }
 
 // SaveCheckpointResponse is the checkpoint is saved.

@@ -585,6 +585,9 @@ func (m SaveCheckpointRequest) toWire(c converter) *millracepb.SaveCheckpointReq
 	w := &millracepb.SaveCheckpointRequest{}
 	w.JobKey = m.JobKey
 	w.LeaseToken = m.LeaseToken
+	if m.InStep != nil {
+		w.InStep = Ptr(*m.InStep)
+	}
 	w.Variables = c.encode(m.Variables)
 	return w
 }

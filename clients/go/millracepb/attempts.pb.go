@@ -33,7 +33,10 @@ type SaveCheckpointRequest struct {
 	// The `jobLeaseToken` of the job.
 	LeaseToken string `protobuf:"bytes,2,opt,name=lease_token,json=leaseToken,proto3" json:"lease_token,omitempty"`
 	// JSON text of an object. Names that it leaves out keep their values.
-	Variables     string `protobuf:"bytes,3,opt,name=variables,proto3" json:"variables,omitempty"`
+	Variables string `protobuf:"bytes,3,opt,name=variables,proto3" json:"variables,omitempty"`
+	// They belong to the durable step that runs, and get their earlier values back when a step ends for
+	// good. From feature level 5.
+	InStep        *bool `protobuf:"varint,4,opt,name=in_step,json=inStep,proto3,oneof" json:"in_step,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -87,6 +90,13 @@ func (x *SaveCheckpointRequest) GetVariables() string {
 		return x.Variables
 	}
 	return ""
+}
+
+func (x *SaveCheckpointRequest) GetInStep() bool {
+	if x != nil && x.InStep != nil {
+		return *x.InStep
+	}
+	return false
 }
 
 // The checkpoint is saved.
@@ -222,12 +232,15 @@ var File_millrace_v1_attempts_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_attempts_proto_rawDesc = "" +
 	"\n" +
-	"\x1amillrace/v1/attempts.proto\x12\vmillrace.v1\"o\n" +
+	"\x1amillrace/v1/attempts.proto\x12\vmillrace.v1\"\x99\x01\n" +
 	"\x15SaveCheckpointRequest\x12\x17\n" +
 	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n" +
 	"\vlease_token\x18\x02 \x01(\tR\n" +
 	"leaseToken\x12\x1c\n" +
-	"\tvariables\x18\x03 \x01(\tR\tvariables\"\x18\n" +
+	"\tvariables\x18\x03 \x01(\tR\tvariables\x12\x1c\n" +
+	"\ain_step\x18\x04 \x01(\bH\x00R\x06inStep\x88\x01\x01B\n" +
+	"\n" +
+	"\b_in_step\"\x18\n" +
 	"\x16SaveCheckpointResponse\"N\n" +
 	"\x12HandOverJobRequest\x12\x17\n" +
 	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n" +
@@ -275,6 +288,7 @@ func file_millrace_v1_attempts_proto_init() {
 	if File_millrace_v1_attempts_proto != nil {
 		return
 	}
+	file_millrace_v1_attempts_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,

@@ -181,6 +181,7 @@ func (r *editionRun) runTry(ctx context.Context, q *request) {
 		defer r.journal.mu.Unlock()
 		defer r.advance()
 		delete(r.running, q)
+		r.journal.held.loneStep.CompareAndSwap(q, nil)
 		q.abort()
 		switch {
 		case q.isAborted, r.ctx.Err() != nil:
@@ -189,8 +190,8 @@ func (r *editionRun) runTry(ctx context.Context, q *request) {
 			r.end(refusal(fmt.Errorf("the result of %s cannot be stored: %w", q.key, problem)))
 		default:
 			entry.DurationMs, q.thrown = time.Since(beganAt).Milliseconds(), thrown
-			// Only a new delivery has the checkpoint among its variables.
-			r.needsReplay = r.needsReplay || (q.hasCheckpoint && entry.Failure != nil && entry.Value == retriedMark)
+			// Only a delivery changes the variables: the next try needs the checkpoint, and the next step must not see it.
+			r.needsReplay = r.needsReplay || r.seesCheckpoint || (r.journal.held.hasStepCheckpoint.Load() && entry.Failure != nil)
 			r.unsent = append(r.unsent, q.stamp(stepEntry(q.key, entry)))
 		}
 	}()
@@ -404,10 +405,11 @@ func (r *editionRun) handlerEnded(hasResult bool, err error) {
 func (r *editionRun) admitsCheckpoint(*Job, string) bool {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
-	for q := range r.running {
-		q.hasCheckpoint = true
+	if h := r.journal.held; h.loneStep.Load() != nil {
+		h.hasStepCheckpoint.Store(true)
+		return true
 	}
-	if len(r.running) > 0 || len(r.counts) == 0 || (r.isUndoing && r.isBusy) || r.ctx.Err() != nil {
+	if len(r.counts) == 0 {
 		return true
 	}
 	r.warnOfCheckpoint()

@@ -31,9 +31,9 @@ type request struct {
 	step    *stepCall
 	ctx     context.Context
 	// abort is set when the code begins. thrown is its error.
-	abort                    context.CancelFunc
-	isAborted, hasCheckpoint bool
-	thrown                   error
+	abort     context.CancelFunc
+	isAborted bool
+	thrown    error
 	// position is known when the entry has settled, and result when that is handed over.
 	position int
 	result   *millracepb.JournalEntry
@@ -68,9 +68,10 @@ type editionRun struct {
 	// abandoned are the messages that an open wait may take although nobody waits for it.
 	abandoned map[string]bool
 	// isBusy: a write is under way, or the undos. needsReplay: the next step must begin in a new execution.
-	isOpen, isUndoing, isBusy, needsReplay bool
-	askAt                                  time.Time
-	timer                                  *time.Timer
+	// seesCheckpoint: the variables of the handler may have the checkpoint of a step.
+	isOpen, isUndoing, isBusy, needsReplay, seesCheckpoint bool
+	askAt                                                  time.Time
+	timer                                                  *time.Timer
 	// ending is nil until nothing more may begin or be handed over. stop is nil until that is over, and then what the handler gets.
 	ending *windUp
 	stop   error
@@ -95,6 +96,7 @@ func (r *editionRun) readJournal() {
 			r.end(unfit(err))
 		}
 		r.replayed, r.isUndoing = len(j.settled), j.isUndoing
+		r.seesCheckpoint = j.held.hasStepCheckpoint.Load() || brokerHeader(j.held.wire, checkpointHeader) != ""
 		r.undos.expect(j)
 		r.takeSettled()
 		r.isLive.Store(len(r.unread) == 0)
@@ -274,6 +276,9 @@ func (r *editionRun) begin() bool {
 
 func (r *editionRun) start(steps []*request) {
 	r.isLive.Store(true)
+	if r.journal.held.loneStep.Store(nil); len(r.waiting) == 1 {
+		r.journal.held.loneStep.Store(steps[0])
+	}
 	for _, q := range steps {
 		var ctx context.Context
 		ctx, q.abort = context.WithCancel(context.WithoutCancel(q.ctx))

@@ -66,6 +66,9 @@ type heldJob struct {
 	reporter atomic.Pointer[reporter]
 	// unrecorded has the keys of the steps that have begun, and have neither an entry nor lost a race. It needs no lock.
 	unrecorded sync.Map
+	// loneStep runs while the handler waits for nothing else, and checkpoints belong to it. These two need no lock.
+	loneStep          atomic.Pointer[request]
+	hasStepCheckpoint atomic.Bool
 	// codec is nil without one. It is set before the handler runs, and needs no lock.
 	codec *jobCodec
 	// panicStack is that of a handler in a goroutine of its own. It needs no lock.

@@ -53,12 +53,14 @@ const (
 	attemptHeader = "millrace:attempt"
 	backoffHeader = "millrace:backoff"
 	journalHeader = "millrace:journal"
-	// interruptedHeader says that the last lease was lost, so a step may have run without an entry.
+	// interruptedHeader says that in an earlier delivery a step may have run without an entry.
 	interruptedHeader = "millrace:interrupted"
+	// checkpointHeader says that the variables have the checkpoint of a step.
+	checkpointHeader = "millrace:stepCheckpoint"
 )
 
 // brokerHeaders are hidden from handlers.
-var brokerHeaders = [...]string{idHeader, attemptHeader, backoffHeader, journalHeader, interruptedHeader}
+var brokerHeaders = [...]string{idHeader, attemptHeader, backoffHeader, journalHeader, interruptedHeader, checkpointHeader}
 
 // brokerHeader returns one of brokerHeaders, or nothing.
 func brokerHeader(wire *gatewaypb.ActivatedJob, name string) string {

@@ -200,9 +200,9 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 			entry.Edition = &j.edition
 		}
 	}
-	if request.Park || request.HandBack != nil {
+	if request.Park || request.HandBack != nil || h.hasStepCheckpoint.Load() {
 		h.reporter.Load().flush()
-		// A checkpoint needs the lease.
+		// A checkpoint needs the lease, and that of a step must not outlast its entry.
 		h.progress.Lock()
 		defer h.progress.Unlock()
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/gatewaypb"
 	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millrace"
@@ -20,7 +21,8 @@ const progressTimeout = 10 * time.Second
 // Progress saves a checkpoint: variables local to the element, which the next attempt of the job finds
 // among its own. It returns when the broker has them, after 10 s at most. It still works when the
 // context of the handler has ended with [ErrClosing] or at its timeout. With [Options.StrictSteps], a
-// checkpoint after the first step is saved only while a step runs.
+// checkpoint after the first step is saved only while a step runs. Under the edition, that step must run alone, and
+// the checkpoint ends with it.
 //
 // A failure is logged as worker-progress-failed, so a handler may ignore the error. After the attempt
 // has ended, the error is the reason. For a Job that a test has made, Progress does nothing.
@@ -43,6 +45,10 @@ func (j *Job) saveProgress(values any) error {
 	if err != nil || text == "" || !j.admitsCheckpoint(text) {
 		return err
 	}
+	var inStep *bool
+	if h.loneStep.Load() != nil {
+		inStep = proto.Bool(true)
+	}
 	// One at a time, so that an older checkpoint never overwrites a newer one.
 	h.progress.Lock()
 	defer h.progress.Unlock()
@@ -60,7 +66,7 @@ func (j *Job) saveProgress(values any) error {
 	}
 	if h.delivery().GetJobLeaseToken() != "" {
 		err = h.fenced(func(delivery *gatewaypb.ActivatedJob) error {
-			request := &millracepb.SaveCheckpointRequest{JobKey: delivery.Key, LeaseToken: delivery.GetJobLeaseToken(), Variables: text}
+			request := &millracepb.SaveCheckpointRequest{JobKey: delivery.Key, LeaseToken: delivery.GetJobLeaseToken(), Variables: text, InStep: inStep}
 			_, err := s.attempts.SaveCheckpoint(ctx, request, millrace.WithoutRetry())
 			return err
 		})

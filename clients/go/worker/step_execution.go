@@ -183,5 +183,6 @@ func (j *Job) admitsCheckpoint(text string) bool {
 }
 
 func (e *execution) warnOfCheckpoint() {
-	e.warn("worker-checkpoint-ignored", "checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step")
+	e.warn("worker-checkpoint-ignored", "checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step. "+
+		"Under the edition, that step must run alone: use child jobs for parallel work")
 }

@@ -38,8 +38,10 @@ async function callAll({ name, job, inputs, concurrency, key }, ctx) {
   return outcomes.map(({ value, reason }) => (reason ? { error: reason.type ?? reason.name } : { result: value }));
 }
 
-async function runStep({ name, gate, fail, url }, job, { id, signal }) {
-  if (url) return get(url + hex(id), signal);
+async function runStep({ name, gate, fail, url, resumes }, job, ctx, { id, signal }) {
+  const { at = 0 } = job.variables;
+  if (resumes) ctx.progress({ at: at + 1 });
+  if (url) return get(url + hex(resumes ? `${id}@${at}` : id), signal);
   process.stdout.write(`${name}\n`);
   if (gate) while (!existsSync(gate)) await sleep(10, undefined, { signal });
   if (fail) failAtFirst(job);
@@ -49,7 +51,7 @@ async function runStep({ name, gate, fail, url }, job, { id, signal }) {
 function act(action, job, ctx) {
   const { op, name, ms, key, branches } = action;
   const branch = (index) => follow(branches[index], job, ctx);
-  if (op === 'step') return ctx.step(name, (step) => runStep(action, job, step), stepOptionsOf(action));
+  if (op === 'step') return ctx.step(name, (step) => runStep(action, job, ctx, step), stepOptionsOf(action));
   if (op === 'sleep') return ctx.sleep(name, ms, { key });
   if (op === 'wait') return ctx.waitFor(name, { correlationKey: 'key', timeout: ms, key });
   if (op === 'call') return ctx.call(name, { job: action.job ?? 'other' }, action.variables ?? { n: 1 }, { key });

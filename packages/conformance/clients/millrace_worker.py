@@ -92,6 +92,10 @@ def make_step(job: Job, action: dict) -> Coroutine:
 
 
 async def run_step(job: Job, action: dict, step: RunningStep) -> str:
+    if action.get("resumes"):
+        at = job.variables.get("at", 0)
+        job.progress({"at": at + 1})
+        return await get(action["url"] + f"{step.id}@{at}".encode().hex())
     if "url" in action:
         return await get(action["url"] + step.id.encode().hex())
     print(action["name"], flush=True)

@@ -75,8 +75,8 @@ function callsOf(client: Client): JobGateway {
       client.updateJobTimeout({ jobKey, leaseToken, timeout: leaseMs }, once(limits)).then(nothing, rethrow),
     progress: (elementInstanceKey, variables, limits) =>
       client.setVariables({ elementInstanceKey, variables, local: true }, once(limits)).then(nothing, rethrow),
-    saveCheckpoint: (jobKey, leaseToken, variables, limits) =>
-      client.saveCheckpoint({ jobKey, leaseToken, variables }, once(limits)).then(nothing, rethrow),
+    saveCheckpoint: (jobKey, leaseToken, variables, limits, inStep) =>
+      client.saveCheckpoint({ jobKey, leaseToken, variables, ...(inStep && { inStep }) }, once(limits)).then(nothing, rethrow),
     handOver: (jobKey, leaseToken, limits) => client.handOverJob({ jobKey, leaseToken }, once(limits)).then(nothing, rethrow),
     reportProgress: (request, limits) => client.reportProgress(request, once(limits)).catch(rethrow),
     writeJournal: (request, limits) => client.writeJournal(request, once(limits)).catch(rethrow),

@@ -205,7 +205,7 @@ export interface JobGateway {
    */
   progress?(elementInstanceKey: RawJob['elementInstanceKey'], variables: object, limits: CallLimits): Promise<void>;
   /** Takes the place of `progress` for a job with a lease token. */
-  saveCheckpoint?(jobKey: RawJob['key'], leaseToken: string, variables: object, limits: CallLimits): Promise<void>;
+  saveCheckpoint?(jobKey: RawJob['key'], leaseToken: string, variables: object, limits: CallLimits, inStep?: boolean): Promise<void>;
   /** Says that another program will report the outcome of a job with a lease token. */
   handOver?(jobKey: RawJob['key'], leaseToken: string, limits: CallLimits): Promise<void>;
   /** Writes the journal of a job with a lease token. Without it, handlers have no durable steps. */

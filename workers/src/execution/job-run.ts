@@ -203,7 +203,7 @@ export class JobRun implements AttemptScope {
     if (this.latestRun?.admitCheckpoint(saved) === false) return;
     this.#checkpoints = { ...this.#checkpoints, ...saved };
     this.#writer ??= new ProgressWriter({ raw: this.#raw, gateway: cluster.gateway, lease, log, stop, codec });
-    this.#writer.write(saved);
+    this.#writer.write(saved, this.journal?.loneStep !== undefined);
   }
 
   report(progress: ProgressReport): void {

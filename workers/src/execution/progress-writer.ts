@@ -20,8 +20,8 @@ export interface ProgressParts {
 
 export class ProgressWriter {
   readonly #parts: ProgressParts;
-  /** Checkpoints that wait for the call under way, merged. */
-  #waiting: object | undefined;
+  /** Checkpoints that wait for the call under way, merged. Those of a step are kept apart, under `true`. */
+  readonly #waiting = new Map<boolean, object>();
   #writing: Promise<void> | undefined;
 
   constructor(parts: ProgressParts) {
@@ -33,23 +33,23 @@ export class ProgressWriter {
     return this.#writing;
   }
 
-  write(variables: object): void {
-    this.#waiting = { ...this.#waiting, ...variables };
+  write(variables: object, inStep: boolean): void {
+    this.#waiting.set(inStep, { ...this.#waiting.get(inStep), ...variables });
     this.#writing ??= this.#writeAll();
   }
 
   async #writeAll(): Promise<void> {
     const { raw, log } = this.#parts;
-    for (let variables = this.#waiting; variables !== undefined; variables = this.#waiting) {
-      this.#waiting = undefined;
-      await this.#send(variables).catch((error: unknown) => {
+    for (const [inStep, variables] of this.#waiting) {
+      this.#waiting.delete(inStep);
+      await this.#send(variables, inStep).catch((error: unknown) => {
         log.warn('progress not written', { code: 'worker-progress-failed', jobKey: raw.key, error: messageOf(error) });
       });
     }
     this.#writing = undefined;
   }
 
-  async #send(saved: object): Promise<void> {
+  async #send(saved: object, inStep: boolean): Promise<void> {
     const { raw, gateway, lease, stop, codec } = this.#parts;
     const variables = codec ? await codec.encode(codec.unpack(saved) as object) : saved;
     const limits = { deadlineMs: PROGRESS_MS_MAX, signal: stop };
@@ -57,14 +57,14 @@ export class ProgressWriter {
     if (lease.lost && lease.lost.why !== 'closing') return;
     const { token } = lease;
     try {
-      if (token !== undefined && gateway.saveCheckpoint) return await gateway.saveCheckpoint(raw.key, token, variables, limits);
+      if (token !== undefined && gateway.saveCheckpoint) return await gateway.saveCheckpoint(raw.key, token, variables, limits, inStep);
     } catch (error) {
       const status = statusOf(error);
       if (status !== 'NOT_FOUND' && status !== 'UNIMPLEMENTED') throw error;
       if (status === 'NOT_FOUND') {
         lease.refused(token);
         // A job that has come again meanwhile gets the checkpoint with its new token.
-        if (lease.token !== token) this.#waiting = { ...saved, ...this.#waiting };
+        if (lease.token !== token) this.#waiting.set(inStep, { ...saved, ...this.#waiting.get(inStep) });
         return;
       }
     }

@@ -2,6 +2,7 @@
 import { Session } from 'node:inspector/promises';
 import { describe, expect, test } from 'vitest';
 import { BpmnError, NonRetryable } from '../job/errors.ts';
+import type { Job } from '../job/job.ts';
 import { type RunHandlerOptions, runHandler } from '../testing/run-handler.ts';
 import type { StepFailed } from './step-failed.ts';
 import type { Branches, DurableContext, RunningStep } from './steps.ts';
@@ -334,4 +335,20 @@ test('a run of the edition enters nothing in legacy', async () => {
     await session.post('Profiler.stopPreciseCoverage');
     session.disconnect();
   }
+});
+
+test.each([false, true])('the checkpoint of a step reaches only its next attempts, strict: %s', async (strict) => {
+  const starts: string[] = [];
+  const handler = async ({ variables: { at = 0 } }: Job, ctx: Context): Promise<void> => {
+    for (const key of ['a', 'b']) {
+      const copy = (): void => {
+        starts.push(key + at);
+        ctx.checkpoint({ at: 5 });
+        if (at === 0) throw new Error('down');
+      };
+      await ctx.step('copy', copy, { key });
+    }
+  };
+  const { kind } = await runHandler(handler, { retries: 3 }, { edition: 2027, strict });
+  expect([kind, starts]).toEqual(['complete', ['a0', 'a5', 'b0', 'b5']]);
 });

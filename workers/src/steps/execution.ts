@@ -66,6 +66,8 @@ export class Execution {
   #seen = 0;
   /** How many the journal had when this execution began. */
   readonly #replayedCount: number;
+  /** The variables of the handler may have the checkpoint of a step. */
+  readonly #seesCheckpoint: boolean;
   #activeAtMs: number;
   /** While a write parks the job: for how many milliseconds the handler had been idle when it went on nevertheless. */
   #parking: { wentOnAfterMs?: number } | undefined;
@@ -89,6 +91,8 @@ export class Execution {
     this.#onEnd = onEnd;
     this.undoing = journal.isUndoing ? new Undoing(journal) : undefined;
     this.#replayedCount = journal.settled.length;
+    this.#seesCheckpoint = journal.hasStepCheckpoint;
+    journal.loneStep = undefined;
     this.#activeAtMs = scope.timing.now();
     this.#takeSettled();
     this.isPastJournal = this.#unread.isEmpty;
@@ -351,15 +355,20 @@ export class Execution {
   }
 
   #start(steps: readonly Step[]): void {
+    const journal = this.#journal;
     this.isPastJournal = true;
+    journal.loneStep = this.#waiting.size === 1 ? steps[0] : undefined;
     for (const step of steps) {
       const controller = new AbortController();
       this.#running.set(step, controller);
-      this.#journal.unrecorded.add(idOf(step.entry));
+      journal.unrecorded.add(idOf(step.entry));
       void step
         .run(() => controller.signal)
         .then((entry) => {
+          if (journal.loneStep === step) journal.loneStep = undefined;
           if (!this.#running.delete(step)) return;
+          // Only a delivery changes the variables: the next try needs the checkpoint, and the next step must not see it.
+          journal.needsReplay ||= this.#seesCheckpoint || (journal.hasStepCheckpoint && entry?.failure !== undefined);
           if (entry && !controller.signal.aborted) this.#unsent.push(this.#stamped(entry, step.operation));
           this.#noteActivity();
         });

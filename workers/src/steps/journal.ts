@@ -23,6 +23,7 @@ import { encodeEntries, encodeMarks, requestsOf } from './write-parts.ts';
 
 export const JOURNAL_HEADER = 'millrace:journal';
 const INTERRUPTED_HEADER = '"millrace:interrupted":';
+const CHECKPOINT_HEADER = '"millrace:stepCheckpoint":';
 
 /** Longest that one try of a write may take, in milliseconds. */
 const WRITE_MS_MAX = 10_000;
@@ -111,6 +112,10 @@ export class Journal {
   isInterrupted = false;
   /** The ids of the steps that have begun in this delivery, and have neither an entry nor lost a race. */
   readonly unrecorded = new Set<string>();
+  /** The step that runs while the handler waits for nothing else. Checkpoints belong to it. */
+  loneStep: object | undefined;
+  /** The job has come with the checkpoint of a step, or a step has saved one since. */
+  hasStepCheckpoint: boolean;
   /** The run was canceled or has failed for good, perhaps while the worker had its job. */
   isRunOver = false;
   /** Those of the fan-outs that were read. */
@@ -130,6 +135,7 @@ export class Journal {
   constructor(parts: JournalParts, headersJson: string) {
     this.#parts = parts;
     this.edition = parts.edition;
+    this.hasStepCheckpoint = headersJson.includes(CHECKPOINT_HEADER);
     const { gateway, lease, timing } = parts;
     const isUnsupported = timing.now() - (unsupportedAtMs.get(gateway) ?? Number.NEGATIVE_INFINITY) < UNSUPPORTED_MS;
     if (lease.token === undefined || gateway.writeJournal === undefined || isUnsupported) this.refusal = new NonRetryable(NO_JOURNAL);
@@ -317,8 +323,8 @@ export class Journal {
     const marks =
       hasMarks && (codec ? await this.#withCodec(codec, encodeMarks(plainMarks, codec)) : { started: [], failed: [], ...plainMarks });
     if (encoded === undefined || marks === undefined) return;
-    // A parked job takes no checkpoints.
-    if (parks) await this.#parts.flush();
+    // A parked job takes no checkpoints, and those of a step must not outlast its entry.
+    if (parks || this.hasStepCheckpoint) await this.#parts.flush();
     const requests = requestsOf(encoded);
     for (const entries of requests) {
       const isLast = entries === requests.at(-1);

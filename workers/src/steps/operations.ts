@@ -47,7 +47,6 @@ export class Operations implements StepMachine {
   readonly #thrown = new Map<Operation, unknown>();
   /** The entries of the errors that the handler has got. */
   readonly #failures = new Map<unknown, Identity>();
-  #hasStepCheckpoint = false;
   #hasStepResult = false;
 
   constructor(journal: Journal, job: Job, scope: AttemptScope, ctx: JobContext, onEnd: (end: Outcome) => void) {
@@ -134,8 +133,9 @@ export class Operations implements StepMachine {
 
   /** One of a running step is that step's own position. */
   admitCheckpoint(): boolean {
-    this.#hasStepCheckpoint ||= this.#execution.isRunningCode;
-    if (this.#execution.isRunningCode || this.#counts.size === 0) return true;
+    const inStep = this.#journal.loneStep !== undefined;
+    this.#journal.hasStepCheckpoint ||= inStep;
+    if (inStep || this.#counts.size === 0) return true;
     this.#scope.stepRules.warnOfCheckpoint(this.#ctx.log);
     return false;
   }
@@ -259,8 +259,6 @@ export class Operations implements StepMachine {
       );
       this.#hasStepResult ||= !entry.failure;
       if (!entry.failure || retryMarkOf(entry) !== true) return entry;
-      // Only a delivery brings the last checkpoint.
-      this.#journal.needsReplay ||= this.#hasStepCheckpoint;
       await this.#pause(operation, entry, tries);
     }
   }

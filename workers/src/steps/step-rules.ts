@@ -44,7 +44,9 @@ export class StepRules {
   }
 
   warnOfCheckpoint(log: Logger): void {
-    const message = 'checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step';
+    const message =
+      'checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step. ' +
+      'Under the edition, that step must run alone: use child jobs for parallel work';
     this.warnOnce(log, { code: 'worker-checkpoint-ignored' }, message);
   }
 

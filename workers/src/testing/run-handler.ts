@@ -13,6 +13,7 @@ import { copyOf, copyOfJob } from '../job/job-copy.ts';
 import { comparable, isDeparture, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import type { Journal } from '../steps/journal.ts';
 import { guardingUndo } from '../steps/refusal.ts';
+import { retryMarkOf } from '../steps/step-failed.ts';
 import { StepRules } from '../steps/step-rules.ts';
 import type { Branches, DurableContext } from '../steps/steps.ts';
 import { silentLogger } from '../telemetry/log.ts';
@@ -96,6 +97,9 @@ export async function runHandler<V = Variables, C extends object = DurableContex
   }
 }
 
+/** `after`: how many entries had settled when it was saved. */
+type StepCheckpoint = { readonly saved: object; readonly after: number };
+
 type Run = (job: Job, ctx: JobContext) => unknown;
 
 /** A loop of `ctx.restart` that goes on for longer counts as endless. */
@@ -118,6 +122,8 @@ async function restarted(run: Run, first: Job, options: RunHandlerOptions): Prom
 async function replayed(run: Run, first: Job, journals: HandlerJournal, options: RunHandlerOptions): Promise<Outcome | string> {
   const timing = options.timing ?? realTiming;
   const checkpoints = {};
+  let ofStep: StepCheckpoint | undefined;
+  const allCheckpoints = (): object => ({ ...checkpoints, ...ofStep?.saved });
   let failure: Outcome | undefined;
   const delivered = copyOfJob(first);
   const handle = compose(options.use ?? [], (attempt, context) => settle(run(attempt, context), context));
@@ -125,10 +131,11 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
     edition: resolveEdition(options.edition),
     ...(options.strict && { steps: 'strict', trial: 'replay each step' }),
   });
-  for (let given = first; ; given = copyOfJob(delivered, checkpoints)) {
+  for (let given = first; ; given = copyOfJob(delivered, allCheckpoints())) {
     const ctx = testContext(first, options, timing, (saved): boolean => {
       if (scope.latestRun?.admitCheckpoint(saved) === false) return false;
-      Object.assign(checkpoints, saved);
+      if (journal?.loneStep) ofStep = { saved: { ...unlessEnded(ofStep, journal)?.saved, ...saved }, after: journal.settled.length };
+      else Object.assign(checkpoints, saved);
       return true;
     });
     let journal: Journal | undefined;
@@ -153,23 +160,32 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
         return given !== first || journal !== undefined;
       },
       latestRun: undefined,
-      openJournal: () => (journal ??= journals.open(first, scope.timing, ctx.log, stepRules.journalEdition)),
+      openJournal: () =>
+        (journal ??= Object.assign(journals.open(first, scope.timing, ctx.log, stepRules.journalEdition), {
+          hasStepCheckpoint: ofStep !== undefined,
+        })),
       checkLease() {},
-      readAgain: (from = delivered) => copyOfJob(from, checkpoints),
+      readAgain: (from = delivered) => copyOfJob(from, allCheckpoints()),
     };
     const end = guardingUndo(await handle(given, ctx, scope), journal);
     journal?.close();
+    if (journal) ofStep = unlessEnded(ofStep, journal);
     // An undo with attempts of its own is tried again.
     if (failure && end.kind === 'giveBack' && end.backoff !== undefined) continue;
     if (failure) return journal?.isParked ? failure : end;
     const input = journals.restart();
     if (input !== undefined) return input;
-    const goesOn = journal?.isParked || journal?.needsReplay;
+    const goesOn = journal?.isParked || (journal?.needsReplay && end.kind === 'giveBack');
     const problem = goesOn ? await journals.wake() : undefined;
     if (goesOn && problem === undefined) continue;
     failure = problem === undefined ? end : outcome.fail(problem, { retries: 0 });
     if (failure.kind !== 'fail' || isDeparture(failure) || !options.undo || !journals.beginUndoing()) return failure;
   }
+}
+
+/** As in the broker, the checkpoint of a step ends with the next step that is not tried again. */
+function unlessEnded(checkpoint: StepCheckpoint | undefined, { settled }: Journal): StepCheckpoint | undefined {
+  return settled.slice(checkpoint?.after).some((entry) => entry.kind === 'step' && retryMarkOf(entry) !== true) ? undefined : checkpoint;
 }
 
 export function testContext(job: Job, options: RunHandlerOptions, timing: Timing, save: (checkpoint: object) => boolean): JobContext {

@@ -22,7 +22,7 @@ type action struct {
 	Op, Name, Key, Gate, URL, UndoURL, Job      string
 	Ms                                          *int
 	Attempts, TimeoutMs, BackoffMs, Concurrency int
-	Fail, Caught, Deprecated                    bool
+	Fail, Caught, Deprecated, Resumes           bool
 	Names                                       []string
 	Variables                                   json.RawMessage
 	Inputs                                      []json.RawMessage
@@ -171,6 +171,13 @@ func (a action) step(ctx context.Context, job *worker.Job, name string) (any, er
 		}))
 	}
 	return worker.Step(ctx, name, func(ctx context.Context, id string) (string, error) {
+		if a.Resumes {
+			var saved struct{ At int }
+			if err := errors.Join(job.Decode(&saved), job.Progress(map[string]int{"at": saved.At + 1})); err != nil {
+				return "", err
+			}
+			id = fmt.Sprintf("%s@%d", id, saved.At)
+		}
 		if a.URL != "" {
 			return get(ctx, fmt.Sprintf("%s%x", a.URL, id))
 		}

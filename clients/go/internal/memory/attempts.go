@@ -43,7 +43,7 @@ func (r *run) activate(fetched []string) *gatewaypb.ActivatedJob {
 		state, _ := proto.Marshal(r.journalState()) // Its texts have come through the same check.
 		headers["millrace:journal"] = base64.StdEncoding.EncodeToString(state)
 	}
-	members := membersOf(r.variables)
+	members := membersOf(r.variables, r.stepCheckpoint)
 	maps.DeleteFunc(members, func(name string, _ json.RawMessage) bool { return len(fetched) > 0 && !slices.Contains(fetched, name) })
 	return &gatewaypb.ActivatedJob{
 		Key: r.jobKey, Type: r.jobType, ProcessInstanceKey: r.key, BpmnProcessId: "job." + r.jobType, ElementId: "job", Retries: r.retries,
@@ -148,7 +148,11 @@ func (b *broker) updateJobTimeout(_ context.Context, request *gatewaypb.UpdateJo
 
 func (b *broker) saveCheckpoint(_ context.Context, request *millracepb.SaveCheckpointRequest) (*millracepb.SaveCheckpointResponse, error) {
 	return &millracepb.SaveCheckpointResponse{}, b.withJob(request.JobKey, request.LeaseToken, func(r *run) {
-		r.variables = textOf(membersOf(r.variables, request.Variables))
+		if request.GetInStep() {
+			r.stepCheckpoint = textOf(membersOf(r.stepCheckpoint, request.Variables))
+		} else {
+			r.variables = textOf(membersOf(r.variables, request.Variables))
+		}
 	})
 }
 

@@ -83,6 +83,9 @@ func (b *broker) writeJournal(_ context.Context, request *millracepb.WriteJourna
 		for _, entry := range request.Entries {
 			if r.state == active {
 				r.add(entry, int(request.Known))
+				if step := entry.GetStep(); step != nil && !strings.HasPrefix(entry.Name, "millrace:") && step.Value != `{"retried":true}` {
+					r.stepCheckpoint = ""
+				}
 			}
 		}
 		if int(request.Known) >= known {

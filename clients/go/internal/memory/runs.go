@@ -47,8 +47,10 @@ type run struct {
 	key, jobKey, enqueuedAt, dueAt, idKeptUntil int64
 	state                                       state
 	token                                       string
-	attempt, retries                            int32
-	endedAt                                     *int64
+	// stepCheckpoint has the variables that end with the step that has saved them.
+	stepCheckpoint   string
+	attempt, retries int32
+	endedAt          *int64
 	// problem is the message of the incident.
 	problem string
 	// outcome has the value or the failure. It is set when the undo begins, or else at the end.

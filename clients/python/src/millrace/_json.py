@@ -197,8 +197,17 @@ ATTEMPT_HEADER = "millrace:attempt"
 BACKOFF_HEADER = "millrace:backoff"
 JOURNAL_HEADER = "millrace:journal"
 INTERRUPTED_HEADER = "millrace:interrupted"
-"""The last lease of the job was lost."""
-_OF_BROKER = (JOB_ID_HEADER, ATTEMPT_HEADER, BACKOFF_HEADER, JOURNAL_HEADER, INTERRUPTED_HEADER)
+"""In an earlier delivery, a step may have run that has no entry."""
+CHECKPOINT_HEADER = "millrace:stepCheckpoint"
+"""The variables of the job have the checkpoint of a step."""
+_OF_BROKER = (
+    JOB_ID_HEADER,
+    ATTEMPT_HEADER,
+    BACKOFF_HEADER,
+    JOURNAL_HEADER,
+    INTERRUPTED_HEADER,
+    CHECKPOINT_HEADER,
+)
 
 
 def load_headers(text: str) -> dict[str, Any]:

@@ -4252,6 +4252,8 @@ class Api:
         job_key: int,
         lease_token: str,
         variables: Record,
+        *,
+        in_step: bool | None = None,
     ) -> None:
         """Saves variables local to the job's element, where the next attempt finds them. Safe to repeat.
 
@@ -4263,8 +4265,10 @@ class Api:
             job_key: Key of the job.
             lease_token: The `jobLeaseToken` of the job.
             variables: An object. Names that it leaves out keep their values.
+            in_step: They belong to the durable step that runs, and get their earlier values back when a step ends for
+                good. From feature level 5.
         """
-        return await self._caller.call(_CALL_SAVE_CHECKPOINT, job_key, lease_token, variables)
+        return await self._caller.call(_CALL_SAVE_CHECKPOINT, job_key, lease_token, variables, in_step)
 
     async def hand_over_job(
         self,
@@ -8151,6 +8155,7 @@ _CALL_SAVE_CHECKPOINT: Call[None] = Call(
         Field("job_key", "job_key", "scalar", "required"),
         Field("lease_token", "lease_token", "scalar", "required"),
         Field("variables", "variables", "variables", "required"),
+        Field("in_step", "in_step", "scalar", "optional"),
     ),
     None,
     is_idempotent=True,

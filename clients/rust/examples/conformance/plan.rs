@@ -25,6 +25,7 @@ pub struct Action {
     attempts: Option<u32>,
     caught: bool,
     deprecated: bool,
+    resumes: bool,
     branches: Vec<Vec<Action>>,
     url: String,
     undo_url: Option<String>,
@@ -167,6 +168,11 @@ fn fail_at_first(job: &Job<Wish>) -> Result<(), JobError> {
 }
 
 async fn run_step(job: &Job<Wish>, action: &Action, step: Step) -> Result<Value, JobError> {
+    if action.resumes {
+        let at = job.variables.checkpoints.get("at").and_then(Value::as_u64).unwrap_or(0);
+        job.progress(&json!({ "at": at + 1 })).await;
+        return Ok(get(format!("{}{}", action.url, hex(&format!("{}@{at}", step.id)))).await?.into());
+    }
     if !action.url.is_empty() {
         return Ok(get(format!("{}{}", action.url, hex(&step.id))).await?.into());
     }

@@ -19,7 +19,7 @@ use super::run::Begun;
 use super::seats::Seat;
 use super::session::{Session, State};
 use super::signal::{Signal, StopReason, WeakSignal};
-use super::steps::{INTERRUPTED_HEADER, JOURNAL_HEADER, Journal};
+use super::steps::{CHECKPOINT_HEADER, INTERRUPTED_HEADER, JOURNAL_HEADER, Journal};
 use super::stop::{STOP_GRACE, keep_awake};
 use crate::Error;
 use crate::contract::gateway_protocol::latest::ActivatedJob;
@@ -70,6 +70,8 @@ pub(super) struct Claim {
     pub(super) has_journal: bool,
     /// In an earlier delivery, a step may have run that has no entry.
     pub(super) is_interrupted: bool,
+    /// The job has come with the checkpoint of a step, or a step has saved one since.
+    pub(super) has_step_checkpoint: AtomicBool,
     /// That of the program which has started its run, if the broker says. 0: none.
     pub(super) run_edition: Option<i32>,
     pub(super) journal: OnceLock<Arc<Journal>>,
@@ -135,6 +137,7 @@ impl Held {
             has_backoff: has_header(&job.custom_headers, BACKOFF_HEADER),
             has_journal: has_header(&job.custom_headers, JOURNAL_HEADER),
             is_interrupted: has_header(&job.custom_headers, INTERRUPTED_HEADER),
+            has_step_checkpoint: has_header(&job.custom_headers, CHECKPOINT_HEADER).into(),
             run_edition: job.run_edition,
             journal: OnceLock::new(),
             log: OnceLock::new(),

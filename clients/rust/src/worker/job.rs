@@ -12,7 +12,7 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::held::Claim;
 use super::signal::Signal;
-use super::steps::{INTERRUPTED_HEADER, JOURNAL_HEADER};
+use super::steps::{CHECKPOINT_HEADER, INTERRUPTED_HEADER, JOURNAL_HEADER};
 use crate::client::{object_under, time_of};
 use crate::contract::gateway_protocol::latest::ActivatedJob;
 pub use error::JobError;
@@ -151,7 +151,7 @@ impl Job<String> {
         let time = |ms: &str| ms.parse().ok().map(Duration::from_millis);
         let backoff =
             headers.remove(BACKOFF_HEADER).and_then(|range| range.split_once('-').and_then(|(from, to)| time(from).zip(time(to))));
-        for name in [INTERRUPTED_HEADER, JOURNAL_HEADER] {
+        for name in [CHECKPOINT_HEADER, INTERRUPTED_HEADER, JOURNAL_HEADER] {
             headers.remove(name);
         }
         Ok(Self {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::future::Future;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -44,6 +45,7 @@ struct Queue {
     /// What the next call writes, and who waits for it.
     waiting: Members,
     callers: Vec<oneshot::Sender<Result<(), String>>>,
+    in_step: bool,
     is_writing: bool,
     is_closed: bool,
 }
@@ -82,20 +84,19 @@ impl<T> Job<T> {
         let (claim, text, signal) = (self.claim.clone(), object_under(variables, self.edition()), self.signal.clone());
         let (key, job_type) = (self.key, self.job_type.clone());
         async move {
-            if let (Some(replay), Ok(text)) = (signal.replay().get(), &text)
-                && !signal.is_over()
-                && !replay.admit_checkpoint(text)
-            {
-                return true;
-            }
+            let admitted = match (signal.replay().get(), &text) {
+                (Some(replay), Ok(text)) if !signal.is_over() => replay.admit_checkpoint(text),
+                _ => Some(false),
+            };
+            let Some(in_step) = admitted else { return true };
             let Some(claim) = claim else {
                 #[cfg(feature = "testing")]
                 if let Some(effects) = super::steps::Effects::of(&signal) {
-                    return text.and_then(|text| effects.save_checkpoint(&text)).is_ok();
+                    return text.and_then(|text| effects.save_checkpoint(&text, in_step)).is_ok();
                 }
                 return true;
             };
-            let written = if signal.is_over() { Err(ENDED.to_owned()) } else { claim.save(text).await };
+            let written = if signal.is_over() { Err(ENDED.to_owned()) } else { claim.save(text, in_step).await };
             if let Err(error) = &written {
                 // A handler may stop on `false`, so it counts as told.
                 let reason = signal.reason();
@@ -114,7 +115,7 @@ pub(super) fn members(text: &str) -> Result<Members, String> {
 }
 
 impl Claim {
-    async fn save(self: Arc<Self>, text: Result<String, String>) -> Result<(), String> {
+    async fn save(self: Arc<Self>, text: Result<String, String>, in_step: bool) -> Result<(), String> {
         let members = members(&text?)?;
         if members.is_empty() {
             return Ok(());
@@ -129,6 +130,8 @@ impl Claim {
             let fetched = &session.tasks[self.task].variables;
             queue.latest.extend(members.clone().into_iter().filter(|(name, _)| fetched.is_empty() || fetched.contains(name)));
             queue.waiting.extend(members);
+            queue.in_step = in_step;
+            self.has_step_checkpoint.fetch_or(in_step, Relaxed);
             queue.callers.retain(|caller| !caller.is_closed());
             queue.callers.push(caller);
             if !std::mem::replace(&mut queue.is_writing, true) {
@@ -154,17 +157,17 @@ impl Session {
     /// Writes until no checkpoint waits.
     async fn write_checkpoints(self: Arc<Self>, claim: Arc<Claim>) {
         loop {
-            let (members, callers) = {
+            let (members, callers, in_step) = {
                 let mut queue = claim.checkpoints.lock();
                 if queue.waiting.is_empty() {
                     queue.is_writing = false;
                     claim.checkpoints.written.notify_waiters();
                     return;
                 }
-                (std::mem::take(&mut queue.waiting), std::mem::take(&mut queue.callers))
+                (std::mem::take(&mut queue.waiting), std::mem::take(&mut queue.callers), queue.in_step)
             };
             let late = |_| Err(format!("expected an answer within {PROGRESS_TIMEOUT:?}, but none came"));
-            let written = timeout(PROGRESS_TIMEOUT, self.write_checkpoint(&claim, &members)).await.unwrap_or_else(late);
+            let written = timeout(PROGRESS_TIMEOUT, self.write_checkpoint(&claim, &members, in_step)).await.unwrap_or_else(late);
             for caller in callers {
                 // A handler that was dropped needs no answer.
                 let _ = caller.send(written.clone());
@@ -172,10 +175,15 @@ impl Session {
         }
     }
 
-    async fn write_checkpoint(self: &Arc<Self>, claim: &Claim, members: &Members) -> Result<(), String> {
+    async fn write_checkpoint(self: &Arc<Self>, claim: &Claim, members: &Members, in_step: bool) -> Result<(), String> {
         let variables = claim.coding.encode(object_text(members)?).await.map_err(|error| error.to_string())?;
         while let Some(lease_token) = self.token_to_write(claim)? {
-            let request = SaveCheckpointRequest { job_key: claim.key, lease_token: lease_token.clone(), variables: variables.clone() };
+            let request = SaveCheckpointRequest {
+                job_key: claim.key,
+                lease_token: lease_token.clone(),
+                variables: variables.clone(),
+                in_step: in_step.then_some(true),
+            };
             let saved = self.client.once(rpcs::SAVE_CHECKPOINT, request).await;
             match saved.as_ref().map_err(Error::code) {
                 Err(Code::Unimplemented) => break,

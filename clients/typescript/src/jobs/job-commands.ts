@@ -115,6 +115,8 @@ export interface HandOverJobRequest {
 export interface SaveCheckpointRequest extends HandOverJobRequest {
   /** Variables local to the element. Names that it leaves out keep their values. */
   readonly variables: object;
+  /** The variables belong to the durable step that runs, and end with it. */
+  readonly inStep?: boolean | undefined;
 }
 
 /** What an attempt shows to people. Texts are cut after 1,000 characters. */

@@ -149,6 +149,7 @@ const OWN_HEADERS: readonly string[] = [
   'millrace:backoff',
   'millrace:journal',
   'millrace:interrupted',
+  'millrace:stepCheckpoint',
 ];
 
 /** Takes the broker's own headers out of the parsed `headersJson` of a job. Jobs have the results as members. */

@@ -140,7 +140,7 @@ const REQUEST_FIELDS: RequestFields = {
     endBackoff: OPTIONAL,
     operationReference: OPTIONAL,
   },
-  saveCheckpoint: { jobKey: REQUIRED, leaseToken: REQUIRED, variables: REQUIRED },
+  saveCheckpoint: { jobKey: REQUIRED, leaseToken: REQUIRED, variables: REQUIRED, inStep: OPTIONAL },
   reportProgress: { jobKey: REQUIRED, leaseToken: REQUIRED, progress: OPTIONAL, lines: OPTIONAL, droppedLines: OPTIONAL },
   handOverJob: { jobKey: REQUIRED, leaseToken: REQUIRED },
   writeJournal: {

@@ -254,3 +254,25 @@
     - expect: { state: handed back, error: both ways }
     - deploy: *both-ways
   expect: { state: completed, effects: 'first:1, pay:1, pay:1' }
+
+- case: the checkpoint of a step reaches its next attempts, and no other step
+  event: step ends
+  next: running
+  steps: edition
+  answers: { 'a:1@0': [503] }
+  plan:
+    - { step: a, resumes: true, attempts: 2 }
+    - { step: b, resumes: true }
+    - { sleep: rest, ms: 50 }
+    - { step: c, resumes: true }
+    - { step: d, resumes: true }
+  expect: { state: completed, effects: 'a:1@0, a:1@1, b:1@0, c:1@0, d:1@0' }
+
+- case: a step beside another operation saves no checkpoint
+  event: step ends
+  next: running
+  steps: edition
+  answers: { 'a:1@0': [503] }
+  plan: [ctxAll: [[{ step: a, resumes: true, attempts: 2 }], [receive: [go]]]]
+  events: [expect: { state: sleeping }, send: go]
+  expect: { state: completed, effects: 'a:1@0, a:1@0' }

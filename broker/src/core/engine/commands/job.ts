@@ -24,6 +24,7 @@ import { instanceCalledByJob, throwToJob } from '../lifecycle/journal-calls.ts';
 import { isOfEndedAttempt, refuseStaleLease, tokenAfterAttempt } from '../lifecycle/lease-tokens.ts';
 import { asCutOff, isPostponed, loseLease } from '../lifecycle/lost-leases.ts';
 import { exhaustJob } from '../lifecycle/run-end.ts';
+import { noteCheckpoint } from '../lifecycle/step-checkpoints.ts';
 import { canTrigger, storeTrigger, triggerEvent } from '../lifecycle/trigger.ts';
 import { beginUndo, isInterrupted, offerUndo, UNDO_UNKNOWN } from '../lifecycle/undo.ts';
 import { PRIORITY_MAX } from '../lifecycle/user-task-plan.ts';
@@ -232,6 +233,7 @@ function saveCheckpoint(p: Processing, command: Command): Rejection | undefined 
   const full = refuseWhenFull(p, processInstanceKey);
   if (full !== undefined) return full;
   const before = p.state.sizes.of(processInstanceKey).bytes;
+  noteCheckpoint(p, command.key, elementInstanceKey, command.value);
   setLocal(p, element, elementInstanceKey, command.value.variables);
   const tooLarge = p.state.sizes.of(processInstanceKey).bytes > before ? bytesProblem(p, processInstanceKey, 0) : undefined;
   if (tooLarge !== undefined) return rejection('INVALID_STATE', tooLarge.problem);

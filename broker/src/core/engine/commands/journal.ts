@@ -18,6 +18,7 @@ import { isPostponed } from '../lifecycle/lost-leases.ts';
 import { deliverMessages, deliverTo, loseRaces, putBack } from '../lifecycle/mailbox.ts';
 import { addLost, hasLost, withdrawLosers } from '../lifecycle/races.ts';
 import { stepBackoffOf } from '../lifecycle/step-backoff.ts';
+import { endStepCheckpoints, endsStep } from '../lifecycle/step-checkpoints.ts';
 import { openTimer, subscribeToMessage } from '../lifecycle/subscription-kinds.ts';
 import { finishUndo, isInterrupted, offerUndo, UNDO_UNKNOWN } from '../lifecycle/undo.ts';
 import { awaitFittingWorker } from '../lifecycle/unfit-workers.ts';
@@ -147,6 +148,7 @@ function add(context: ElementContext, { key, value: { known } }: Command, entry:
   if (entry.edition > 0 && !context.p.state.journals.of(key).hasBegun)
     addMark(context.p, key, { form: 'EDITION', name: 'millrace:edition', value: String(entry.edition) });
   if (entry.kind === 'STEP') unmarkStep(context.p, key, entry);
+  if (endsStep(entry)) endStepCheckpoints(context.p, key);
   const refused = addEntry(context, key, entry, known) ?? refuseOversize(context, key);
   if (refused === undefined && entry.kind !== 'SLEEP' && !entry.isFailed && entry.form !== 'UNDO') noteProgress(context.p, key);
   return refused;

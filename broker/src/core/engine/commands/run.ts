@@ -270,6 +270,7 @@ function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: stri
     withdrawEntries(p, jobKey);
     dropMarks(p, jobKey, 'KEPT_CHILD');
     // A checkpoint may be from behind that step.
+    dropMarks(p, jobKey, 'CHECKPOINT');
     replaceLocal(p, job, job.elementInstanceKey, '{}');
   }
   const keys = new Map(

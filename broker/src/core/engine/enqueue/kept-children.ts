@@ -12,6 +12,7 @@ import { CUT_OFF, journalEntry, type keptEntry, STEP_RULES_LEVEL } from '../../p
 import type { Settlement } from '../lifecycle/journal.ts';
 import { awaitingEntry } from '../lifecycle/journal-calls.ts';
 import { addMark, dropMark, needsUndo } from '../lifecycle/journal-marks.ts';
+import { endStepCheckpoints } from '../lifecycle/step-checkpoints.ts';
 import { requireAll } from '../move/table-rows.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
@@ -93,7 +94,10 @@ export function keepOpenChildren(p: Processing, failedJobKey: number): void {
     for (const [, call] of journals.of(callerKey).open()) if (call.form === 'FAN_OUT') keepOutcomes(p, call);
   }
   // The mark of a child includes those of its own children.
-  for (const { instance, jobKey } of children.toReversed()) keepChild(p, instance, jobKey);
+  for (const { instance, jobKey } of children.toReversed()) {
+    endStepCheckpoints(p, jobKey);
+    keepChild(p, instance, jobKey);
+  }
 }
 
 /** Whether the marks of a failed run have every child that this open fan-out had started. */

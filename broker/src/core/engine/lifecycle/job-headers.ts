@@ -14,7 +14,15 @@ const ATTEMPT_HEADER = 'millrace:attempt';
 const BACKOFF_HEADER = 'millrace:backoff';
 export const JOURNAL_HEADER = 'millrace:journal';
 const INTERRUPTED_HEADER = 'millrace:interrupted';
-const OWN_HEADERS: readonly string[] = [JOB_ID_HEADER, ATTEMPT_HEADER, BACKOFF_HEADER, JOURNAL_HEADER, INTERRUPTED_HEADER];
+const CHECKPOINT_HEADER = 'millrace:stepCheckpoint';
+const OWN_HEADERS: readonly string[] = [
+  JOB_ID_HEADER,
+  ATTEMPT_HEADER,
+  BACKOFF_HEADER,
+  JOURNAL_HEADER,
+  INTERRUPTED_HEADER,
+  CHECKPOINT_HEADER,
+];
 
 /** The quotes, the colon and the comma around a header in JSON. */
 const HEADER_OVERHEAD_BYTES = 6;
@@ -23,6 +31,7 @@ const HEADER_OVERHEAD_BYTES = 6;
 export function fencedHeaders(job: Job, journal: ReturnType<Journals['of']>, servesEdition: boolean): Headers {
   let headers = job.customHeaders;
   if (servesEdition && job.wasCutOff) headers = { ...headers, [INTERRUPTED_HEADER]: 'true' };
+  if (servesEdition && journal.marks('CHECKPOINT').length > 0) headers = { ...headers, [CHECKPOINT_HEADER]: 'true' };
   if (job.attempt > 1) headers = { ...headers, [ATTEMPT_HEADER]: String(job.attempt) };
   if (job.backoffFromMs > 0) headers = withBackoff(headers, job);
   return withJournal(headers, job, journal);

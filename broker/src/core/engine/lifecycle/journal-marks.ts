@@ -1,7 +1,7 @@
 /**
  * Marks are rows of a journal that are no entries, so no worker replays them. EDITION has the rules of the journal. STARTED names a
  * step with an undo whose outcome is not known. FAILED names the failure that has ended the last attempt.
- * `enqueue/kept-children.ts` explains KEPT_CHILD, and `ending-children.ts` ENDING_CHILD.
+ * `enqueue/kept-children.ts` explains KEPT_CHILD, `ending-children.ts` ENDING_CHILD, and `step-checkpoints.ts` CHECKPOINT.
  */
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing.ts';

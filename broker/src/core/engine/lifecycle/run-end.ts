@@ -16,6 +16,7 @@ import { raiseIncident } from './incident.ts';
 import { settleCall } from './journal-calls.ts';
 import { failureCodeOf } from './journal-marks.ts';
 import { loseRaces } from './mailbox.ts';
+import { endStepCheckpoints } from './step-checkpoints.ts';
 import { terminateElement } from './termination.ts';
 import { beginUndo } from './undo.ts';
 
@@ -52,6 +53,8 @@ export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number,
   const { run, type, processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = (p.state.jobs.get(jobKey) as JobRow).value;
   // A retry would open them anew, and they would take a message.
   loseRaces(p, jobKey, Number.POSITIVE_INFINITY, p.nowMs);
+  // A retry takes the variables over without their mark.
+  endStepCheckpoints(p, jobKey);
   keepOpenChildren(p, jobKey);
   const failed = { jobKey, errorMessage, keepMs: run.keepFailedMs, longEntries: longEntriesOf(p, jobKey, processInstanceKey) };
   const later = p.state.partition.level >= FAILED_RUNS_LEVEL && { processDefinitionKey };

@@ -99,6 +99,8 @@ export const jobFields = {
   handBacks: since(5, int()),
   /** A step may have run that has no entry: since the last one ended, a lease was lost, or an attempt has ended inside a step, as a command says. */
   wasCutOff: since(5, flag()),
+  /** Of SAVE_CHECKPOINT: the variables belong to the step that runs. */
+  inStep: since(5, flag()),
   /** Of a parked job: when a step that has failed is tried again. */
   stepDueAt: since(5, int(-1)),
 };

@@ -32,9 +32,13 @@ const ENTRY_FORMS = [
   'KEPT_CHILD',
   'ENDING_CHILD',
   'CUT_OFF',
+  'CHECKPOINT',
 ] as const;
 export type EntryForm = (typeof ENTRY_FORMS)[number];
-export const form = since(4, word(ENTRY_FORMS, 'PLAIN', { EDITION: 5, STARTED: 5, FAILED: 5, KEPT_CHILD: 5, ENDING_CHILD: 5, CUT_OFF: 5 }));
+export const form = since(
+  4,
+  word(ENTRY_FORMS, 'PLAIN', { EDITION: 5, STARTED: 5, FAILED: 5, KEPT_CHILD: 5, ENDING_CHILD: 5, CUT_OFF: 5, CHECKPOINT: 5 }),
+);
 
 /** The failure of an entry that has lost a race. */
 export const LOST = 'Lost';

@@ -104,8 +104,10 @@ class Execution:
         self._replayed = len(journal.settled)
         self.given = 0
         """How many settled entries lie behind the handler."""
-        self.needs_replay = False
+        self._needs_replay = False
         """The next step must run in a new execution."""
+        self._sees_checkpoint, journal.lone_step = journal.has_step_checkpoint, None
+        """The variables of the handler may have the checkpoint of a step."""
         self._is_parking = False
         self._went_on_after: float | None = None
         """For how long the handler had been idle when it went on in spite of the parking."""
@@ -127,11 +129,6 @@ class Execution:
     def is_stopped(self) -> bool:
         """Whether the handler has been told to stop."""
         return self._is_aborted or self._held.lost is not None
-
-    @property
-    def is_running_code(self) -> bool:
-        """Whether the code of a step or of an undo runs."""
-        return bool(self._running) or self._undos is not None
 
     def admit(self, waiter: Waiter) -> None:
         """Note a new use. Raise CancelledError if the handler has been told to stop."""
@@ -388,7 +385,7 @@ class Execution:
         has_grown = self._rules.replays_each_step and self.given > self._replayed
         # Another worker can go on from here, so no step is cut off at the deadline of a drain.
         if steps and (
-            held.runner.is_draining or self.needs_replay or (has_grown and not self._running)
+            held.runner.is_draining or self._needs_replay or (has_grown and not self._running)
         ):
             self._end(GivenBack())
             return
@@ -417,6 +414,7 @@ class Execution:
 
     def _start(self, steps: list[Request]) -> None:
         self.is_past_journal = True
+        self._journal.lone_step = steps[0] if len(self._waiting) == 1 else None
         for step in steps:
             # A task of its own: the step goes on when its caller is cancelled.
             task = step.context.run(self._loop.create_task, self._run(step))
@@ -436,6 +434,13 @@ class Execution:
         else:
             if not (step.is_dropped or self.is_stopped):
                 self._unsent.append(step.stamped(entry))
+            # Only a delivery changes the variables: the next try needs the checkpoint, and the
+            # next step must not see it.
+            may_resume = self._journal.has_step_checkpoint and entry.step.HasField("failure")
+            self._needs_replay |= self._sees_checkpoint or may_resume
+        finally:
+            if self._journal.lone_step is step:
+                self._journal.lone_step = None
 
     def _on_code_end(self, task: asyncio.Task[None]) -> None:
         self._running.pop(task, None)

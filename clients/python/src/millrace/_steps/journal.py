@@ -15,7 +15,13 @@ from google.protobuf.message import DecodeError, Message
 
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import journal_pb2 as pb
-from millrace._json import BACKOFF_HEADER, INTERRUPTED_HEADER, JOURNAL_HEADER, load_variables
+from millrace._json import (
+    BACKOFF_HEADER,
+    CHECKPOINT_HEADER,
+    INTERRUPTED_HEADER,
+    JOURNAL_HEADER,
+    load_variables,
+)
 from millrace._steps.names import CALL, CUT_OFF_SUFFIX, UNDO, UNDOING, id_of
 from millrace._steps.refusal import INCIDENT
 from millrace._time import Backoff
@@ -91,6 +97,10 @@ class Journal:
         self.settled: list[pb.JournalEntry] = []
         self.unrecorded: set[EntryId] = set()
         """The steps that have begun in this delivery, and have neither an entry nor lost a race."""
+        self.lone_step: object | None = None
+        """The step that runs while the handler waits for nothing else. Checkpoints belong to it."""
+        self.has_step_checkpoint = CHECKPOINT_HEADER in held.wire.customHeaders
+        """The job has come with the checkpoint of a step, or a step has saved one since."""
         self.open: list[EntryId] = []
         """The open calls with which the job has come; under the edition, all open entries."""
         self.outcomes: dict[int, list[pb.JournalEntry]] = {}
@@ -294,10 +304,13 @@ class Journal:
             self.settled.append(entry)
 
     async def _write(self, request: pb.WriteJournalRequest) -> None:
-        if request.park or any(
-            one.HasField("restart") or one.undo.finished for one in request.entries
+        # A parked job takes no checkpoints, and those of a step must not outlast its entry.
+        if (
+            request.park
+            or self.has_step_checkpoint
+            or any(one.HasField("restart") or one.undo.finished for one in request.entries)
         ):
-            await self._held.flush()  # A parked job takes no checkpoints.
+            await self._held.flush()
         if await self._encode(request):
             if self.edition is not None:  # By now a codec has added its own entries.
                 for entry in request.entries:

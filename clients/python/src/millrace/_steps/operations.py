@@ -97,7 +97,6 @@ class Operations(Uses):
         """What the code of failed tries has raised in this execution."""
         self._failures: dict[BaseException, EntryId] = {}
         """The entries of the errors that the handler has got."""
-        self._checkpoints = 0
 
     @property
     def is_past_journal(self) -> bool:
@@ -106,8 +105,9 @@ class Operations(Uses):
 
     def admits_checkpoint(self, variables: object) -> bool:
         """Return whether it is to be saved. One of a running step is that step's own position."""
-        if self._execution.is_running_code or not self._counts:
-            self._checkpoints += 1
+        in_step = self._journal.lone_step is not None
+        self._journal.has_step_checkpoint |= in_step
+        if in_step or not self._counts:
             return True
         self._rules.warn_of_checkpoint(self._job)
         return False
@@ -272,15 +272,12 @@ class Operations(Uses):
 
     async def _try(self, named: Named, tries: Tries, key: str, request: Request) -> pb.NewEntry:
         inside_step.set(self)
-        one, checkpoints = Try(key, tries.timeout, lambda: request.is_dropped), self._checkpoints
+        one = Try(key, tries.timeout, lambda: request.is_dropped)
         _, error = ended = await one.run(named.caller, tries.code)
         is_last = request.id.occurrence >= (tries.attempts or self._attempts)
         step = step_of(ended, self._pack, is_last=is_last, has_undo=request.has_undo)
         if error is not None:
             self._raised[request.id] = error
-            # Only a new delivery brings the checkpoint to the next try.
-            if self._checkpoints > checkpoints and entries.retry_mark_of(step):
-                self._execution.needs_replay = True
         return one.entry(request.id, step)
 
     def _pause_after(self, failed: pb.JournalEntry, tries: Tries) -> pb.NewEntry:

@@ -38,7 +38,8 @@ class StepRules:
         """Say that a checkpoint between steps is ignored."""
         message = (
             "checkpoint between steps not saved: a replay must begin as the first run did. "
-            "Remove it, or move it into a step"
+            "Remove it, or move it into a step. "
+            "Under the edition, that step must run alone: use child jobs for parallel work"
         )
         self.warn_once(job, "worker-checkpoint-ignored", message)
 

@@ -411,6 +411,8 @@ class SyncApi:
         job_key: int,
         lease_token: str,
         variables: Record,
+        *,
+        in_step: bool | None = None,
     ) -> None:
         """Saves variables local to the job's element, where the next attempt finds them. Safe to repeat.
 
@@ -422,8 +424,10 @@ class SyncApi:
             job_key: Key of the job.
             lease_token: The `jobLeaseToken` of the job.
             variables: An object. Names that it leaves out keep their values.
+            in_step: They belong to the durable step that runs, and get their earlier values back when a step ends for
+                good. From feature level 5.
         """
-        return _run(self._inner.save_checkpoint(job_key, lease_token, variables))
+        return _run(self._inner.save_checkpoint(job_key, lease_token, variables, in_step=in_step))
 
     def hand_over_job(
         self,

@@ -13,6 +13,7 @@ from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import JOB_ID_HEADER, dump_variables, load_variables
 from millrace._numbers import read_exactly
 from millrace._results import as_declared
+from millrace._steps.entries import retry_mark_of
 from millrace._steps.names import STEP, id_of, kind_of
 from millrace._steps.rules import StepRules
 from millrace._testing.answers import end_ms, missing_answer, unanswered
@@ -39,6 +40,7 @@ class MemoryRun:
 
     def __init__(self, variables: str, answers: Answers) -> None:
         self._variables, self._answers = variables, answers
+        self._step_checkpoint: dict[str, Any] = {}
         self._journal = pb.JournalState()
         self._entries: dict[EntryId, pb.NewEntry] = {}
         self._open: dict[EntryId, int | None] = {}
@@ -62,6 +64,10 @@ class MemoryRun:
             wire.bpmnProcessId, wire.elementId = "job.test", "job"
             wire.runEnqueuedAt, wire.runAttempts = enqueued_ms, 1
             wire.variables = self._variables
+            if self._step_checkpoint:
+                wire.variables = dump_variables(
+                    load_variables(self._variables) | self._step_checkpoint
+                )
             self._journal.ClearField("open")
             if self._journal.edition and not self._journal.undoing:
                 self._journal.open.entries.extend(unanswered(self._entries[x]) for x in self._open)
@@ -93,7 +99,9 @@ class MemoryRun:
             raise invalid_argument("The test has failed") from error
         if isinstance(request, pb.ReadOutcomesRequest):
             return pb.ReadOutcomesResponse(outcomes=self._answers.fan_outs[request.fan_out])
-        if isinstance(request, attempts_pb2.SaveCheckpointRequest):
+        if isinstance(request, attempts_pb2.SaveCheckpointRequest) and request.in_step:
+            self._step_checkpoint |= load_variables(request.variables)
+        elif isinstance(request, attempts_pb2.SaveCheckpointRequest):
             saved = load_variables(self._variables) | load_variables(request.variables)
             self._variables = dump_variables(saved)
         return None
@@ -126,6 +134,10 @@ class MemoryRun:
             if entry.undo.finished:
                 self._end = self._failure
                 return pb.WriteJournalResponse(parked=True)
+            if entry.HasField("step") and not (
+                entry.step.HasField("failure") and retry_mark_of(entry.step)
+            ):
+                self._step_checkpoint = {}
             self._add(entry)
         self._settle_due()
         if (settled := self._journal.settled[request.known :]) or not request.park:

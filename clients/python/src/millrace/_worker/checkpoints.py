@@ -39,16 +39,18 @@ class Checkpoints:
         self._connection = connection
         self._held = held
         self._saved: dict[str, Any] = {}
-        self._waiting: dict[str, Any] = {}
+        self._waiting: dict[bool, dict[str, Any]] = {}
+        """Those of a step are kept apart, under True."""
         self._writing: asyncio.Task[None] | None = None
         self._is_offered = True
         """False: the gateway gives lease tokens, but has no service for attempts."""
 
-    def add(self, text: str) -> None:
+    def add(self, text: str, *, in_step: bool = False) -> None:
         """Write these variables, a JSON object, after the earlier ones."""
         variables = load_variables(text)
         self._saved.update(variables)
-        self._waiting.update(variables)
+        if variables:
+            self._waiting.setdefault(in_step, {}).update(variables)
         if self._writing is None or self._writing.done():
             self._writing = self._held.runner.spawn(self._write())
 
@@ -71,12 +73,13 @@ class Checkpoints:
         held = self._held
         # After the lease, another worker may have the job and newer checkpoints.
         while self._waiting and held.runner.now() < held.deadline:
-            variables, self._waiting, wire = self._waiting, {}, held.wire
+            in_step, wire = next(iter(self._waiting)), held.wire
+            variables = self._waiting.pop(in_step)
             is_fenced = bool(wire.jobLeaseToken) and self._is_offered
             try:
                 codec = held.codec
                 written = variables if codec is None else await codec.encode_packed(variables)
-                await self._send(dump_variables(written), is_fenced=is_fenced)
+                await self._send(dump_variables(written), is_fenced=is_fenced, in_step=in_step)
             except MillraceError as error:
                 if not is_fenced or error.code not in {"NOT_FOUND", "UNIMPLEMENTED"}:
                     log_failure(held, error)
@@ -85,13 +88,16 @@ class Checkpoints:
                 else:
                     # Write them again: the other way, or with the token that has come meanwhile.
                     self._is_offered = error.code != "UNIMPLEMENTED"
-                    self._waiting = {**variables, **self._waiting}
+                    self._waiting[in_step] = variables | self._waiting.get(in_step, {})
 
-    async def _send(self, variables: str, *, is_fenced: bool) -> None:
+    async def _send(self, variables: str, *, is_fenced: bool, in_step: bool) -> None:
         wire, call = self._held.wire, self._connection.call
         if is_fenced:
             checkpoint = pb.SaveCheckpointRequest(
-                job_key=wire.key, lease_token=wire.jobLeaseToken, variables=variables
+                job_key=wire.key,
+                lease_token=wire.jobLeaseToken,
+                variables=variables,
+                in_step=in_step or None,
             )
             await call(_SAVE, checkpoint, deadline=_CALL_MAX, is_repeated=False)
         else:

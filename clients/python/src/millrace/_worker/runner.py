@@ -225,12 +225,14 @@ class Runner:
             checkpoints.log_failure(held, error)
             return
 
+        in_step = held.journal is not None and held.journal.lone_step is not None
+
         def add() -> None:
             if held.phase is Phase.WORKING and held.lost in {None, "closing"}:
                 held.checkpoints = held.checkpoints or checkpoints.Checkpoints(
                     self._connection, held
                 )
-                held.checkpoints.add(text)
+                held.checkpoints.add(text, in_step=in_step)
 
         if threading.get_ident() == self._thread:
             add()

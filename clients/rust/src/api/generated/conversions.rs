@@ -1680,6 +1680,7 @@ impl IntoWire<contract::millrace::v1::latest::SaveCheckpointRequest> for SaveChe
             job_key: self.job_key,
             lease_token: self.lease_token,
             variables: self.variables.into_wire()?,
+            in_step: self.in_step,
             ..Default::default()
         })
     }

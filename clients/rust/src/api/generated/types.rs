@@ -2169,6 +2169,9 @@ pub struct SaveCheckpointRequest {
     pub lease_token: String,
     /// An object. Names that it leaves out keep their values.
     pub variables: Json,
+    /// They belong to the durable step that runs, and get their earlier values back when a step ends for
+    /// good. From feature level 5.
+    pub in_step: Option<bool>,
 }
 
 impl SaveCheckpointRequest {
@@ -2178,7 +2181,16 @@ impl SaveCheckpointRequest {
             job_key: job_key,
             lease_token: lease_token.into(),
             variables: Json::of(variables),
+            in_step: Default::default(),
         }
+    }
+
+    /// They belong to the durable step that runs, and get their earlier values back when a step ends for
+    /// good. From feature level 5.
+    #[must_use]
+    pub fn in_step(mut self, in_step: bool) -> Self {
+        self.in_step = Some(in_step);
+        self
     }
 }
 

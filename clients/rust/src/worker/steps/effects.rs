@@ -14,6 +14,8 @@ pub(in crate::worker) struct Effects(Arc<Mutex<Kept>>);
 pub(super) struct Kept {
     /// The JSON text of the input, with the checkpoints.
     pub(super) variables: String,
+    /// The same without those of a step, while it has any.
+    pub(super) before_step: Option<String>,
     pub(super) enqueued: Vec<EnqueueJobRequest>,
 }
 
@@ -27,8 +29,11 @@ impl Effects {
         self.0.lock().expect("no call panics here")
     }
 
-    pub(in crate::worker) fn save_checkpoint(&self, text: &str) -> Result<(), String> {
+    pub(in crate::worker) fn save_checkpoint(&self, text: &str, in_step: bool) -> Result<(), String> {
         let mut kept = self.lock();
+        if in_step && kept.before_step.is_none() {
+            kept.before_step = Some(kept.variables.clone());
+        }
         let mut all = members(&kept.variables)?;
         all.extend(members(text)?);
         kept.variables = object_text(&all)?;

@@ -31,6 +31,8 @@ use crate::worker::signal::StopReason;
 pub(in crate::worker) const JOURNAL_HEADER: &str = "millrace:journal";
 /// In an earlier delivery, a step may have run that has no entry.
 pub(in crate::worker) const INTERRUPTED_HEADER: &str = "millrace:interrupted";
+/// The variables of the job have the checkpoint of a step.
+pub(in crate::worker) const CHECKPOINT_HEADER: &str = "millrace:stepCheckpoint";
 /// The edition whose rules for journals this worker knows.
 pub(in crate::worker) const EDITION: u32 = 2027;
 
@@ -267,7 +269,8 @@ impl Session {
             return true;
         }
         let restarts = write.entries.iter().any(|entry| entry.restart.is_some());
-        if park || restarts {
+        // The checkpoints of a step must not outlast its entry.
+        if park || restarts || claim.has_step_checkpoint.load(Relaxed) {
             claim.checkpoints.flush().await;
             claim.flush_log(false).await;
         }

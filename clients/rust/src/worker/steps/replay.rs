@@ -32,7 +32,8 @@ const ASK_MAX: Duration = Duration::from_secs(1);
 /// How long running steps may take after a check has stopped the run. The handler may never poll one again.
 const STOP_WAIT_MAX: Duration = Duration::from_secs(30);
 
-const NOT_SAVED: &str = "checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step";
+const NOT_SAVED: &str = "checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step. \
+    Under the edition, that step must run alone: use child jobs for parallel work";
 
 /// How a worker treats the steps of its handlers.
 #[derive(Clone, Copy, Default)]
@@ -43,6 +44,8 @@ pub(in crate::worker) struct Rules {
     pub(in crate::worker) replays_each_step: bool,
     /// In an earlier delivery, a step may have run that has no entry.
     pub(super) is_interrupted: bool,
+    /// The variables of the handler may have the checkpoint of a step.
+    pub(super) sees_checkpoint: bool,
     /// Nothing new begins, and the journal names all its open entries.
     pub(super) is_dry: bool,
 }
@@ -79,7 +82,8 @@ impl Replay {
     pub(super) fn of<'a>(claim: Option<&Arc<Claim>>, signal: &'a Signal) -> Option<&'a Arc<Self>> {
         let Some(claim) = claim else { return signal.replay().get() };
         let of_worker = || claim.session.upgrade().map(|session| session.settings.steps).unwrap_or_default();
-        let rules = || Rules { is_interrupted: claim.is_interrupted, ..of_worker() };
+        let sees_checkpoint = claim.has_step_checkpoint.load(Ordering::Relaxed);
+        let rules = || Rules { is_interrupted: claim.is_interrupted, sees_checkpoint, ..of_worker() };
         Some(signal.replay().get_or_init(|| Self::new(claim.journal().clone(), claim.coding.clone(), rules())))
     }
 
@@ -110,18 +114,22 @@ impl Replay {
         }
     }
 
-    /// Returns whether a checkpoint of the handler is to be saved. One of a running step is that step's own position.
-    pub(in crate::worker) fn admit_checkpoint(&self, variables: &str) -> bool {
+    /// `None` if a checkpoint of the handler is not to be saved, and else whether it ends with the step that runs.
+    pub(in crate::worker) fn admit_checkpoint(&self, variables: &str) -> Option<bool> {
         let mut run = self.lock();
-        if run.counts.is_empty() || run.any(Request::is_running) {
+        let has_edition = run.rules.has_edition;
+        if run.counts.is_empty() {
+            return Some(false);
+        }
+        if run.any(Request::is_running) && (run.is_step_alone || !has_edition) {
             run.checkpoints += 1;
-            return true;
+            return Some(has_edition);
         }
         if run.rules.is_strict {
             run.warnings.insert(("worker-checkpoint-ignored", NOT_SAVED.to_owned()));
-            return false;
+            return None;
         }
-        run.with_legacy(|legacy, _| legacy.admit_checkpoint(variables)).unwrap_or_default()
+        run.with_legacy(|legacy, _| legacy.admit_checkpoint(variables))?.then_some(false)
     }
 }
 
@@ -177,7 +185,9 @@ pub(super) struct Run {
     pub(super) failed: Vec<EntryId>,
     /// Started steps with an undo that the handler has dropped, until the broker knows it. Only without the edition.
     pub(super) aborted: Vec<EntryId>,
-    /// How many were saved.
+    /// When the last step began, the handler waited for nothing else.
+    is_step_alone: bool,
+    /// How many its steps have saved.
     pub(super) checkpoints: u64,
     /// The next step needs another call of the handler.
     pub(super) needs_replay: bool,
@@ -388,6 +398,7 @@ impl Run {
 
     fn start_marked(&mut self, journal: &mut Entries) -> Action {
         self.is_past_journal = true;
+        self.is_step_alone = self.requests.values().filter(|request| !matches!(request.stage, Stage::Taken | Stage::Aborted)).count() == 1;
         let has_edition = self.rules.has_edition;
         let marked = self.requests.values_mut().filter(|request| matches!(request.stage, Stage::Marked));
         let awaited = marked.filter_map(|request| {

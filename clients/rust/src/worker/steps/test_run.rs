@@ -14,11 +14,13 @@ use super::effects::Effects;
 use super::journal::Write;
 use super::memory_journal::{Mail, MemoryJournal};
 use super::replay::{Action, Replay, Rules, Run};
+use super::tries::retry_mark;
 use super::turns::PolledHandler;
 use super::undo::Undone;
 use super::waiting::{IDLE_TIME, Idle};
 use crate::client::{epoch_millis, object_text};
 use crate::coding::Coding;
+use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::json::read_object;
 use crate::run_result::run_result_reader;
 use crate::worker::attempt::Contained;
@@ -239,6 +241,12 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
             self.journal.restart();
             return Ok(false);
         }
+        let mut kept = self.effects.lock();
+        let ends_step = write.entries.iter().any(|entry| matches!(&entry.kind, Some(Kind::Step(step)) if step.value != retry_mark(true)));
+        if let Some(variables) = kept.before_step.take_if(|_| ends_step) {
+            kept.variables = variables;
+        }
+        drop(kept);
         let (parks, settled) = (write.parks_after.is_some(), self.journal.write(write));
         if parks && settled.is_empty() {
             return self.journal.wake().map(|()| false);

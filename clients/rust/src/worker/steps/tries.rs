@@ -170,6 +170,10 @@ impl Use {
                     needs_replay = plan.is_once || (origin.is_some() && checkpoints() != saved);
                     let mut entry = self.entry_for(id, &result, is_last, origin.is_some()).await;
                     entry.has_undo = (has_undo && result.is_ok()).then_some(true);
+                    if let Some(replay) = replay {
+                        // The next step must not see the checkpoint of this one.
+                        replay.with(|run, _| run.needs_replay |= run.rules.sees_checkpoint);
+                    }
                     if let Some(asked) = &asked {
                         asked.end_step(entry, began_at.elapsed());
                         entry = asked.entry().await;

@@ -1902,6 +1902,11 @@ export declare namespace Api {
     readonly leaseToken: string;
     /** An object. Names that it leaves out keep their values. */
     readonly variables: object;
+    /**
+     * They belong to the durable step that runs, and get their earlier values back when a step ends for
+     * good. From feature level 5.
+     */
+    readonly inStep?: boolean | undefined;
   }
 
   /** The checkpoint is saved. */

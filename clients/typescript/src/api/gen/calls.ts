@@ -399,6 +399,7 @@ const SaveCheckpointRequest: MessageShape = {
   jobKey: { value: VALUES.key, isRequired: true },
   leaseToken: { value: VALUES.string, isRequired: true },
   variables: { value: VALUES.variables, isRequired: true },
+  inStep: { value: VALUES.bool, hasPresence: true },
 };
 const SaveCheckpointResponse: MessageShape = {
 };

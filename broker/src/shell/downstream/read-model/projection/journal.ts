@@ -74,7 +74,7 @@ export const foundEntries: Projection<'JOURNAL_ENTRY'> = { SETTLED: create };
 
 /** Only the engine needs these. */
 function isEngineMark({ form }: Entry): boolean {
-  return form === 'STARTED' || form === 'FAILED' || form === 'KEPT_CHILD' || form === 'ENDING_CHILD';
+  return form === 'STARTED' || form === 'FAILED' || form === 'KEPT_CHILD' || form === 'ENDING_CHILD' || form === 'CHECKPOINT';
 }
 
 /** An erasure must find an id behind the cut, too. */

@@ -17,9 +17,9 @@ export const saveCheckpoint: CommandRpc<SaveCheckpointRequest, SaveCheckpointRes
   operation: operations.saveCheckpoint,
   codec: commandCodec(SaveCheckpointRequest, SaveCheckpointResponse),
   keyOf: ({ jobKey }) => jobKey,
-  prepare({ jobKey, leaseToken, variables: text }) {
+  prepare({ jobKey, leaseToken, variables: text, inStep = false }) {
     const variables = leaseToken === '' ? NO_TOKEN : checkedVariables(text);
-    return isProblem(variables) ? variables : jobCommand({ jobKey, jobLeaseToken: leaseToken }, 'SAVE_CHECKPOINT', { variables });
+    return isProblem(variables) ? variables : jobCommand({ jobKey, jobLeaseToken: leaseToken }, 'SAVE_CHECKPOINT', { variables, inStep });
   },
   respond: () => ({}),
 };

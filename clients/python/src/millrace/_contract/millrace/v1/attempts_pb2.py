@@ -24,21 +24,21 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1amillrace/v1/attempts.proto\x12\x0bmillrace.v1\"o\n\x15SaveCheckpointRequest\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n\x0blease_token\x18\x02 \x01(\tR\nleaseToken\x12\x1c\n\tvariables\x18\x03 \x01(\tR\tvariables\"\x18\n\x16SaveCheckpointResponse\"N\n\x12HandOverJobRequest\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n\x0blease_token\x18\x02 \x01(\tR\nleaseToken\"\x15\n\x13HandOverJobResponse2\xb7\x01\n\x08\x41ttempts\x12Y\n\x0eSaveCheckpoint\x12\".millrace.v1.SaveCheckpointRequest\x1a#.millrace.v1.SaveCheckpointResponse\x12P\n\x0bHandOverJob\x12\x1f.millrace.v1.HandOverJobRequest\x1a .millrace.v1.HandOverJobResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1amillrace/v1/attempts.proto\x12\x0bmillrace.v1\"\x99\x01\n\x15SaveCheckpointRequest\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n\x0blease_token\x18\x02 \x01(\tR\nleaseToken\x12\x1c\n\tvariables\x18\x03 \x01(\tR\tvariables\x12\x1c\n\x07in_step\x18\x04 \x01(\x08H\x00R\x06inStep\x88\x01\x01\x42\n\n\x08_in_step\"\x18\n\x16SaveCheckpointResponse\"N\n\x12HandOverJobRequest\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n\x0blease_token\x18\x02 \x01(\tR\nleaseToken\"\x15\n\x13HandOverJobResponse2\xb7\x01\n\x08\x41ttempts\x12Y\n\x0eSaveCheckpoint\x12\".millrace.v1.SaveCheckpointRequest\x1a#.millrace.v1.SaveCheckpointResponse\x12P\n\x0bHandOverJob\x12\x1f.millrace.v1.HandOverJobRequest\x1a .millrace.v1.HandOverJobResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'millrace.v1.attempts_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_SAVECHECKPOINTREQUEST']._serialized_start=43
-  _globals['_SAVECHECKPOINTREQUEST']._serialized_end=154
-  _globals['_SAVECHECKPOINTRESPONSE']._serialized_start=156
-  _globals['_SAVECHECKPOINTRESPONSE']._serialized_end=180
-  _globals['_HANDOVERJOBREQUEST']._serialized_start=182
-  _globals['_HANDOVERJOBREQUEST']._serialized_end=260
-  _globals['_HANDOVERJOBRESPONSE']._serialized_start=262
-  _globals['_HANDOVERJOBRESPONSE']._serialized_end=283
-  _globals['_ATTEMPTS']._serialized_start=286
-  _globals['_ATTEMPTS']._serialized_end=469
+  _globals['_SAVECHECKPOINTREQUEST']._serialized_start=44
+  _globals['_SAVECHECKPOINTREQUEST']._serialized_end=197
+  _globals['_SAVECHECKPOINTRESPONSE']._serialized_start=199
+  _globals['_SAVECHECKPOINTRESPONSE']._serialized_end=223
+  _globals['_HANDOVERJOBREQUEST']._serialized_start=225
+  _globals['_HANDOVERJOBREQUEST']._serialized_end=303
+  _globals['_HANDOVERJOBRESPONSE']._serialized_start=305
+  _globals['_HANDOVERJOBRESPONSE']._serialized_end=326
+  _globals['_ATTEMPTS']._serialized_start=329
+  _globals['_ATTEMPTS']._serialized_end=512
 # @@protoc_insertion_point(module_scope)

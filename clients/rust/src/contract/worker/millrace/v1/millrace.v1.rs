@@ -12,6 +12,10 @@ pub struct SaveCheckpointRequest {
     /// JSON text of an object. Names that it leaves out keep their values.
     #[prost(string, tag="3")]
     pub variables: ::prost::alloc::string::String,
+    /// They belong to the durable step that runs, and get their earlier values back when a step ends for
+    /// good. From feature level 5.
+    #[prost(bool, optional, tag="4")]
+    pub in_step: ::core::option::Option<bool>,
 }
 /// The checkpoint is saved.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -96,6 +96,9 @@ final class Checkpoints {
               .setJobKey(wire.getKey())
               .setLeaseToken(wire.getJobLeaseToken())
               .setVariables(variables.isEmpty() ? "{}" : variables);
+      if (job.loneStep.get() != null) {
+        request.setInStep(true);
+      }
       session.client.callOnce(AttemptsGrpc.getSaveCheckpointMethod(), request.build(), limit);
       return;
     }

@@ -56,7 +56,10 @@ final class Execution {
   /** Null unless the job has come to be undone. */
   Undoing undoing;
 
-  /** Only a new delivery brings the last checkpoint. */
+  /**
+   * Only a delivery changes the variables: the next try needs a checkpoint, and the next step must
+   * not see it.
+   */
   boolean needsReplay;
 
   boolean hasEnded;
@@ -81,6 +84,9 @@ final class Execution {
 
   private int given;
 
+  /** The variables of the handler may have the checkpoint of a step. */
+  private boolean seesCheckpoint;
+
   Execution(Journal journal, StepMachine.Handler handler) {
     this.journal = journal;
     strands = new Strands(journal, handler.thread());
@@ -96,6 +102,7 @@ final class Execution {
     refresh();
     undoing = journal.isUndoing ? new Undoing(this) : null;
     replayed = journal.size();
+    seesCheckpoint = journal.hasStepCheckpoint;
     takeNews();
     isCaughtUp = unread.isEmpty();
     journal.open.stream().filter(id -> journal.get(id) == null).forEach(unread::add);
@@ -190,6 +197,7 @@ final class Execution {
   void start(Request step) {
     isCaughtUp = true;
     running.add(step);
+    journal.job.loneStep.set(waiting.size() == 1 ? step : null);
     journal.job.unrecorded.add(step.id);
     step.isDue = true;
     step.strand.signal.signal();
@@ -201,6 +209,8 @@ final class Execution {
       var entries = step.isAborted ? List.<NewEntry>of() : inStep(step.strand, step.code);
       if (!step.isAborted) {
         entries.forEach(entry -> outgoing.entries.add(step.stamped(entry)));
+        var hasFailed = entries.stream().anyMatch(entry -> entry.getStep().hasFailure());
+        needsReplay |= seesCheckpoint || journal.hasStepCheckpoint && hasFailed;
       }
     } catch (RuntimeException | Error e) { // NOPMD - The driver must not wait for ever.
       if (!step.isAborted) {
@@ -211,6 +221,7 @@ final class Execution {
         Thread.interrupted();
       }
       running.remove(step);
+      journal.job.loneStep.compareAndSet(step, null);
       journal.changed.signalAll();
     }
   }

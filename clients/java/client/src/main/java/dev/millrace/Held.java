@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * A job that this worker has, with its lease. The session locks it. Times are those of nanoTime.
@@ -16,6 +17,9 @@ final class Held {
 
   /** The steps that have begun, and have neither an entry nor lost a race. It needs no lock. */
   final Set<Entries.Id> unrecorded = ConcurrentHashMap.newKeySet();
+
+  /** The step that runs while the handler waits for nothing else. Checkpoints belong to it. */
+  final AtomicReference<Request> loneStep = new AtomicReference<>();
 
   final int task;
   final Slots.Slot slot = new Slots.Slot();

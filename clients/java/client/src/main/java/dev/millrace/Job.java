@@ -28,7 +28,8 @@ public final class Job {
           "millrace:attempt",
           "millrace:backoff",
           Journal.HEADER,
-          Journal.INTERRUPTED_HEADER);
+          Journal.INTERRUPTED_HEADER,
+          Journal.CHECKPOINT_HEADER);
 
   private final ActivatedJob wire;
   private final Json json;

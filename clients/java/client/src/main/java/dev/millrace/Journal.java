@@ -26,6 +26,7 @@ import java.util.function.Function;
 final class Journal {
   static final String HEADER = "millrace:journal";
   static final String INTERRUPTED_HEADER = "millrace:interrupted";
+  static final String CHECKPOINT_HEADER = "millrace:stepCheckpoint";
   static final String MISSING =
       "expected a broker with a journal for durable steps, but this one has none. "
           + "Use Millrace at feature level 3 (millrace admin finalize)";
@@ -55,6 +56,9 @@ final class Journal {
   /** In an earlier delivery, a step may have run that has no entry. */
   final boolean isInterrupted;
 
+  /** The job has come with the checkpoint of a step, or a step has saved one since. */
+  boolean hasStepCheckpoint;
+
   /** Another worker has written the first entry meanwhile, by other rules. */
   boolean hasOtherRules;
 
@@ -76,6 +80,7 @@ final class Journal {
   Journal(Session session, Held job, Json json, Edition edition) {
     this.edition = edition;
     this.isInterrupted = job.wire.getCustomHeaders().contains("\"" + INTERRUPTED_HEADER + "\":");
+    this.hasStepCheckpoint = job.wire.getCustomHeaders().contains("\"" + CHECKPOINT_HEADER + "\":");
     this.json = json;
     this.texts = json.texts();
     this.isOfRun = Outcomes.hasStoredBackoff(job.wire);

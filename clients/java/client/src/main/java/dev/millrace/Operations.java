@@ -42,7 +42,6 @@ final class Operations implements StepMachine {
   /** The entries of the errors that the handler has got. */
   private final Map<Throwable, Entries.Id> failures = new IdentityHashMap<>();
 
-  private volatile boolean hasStepCheckpoint;
   private volatile boolean hasReturned;
 
   /** Work that holds the lock of the journal. */
@@ -114,11 +113,7 @@ final class Operations implements StepMachine {
     }
     sleep.decides = false;
     sleep.parts = List.of(Entries.sleep(time));
-    locked(
-        () -> {
-          execution.needsReplay |= hasStepCheckpoint;
-          return execution.await(sleep);
-        });
+    locked(() -> execution.await(sleep));
   }
 
   @Override
@@ -366,8 +361,8 @@ final class Operations implements StepMachine {
   public Optional<Boolean> answerCheckpoint(Object variables) {
     journal.lock.lock();
     try {
-      if (!execution.running.isEmpty() || execution.undoing != null && execution.undoing.isDue) {
-        hasStepCheckpoint = true;
+      if (journal.job.loneStep.get() != null) {
+        journal.hasStepCheckpoint = true;
         return Optional.empty();
       }
       if (counts.isEmpty()) {
@@ -381,7 +376,8 @@ final class Operations implements StepMachine {
         && session.tasks.get(journal.job.task).warned().add(CHECKPOINT_CODE)) {
       tell(
           CHECKPOINT_CODE,
-          "checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step");
+          "checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step. "
+              + "Under the edition, that step must run alone: use child jobs for parallel work");
     }
     return Optional.of(false);
   }

@@ -39,6 +39,7 @@ record ConformancePlan(List<Action> plan, String planFile) {
       int attempts,
       boolean caught,
       boolean deprecated,
+      boolean resumes,
       List<List<Action>> branches,
       String key,
       String url,
@@ -131,10 +132,22 @@ record ConformancePlan(List<Action> plan, String planFile) {
         action.name,
         String.class,
         options,
-        step -> action.url == null ? runStep(job, action, step) : get(action.url + hex(step.id())),
+        step ->
+            action.url == null
+                ? runStep(job, action, step)
+                : get(action.url + hex(step.id() + resume(job, action))),
         action.undoUrl == null
             ? null
             : (step, value) -> get(action.undoUrl + hex(step.id()) + "/" + hex(value)));
+  }
+
+  private static String resume(Job job, Action action) {
+    if (!action.resumes) {
+      return "";
+    }
+    var at = (Number) job.<Map<String, Object>>variables(Map.class).getOrDefault("at", 0);
+    job.progress(Map.of("at", at.intValue() + 1));
+    return "@" + at;
   }
 
   private static boolean isPatched(Job job, Action action) throws InterruptedException {

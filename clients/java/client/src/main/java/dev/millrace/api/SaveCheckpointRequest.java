@@ -10,6 +10,7 @@ public final class SaveCheckpointRequest {
   private Long jobKey;
   private String leaseToken;
   private Payload variables;
+  private Boolean inStep;
 
   /** Makes one in which nothing is set. */
   public SaveCheckpointRequest() {}
@@ -41,19 +42,31 @@ public final class SaveCheckpointRequest {
     return this;
   }
 
+  /**
+   * They belong to the durable step that runs, and get their earlier values back when a step ends for
+   * good. From feature level 5.
+   */
+  public SaveCheckpointRequest inStep(boolean value) {
+    this.inStep = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.SaveCheckpointRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.SaveCheckpointRequest.newBuilder();
     ApiCalls.require(this.jobKey, "jobKey of SaveCheckpointRequest");
     wire.setJobKey(this.jobKey);
     ApiCalls.require(this.leaseToken, "leaseToken of SaveCheckpointRequest");
     wire.setLeaseToken(this.leaseToken);
+    if (this.inStep != null) {
+      wire.setInStep(this.inStep);
+    }
     ApiCalls.require(this.variables, "variables of SaveCheckpointRequest");
     wire.setVariables(calls.writeVariables(this.variables));
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {jobKey, leaseToken, variables};
+    return new Object[] {jobKey, leaseToken, variables, inStep};
   }
 
   @Override
@@ -68,6 +81,6 @@ public final class SaveCheckpointRequest {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("SaveCheckpointRequest", "jobKey leaseToken variables", fieldValues());
+    return ApiCalls.describe("SaveCheckpointRequest", "jobKey leaseToken variables inStep", fieldValues());
   }
 }

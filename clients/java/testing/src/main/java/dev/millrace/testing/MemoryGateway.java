@@ -70,7 +70,9 @@ final class MemoryGateway extends HandlerRegistry {
     command(
         AttemptsGrpc.getSaveCheckpointMethod(),
         SaveCheckpointResponse.getDefaultInstance(),
-        call -> runs.held(call.getJobKey(), call.getLeaseToken()).save(call.getVariables()));
+        call ->
+            runs.held(call.getJobKey(), call.getLeaseToken())
+                .save(call.getVariables(), call.getInStep()));
     command(
         AttemptsGrpc.getHandOverJobMethod(),
         HandOverJobResponse.getDefaultInstance(),

@@ -58,6 +58,10 @@ final class MemoryRun {
   private final List<SendToRunRequest> mailbox = new ArrayList<>();
   private MemoryJournal journal;
   private ObjectNode variables;
+
+  /** The variables without the checkpoint of a step, while there is one. */
+  private ObjectNode beforeStep;
+
   private Phase phase;
   private long dueMs;
   private long jobKey;
@@ -169,6 +173,12 @@ final class MemoryRun {
       wake();
     }
     for (var entry : write.getEntriesList()) {
+      if (beforeStep != null
+          && entry.hasStep()
+          && !"{\"retried\":true}".equals(entry.getStep().getValue())) {
+        variables = beforeStep;
+        beforeStep = null;
+      }
       if (entry.hasRestart()) {
         journal.withdraw();
         begin(entry.getRestart().getVariables());
@@ -200,7 +210,10 @@ final class MemoryRun {
     journal.deliver(phase == Phase.PARKED);
   }
 
-  void save(String checkpoint) {
+  void save(String checkpoint, boolean inStep) {
+    if (inStep && beforeStep == null) {
+      beforeStep = variables.deepCopy();
+    }
     variables.setAll(objectOf(checkpoint));
   }
 
