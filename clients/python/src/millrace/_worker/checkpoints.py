@@ -94,11 +94,10 @@ class Checkpoints:
         wire, call = self._held.wire, self._connection.call
         if is_fenced:
             checkpoint = pb.SaveCheckpointRequest(
-                job_key=wire.key,
-                lease_token=wire.jobLeaseToken,
-                variables=variables,
-                in_step=in_step or None,
+                job_key=wire.key, lease_token=wire.jobLeaseToken, variables=variables
             )
+            if in_step:
+                checkpoint.in_step = True
             await call(_SAVE, checkpoint, deadline=_CALL_MAX, is_repeated=False)
         else:
             request = SetVariablesRequest(
