@@ -141,6 +141,8 @@ export class IdModel {
     } as const;
     run.state = states[outcome];
     if (run.state === 'failed' || (run.state === 'completed' && run.isDebounced && !run.hasKeptId)) this.#free(run);
+    // A successor may have taken the id, and freed it by its cancellation.
+    else if (run.state === 'completed' && run.hasId) this.#holder ??= run;
     this.#passTurn();
   }
 

@@ -12,6 +12,30 @@ import { WalkWorker } from './walk-worker.ts';
 /** Enough for some to get a new owner. */
 const IDS = 6;
 
+test.each(['after', 'after + debounce'] as const)(
+  'a run keeps its id when it completes behind a canceled %s',
+  { timeout: 600_000 },
+  async (call) => {
+    const stage = createCluster(createSeededRandom(1), ONE_CALM_BROKER);
+    const { client, history } = withHistory(stage);
+    const [walk, model] = [new WalkClient(client, 'walk', 'walk'), new IdModel(false)];
+    const [caller, worker] = [new WalkCaller(walk, model), new WalkWorker(walk, model, undefined)];
+    const calls = async (): Promise<void> => {
+      await caller.call('keep', undefined, { isDelayed: false });
+      await worker.take();
+      await caller.call(call);
+      await caller.call('cancel', model.runs[1]);
+      await worker.end(model.runs[0] as ModelRun, 'complete');
+      expect(await caller.call('keep')).toEqual([{ call: 'keep', state: 'completed' }]);
+    };
+    const outcome = await closing(
+      [history],
+      runCluster(stage, () => stage.world.settled(calls(), 'the calls do not end')),
+    );
+    expect(outcome.failure).toBe('');
+  },
+);
+
 test.each(['is canceled', 'completes'] as const)('keep after a successor that %s', { timeout: 600_000 }, async (end) => {
   const stage = createCluster(createSeededRandom(1), { ...ONE_CALM_BROKER, partitions: 1 });
   const { world } = stage;
