@@ -129,15 +129,18 @@ export async function retryRunWith(
   const unfit = refuseRetry(ended?.state ?? 'FAILED', words);
   if (unfit !== undefined) return refuse(status.FAILED_PRECONDITION, unfit.problem);
   const key = await restart(old, ended, { fromStep, input }, context, requester);
-  if (isProblem(key)) return key;
-  // It has started, so these looks must not fail the call. A quick run has ended by now, and only the history has it.
+  return isProblem(key) ? key : { run: await restartedRun(key, old, context, requester) };
+}
+
+/** It has started, so these looks must not fail the call. A quick run has ended by now, and only the history has it. */
+async function restartedRun(key: bigint, old: wire.Run, context: ServiceContext, requester: Requester): Promise<wire.Run> {
   const held = await askEngine('GET', { processInstanceKey: key }, context, requester);
   const mayRead = requester.caller?.grant(operations.getRun).refusal === undefined;
   const now =
     mayRead && !isProblem(held) && held.run === undefined ? await getRun({ ref: wire.RunRef.create({ key }) }, context, requester) : held;
   const { type, id, tenantId, tags, sequence, queue } = old;
   const begun = { key, type, id, tenantId, tags, sequence, queue, state: wire.RunState.RUN_STATE_WAITING, attempt: 1, hasIncident: false };
-  return { run: (isProblem(now) ? undefined : now.run) ?? begun };
+  return (isProblem(now) ? undefined : now.run) ?? begun;
 }
 
 async function restart(

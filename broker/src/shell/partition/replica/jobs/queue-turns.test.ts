@@ -26,7 +26,7 @@ function openQueue(
     activations.push(type);
     await Promise.resolve();
     const outcome = outcomeOf(type);
-    if (outcome === 'exhausted') return { kind: 'exhausted', reason: 'busy' } as Answer;
+    if (outcome === 'exhausted') return { kind: 'exhausted', reason: 'busy' };
     const jobKeys = outcome === 'job' && offered(type) > 0 ? [1] : [];
     if (outcome === 'nothing' || jobKeys.length > 0) waiting.delete(type);
     permits = Math.max(0, permits - jobKeys.length);
