@@ -40,7 +40,8 @@ export class OrderOperator {
   /** That of the order's latest run. */
   #key = '';
   #callCount = 0;
-  #progressAtRetry = 0;
+  #effectCountAtRetry = 0;
+  #hasReopened = false;
   #wasInterrupted = false;
   /** When the broker confirmed the cancellation. */
   canceledAtMs = Infinity;
@@ -167,10 +168,11 @@ export class OrderOperator {
     const { fail, tell, mark, hasEdition } = this.#desk;
     const last = ledger.throws.at(-1);
     const mayBeRefused = ledger.throws.some(({ cause, isAhead }) => cause !== 'bad release' && isAhead);
-    const progress = ledger.effects.size + ledger.confirmed.size;
-    // A retry may cure or finish a clean-up, and so uncover the failure before it.
-    const isRepeat = ledger.isRepaired && !(last?.isAhead && progress > this.#progressAtRetry);
-    this.#progressAtRetry = progress;
+    // A retry may cure a clean-up, and so uncover the failure before it.
+    const isRepeat = this.#hasReopened && !(last?.isAhead && ledger.effects.size > this.#effectCountAtRetry);
+    this.#effectCountAtRetry = ledger.effects.size;
+    // A run that was interrupted before it threw goes on from there, with the failures that it has.
+    this.#hasReopened ||= !(this.patches.isInterrupted && last?.cause === 'bad release');
     ledger.isRepaired = true;
     this.#call(0, async (client) => {
       tell('is retried');

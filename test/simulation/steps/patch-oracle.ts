@@ -100,21 +100,22 @@ class History {
   readonly #entries = new Map<number, Entry>();
   /** How each delivery has ended, and `undefined` where a step has ended or the job was parked. */
   readonly #course: (Delivery | undefined | { readonly ended: Delivery; readonly isLost: boolean })[] = [];
+  /** After the last record. */
+  isInterrupted = false;
   #open: Delivery | undefined;
   #hasVanished = false;
 
   constructor(records: readonly AnyRecord[], jobKeys: ReadonlySet<number>, tries: readonly Try[]) {
     for (const record of records) this.#note(record, jobKeys);
-    let isInterrupted = false;
     for (const event of this.#course) {
-      if (event === undefined) isInterrupted = false;
-      else if ('ended' in event) isInterrupted ||= event.isLost || this.#hasCutOff(event.ended, tries);
-      else event.isInterrupted = isInterrupted;
+      if (event === undefined) this.isInterrupted = false;
+      else if ('ended' in event) this.isInterrupted ||= event.isLost || this.#hasCutOff(event.ended, tries);
+      else event.isInterrupted = this.isInterrupted;
     }
   }
 
   entriesOf(jobKey: number): Entry[] {
-    return [...this.#entries.values()].filter((entry) => entry.jobKey === jobKey && entry.order >= 0);
+    return [...this.#entries.values()].filter((entry) => entry.jobKey === jobKey && entry.order >= 0 && entry.form !== 'CHILD');
   }
 
   deliveryOf({ jobKey, worker, atMs }: Deed): Delivery | undefined {
@@ -162,6 +163,10 @@ export class PatchOracle {
   /** `records` is the broker's log, which grows. */
   constructor(records: readonly AnyRecord[]) {
     this.#records = records;
+  }
+
+  get isInterrupted(): boolean {
+    return this.#history().isInterrupted;
   }
 
   /** Whether the run has taken the old way of a patch that the new release has deprecated. */
