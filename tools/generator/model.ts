@@ -17,6 +17,7 @@ export interface OutputFile {
 export interface Model {
   /** Their names are unique. */
   readonly calls: readonly Call[];
+  readonly streams: readonly Stream[];
   /** What the calls use, each after the messages that it contains. No two messages or enums have the same name. */
   readonly messages: readonly Message[];
   readonly enums: readonly Enum[];
@@ -69,6 +70,11 @@ export interface Selection {
   readonly filter: Message;
   /** Releases accept an empty list in this call, so it is refused only under the edition. */
   readonly isLenient: boolean;
+}
+
+/** A server stream. Its method iterates over `items`. After a break it sends the request again, with the last `cursor` as `after`. */
+export interface Stream extends Call {
+  readonly items: Field;
 }
 
 export interface Message {

@@ -24,6 +24,7 @@ export interface CallOptions {
   readonly wait: string;
   readonly name: string;
   readonly skip: boolean;
+  readonly resumes: string;
 }
 
 export class Options {

@@ -9,7 +9,7 @@ import {
   ScalarType,
 } from '@bufbuild/protobuf';
 import { docOf } from './comments.ts';
-import type { Call, Enum, Field, FieldType, Message, Model, Scalar, WireName } from './model.ts';
+import type { Call, Enum, Field, FieldType, Message, Model, Scalar, Stream, WireName } from './model.ts';
 import type { FieldOptions, Options } from './options.ts';
 import { snake } from './text.ts';
 
@@ -32,14 +32,17 @@ export function readContract(files: readonly DescFile[], options: Options): Mode
     .flatMap((file) => file.services)
     .filter((service) => !options.skips(service))
     .flatMap((service) => service.methods)
-    .filter((method) => method.methodKind === 'unary' && !method.deprecated && !options.ofCall(method).skip);
+    .filter(
+      (method) => (method.methodKind === 'unary' || options.ofCall(method).resumes) && !method.deprecated && !options.ofCall(method).skip,
+    );
   const types = new Types(methods, options);
-  const calls = methods.map((method) => callOf(method, types, options));
+  const calls = methods.filter(({ methodKind }) => methodKind === 'unary').map((method) => callOf(method, types, options));
+  const streams = methods.filter(({ methodKind }) => methodKind !== 'unary').map((method) => streamOf(method, types, options));
   options.checkAllUsed();
   const { messages, enums } = types;
-  checkUnique('calls', calls);
+  checkUnique('calls', [...calls, ...streams]);
   checkUnique('types', [...messages, ...enums]);
-  return { calls, messages, enums };
+  return { calls, streams, messages, enums };
 }
 
 function callOf(method: DescMethod, types: Types, options: Options): Call {
@@ -75,6 +78,15 @@ function callOf(method: DescMethod, types: Types, options: Options): Call {
     bulk,
     selection: bulk && selectionOf(request, method.name),
   };
+}
+
+function streamOf(method: DescMethod, types: Types, options: Options): Stream {
+  const call = callOf(method, types, options);
+  const named = ({ fields }: Message, name: string): Field | undefined => fields.find((field) => field.name === name);
+  const items = named(call.response, options.ofCall(method).resumes);
+  if (method.methodKind !== 'server_streaming' || !items?.isList || !named(call.request, 'after') || !named(call.response, 'cursor'))
+    throw new Error(`${method.name}: expected a server stream with 'after', and with 'cursor' and the repeated field that it resumes`);
+  return { ...call, items };
 }
 
 function bulkOf(request: Message, response: Message): Call['bulk'] {

@@ -59,7 +59,7 @@ export { type RetryOptions, retry } from './interceptors/retry.ts';
 export { type TimeOutOptions, timeOut } from './interceptors/time-out.ts';
 export { type SpanContext, type TraceApi, type TraceSpan, type TracingOptions, tracing } from './interceptors/tracing.ts';
 export { type ValidationOptions, validation } from './interceptors/validation.ts';
-export type { ContextLease, JobContext, ProgressReport, Reports } from './job/context.ts';
+export type { ContextLease, Emits, JobContext, ProgressReport, Reports } from './job/context.ts';
 export { BpmnError, type BpmnErrorOptions, LeaseLost, NonRetryable, Retryable, type RetryableOptions, TimedOut } from './job/errors.ts';
 export type { Handler, HandlerResult } from './job/handler.ts';
 export type { Job, Variables } from './job/job.ts';

@@ -41,6 +41,8 @@ type LaterField =
   | 'lostLeasesMax'
   | 'rowsOfLevel3'
   | 'rowsOfLevel4'
+  | 'rowsOfLevel5'
+  | 'outputs'
   | 'enqueuedAt'
   | 'run'
   | 'journal'

@@ -1,5 +1,13 @@
 /** `millrace runs`: the verbs of `client.runs`. */
-import type { ChangedRuns, RunFilter, RunRef, RunState, RunSummary, Variables } from '@millrace/client';
+import {
+  type ChangedRuns,
+  type RunFilter,
+  type RunRef,
+  type RunState,
+  type RunSummary,
+  stringifyJson,
+  type Variables,
+} from '@millrace/client';
 import { jsonObject, keyOf, positiveNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { isConfirmed } from './confirmation.ts';
@@ -65,9 +73,24 @@ async function list(call: CommandCall): Promise<boolean> {
 }
 
 async function watch(call: CommandCall): Promise<boolean> {
-  for await (const run of call.client.runs.watch(filterOf(call)))
+  const { client, options, positional } = call;
+  if ((positional[1] ?? options.text('id')) !== undefined) return await follow(call);
+  for await (const run of client.runs.watch(filterOf(call), { after: options.text('after') }))
     if (call.json) printResult(run, true);
     else print(rowOf(run).join('  '));
+  return true;
+}
+
+async function follow(call: CommandCall): Promise<boolean> {
+  const { client, options, json } = call;
+  const unused = MANY.find((option) => !ONE.includes(option) && options.text(option) !== undefined);
+  if (unused !== undefined) throw new UsageError(`--${unused} is not an option for watching one run`);
+  for await (const event of client.runs.events(refOf(call), { after: options.text('after') })) {
+    const { kind, name, data, step, execution } = event;
+    if (json) printResult(event, true);
+    else if (kind === 'state') print(`state  ${name}`);
+    else print([kind, ...(kind === 'output' ? [name, `#${execution}`, step ?? '-'] : []), stringifyJson(data)].join('  '));
+  }
   return true;
 }
 
@@ -136,7 +159,7 @@ async function changeAll(verb: keyof typeof DONE, call: CommandCall): Promise<bo
 const ACTIONS: Readonly<Record<string, readonly [takes: readonly string[], run: ClientCommand['run']]>> = {
   list: [[...MANY, 'limit'], list],
   count: [MANY, countAll],
-  watch: [MANY, watch],
+  watch: [[...MANY, ...ONE, 'after'], watch],
   get: [ONE, async (call) => printRun(await call.client.runs.get(refOf(call)), call)],
   cancel: [ONE, async (call) => printRun(await call.client.runs.cancel(refOf(call)), call, 'There is no such run, or it has ended.')],
   retry: [[...ONE, 'fromStep', 'variables', 'ifState'], retry],
@@ -160,6 +183,7 @@ export const runsCommand: ClientCommand = {
     ['--before <time>', 'only runs that were enqueued before, such as 2030-03-01T08:00:00Z'],
     ['--limit <n>', `most runs of a list; default ${LISTED_DEFAULT}`],
     ['--with-data', 'of list, with --json: include inputs and results'],
+    ['--after <cursor>', 'of watch: continue behind the line of --json with this cursor'],
     ['--from-step <name>', 'of retry: run this step and all later ones again'],
     ['--variables <json>', 'of retry: a new input, as a JSON object or @FILE'],
     ['--if-state <list>', 'of retry: only if the run is in one of these states'],
@@ -173,7 +197,7 @@ export const runsCommand: ClientCommand = {
       throw new UsageError(`'${name}' is not an action: use ${Object.keys(ACTIONS).join(', ')}`);
     if (key !== undefined && !takes.includes('key'))
       throw new UsageError(`${name} takes no key: use get, cancel, retry or delete for one run`);
-    const unused = [...MANY, 'id', 'limit', 'fromStep', 'variables', 'ifState', 'rate'].find(
+    const unused = [...MANY, 'id', 'limit', 'fromStep', 'variables', 'ifState', 'rate', 'after'].find(
       (option) => !takes.includes(option) && call.options.text(option) !== undefined,
     );
     if (unused !== undefined) throw new UsageError(`--${unused.replace(/[A-Z]/, '-$&').toLowerCase()} is not an option of ${name}`);

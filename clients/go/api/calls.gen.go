@@ -683,6 +683,20 @@ func (client Client) ReportProgress(ctx context.Context, request ReportProgressR
 	return reportProgressResponseFrom(c, answer), nil
 }
 
+// EmitOutput adds output to the run or process instance of a job. A repeated call adds nothing. From feature
+// level 5.
+//
+// Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
+// INVALID_ARGUMENT without a lease token, or past a limit.
+func (client Client) EmitOutput(ctx context.Context, request EmitOutputRequest) (EmitOutputResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.EmitOutputResponse{}
+	if err := c.call("/millrace.v1.Progress/EmitOutput", w, answer, 0); err != nil {
+		return EmitOutputResponse{}, err
+	}
+	return emitOutputResponseFrom(c, answer), nil
+}
+
 // SearchDecisionDefinitions searches the versions of deployed decisions.
 func (client Client) SearchDecisionDefinitions(ctx context.Context, request SearchDecisionDefinitionsRequest) (SearchDecisionDefinitionsResponse, error) {
 	c := client.converter(ctx)

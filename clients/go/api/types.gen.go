@@ -422,6 +422,20 @@ const (
 	SuspensionKindJobType SuspensionKind = "job-type"
 )
 
+// RunEventKind: what an event of a run tells.
+type RunEventKind string
+
+const (
+	// The name is the state in small letters, and the data has hasEnded.
+	RunEventKindState RunEventKind = "state"
+
+	// The name is "progress", and the data has Done, and perhaps Of and Message.
+	RunEventKindProgress RunEventKind = "progress"
+
+	// Name and data are those that the handler has emitted.
+	RunEventKindOutput RunEventKind = "output"
+)
+
 // CancelProcessInstanceRequest is the instance to cancel.
 type CancelProcessInstanceRequest struct {
 	_ extensible
@@ -2630,6 +2644,49 @@ type ReportProgressResponse struct {
 	_ extensible
 }
 
+// EmittedOutput is one output of a handler.
+type EmittedOutput struct {
+	_ extensible
+
+	// 1 to 100 characters.
+	// Required.
+	Name string
+
+	// An object, at most 64 KiB. Default (empty): {}.
+	Data any
+
+	// The step that has emitted it, at most 1,000 characters. Default (empty): none.
+	Step string
+
+	// Rises whenever the handler or a step runs again under this lease token. At most 10,000. Default: 0.
+	Repetition uint32
+}
+
+// EmitOutputRequest: what a handler has emitted since the last call. A worker sends the next call when this one is
+// answered.
+type EmitOutputRequest struct {
+	_ extensible
+
+	// Key of the job.
+	// Required.
+	JobKey int64
+
+	// The jobLeaseToken of the job.
+	// Required.
+	LeaseToken string
+
+	// How many outputs the earlier calls with this lease token had. Default: 0.
+	Offset uint32
+
+	// In their order. At most 1,000, with 1 MiB of data together.
+	Outputs []EmittedOutput
+}
+
+// EmitOutputResponse is the output is stored.
+type EmitOutputResponse struct {
+	_ extensible
+}
+
 // DecisionDefinitionFilter: selects decision definitions. All conditions must hold.
 type DecisionDefinitionFilter struct {
 	_ extensible
@@ -3006,6 +3063,25 @@ type RunProgress struct {
 	Message string
 }
 
+// LastOutput is the last output with one name.
+type LastOutput struct {
+	_ extensible
+
+	// What the handler has called it.
+	Name string
+
+	// An object.
+	Data Variables
+}
+
+// LastOutputs is the last output of each name.
+type LastOutputs struct {
+	_ extensible
+
+	// The most recent one is last. At most 100, with 128 KiB together.
+	Items []LastOutput
+}
+
 // Run is one run.
 type Run struct {
 	_ extensible
@@ -3079,6 +3155,9 @@ type Run struct {
 	// "no fitting worker": the workers that have asked for it cannot continue its journal, and Error
 	// says why.
 	WaitingFor string
+
+	// Only from GetRun, and only if its handler has emitted something.
+	Outputs *LastOutputs
 }
 
 // GetRunResponse is the run.
@@ -6170,4 +6249,84 @@ type ListJobDeliveriesResponse struct {
 
 	// One sentence for each broker, gateway or cluster that did not answer.
 	Gaps []string
+}
+
+// FollowRunRequest is the run to follow.
+type FollowRunRequest struct {
+	_ extensible
+
+	// Required.
+	Ref RunRef
+
+	// The Cursor of the last event that the reader has. Default (empty): from the oldest kept output.
+	After string
+}
+
+// RunEvent: something that a run has emitted, or a change of it.
+type RunEvent struct {
+	_ extensible
+
+	// The After with which a stream continues behind this event.
+	Cursor string
+
+	// What it tells.
+	Kind RunEventKind
+
+	// Depends on the kind.
+	Name string
+
+	// An object.
+	Data Variables
+
+	// The step that has emitted it. Absent outside of steps.
+	Step string
+
+	// Of output: from 1. It is higher when the code that emits runs again, so that a reader can start
+	// over.
+	Execution *int32
+}
+
+// FollowRunResponse is the next events of a run. One without events keeps an idle stream open.
+type FollowRunResponse struct {
+	_ extensible
+
+	// In their order.
+	Events []RunEvent
+
+	// The After with which another stream continues behind this response.
+	Cursor string
+}
+
+// WatchRunsRequest is the runs to watch.
+type WatchRunsRequest struct {
+	_ extensible
+
+	// Default (absent): all of the default tenant.
+	Filter RunFilter
+
+	// The Cursor of the last change that the reader has. Changes of the same millisecond come again.
+	// Default (empty): it begins with the runs that have not ended.
+	After string
+}
+
+// RunChange is a run that has changed.
+type RunChange struct {
+	_ extensible
+
+	// The After with which a stream continues behind this change.
+	Cursor string
+
+	// As in a list.
+	Run Run
+}
+
+// WatchRunsResponse is the next changes. One without changes keeps an idle stream open.
+type WatchRunsResponse struct {
+	_ extensible
+
+	// Those of one partition are in their order.
+	Changes []RunChange
+
+	// The After with which another stream continues behind this response.
+	Cursor string
 }

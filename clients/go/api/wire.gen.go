@@ -203,6 +203,13 @@ var suspensionKindNames = enum[millracepb.SuspensionKind, SuspensionKind]{
 	{3, SuspensionKindJobType},
 }
 
+var runEventKindNames = enum[millracepb.RunEventKind, RunEventKind]{
+	{0, ""},
+	{1, RunEventKindState},
+	{2, RunEventKindProgress},
+	{3, RunEventKindOutput},
+}
+
 func (m CancelProcessInstanceRequest) toWire(c converter) *gatewaypb.CancelProcessInstanceRequest {
 	w := &gatewaypb.CancelProcessInstanceRequest{}
 	w.ProcessInstanceKey = m.ProcessInstanceKey
@@ -1096,6 +1103,27 @@ func (m ReportProgressRequest) toWire(c converter) *millracepb.ReportProgressReq
 		w.Lines = append(w.Lines, item.toWire(c))
 	}
 	w.DroppedLines = m.DroppedLines
+	return w
+}
+
+func (m EmittedOutput) toWire(c converter) *millracepb.EmittedOutput {
+	w := &millracepb.EmittedOutput{}
+	w.Name = m.Name
+	w.Step = m.Step
+	w.Repetition = m.Repetition
+	c.keys = append(c.keys, w.GetName())
+	w.Data = c.encode(m.Data)
+	return w
+}
+
+func (m EmitOutputRequest) toWire(c converter) *millracepb.EmitOutputRequest {
+	w := &millracepb.EmitOutputRequest{}
+	w.JobKey = m.JobKey
+	w.LeaseToken = m.LeaseToken
+	w.Offset = m.Offset
+	for _, item := range m.Outputs {
+		w.Outputs = append(w.Outputs, item.toWire(c))
+	}
 	return w
 }
 
@@ -2076,6 +2104,20 @@ func (m ListJobDeliveriesRequest) toWire(c converter) *millracepb.ListJobDeliver
 	return w
 }
 
+func (m FollowRunRequest) toWire(c converter) *millracepb.FollowRunRequest {
+	w := &millracepb.FollowRunRequest{}
+	w.Ref = m.Ref.toWire(c)
+	w.After = m.After
+	return w
+}
+
+func (m WatchRunsRequest) toWire(c converter) *millracepb.WatchRunsRequest {
+	w := &millracepb.WatchRunsRequest{}
+	w.Filter = m.Filter.toWire(c)
+	w.After = m.After
+	return w
+}
+
 func cancelProcessInstanceResponseFrom(c converter, w *gatewaypb.CancelProcessInstanceResponse) (m CancelProcessInstanceResponse) {
 	return m
 }
@@ -2689,6 +2731,10 @@ func reportProgressResponseFrom(c converter, w *millracepb.ReportProgressRespons
 	return m
 }
 
+func emitOutputResponseFrom(c converter, w *millracepb.EmitOutputResponse) (m EmitOutputResponse) {
+	return m
+}
+
 func decisionDefinitionInfoFrom(c converter, w *millracepb.DecisionDefinitionInfo) (m DecisionDefinitionInfo) {
 	m.DecisionDefinitionKey = w.GetDecisionDefinitionKey()
 	m.DecisionDefinitionID = w.GetDecisionDefinitionId()
@@ -2793,6 +2839,19 @@ func runProgressFrom(c converter, w *millracepb.RunProgress) (m RunProgress) {
 	return m
 }
 
+func lastOutputFrom(c converter, w *millracepb.LastOutput) (m LastOutput) {
+	m.Name = w.GetName()
+	m.Data = c.variables(w.GetData())
+	return m
+}
+
+func lastOutputsFrom(c converter, w *millracepb.LastOutputs) (m LastOutputs) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, lastOutputFrom(c, item))
+	}
+	return m
+}
+
 func runFrom(c converter, w *millracepb.Run) (m Run) {
 	m.Key = w.GetKey()
 	m.Type = w.GetType()
@@ -2831,6 +2890,9 @@ func runFrom(c converter, w *millracepb.Run) (m Run) {
 		m.StartedAt = time.UnixMilli(w.GetStartedAtMs())
 	}
 	m.WaitingFor = w.GetWaitingFor()
+	if has(w, "outputs") {
+		m.Outputs = Ptr(lastOutputsFrom(c, w.GetOutputs()))
+	}
 	return m
 }
 
@@ -3822,5 +3884,39 @@ func listJobDeliveriesResponseFrom(c converter, w *millracepb.ListJobDeliveriesR
 		m.Deliveries = append(m.Deliveries, jobDeliveryFrom(c, item))
 	}
 	m.Gaps = w.GetGaps()
+	return m
+}
+
+func runEventFrom(c converter, w *millracepb.RunEvent) (m RunEvent) {
+	m.Cursor = w.GetCursor()
+	m.Kind = runEventKindNames.fromWire(w.GetKind())
+	m.Name = w.GetName()
+	m.Data = c.variables(w.GetData())
+	m.Step = w.GetStep()
+	if has(w, "execution") {
+		m.Execution = Ptr(w.GetExecution())
+	}
+	return m
+}
+
+func followRunResponseFrom(c converter, w *millracepb.FollowRunResponse) (m FollowRunResponse) {
+	for _, item := range w.GetEvents() {
+		m.Events = append(m.Events, runEventFrom(c, item))
+	}
+	m.Cursor = w.GetCursor()
+	return m
+}
+
+func runChangeFrom(c converter, w *millracepb.RunChange) (m RunChange) {
+	m.Cursor = w.GetCursor()
+	m.Run = runFrom(c, w.GetRun())
+	return m
+}
+
+func watchRunsResponseFrom(c converter, w *millracepb.WatchRunsResponse) (m WatchRunsResponse) {
+	for _, item := range w.GetChanges() {
+		m.Changes = append(m.Changes, runChangeFrom(c, item))
+	}
+	m.Cursor = w.GetCursor()
 	return m
 }

@@ -101,6 +101,63 @@ func (RunState) EnumDescriptor() ([]byte, []int) {
 	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{0}
 }
 
+// What an event of a run tells.
+type RunEventKind int32
+
+const (
+	// No kind.
+	RunEventKind_RUN_EVENT_KIND_UNSPECIFIED RunEventKind = 0
+	// The name is the state in small letters, and the data has `hasEnded`.
+	RunEventKind_RUN_EVENT_KIND_STATE RunEventKind = 1
+	// The name is "progress", and the data has `done`, and perhaps `of` and `message`.
+	RunEventKind_RUN_EVENT_KIND_PROGRESS RunEventKind = 2
+	// Name and data are those that the handler has emitted.
+	RunEventKind_RUN_EVENT_KIND_OUTPUT RunEventKind = 3
+)
+
+// Enum value maps for RunEventKind.
+var (
+	RunEventKind_name = map[int32]string{
+		0: "RUN_EVENT_KIND_UNSPECIFIED",
+		1: "RUN_EVENT_KIND_STATE",
+		2: "RUN_EVENT_KIND_PROGRESS",
+		3: "RUN_EVENT_KIND_OUTPUT",
+	}
+	RunEventKind_value = map[string]int32{
+		"RUN_EVENT_KIND_UNSPECIFIED": 0,
+		"RUN_EVENT_KIND_STATE":       1,
+		"RUN_EVENT_KIND_PROGRESS":    2,
+		"RUN_EVENT_KIND_OUTPUT":      3,
+	}
+)
+
+func (x RunEventKind) Enum() *RunEventKind {
+	p := new(RunEventKind)
+	*p = x
+	return p
+}
+
+func (x RunEventKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (RunEventKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_millrace_v1_runs_proto_enumTypes[1].Descriptor()
+}
+
+func (RunEventKind) Type() protoreflect.EnumType {
+	return &file_millrace_v1_runs_proto_enumTypes[1]
+}
+
+func (x RunEventKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use RunEventKind.Descriptor instead.
+func (RunEventKind) EnumDescriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{1}
+}
+
 // Names a run: by `key`, or by `type` and `id`.
 type RunRef struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -222,7 +279,9 @@ type Run struct {
 	// When a worker first got it. Only from GetRun and in lists, and only with the history.
 	StartedAtMs *int64 `protobuf:"varint,22,opt,name=started_at_ms,json=startedAtMs,proto3,oneof" json:"started_at_ms,omitempty"`
 	// "no fitting worker": the workers that have asked for it cannot continue its journal, and `error` says why.
-	WaitingFor    *string `protobuf:"bytes,23,opt,name=waiting_for,json=waitingFor,proto3,oneof" json:"waiting_for,omitempty"`
+	WaitingFor *string `protobuf:"bytes,23,opt,name=waiting_for,json=waitingFor,proto3,oneof" json:"waiting_for,omitempty"`
+	// Only from GetRun, and only if its handler has emitted something.
+	Outputs       *LastOutputs `protobuf:"bytes,24,opt,name=outputs,proto3,oneof" json:"outputs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -418,6 +477,114 @@ func (x *Run) GetWaitingFor() string {
 	return ""
 }
 
+func (x *Run) GetOutputs() *LastOutputs {
+	if x != nil {
+		return x.Outputs
+	}
+	return nil
+}
+
+// The last output of each name.
+type LastOutputs struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The most recent one is last. At most 100, with 128 KiB together.
+	Items         []*LastOutput `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LastOutputs) Reset() {
+	*x = LastOutputs{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LastOutputs) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LastOutputs) ProtoMessage() {}
+
+func (x *LastOutputs) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LastOutputs.ProtoReflect.Descriptor instead.
+func (*LastOutputs) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *LastOutputs) GetItems() []*LastOutput {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+// The last output with one name.
+type LastOutput struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What the handler has called it.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// JSON text of an object.
+	Data          string `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LastOutput) Reset() {
+	*x = LastOutput{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LastOutput) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LastOutput) ProtoMessage() {}
+
+func (x *LastOutput) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LastOutput.ProtoReflect.Descriptor instead.
+func (*LastOutput) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *LastOutput) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *LastOutput) GetData() string {
+	if x != nil {
+		return x.Data
+	}
+	return ""
+}
+
 // How far a handler has come.
 type RunProgress struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -433,7 +600,7 @@ type RunProgress struct {
 
 func (x *RunProgress) Reset() {
 	*x = RunProgress{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[2]
+	mi := &file_millrace_v1_runs_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -445,7 +612,7 @@ func (x *RunProgress) String() string {
 func (*RunProgress) ProtoMessage() {}
 
 func (x *RunProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[2]
+	mi := &file_millrace_v1_runs_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -458,7 +625,7 @@ func (x *RunProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunProgress.ProtoReflect.Descriptor instead.
 func (*RunProgress) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{2}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RunProgress) GetDone() int64 {
@@ -503,7 +670,7 @@ type RunFilter struct {
 
 func (x *RunFilter) Reset() {
 	*x = RunFilter{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[3]
+	mi := &file_millrace_v1_runs_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -515,7 +682,7 @@ func (x *RunFilter) String() string {
 func (*RunFilter) ProtoMessage() {}
 
 func (x *RunFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[3]
+	mi := &file_millrace_v1_runs_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -528,7 +695,7 @@ func (x *RunFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunFilter.ProtoReflect.Descriptor instead.
 func (*RunFilter) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{3}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RunFilter) GetTypes() []string {
@@ -584,7 +751,7 @@ type GetRunRequest struct {
 
 func (x *GetRunRequest) Reset() {
 	*x = GetRunRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[4]
+	mi := &file_millrace_v1_runs_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -596,7 +763,7 @@ func (x *GetRunRequest) String() string {
 func (*GetRunRequest) ProtoMessage() {}
 
 func (x *GetRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[4]
+	mi := &file_millrace_v1_runs_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -609,7 +776,7 @@ func (x *GetRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRunRequest.ProtoReflect.Descriptor instead.
 func (*GetRunRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{4}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetRunRequest) GetRef() *RunRef {
@@ -630,7 +797,7 @@ type GetRunResponse struct {
 
 func (x *GetRunResponse) Reset() {
 	*x = GetRunResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[5]
+	mi := &file_millrace_v1_runs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -642,7 +809,7 @@ func (x *GetRunResponse) String() string {
 func (*GetRunResponse) ProtoMessage() {}
 
 func (x *GetRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[5]
+	mi := &file_millrace_v1_runs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -655,7 +822,7 @@ func (x *GetRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRunResponse.ProtoReflect.Descriptor instead.
 func (*GetRunResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{5}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetRunResponse) GetRun() *Run {
@@ -676,7 +843,7 @@ type CancelRunRequest struct {
 
 func (x *CancelRunRequest) Reset() {
 	*x = CancelRunRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[6]
+	mi := &file_millrace_v1_runs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -688,7 +855,7 @@ func (x *CancelRunRequest) String() string {
 func (*CancelRunRequest) ProtoMessage() {}
 
 func (x *CancelRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[6]
+	mi := &file_millrace_v1_runs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -701,7 +868,7 @@ func (x *CancelRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRunRequest.ProtoReflect.Descriptor instead.
 func (*CancelRunRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{6}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CancelRunRequest) GetRef() *RunRef {
@@ -722,7 +889,7 @@ type CancelRunResponse struct {
 
 func (x *CancelRunResponse) Reset() {
 	*x = CancelRunResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[7]
+	mi := &file_millrace_v1_runs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -734,7 +901,7 @@ func (x *CancelRunResponse) String() string {
 func (*CancelRunResponse) ProtoMessage() {}
 
 func (x *CancelRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[7]
+	mi := &file_millrace_v1_runs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -747,7 +914,7 @@ func (x *CancelRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRunResponse.ProtoReflect.Descriptor instead.
 func (*CancelRunResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{7}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CancelRunResponse) GetRun() *Run {
@@ -770,7 +937,7 @@ type RetryRunRequest struct {
 
 func (x *RetryRunRequest) Reset() {
 	*x = RetryRunRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[8]
+	mi := &file_millrace_v1_runs_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -782,7 +949,7 @@ func (x *RetryRunRequest) String() string {
 func (*RetryRunRequest) ProtoMessage() {}
 
 func (x *RetryRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[8]
+	mi := &file_millrace_v1_runs_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -795,7 +962,7 @@ func (x *RetryRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryRunRequest.ProtoReflect.Descriptor instead.
 func (*RetryRunRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{8}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RetryRunRequest) GetRef() *RunRef {
@@ -823,7 +990,7 @@ type RetryRunResponse struct {
 
 func (x *RetryRunResponse) Reset() {
 	*x = RetryRunResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[9]
+	mi := &file_millrace_v1_runs_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -835,7 +1002,7 @@ func (x *RetryRunResponse) String() string {
 func (*RetryRunResponse) ProtoMessage() {}
 
 func (x *RetryRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[9]
+	mi := &file_millrace_v1_runs_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -848,7 +1015,7 @@ func (x *RetryRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryRunResponse.ProtoReflect.Descriptor instead.
 func (*RetryRunResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{9}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RetryRunResponse) GetRun() *Run {
@@ -876,7 +1043,7 @@ type RetryRunWithRequest struct {
 
 func (x *RetryRunWithRequest) Reset() {
 	*x = RetryRunWithRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[10]
+	mi := &file_millrace_v1_runs_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -888,7 +1055,7 @@ func (x *RetryRunWithRequest) String() string {
 func (*RetryRunWithRequest) ProtoMessage() {}
 
 func (x *RetryRunWithRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[10]
+	mi := &file_millrace_v1_runs_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -901,7 +1068,7 @@ func (x *RetryRunWithRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryRunWithRequest.ProtoReflect.Descriptor instead.
 func (*RetryRunWithRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{10}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RetryRunWithRequest) GetRef() *RunRef {
@@ -943,7 +1110,7 @@ type RetryRunWithResponse struct {
 
 func (x *RetryRunWithResponse) Reset() {
 	*x = RetryRunWithResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[11]
+	mi := &file_millrace_v1_runs_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -955,7 +1122,7 @@ func (x *RetryRunWithResponse) String() string {
 func (*RetryRunWithResponse) ProtoMessage() {}
 
 func (x *RetryRunWithResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[11]
+	mi := &file_millrace_v1_runs_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -968,7 +1135,7 @@ func (x *RetryRunWithResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryRunWithResponse.ProtoReflect.Descriptor instead.
 func (*RetryRunWithResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{11}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RetryRunWithResponse) GetRun() *Run {
@@ -989,7 +1156,7 @@ type DeleteRunRequest struct {
 
 func (x *DeleteRunRequest) Reset() {
 	*x = DeleteRunRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[12]
+	mi := &file_millrace_v1_runs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1001,7 +1168,7 @@ func (x *DeleteRunRequest) String() string {
 func (*DeleteRunRequest) ProtoMessage() {}
 
 func (x *DeleteRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[12]
+	mi := &file_millrace_v1_runs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1014,7 +1181,7 @@ func (x *DeleteRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRunRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRunRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{12}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeleteRunRequest) GetRef() *RunRef {
@@ -1035,7 +1202,7 @@ type DeleteRunResponse struct {
 
 func (x *DeleteRunResponse) Reset() {
 	*x = DeleteRunResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[13]
+	mi := &file_millrace_v1_runs_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1047,7 +1214,7 @@ func (x *DeleteRunResponse) String() string {
 func (*DeleteRunResponse) ProtoMessage() {}
 
 func (x *DeleteRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[13]
+	mi := &file_millrace_v1_runs_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1060,7 +1227,7 @@ func (x *DeleteRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRunResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRunResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{13}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DeleteRunResponse) GetDeleted() bool {
@@ -1090,7 +1257,7 @@ type ListRunsRequest struct {
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[14]
+	mi := &file_millrace_v1_runs_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1102,7 +1269,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[14]
+	mi := &file_millrace_v1_runs_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1115,7 +1282,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{14}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListRunsRequest) GetFilter() *RunFilter {
@@ -1166,7 +1333,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[15]
+	mi := &file_millrace_v1_runs_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1178,7 +1345,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[15]
+	mi := &file_millrace_v1_runs_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1191,7 +1358,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{15}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListRunsResponse) GetRuns() []*Run {
@@ -1219,7 +1386,7 @@ type CountRunsRequest struct {
 
 func (x *CountRunsRequest) Reset() {
 	*x = CountRunsRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[16]
+	mi := &file_millrace_v1_runs_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1231,7 +1398,7 @@ func (x *CountRunsRequest) String() string {
 func (*CountRunsRequest) ProtoMessage() {}
 
 func (x *CountRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[16]
+	mi := &file_millrace_v1_runs_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1244,7 +1411,7 @@ func (x *CountRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRunsRequest.ProtoReflect.Descriptor instead.
 func (*CountRunsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{16}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CountRunsRequest) GetFilter() *RunFilter {
@@ -1279,7 +1446,7 @@ type CountRunsResponse struct {
 
 func (x *CountRunsResponse) Reset() {
 	*x = CountRunsResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[17]
+	mi := &file_millrace_v1_runs_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1291,7 +1458,7 @@ func (x *CountRunsResponse) String() string {
 func (*CountRunsResponse) ProtoMessage() {}
 
 func (x *CountRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[17]
+	mi := &file_millrace_v1_runs_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1304,7 +1471,7 @@ func (x *CountRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRunsResponse.ProtoReflect.Descriptor instead.
 func (*CountRunsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{17}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CountRunsResponse) GetDelayed() int64 {
@@ -1378,7 +1545,7 @@ type CancelRunsRequest struct {
 
 func (x *CancelRunsRequest) Reset() {
 	*x = CancelRunsRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[18]
+	mi := &file_millrace_v1_runs_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1390,7 +1557,7 @@ func (x *CancelRunsRequest) String() string {
 func (*CancelRunsRequest) ProtoMessage() {}
 
 func (x *CancelRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[18]
+	mi := &file_millrace_v1_runs_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1403,7 +1570,7 @@ func (x *CancelRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRunsRequest.ProtoReflect.Descriptor instead.
 func (*CancelRunsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{18}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CancelRunsRequest) GetFilter() *RunFilter {
@@ -1442,7 +1609,7 @@ type CancelRunsResponse struct {
 
 func (x *CancelRunsResponse) Reset() {
 	*x = CancelRunsResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[19]
+	mi := &file_millrace_v1_runs_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1454,7 +1621,7 @@ func (x *CancelRunsResponse) String() string {
 func (*CancelRunsResponse) ProtoMessage() {}
 
 func (x *CancelRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[19]
+	mi := &file_millrace_v1_runs_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1467,7 +1634,7 @@ func (x *CancelRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRunsResponse.ProtoReflect.Descriptor instead.
 func (*CancelRunsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{19}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CancelRunsResponse) GetCount() int32 {
@@ -1506,7 +1673,7 @@ type RetryRunsRequest struct {
 
 func (x *RetryRunsRequest) Reset() {
 	*x = RetryRunsRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[20]
+	mi := &file_millrace_v1_runs_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1518,7 +1685,7 @@ func (x *RetryRunsRequest) String() string {
 func (*RetryRunsRequest) ProtoMessage() {}
 
 func (x *RetryRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[20]
+	mi := &file_millrace_v1_runs_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1531,7 +1698,7 @@ func (x *RetryRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryRunsRequest.ProtoReflect.Descriptor instead.
 func (*RetryRunsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{20}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RetryRunsRequest) GetFilter() *RunFilter {
@@ -1570,7 +1737,7 @@ type RetryRunsResponse struct {
 
 func (x *RetryRunsResponse) Reset() {
 	*x = RetryRunsResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[21]
+	mi := &file_millrace_v1_runs_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1582,7 +1749,7 @@ func (x *RetryRunsResponse) String() string {
 func (*RetryRunsResponse) ProtoMessage() {}
 
 func (x *RetryRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[21]
+	mi := &file_millrace_v1_runs_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1595,7 +1762,7 @@ func (x *RetryRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryRunsResponse.ProtoReflect.Descriptor instead.
 func (*RetryRunsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{21}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RetryRunsResponse) GetCount() int32 {
@@ -1634,7 +1801,7 @@ type DeleteRunsRequest struct {
 
 func (x *DeleteRunsRequest) Reset() {
 	*x = DeleteRunsRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[22]
+	mi := &file_millrace_v1_runs_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1646,7 +1813,7 @@ func (x *DeleteRunsRequest) String() string {
 func (*DeleteRunsRequest) ProtoMessage() {}
 
 func (x *DeleteRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[22]
+	mi := &file_millrace_v1_runs_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1659,7 +1826,7 @@ func (x *DeleteRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRunsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRunsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{22}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeleteRunsRequest) GetFilter() *RunFilter {
@@ -1698,7 +1865,7 @@ type DeleteRunsResponse struct {
 
 func (x *DeleteRunsResponse) Reset() {
 	*x = DeleteRunsResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[23]
+	mi := &file_millrace_v1_runs_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1710,7 +1877,7 @@ func (x *DeleteRunsResponse) String() string {
 func (*DeleteRunsResponse) ProtoMessage() {}
 
 func (x *DeleteRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[23]
+	mi := &file_millrace_v1_runs_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1723,7 +1890,7 @@ func (x *DeleteRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRunsResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRunsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{23}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeleteRunsResponse) GetCount() int32 {
@@ -1771,7 +1938,7 @@ type SendToRunRequest struct {
 
 func (x *SendToRunRequest) Reset() {
 	*x = SendToRunRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[24]
+	mi := &file_millrace_v1_runs_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1783,7 +1950,7 @@ func (x *SendToRunRequest) String() string {
 func (*SendToRunRequest) ProtoMessage() {}
 
 func (x *SendToRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[24]
+	mi := &file_millrace_v1_runs_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1796,7 +1963,7 @@ func (x *SendToRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendToRunRequest.ProtoReflect.Descriptor instead.
 func (*SendToRunRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{24}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SendToRunRequest) GetRef() *RunRef {
@@ -1854,7 +2021,7 @@ type SendToRunResponse struct {
 
 func (x *SendToRunResponse) Reset() {
 	*x = SendToRunResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[25]
+	mi := &file_millrace_v1_runs_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1866,7 +2033,7 @@ func (x *SendToRunResponse) String() string {
 func (*SendToRunResponse) ProtoMessage() {}
 
 func (x *SendToRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[25]
+	mi := &file_millrace_v1_runs_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1879,7 +2046,7 @@ func (x *SendToRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendToRunResponse.ProtoReflect.Descriptor instead.
 func (*SendToRunResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{25}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SendToRunResponse) GetKey() int64 {
@@ -1907,7 +2074,7 @@ type GetRunJournalRequest struct {
 
 func (x *GetRunJournalRequest) Reset() {
 	*x = GetRunJournalRequest{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[26]
+	mi := &file_millrace_v1_runs_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +2086,7 @@ func (x *GetRunJournalRequest) String() string {
 func (*GetRunJournalRequest) ProtoMessage() {}
 
 func (x *GetRunJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[26]
+	mi := &file_millrace_v1_runs_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +2099,7 @@ func (x *GetRunJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRunJournalRequest.ProtoReflect.Descriptor instead.
 func (*GetRunJournalRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{26}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetRunJournalRequest) GetRef() *RunRef {
@@ -1957,7 +2124,7 @@ type GetRunJournalResponse struct {
 
 func (x *GetRunJournalResponse) Reset() {
 	*x = GetRunJournalResponse{}
-	mi := &file_millrace_v1_runs_proto_msgTypes[27]
+	mi := &file_millrace_v1_runs_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1969,7 +2136,7 @@ func (x *GetRunJournalResponse) String() string {
 func (*GetRunJournalResponse) ProtoMessage() {}
 
 func (x *GetRunJournalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_runs_proto_msgTypes[27]
+	mi := &file_millrace_v1_runs_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1982,7 +2149,7 @@ func (x *GetRunJournalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRunJournalResponse.ProtoReflect.Descriptor instead.
 func (*GetRunJournalResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{27}
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetRunJournalResponse) GetJobKey() int64 {
@@ -2006,6 +2173,373 @@ func (x *GetRunJournalResponse) GetJournal() *JournalState {
 	return nil
 }
 
+// The run to follow.
+type FollowRunRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Ref *RunRef `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	// The `cursor` of the last event that the reader has. Default (empty): from the oldest kept output.
+	After         string `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FollowRunRequest) Reset() {
+	*x = FollowRunRequest{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FollowRunRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FollowRunRequest) ProtoMessage() {}
+
+func (x *FollowRunRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FollowRunRequest.ProtoReflect.Descriptor instead.
+func (*FollowRunRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *FollowRunRequest) GetRef() *RunRef {
+	if x != nil {
+		return x.Ref
+	}
+	return nil
+}
+
+func (x *FollowRunRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+// The next events of a run. One without events keeps an idle stream open.
+type FollowRunResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In their order.
+	Events []*RunEvent `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
+	// The `after` with which another stream continues behind this response.
+	Cursor        string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FollowRunResponse) Reset() {
+	*x = FollowRunResponse{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FollowRunResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FollowRunResponse) ProtoMessage() {}
+
+func (x *FollowRunResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FollowRunResponse.ProtoReflect.Descriptor instead.
+func (*FollowRunResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *FollowRunResponse) GetEvents() []*RunEvent {
+	if x != nil {
+		return x.Events
+	}
+	return nil
+}
+
+func (x *FollowRunResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+// Something that a run has emitted, or a change of it.
+type RunEvent struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The `after` with which a stream continues behind this event.
+	Cursor string `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// What it tells.
+	Kind RunEventKind `protobuf:"varint,2,opt,name=kind,proto3,enum=millrace.v1.RunEventKind" json:"kind,omitempty"`
+	// Depends on the kind.
+	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	// JSON text of an object.
+	Data string `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
+	// The step that has emitted it. Absent outside of steps.
+	Step *string `protobuf:"bytes,5,opt,name=step,proto3,oneof" json:"step,omitempty"`
+	// Of output: from 1. It is higher when the code that emits runs again, so that a reader can start over.
+	Execution     *int32 `protobuf:"varint,6,opt,name=execution,proto3,oneof" json:"execution,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunEvent) Reset() {
+	*x = RunEvent{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunEvent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunEvent) ProtoMessage() {}
+
+func (x *RunEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunEvent.ProtoReflect.Descriptor instead.
+func (*RunEvent) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *RunEvent) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *RunEvent) GetKind() RunEventKind {
+	if x != nil {
+		return x.Kind
+	}
+	return RunEventKind_RUN_EVENT_KIND_UNSPECIFIED
+}
+
+func (x *RunEvent) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RunEvent) GetData() string {
+	if x != nil {
+		return x.Data
+	}
+	return ""
+}
+
+func (x *RunEvent) GetStep() string {
+	if x != nil && x.Step != nil {
+		return *x.Step
+	}
+	return ""
+}
+
+func (x *RunEvent) GetExecution() int32 {
+	if x != nil && x.Execution != nil {
+		return *x.Execution
+	}
+	return 0
+}
+
+// The runs to watch.
+type WatchRunsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Default (absent): all of the default tenant.
+	Filter *RunFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// The `cursor` of the last change that the reader has. Changes of the same millisecond come again.
+	// Default (empty): it begins with the runs that have not ended.
+	After         string `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchRunsRequest) Reset() {
+	*x = WatchRunsRequest{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchRunsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchRunsRequest) ProtoMessage() {}
+
+func (x *WatchRunsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchRunsRequest.ProtoReflect.Descriptor instead.
+func (*WatchRunsRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *WatchRunsRequest) GetFilter() *RunFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *WatchRunsRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+// The next changes. One without changes keeps an idle stream open.
+type WatchRunsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Those of one partition are in their order.
+	Changes []*RunChange `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
+	// The `after` with which another stream continues behind this response.
+	Cursor        string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchRunsResponse) Reset() {
+	*x = WatchRunsResponse{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchRunsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchRunsResponse) ProtoMessage() {}
+
+func (x *WatchRunsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchRunsResponse.ProtoReflect.Descriptor instead.
+func (*WatchRunsResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *WatchRunsResponse) GetChanges() []*RunChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *WatchRunsResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+// A run that has changed.
+type RunChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The `after` with which a stream continues behind this change.
+	Cursor string `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// As in a list.
+	Run           *Run `protobuf:"bytes,2,opt,name=run,proto3" json:"run,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunChange) Reset() {
+	*x = RunChange{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunChange) ProtoMessage() {}
+
+func (x *RunChange) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunChange.ProtoReflect.Descriptor instead.
+func (*RunChange) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *RunChange) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *RunChange) GetRun() *Run {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
 var File_millrace_v1_runs_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_runs_proto_rawDesc = "" +
@@ -2015,7 +2549,7 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n" +
-	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\xbf\a\n" +
+	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\x84\b\n" +
 	"\x03Run\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
@@ -2043,7 +2577,8 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x0funread_messages\x18\x15 \x01(\x05H\vR\x0eunreadMessages\x88\x01\x01\x12'\n" +
 	"\rstarted_at_ms\x18\x16 \x01(\x03H\fR\vstartedAtMs\x88\x01\x01\x12$\n" +
 	"\vwaiting_for\x18\x17 \x01(\tH\rR\n" +
-	"waitingFor\x88\x01\x01B\b\n" +
+	"waitingFor\x88\x01\x01\x127\n" +
+	"\aoutputs\x18\x18 \x01(\v2\x18.millrace.v1.LastOutputsH\x0eR\aoutputs\x88\x01\x01B\b\n" +
 	"\x06_inputB\t\n" +
 	"\a_resultB\b\n" +
 	"\x06_errorB\v\n" +
@@ -2059,7 +2594,15 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\b_undoingB\x12\n" +
 	"\x10_unread_messagesB\x10\n" +
 	"\x0e_started_at_msB\x0e\n" +
-	"\f_waiting_for\"v\n" +
+	"\f_waiting_forB\n" +
+	"\n" +
+	"\b_outputs\"<\n" +
+	"\vLastOutputs\x12-\n" +
+	"\x05items\x18\x01 \x03(\v2\x17.millrace.v1.LastOutputR\x05items\"4\n" +
+	"\n" +
+	"LastOutput\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\tR\x04data\"v\n" +
 	"\vRunProgress\x12\x17\n" +
 	"\x04done\x18\x01 \x01(\x03H\x00R\x04done\x88\x01\x01\x12\x13\n" +
 	"\x02of\x18\x02 \x01(\x03H\x01R\x02of\x88\x01\x01\x12\x1d\n" +
@@ -2175,7 +2718,32 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x15GetRunJournalResponse\x12\x17\n" +
 	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1c\n" +
 	"\tvariables\x18\x02 \x01(\tR\tvariables\x123\n" +
-	"\ajournal\x18\x03 \x01(\v2\x19.millrace.v1.JournalStateR\ajournal*\xe1\x01\n" +
+	"\ajournal\x18\x03 \x01(\v2\x19.millrace.v1.JournalStateR\ajournal\"O\n" +
+	"\x10FollowRunRequest\x12%\n" +
+	"\x03ref\x18\x01 \x01(\v2\x13.millrace.v1.RunRefR\x03ref\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\"Z\n" +
+	"\x11FollowRunResponse\x12-\n" +
+	"\x06events\x18\x01 \x03(\v2\x15.millrace.v1.RunEventR\x06events\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xcc\x01\n" +
+	"\bRunEvent\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12-\n" +
+	"\x04kind\x18\x02 \x01(\x0e2\x19.millrace.v1.RunEventKindR\x04kind\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
+	"\x04data\x18\x04 \x01(\tR\x04data\x12\x17\n" +
+	"\x04step\x18\x05 \x01(\tH\x00R\x04step\x88\x01\x01\x12!\n" +
+	"\texecution\x18\x06 \x01(\x05H\x01R\texecution\x88\x01\x01B\a\n" +
+	"\x05_stepB\f\n" +
+	"\n" +
+	"_execution\"X\n" +
+	"\x10WatchRunsRequest\x12.\n" +
+	"\x06filter\x18\x01 \x01(\v2\x16.millrace.v1.RunFilterR\x06filter\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\"]\n" +
+	"\x11WatchRunsResponse\x120\n" +
+	"\achanges\x18\x01 \x03(\v2\x16.millrace.v1.RunChangeR\achanges\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"G\n" +
+	"\tRunChange\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\"\n" +
+	"\x03run\x18\x02 \x01(\v2\x10.millrace.v1.RunR\x03run*\xe1\x01\n" +
 	"\bRunState\x12\x19\n" +
 	"\x15RUN_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11RUN_STATE_DELAYED\x10\x01\x12\x15\n" +
@@ -2185,7 +2753,12 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x12RUN_STATE_RETRYING\x10\x05\x12\x17\n" +
 	"\x13RUN_STATE_COMPLETED\x10\x06\x12\x14\n" +
 	"\x10RUN_STATE_FAILED\x10\a\x12\x16\n" +
-	"\x12RUN_STATE_CANCELED\x10\b2\xa2\a\n" +
+	"\x12RUN_STATE_CANCELED\x10\b*\x80\x01\n" +
+	"\fRunEventKind\x12\x1e\n" +
+	"\x1aRUN_EVENT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14RUN_EVENT_KIND_STATE\x10\x01\x12\x1b\n" +
+	"\x17RUN_EVENT_KIND_PROGRESS\x10\x02\x12\x19\n" +
+	"\x15RUN_EVENT_KIND_OUTPUT\x10\x032\xbe\b\n" +
 	"\x04Runs\x12A\n" +
 	"\x06GetRun\x12\x1a.millrace.v1.GetRunRequest\x1a\x1b.millrace.v1.GetRunResponse\x12J\n" +
 	"\tCancelRun\x12\x1d.millrace.v1.CancelRunRequest\x1a\x1e.millrace.v1.CancelRunResponse\x12G\n" +
@@ -2200,7 +2773,9 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\n" +
 	"DeleteRuns\x12\x1e.millrace.v1.DeleteRunsRequest\x1a\x1f.millrace.v1.DeleteRunsResponse\x12J\n" +
 	"\tSendToRun\x12\x1d.millrace.v1.SendToRunRequest\x1a\x1e.millrace.v1.SendToRunResponse\x12V\n" +
-	"\rGetRunJournal\x12!.millrace.v1.GetRunJournalRequest\x1a\".millrace.v1.GetRunJournalResponseB\x8d\x01\n" +
+	"\rGetRunJournal\x12!.millrace.v1.GetRunJournalRequest\x1a\".millrace.v1.GetRunJournalResponse\x12L\n" +
+	"\tFollowRun\x12\x1d.millrace.v1.FollowRunRequest\x1a\x1e.millrace.v1.FollowRunResponse0\x01\x12L\n" +
+	"\tWatchRuns\x12\x1d.millrace.v1.WatchRunsRequest\x1a\x1e.millrace.v1.WatchRunsResponse0\x01B\x8d\x01\n" +
 	"\x0fcom.millrace.v1B\tRunsProtoP\x01Z\"millrace.dev/clients/go/millracepb\xa2\x02\x03MXX\xaa\x02\vMillrace.V1\xca\x02\vMillrace\\V1\xe2\x02\x17Millrace\\V1\\GPBMetadata\xea\x02\fMillrace::V1b\x06proto3"
 
 var (
@@ -2215,94 +2790,115 @@ func file_millrace_v1_runs_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_runs_proto_rawDescData
 }
 
-var file_millrace_v1_runs_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_millrace_v1_runs_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_millrace_v1_runs_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_millrace_v1_runs_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_millrace_v1_runs_proto_goTypes = []any{
 	(RunState)(0),                 // 0: millrace.v1.RunState
-	(*RunRef)(nil),                // 1: millrace.v1.RunRef
-	(*Run)(nil),                   // 2: millrace.v1.Run
-	(*RunProgress)(nil),           // 3: millrace.v1.RunProgress
-	(*RunFilter)(nil),             // 4: millrace.v1.RunFilter
-	(*GetRunRequest)(nil),         // 5: millrace.v1.GetRunRequest
-	(*GetRunResponse)(nil),        // 6: millrace.v1.GetRunResponse
-	(*CancelRunRequest)(nil),      // 7: millrace.v1.CancelRunRequest
-	(*CancelRunResponse)(nil),     // 8: millrace.v1.CancelRunResponse
-	(*RetryRunRequest)(nil),       // 9: millrace.v1.RetryRunRequest
-	(*RetryRunResponse)(nil),      // 10: millrace.v1.RetryRunResponse
-	(*RetryRunWithRequest)(nil),   // 11: millrace.v1.RetryRunWithRequest
-	(*RetryRunWithResponse)(nil),  // 12: millrace.v1.RetryRunWithResponse
-	(*DeleteRunRequest)(nil),      // 13: millrace.v1.DeleteRunRequest
-	(*DeleteRunResponse)(nil),     // 14: millrace.v1.DeleteRunResponse
-	(*ListRunsRequest)(nil),       // 15: millrace.v1.ListRunsRequest
-	(*ListRunsResponse)(nil),      // 16: millrace.v1.ListRunsResponse
-	(*CountRunsRequest)(nil),      // 17: millrace.v1.CountRunsRequest
-	(*CountRunsResponse)(nil),     // 18: millrace.v1.CountRunsResponse
-	(*CancelRunsRequest)(nil),     // 19: millrace.v1.CancelRunsRequest
-	(*CancelRunsResponse)(nil),    // 20: millrace.v1.CancelRunsResponse
-	(*RetryRunsRequest)(nil),      // 21: millrace.v1.RetryRunsRequest
-	(*RetryRunsResponse)(nil),     // 22: millrace.v1.RetryRunsResponse
-	(*DeleteRunsRequest)(nil),     // 23: millrace.v1.DeleteRunsRequest
-	(*DeleteRunsResponse)(nil),    // 24: millrace.v1.DeleteRunsResponse
-	(*SendToRunRequest)(nil),      // 25: millrace.v1.SendToRunRequest
-	(*SendToRunResponse)(nil),     // 26: millrace.v1.SendToRunResponse
-	(*GetRunJournalRequest)(nil),  // 27: millrace.v1.GetRunJournalRequest
-	(*GetRunJournalResponse)(nil), // 28: millrace.v1.GetRunJournalResponse
-	(*EnqueueJobRequest)(nil),     // 29: millrace.v1.EnqueueJobRequest
-	(*JournalState)(nil),          // 30: millrace.v1.JournalState
+	(RunEventKind)(0),             // 1: millrace.v1.RunEventKind
+	(*RunRef)(nil),                // 2: millrace.v1.RunRef
+	(*Run)(nil),                   // 3: millrace.v1.Run
+	(*LastOutputs)(nil),           // 4: millrace.v1.LastOutputs
+	(*LastOutput)(nil),            // 5: millrace.v1.LastOutput
+	(*RunProgress)(nil),           // 6: millrace.v1.RunProgress
+	(*RunFilter)(nil),             // 7: millrace.v1.RunFilter
+	(*GetRunRequest)(nil),         // 8: millrace.v1.GetRunRequest
+	(*GetRunResponse)(nil),        // 9: millrace.v1.GetRunResponse
+	(*CancelRunRequest)(nil),      // 10: millrace.v1.CancelRunRequest
+	(*CancelRunResponse)(nil),     // 11: millrace.v1.CancelRunResponse
+	(*RetryRunRequest)(nil),       // 12: millrace.v1.RetryRunRequest
+	(*RetryRunResponse)(nil),      // 13: millrace.v1.RetryRunResponse
+	(*RetryRunWithRequest)(nil),   // 14: millrace.v1.RetryRunWithRequest
+	(*RetryRunWithResponse)(nil),  // 15: millrace.v1.RetryRunWithResponse
+	(*DeleteRunRequest)(nil),      // 16: millrace.v1.DeleteRunRequest
+	(*DeleteRunResponse)(nil),     // 17: millrace.v1.DeleteRunResponse
+	(*ListRunsRequest)(nil),       // 18: millrace.v1.ListRunsRequest
+	(*ListRunsResponse)(nil),      // 19: millrace.v1.ListRunsResponse
+	(*CountRunsRequest)(nil),      // 20: millrace.v1.CountRunsRequest
+	(*CountRunsResponse)(nil),     // 21: millrace.v1.CountRunsResponse
+	(*CancelRunsRequest)(nil),     // 22: millrace.v1.CancelRunsRequest
+	(*CancelRunsResponse)(nil),    // 23: millrace.v1.CancelRunsResponse
+	(*RetryRunsRequest)(nil),      // 24: millrace.v1.RetryRunsRequest
+	(*RetryRunsResponse)(nil),     // 25: millrace.v1.RetryRunsResponse
+	(*DeleteRunsRequest)(nil),     // 26: millrace.v1.DeleteRunsRequest
+	(*DeleteRunsResponse)(nil),    // 27: millrace.v1.DeleteRunsResponse
+	(*SendToRunRequest)(nil),      // 28: millrace.v1.SendToRunRequest
+	(*SendToRunResponse)(nil),     // 29: millrace.v1.SendToRunResponse
+	(*GetRunJournalRequest)(nil),  // 30: millrace.v1.GetRunJournalRequest
+	(*GetRunJournalResponse)(nil), // 31: millrace.v1.GetRunJournalResponse
+	(*FollowRunRequest)(nil),      // 32: millrace.v1.FollowRunRequest
+	(*FollowRunResponse)(nil),     // 33: millrace.v1.FollowRunResponse
+	(*RunEvent)(nil),              // 34: millrace.v1.RunEvent
+	(*WatchRunsRequest)(nil),      // 35: millrace.v1.WatchRunsRequest
+	(*WatchRunsResponse)(nil),     // 36: millrace.v1.WatchRunsResponse
+	(*RunChange)(nil),             // 37: millrace.v1.RunChange
+	(*EnqueueJobRequest)(nil),     // 38: millrace.v1.EnqueueJobRequest
+	(*JournalState)(nil),          // 39: millrace.v1.JournalState
 }
 var file_millrace_v1_runs_proto_depIdxs = []int32{
 	0,  // 0: millrace.v1.Run.state:type_name -> millrace.v1.RunState
-	3,  // 1: millrace.v1.Run.progress:type_name -> millrace.v1.RunProgress
-	0,  // 2: millrace.v1.RunFilter.states:type_name -> millrace.v1.RunState
-	1,  // 3: millrace.v1.GetRunRequest.ref:type_name -> millrace.v1.RunRef
-	2,  // 4: millrace.v1.GetRunResponse.run:type_name -> millrace.v1.Run
-	1,  // 5: millrace.v1.CancelRunRequest.ref:type_name -> millrace.v1.RunRef
-	2,  // 6: millrace.v1.CancelRunResponse.run:type_name -> millrace.v1.Run
-	1,  // 7: millrace.v1.RetryRunRequest.ref:type_name -> millrace.v1.RunRef
-	2,  // 8: millrace.v1.RetryRunResponse.run:type_name -> millrace.v1.Run
-	1,  // 9: millrace.v1.RetryRunWithRequest.ref:type_name -> millrace.v1.RunRef
-	0,  // 10: millrace.v1.RetryRunWithRequest.if_states:type_name -> millrace.v1.RunState
-	2,  // 11: millrace.v1.RetryRunWithResponse.run:type_name -> millrace.v1.Run
-	1,  // 12: millrace.v1.DeleteRunRequest.ref:type_name -> millrace.v1.RunRef
-	4,  // 13: millrace.v1.ListRunsRequest.filter:type_name -> millrace.v1.RunFilter
-	2,  // 14: millrace.v1.ListRunsResponse.runs:type_name -> millrace.v1.Run
-	4,  // 15: millrace.v1.CountRunsRequest.filter:type_name -> millrace.v1.RunFilter
-	4,  // 16: millrace.v1.CancelRunsRequest.filter:type_name -> millrace.v1.RunFilter
-	4,  // 17: millrace.v1.RetryRunsRequest.filter:type_name -> millrace.v1.RunFilter
-	4,  // 18: millrace.v1.DeleteRunsRequest.filter:type_name -> millrace.v1.RunFilter
-	1,  // 19: millrace.v1.SendToRunRequest.ref:type_name -> millrace.v1.RunRef
-	29, // 20: millrace.v1.SendToRunRequest.or_enqueue:type_name -> millrace.v1.EnqueueJobRequest
-	1,  // 21: millrace.v1.GetRunJournalRequest.ref:type_name -> millrace.v1.RunRef
-	30, // 22: millrace.v1.GetRunJournalResponse.journal:type_name -> millrace.v1.JournalState
-	5,  // 23: millrace.v1.Runs.GetRun:input_type -> millrace.v1.GetRunRequest
-	7,  // 24: millrace.v1.Runs.CancelRun:input_type -> millrace.v1.CancelRunRequest
-	9,  // 25: millrace.v1.Runs.RetryRun:input_type -> millrace.v1.RetryRunRequest
-	11, // 26: millrace.v1.Runs.RetryRunWith:input_type -> millrace.v1.RetryRunWithRequest
-	13, // 27: millrace.v1.Runs.DeleteRun:input_type -> millrace.v1.DeleteRunRequest
-	15, // 28: millrace.v1.Runs.ListRuns:input_type -> millrace.v1.ListRunsRequest
-	17, // 29: millrace.v1.Runs.CountRuns:input_type -> millrace.v1.CountRunsRequest
-	19, // 30: millrace.v1.Runs.CancelRuns:input_type -> millrace.v1.CancelRunsRequest
-	21, // 31: millrace.v1.Runs.RetryRuns:input_type -> millrace.v1.RetryRunsRequest
-	23, // 32: millrace.v1.Runs.DeleteRuns:input_type -> millrace.v1.DeleteRunsRequest
-	25, // 33: millrace.v1.Runs.SendToRun:input_type -> millrace.v1.SendToRunRequest
-	27, // 34: millrace.v1.Runs.GetRunJournal:input_type -> millrace.v1.GetRunJournalRequest
-	6,  // 35: millrace.v1.Runs.GetRun:output_type -> millrace.v1.GetRunResponse
-	8,  // 36: millrace.v1.Runs.CancelRun:output_type -> millrace.v1.CancelRunResponse
-	10, // 37: millrace.v1.Runs.RetryRun:output_type -> millrace.v1.RetryRunResponse
-	12, // 38: millrace.v1.Runs.RetryRunWith:output_type -> millrace.v1.RetryRunWithResponse
-	14, // 39: millrace.v1.Runs.DeleteRun:output_type -> millrace.v1.DeleteRunResponse
-	16, // 40: millrace.v1.Runs.ListRuns:output_type -> millrace.v1.ListRunsResponse
-	18, // 41: millrace.v1.Runs.CountRuns:output_type -> millrace.v1.CountRunsResponse
-	20, // 42: millrace.v1.Runs.CancelRuns:output_type -> millrace.v1.CancelRunsResponse
-	22, // 43: millrace.v1.Runs.RetryRuns:output_type -> millrace.v1.RetryRunsResponse
-	24, // 44: millrace.v1.Runs.DeleteRuns:output_type -> millrace.v1.DeleteRunsResponse
-	26, // 45: millrace.v1.Runs.SendToRun:output_type -> millrace.v1.SendToRunResponse
-	28, // 46: millrace.v1.Runs.GetRunJournal:output_type -> millrace.v1.GetRunJournalResponse
-	35, // [35:47] is the sub-list for method output_type
-	23, // [23:35] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	6,  // 1: millrace.v1.Run.progress:type_name -> millrace.v1.RunProgress
+	4,  // 2: millrace.v1.Run.outputs:type_name -> millrace.v1.LastOutputs
+	5,  // 3: millrace.v1.LastOutputs.items:type_name -> millrace.v1.LastOutput
+	0,  // 4: millrace.v1.RunFilter.states:type_name -> millrace.v1.RunState
+	2,  // 5: millrace.v1.GetRunRequest.ref:type_name -> millrace.v1.RunRef
+	3,  // 6: millrace.v1.GetRunResponse.run:type_name -> millrace.v1.Run
+	2,  // 7: millrace.v1.CancelRunRequest.ref:type_name -> millrace.v1.RunRef
+	3,  // 8: millrace.v1.CancelRunResponse.run:type_name -> millrace.v1.Run
+	2,  // 9: millrace.v1.RetryRunRequest.ref:type_name -> millrace.v1.RunRef
+	3,  // 10: millrace.v1.RetryRunResponse.run:type_name -> millrace.v1.Run
+	2,  // 11: millrace.v1.RetryRunWithRequest.ref:type_name -> millrace.v1.RunRef
+	0,  // 12: millrace.v1.RetryRunWithRequest.if_states:type_name -> millrace.v1.RunState
+	3,  // 13: millrace.v1.RetryRunWithResponse.run:type_name -> millrace.v1.Run
+	2,  // 14: millrace.v1.DeleteRunRequest.ref:type_name -> millrace.v1.RunRef
+	7,  // 15: millrace.v1.ListRunsRequest.filter:type_name -> millrace.v1.RunFilter
+	3,  // 16: millrace.v1.ListRunsResponse.runs:type_name -> millrace.v1.Run
+	7,  // 17: millrace.v1.CountRunsRequest.filter:type_name -> millrace.v1.RunFilter
+	7,  // 18: millrace.v1.CancelRunsRequest.filter:type_name -> millrace.v1.RunFilter
+	7,  // 19: millrace.v1.RetryRunsRequest.filter:type_name -> millrace.v1.RunFilter
+	7,  // 20: millrace.v1.DeleteRunsRequest.filter:type_name -> millrace.v1.RunFilter
+	2,  // 21: millrace.v1.SendToRunRequest.ref:type_name -> millrace.v1.RunRef
+	38, // 22: millrace.v1.SendToRunRequest.or_enqueue:type_name -> millrace.v1.EnqueueJobRequest
+	2,  // 23: millrace.v1.GetRunJournalRequest.ref:type_name -> millrace.v1.RunRef
+	39, // 24: millrace.v1.GetRunJournalResponse.journal:type_name -> millrace.v1.JournalState
+	2,  // 25: millrace.v1.FollowRunRequest.ref:type_name -> millrace.v1.RunRef
+	34, // 26: millrace.v1.FollowRunResponse.events:type_name -> millrace.v1.RunEvent
+	1,  // 27: millrace.v1.RunEvent.kind:type_name -> millrace.v1.RunEventKind
+	7,  // 28: millrace.v1.WatchRunsRequest.filter:type_name -> millrace.v1.RunFilter
+	37, // 29: millrace.v1.WatchRunsResponse.changes:type_name -> millrace.v1.RunChange
+	3,  // 30: millrace.v1.RunChange.run:type_name -> millrace.v1.Run
+	8,  // 31: millrace.v1.Runs.GetRun:input_type -> millrace.v1.GetRunRequest
+	10, // 32: millrace.v1.Runs.CancelRun:input_type -> millrace.v1.CancelRunRequest
+	12, // 33: millrace.v1.Runs.RetryRun:input_type -> millrace.v1.RetryRunRequest
+	14, // 34: millrace.v1.Runs.RetryRunWith:input_type -> millrace.v1.RetryRunWithRequest
+	16, // 35: millrace.v1.Runs.DeleteRun:input_type -> millrace.v1.DeleteRunRequest
+	18, // 36: millrace.v1.Runs.ListRuns:input_type -> millrace.v1.ListRunsRequest
+	20, // 37: millrace.v1.Runs.CountRuns:input_type -> millrace.v1.CountRunsRequest
+	22, // 38: millrace.v1.Runs.CancelRuns:input_type -> millrace.v1.CancelRunsRequest
+	24, // 39: millrace.v1.Runs.RetryRuns:input_type -> millrace.v1.RetryRunsRequest
+	26, // 40: millrace.v1.Runs.DeleteRuns:input_type -> millrace.v1.DeleteRunsRequest
+	28, // 41: millrace.v1.Runs.SendToRun:input_type -> millrace.v1.SendToRunRequest
+	30, // 42: millrace.v1.Runs.GetRunJournal:input_type -> millrace.v1.GetRunJournalRequest
+	32, // 43: millrace.v1.Runs.FollowRun:input_type -> millrace.v1.FollowRunRequest
+	35, // 44: millrace.v1.Runs.WatchRuns:input_type -> millrace.v1.WatchRunsRequest
+	9,  // 45: millrace.v1.Runs.GetRun:output_type -> millrace.v1.GetRunResponse
+	11, // 46: millrace.v1.Runs.CancelRun:output_type -> millrace.v1.CancelRunResponse
+	13, // 47: millrace.v1.Runs.RetryRun:output_type -> millrace.v1.RetryRunResponse
+	15, // 48: millrace.v1.Runs.RetryRunWith:output_type -> millrace.v1.RetryRunWithResponse
+	17, // 49: millrace.v1.Runs.DeleteRun:output_type -> millrace.v1.DeleteRunResponse
+	19, // 50: millrace.v1.Runs.ListRuns:output_type -> millrace.v1.ListRunsResponse
+	21, // 51: millrace.v1.Runs.CountRuns:output_type -> millrace.v1.CountRunsResponse
+	23, // 52: millrace.v1.Runs.CancelRuns:output_type -> millrace.v1.CancelRunsResponse
+	25, // 53: millrace.v1.Runs.RetryRuns:output_type -> millrace.v1.RetryRunsResponse
+	27, // 54: millrace.v1.Runs.DeleteRuns:output_type -> millrace.v1.DeleteRunsResponse
+	29, // 55: millrace.v1.Runs.SendToRun:output_type -> millrace.v1.SendToRunResponse
+	31, // 56: millrace.v1.Runs.GetRunJournal:output_type -> millrace.v1.GetRunJournalResponse
+	33, // 57: millrace.v1.Runs.FollowRun:output_type -> millrace.v1.FollowRunResponse
+	36, // 58: millrace.v1.Runs.WatchRuns:output_type -> millrace.v1.WatchRunsResponse
+	45, // [45:59] is the sub-list for method output_type
+	31, // [31:45] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_runs_proto_init() }
@@ -2313,13 +2909,14 @@ func file_millrace_v1_runs_proto_init() {
 	file_millrace_v1_jobs_proto_init()
 	file_millrace_v1_journal_proto_init()
 	file_millrace_v1_runs_proto_msgTypes[1].OneofWrappers = []any{}
-	file_millrace_v1_runs_proto_msgTypes[2].OneofWrappers = []any{}
-	file_millrace_v1_runs_proto_msgTypes[3].OneofWrappers = []any{}
+	file_millrace_v1_runs_proto_msgTypes[4].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[5].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[7].OneofWrappers = []any{}
-	file_millrace_v1_runs_proto_msgTypes[10].OneofWrappers = []any{}
-	file_millrace_v1_runs_proto_msgTypes[14].OneofWrappers = []any{}
-	file_millrace_v1_runs_proto_msgTypes[24].OneofWrappers = []any{}
+	file_millrace_v1_runs_proto_msgTypes[9].OneofWrappers = []any{}
+	file_millrace_v1_runs_proto_msgTypes[12].OneofWrappers = []any{}
+	file_millrace_v1_runs_proto_msgTypes[16].OneofWrappers = []any{}
+	file_millrace_v1_runs_proto_msgTypes[26].OneofWrappers = []any{}
+	file_millrace_v1_runs_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -2327,8 +2924,8 @@ func file_millrace_v1_runs_proto_init() {
 			FileRegistry:  registry.Files,
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_runs_proto_rawDesc), len(file_millrace_v1_runs_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   28,
+			NumEnums:      2,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

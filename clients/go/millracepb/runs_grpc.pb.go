@@ -33,6 +33,8 @@ const (
 	Runs_DeleteRuns_FullMethodName    = "/millrace.v1.Runs/DeleteRuns"
 	Runs_SendToRun_FullMethodName     = "/millrace.v1.Runs/SendToRun"
 	Runs_GetRunJournal_FullMethodName = "/millrace.v1.Runs/GetRunJournal"
+	Runs_FollowRun_FullMethodName     = "/millrace.v1.Runs/FollowRun"
+	Runs_WatchRuns_FullMethodName     = "/millrace.v1.Runs/WatchRuns"
 )
 
 // RunsClient is the client API for Runs service.
@@ -90,6 +92,15 @@ type RunsClient interface {
 	//
 	// Errors: NOT_FOUND when there is no such run, or it has ended.
 	GetRunJournal(ctx context.Context, in *GetRunJournalRequest, opts ...grpc.CallOption) (*GetRunJournalResponse, error)
+	// Streams the output, the state and the progress of a run, and ends with the run. Each output comes once
+	// and in order. Of states and progress the present ones come, so a short one can be left out. A key may
+	// also be that of a process instance. It needs the permission to read. From feature level 5.
+	//
+	// Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
+	FollowRun(ctx context.Context, in *FollowRunRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowRunResponse], error)
+	// Streams the matching runs that have not ended, and then each one whose state, attempt or progress
+	// changes. A short state can be left out. It needs the permission to read. From feature level 5.
+	WatchRuns(ctx context.Context, in *WatchRunsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchRunsResponse], error)
 }
 
 type runsClient struct {
@@ -220,6 +231,44 @@ func (c *runsClient) GetRunJournal(ctx context.Context, in *GetRunJournalRequest
 	return out, nil
 }
 
+func (c *runsClient) FollowRun(ctx context.Context, in *FollowRunRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowRunResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Runs_ServiceDesc.Streams[0], Runs_FollowRun_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[FollowRunRequest, FollowRunResponse]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Runs_FollowRunClient = grpc.ServerStreamingClient[FollowRunResponse]
+
+func (c *runsClient) WatchRuns(ctx context.Context, in *WatchRunsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchRunsResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Runs_ServiceDesc.Streams[1], Runs_WatchRuns_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[WatchRunsRequest, WatchRunsResponse]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Runs_WatchRunsClient = grpc.ServerStreamingClient[WatchRunsResponse]
+
 // RunsServer is the server API for Runs service.
 // All implementations must embed UnimplementedRunsServer
 // for forward compatibility.
@@ -275,6 +324,15 @@ type RunsServer interface {
 	//
 	// Errors: NOT_FOUND when there is no such run, or it has ended.
 	GetRunJournal(context.Context, *GetRunJournalRequest) (*GetRunJournalResponse, error)
+	// Streams the output, the state and the progress of a run, and ends with the run. Each output comes once
+	// and in order. Of states and progress the present ones come, so a short one can be left out. A key may
+	// also be that of a process instance. It needs the permission to read. From feature level 5.
+	//
+	// Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
+	FollowRun(*FollowRunRequest, grpc.ServerStreamingServer[FollowRunResponse]) error
+	// Streams the matching runs that have not ended, and then each one whose state, attempt or progress
+	// changes. A short state can be left out. It needs the permission to read. From feature level 5.
+	WatchRuns(*WatchRunsRequest, grpc.ServerStreamingServer[WatchRunsResponse]) error
 	mustEmbedUnimplementedRunsServer()
 }
 
@@ -320,6 +378,12 @@ func (UnimplementedRunsServer) SendToRun(context.Context, *SendToRunRequest) (*S
 }
 func (UnimplementedRunsServer) GetRunJournal(context.Context, *GetRunJournalRequest) (*GetRunJournalResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetRunJournal not implemented")
+}
+func (UnimplementedRunsServer) FollowRun(*FollowRunRequest, grpc.ServerStreamingServer[FollowRunResponse]) error {
+	return status.Error(codes.Unimplemented, "method FollowRun not implemented")
+}
+func (UnimplementedRunsServer) WatchRuns(*WatchRunsRequest, grpc.ServerStreamingServer[WatchRunsResponse]) error {
+	return status.Error(codes.Unimplemented, "method WatchRuns not implemented")
 }
 func (UnimplementedRunsServer) mustEmbedUnimplementedRunsServer() {}
 func (UnimplementedRunsServer) testEmbeddedByValue()              {}
@@ -558,6 +622,28 @@ func _Runs_GetRunJournal_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Runs_FollowRun_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(FollowRunRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(RunsServer).FollowRun(m, &grpc.GenericServerStream[FollowRunRequest, FollowRunResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Runs_FollowRunServer = grpc.ServerStreamingServer[FollowRunResponse]
+
+func _Runs_WatchRuns_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(WatchRunsRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(RunsServer).WatchRuns(m, &grpc.GenericServerStream[WatchRunsRequest, WatchRunsResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Runs_WatchRunsServer = grpc.ServerStreamingServer[WatchRunsResponse]
+
 // Runs_ServiceDesc is the grpc.ServiceDesc for Runs service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -614,6 +700,17 @@ var Runs_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Runs_GetRunJournal_Handler,
 		},
 	},
-	Streams:  []grpc.StreamDesc{},
+	Streams: []grpc.StreamDesc{
+		{
+			StreamName:    "FollowRun",
+			Handler:       _Runs_FollowRun_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "WatchRuns",
+			Handler:       _Runs_WatchRuns_Handler,
+			ServerStreams: true,
+		},
+	},
 	Metadata: "millrace/v1/runs.proto",
 }

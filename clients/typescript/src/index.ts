@@ -162,7 +162,18 @@ export {
   type ResultOptions,
   type RunKey,
 } from './runs/job-definition.ts';
-export type { ChangedRuns, ChangeRunsOptions, Run, RunFilter, RunRef, RunState, RunSummary, Runs, SendOptions } from './runs/runs.ts';
+export type {
+  ChangedRuns,
+  ChangeRunsOptions,
+  Run,
+  RunEvent,
+  RunFilter,
+  RunRef,
+  RunState,
+  RunSummary,
+  Runs,
+  SendOptions,
+} from './runs/runs.ts';
 export type {
   ListSchedulesRequest,
   Schedule,

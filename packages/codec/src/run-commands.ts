@@ -10,14 +10,21 @@ export async function opened(given: unknown, session: Session): Promise<unknown>
   return ((await session.open({ value: given })) as { readonly value: unknown }).value;
 }
 
+async function openedEach(outputs: unknown, session: Session): Promise<unknown> {
+  const entries = Object.entries(outputs as Readonly<Record<string, object>>);
+  return Object.fromEntries(await Promise.all(entries.map(async ([name, data]) => [name, await session.open(data)])));
+}
+
 export function runsOf(runs: Runs, open: () => Session): Runs {
   /** A run of a deleted subject can still be canceled: only reading its data throws. */
-  const decoded = async <R extends { readonly input?: unknown; readonly result?: unknown } | undefined>(run: R): Promise<R> => {
+  const decoded = async <R extends { readonly input?: unknown; readonly result?: unknown; readonly outputs?: unknown } | undefined>(
+    run: R,
+  ): Promise<R> => {
     if (run === undefined) return run;
     const copy = { ...run };
-    for (const name of ['input', 'result'] as const) {
+    for (const name of ['input', 'result', 'outputs'] as const) {
       try {
-        if (run[name] !== undefined) Object.assign(copy, { [name]: await opened(run[name], open()) });
+        if (run[name] !== undefined) Object.assign(copy, { [name]: await (name === 'outputs' ? openedEach : opened)(run[name], open()) });
       } catch (error) {
         Object.defineProperty(copy, name, {
           get(): never {
@@ -33,6 +40,9 @@ export function runsOf(runs: Runs, open: () => Session): Runs {
     get: async (ref, options) => decoded(await runs.get(ref, options)),
     async *list(filter, options) {
       for await (const run of runs.list(filter, options)) yield await decoded(run);
+    },
+    async *events(ref, options) {
+      for await (const event of runs.events(ref, options)) yield { ...event, data: await open().open(event.data) };
     },
     cancel: async (ref, options) => decoded(await runs.cancel(ref, options)),
     retry: async (ref, options) => decoded(await runs.retry(ref, options)),

@@ -102,7 +102,7 @@ async function pour(trial: TrialPartition, flood: Flood, dropBytes: number): Pro
     const besideKey = beside.get(held.job.processInstanceKey) ?? -1;
     const command = flood.command({ index, text, variables: JSON.stringify({ [`v${index}`]: text }), held, besideKey });
     const answer = await (index === 0 ? trial.insist(command, flood.options) : trial.give(command, flood.options));
-    if (typeof answer !== 'string' && flood.cure) cures.push(flood.cure(answer, index));
+    if (typeof answer !== 'string' && flood.cure) cures.push(flood.cure(answer, index, held));
     await trial.pass(100);
   }
   return cures;

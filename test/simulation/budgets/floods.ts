@@ -4,6 +4,7 @@ import type { CommandIntent } from '../../../broker/src/core/protocol/command-in
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import type { ValueTypeName } from '../../../broker/src/core/protocol/value-types.ts';
 import { fanOutPlan, type NewEntry, newEntry } from '../../../broker/src/core/protocol/values/journal.ts';
+import { outputItem } from '../../../broker/src/core/protocol/values/run-output.ts';
 import { scheduleSettings } from '../../../broker/src/core/protocol/values/schedule.ts';
 import type { SubmitOptions } from '../../../broker/src/shell/partition/replica/partition.ts';
 import { commandOf, EXEMPT, enqueue, type Held } from './trial-partition.ts';
@@ -34,7 +35,7 @@ export interface Flood {
   readonly needsIncident?: true;
   command(drop: Drop): AnyCommand;
   /** For what ends neither with the jobs nor with time. */
-  cure?(answer: AnyRecord, index: number): AnyCommand;
+  cure?(answer: AnyRecord, index: number, held: Held): AnyCommand;
 }
 
 const WORK = between('work', serviceTask('work'));
@@ -97,6 +98,13 @@ export const FLOODS: readonly Flood[] = [
     name: 'progress and logs',
     command: ({ held: { key, leaseToken }, text }) =>
       commandOf('JOB_PROGRESS', 'REPORT', { leaseToken, lines: [{ level: 'INFO', message: text }] }, key),
+  },
+  {
+    name: 'output',
+    command: ({ held: { key, leaseToken }, index, variables }) =>
+      commandOf('RUN_OUTPUT', 'EMIT', { leaseToken, offset: index, items: [outputItem.complete({ name: 'a', data: variables })] }, key),
+    cure: (_answer, _index, { job: { processInstanceKey, tenantId, bpmnProcessId } }) =>
+      commandOf('RUN', 'DELETE', { tenantId, bpmnProcessId }, processInstanceKey),
   },
   {
     name: 'results',
@@ -219,6 +227,7 @@ export const WITHOUT_FLOOD: readonly (readonly [reason: string, names: readonly 
   [IGNORES_DATA, ['MESSAGE EXPIRE', 'MESSAGE ACKNOWLEDGE', 'MESSAGE RETRY', 'SIGNAL ACKNOWLEDGE', 'SIGNAL RETRY']],
   [IGNORES_DATA, ['RUN GET', 'RUN CANCEL', 'RUN DELETE', 'RUN FREE', 'RUN LINK', 'RUN ADVANCE', 'RUN REFER', 'RUN GET_JOURNAL']],
   [IGNORES_DATA, ['FAILED_RUN', 'RUN SEAL', 'RUN UNSEAL', 'RUN SUPERSEDE']],
+  [IGNORES_DATA, ['RUN_OUTPUT READ', 'RUN_OUTPUT FOLLOW', 'RUN_OUTPUT EXPIRE']],
   [IGNORES_DATA, ['SCHEDULE GET', 'SCHEDULE PAUSE', 'SCHEDULE RESUME', 'SCHEDULE RUN', 'SCHEDULE BACKFILL', 'SCHEDULE REMOVE']],
   [IGNORES_DATA, ['SCHEDULE TRIGGER', 'SCHEDULE_LIST LIST', 'DECISION_EVALUATION EVALUATE']],
   ['it is CREATE with a later answer', ['PROCESS_INSTANCE_CREATION CREATE_WITH_AWAITING_RESULT']],

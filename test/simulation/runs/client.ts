@@ -61,6 +61,26 @@ export class Client {
     });
   }
 
+  /** Reads a stream until `take` returns false, or for `timeoutMs`. Resolves with undefined if the server has ended it. */
+  read<Request, Response>(
+    method: ChannelMethod<Request, Response>,
+    request: Request,
+    timeoutMs: number,
+    take: (response: Response) => boolean,
+  ): Promise<CallFailure | undefined> {
+    return new Promise((ended) => {
+      const message = (response: Response): void => {
+        if (take(response)) return;
+        stream?.cancel();
+        ended(NO_GATEWAY);
+      };
+      const stream = this.#anyChannel()?.stream(method, { message, ended }, { timeoutMs });
+      if (stream === undefined) return ended(NO_GATEWAY);
+      stream.write(request);
+      stream.end();
+    });
+  }
+
   /** A worker that never stops. */
   async work(type: string, handle: (job: ActivatedJob) => Promise<void>): Promise<void> {
     const request = { type, timeout: LEASE_MS, maxJobsToActivate: POLLED_JOBS, requestTimeout: POLL_MS };

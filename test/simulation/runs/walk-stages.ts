@@ -10,6 +10,7 @@ import { Chains } from './chains.ts';
 import { Client } from './client.ts';
 import { clusterChannels } from './cluster-channels.ts';
 import { clusterExemptions, fleetExemptions, type LeaseExemptions } from './lease-exemptions.ts';
+import { Readers } from './readers.ts';
 import { type Cluster, crashAndGrow, createCluster, createFleet, runCluster } from './stages.ts';
 import type { WalkPlan } from './walk.ts';
 import { drawPlan, Walks } from './walks.ts';
@@ -71,16 +72,16 @@ export async function closing(histories: readonly SimHistory[], run: Promise<Out
 
 /** Returns the function that lets them begin. */
 function addLoads(client: Client, exemptions: LeaseExemptions): () => void {
-  const loads = [new Walks(client, undefined, exemptions), new Chains(client)].map((load) => client.world.add(load));
+  const loads = [new Walks(client, undefined, exemptions), new Chains(client), new Readers(client)].map((load) => client.world.add(load));
   return () => {
     for (const load of loads) load.begin();
   };
 }
 
-function crashWalks(random: Random): Promise<Outcome> {
+export function crashWalks(random: Random, add = addLoads): Promise<Outcome> {
   const cluster = createCluster(random);
   const { client, history } = withHistory(cluster);
-  const begin = addLoads(client, clusterExemptions(cluster));
+  const begin = add(client, clusterExemptions(cluster));
   const script = (): Promise<void> => {
     begin();
     return crashAndGrow(cluster);
@@ -88,7 +89,7 @@ function crashWalks(random: Random): Promise<Outcome> {
   return closing([history], runCluster(cluster, script));
 }
 
-function fleetWalks(random: Random): Promise<Outcome> {
+export function fleetWalks(random: Random, add = addLoads): Promise<Outcome> {
   const actors = createFleet(random);
   const { world, knobs, fleet } = actors;
   const histories = fleet.clusters.map(({ brokers }) => {
@@ -96,7 +97,7 @@ function fleetWalks(random: Random): Promise<Outcome> {
     for (const broker of brokers) broker.readModel = () => history.readModel;
     return history;
   });
-  const begin = addLoads(new Client(world, () => fleet.anyProxy()), fleetExemptions(actors));
+  const begin = add(new Client(world, () => fleet.anyProxy()), fleetExemptions(actors));
   const script = async (): Promise<void> => {
     await startProcesses(actors);
     begin();

@@ -1,5 +1,5 @@
 /** Writes `client.api` for TypeScript: its types, and the tables by which clients/typescript/src/api converts and sends. */
-import type { Call, Doc, Emitter, Enum, Field, FieldType, Message, Model, Scalar } from '../model.ts';
+import type { Call, Doc, Emitter, Enum, Field, FieldType, Message, Model, Scalar, Stream } from '../model.ts';
 import { camel, GENERATED, prefixed, respell } from '../text.ts';
 
 const SCALARS: Record<Scalar, string> = {
@@ -32,7 +32,7 @@ function keyKindFile({ messages }: Model): string[] {
   return ['', '/** The kind of thing that a key names. */', `export type KeyKind =${union.join('')};`];
 }
 
-function apiFile({ calls, messages, enums }: Model): string[] {
+function apiFile({ calls, streams, messages, enums }: Model): string[] {
   const interfaces = messages.flatMap((message) => [
     ...(message.isSent ? interfaceOf(message, true) : []),
     ...(message.isReceived ? interfaceOf(message, false) : []),
@@ -47,6 +47,7 @@ function apiFile({ calls, messages, enums }: Model): string[] {
     '/** Every call of the contract for applications. The methods reject with MillraceError, and with the errors of a codec. */',
     'export interface Api {',
     ...prefixed('  ', calls.flatMap(signaturesOf)),
+    ...prefixed('  ', streams.flatMap(streamSignatureOf)),
     '}',
     '',
     '/** The requests and responses of `client.api`. Responses may get more members, and unions more values. */',
@@ -71,6 +72,14 @@ function signaturesOf(call: Call): string[] {
     ...one,
     ...comment([`Iterates over the \`${pages.items.name}\` of all pages of \`${name}\`. A page is fetched when it is needed.`]),
     `readonly ${name}All: ${parameters} => AsyncIterableIterator<${typeOf(pages.items.type, false, 'Api.')}>;`,
+  ];
+}
+
+function streamSignatureOf({ name, doc, request, items }: Stream): string[] {
+  const mark = request.fields.some((field) => field.isRequired) ? '' : '?';
+  return [
+    ...comment([...doc, '', 'It reconnects, and continues where it was. `signal` ends the loop without an error.']),
+    `readonly ${camel(name)}: (request${mark}: Api.${request.name}, options?: CallOptions) => AsyncIterableIterator<${typeOf(items.type, false, 'Api.')}>;`,
   ];
 }
 
@@ -130,14 +139,14 @@ function comment(doc: Doc): string[] {
   return text.includes('\n') ? ['/**', ...prefixed(' * ', text.split('\n')), ' */'] : [`/** ${text} */`];
 }
 
-function callsFile({ calls, messages, enums }: Model): string[] {
+function callsFile({ calls, streams, messages, enums }: Model): string[] {
   const imports = calls.map(
     ({ service }) => `import { ${service.path.join()}Service } from '@millrace/proto/${service.file.replace(/^\w+\//, '')}';`,
   );
   return [
     ...new Set(imports),
-    "import { itemsOf } from '../pages.ts';",
-    "import type { CallShape, MessageShape, Send } from '../shapes.ts';",
+    "import { itemsOf, streamedItems } from '../pages.ts';",
+    "import type { CallShape, MessageShape, Open, Send } from '../shapes.ts';",
     "import { enumOf, VALUES } from '../values.ts';",
     "import type { Api } from './api.ts';",
     '',
@@ -150,12 +159,16 @@ function callsFile({ calls, messages, enums }: Model): string[] {
     'const call = <Request, Response extends object>(shape: CallShape<Request, Response>) => shape;',
     '',
     'export const CALLS = {',
-    ...prefixed('  ', calls.map(callShapeOf)),
+    ...prefixed('  ', [...calls, ...streams].map(callShapeOf)),
     '};',
     '',
-    'export function apiOver(send: Send): Api {',
+    'export function apiOver(send: Send, open: Open): Api {',
     '  return {',
     ...prefixed('    ', calls.flatMap(methodsOf)),
+    ...streams.map(
+      ({ name, items }) =>
+        `    ${camel(name)}: (request, options) => streamedItems('${camel(items.name)}', open(CALLS.${camel(name)}, request, options)),`,
+    ),
     '  };',
     '}',
   ];

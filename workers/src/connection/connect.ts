@@ -79,6 +79,7 @@ function callsOf(client: Client): JobGateway {
       client.saveCheckpoint({ jobKey, leaseToken, variables, ...(inStep && { inStep }) }, once(limits)).then(nothing, rethrow),
     handOver: (jobKey, leaseToken, limits) => client.handOverJob({ jobKey, leaseToken }, once(limits)).then(nothing, rethrow),
     reportProgress: (request, limits) => client.reportProgress(request, once(limits)).catch(rethrow),
+    emitOutput: (request, limits) => client.api.emitOutput(request, once(limits)).then(nothing, rethrow),
     writeJournal: (request, limits) => client.writeJournal(request, once(limits)).catch(rethrow),
     readOutcomes: (request, limits) => client.runs.outcomes(request, once(limits)).catch(rethrow),
     close: () => client.close(),

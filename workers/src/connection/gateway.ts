@@ -1,5 +1,6 @@
 /** The interface between the worker and one cluster. It says nothing about the transport. */
 import type {
+  Api,
   Job as ClientJob,
   JobResult,
   PoolMembership,
@@ -214,6 +215,8 @@ export interface JobGateway {
   readOutcomes?(request: Parameters<Runs['outcomes']>[0], limits: CallLimits): ReturnType<Runs['outcomes']>;
   /** Sends the progress and the log lines of a job with a lease token. */
   reportProgress?(request: ReportProgressRequest, limits: CallLimits): Promise<void>;
+  /** Adds output of a job with a lease token. Without it, `ctx.emit` rejects. */
+  emitOutput?(request: Api.EmitOutputRequest, limits: CallLimits): Promise<void>;
   /** Closes what the gateway opened. The worker waits for it for a limited time only. */
   close(): Promise<void>;
 }

@@ -12,6 +12,7 @@ import type { StepRules } from '../steps/step-rules.ts';
 import type { Logger } from '../telemetry/log.ts';
 import type { Cancel, Timing } from '../time/timing.ts';
 import { contextWith } from './handler-context.ts';
+import type { OutputWriter } from './output-writer.ts';
 
 /** How long the worker waits for a handler that it has told to stop, in milliseconds. */
 export const STOP_MS_MAX = 800;
@@ -54,6 +55,8 @@ export interface AttemptScope {
   openJournal(): Journal;
   /** Absent where no broker takes the progress. */
   report?(progress: ProgressReport): void;
+  /** Absent where no broker takes output. */
+  emit?: OutputWriter['add'];
   /** Called when a result is dropped because the lease has ended. */
   onResultDropped?(): void;
   /** Counts `maxLifetime` from now. */

@@ -10,6 +10,7 @@ import { clients } from '../job/job-codec.ts';
 import { copyOfJob } from '../job/job-copy.ts';
 import { type Outcome, outcome } from '../job/outcome.ts';
 import type { HandlerRun } from '../steps/handler-run.ts';
+import type { StepTry } from '../steps/inside-step.ts';
 import { hasJournal, Journal } from '../steps/journal.ts';
 import type { StepRules } from '../steps/step-rules.ts';
 import type { LogFields, Logger } from '../telemetry/log.ts';
@@ -17,6 +18,7 @@ import type { Cancel, Timing } from '../time/timing.ts';
 import { type AttemptScope, logResultDropped } from './attempt.ts';
 import { JobReporter, type LogLevel, warnOfSentFields } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
+import { type Output, OutputWriter } from './output-writer.ts';
 import { ProgressWriter } from './progress-writer.ts';
 
 /** The client sends what options have under this key, so that a full broker knows the job as a part of accepted work. */
@@ -55,6 +57,7 @@ export class JobRun implements AttemptScope {
   readonly #worker: Surroundings;
   #writer: ProgressWriter | undefined;
   #reporter: JobReporter | undefined;
+  #output: OutputWriter | undefined;
   #checkpoints: object | undefined;
   #backoff: AttemptScope['backoff'];
   #hasEnded = false;
@@ -139,6 +142,7 @@ export class JobRun implements AttemptScope {
         log,
         stop,
         flush,
+        outputStored: () => this.#output?.stored,
         stay,
         codec: this.codec,
         edition: task.stepRules.journalEdition,
@@ -210,6 +214,13 @@ export class JobRun implements AttemptScope {
     this.#openReporter()?.report(progress);
   }
 
+  async emit(output: Output, run: object, step: StepTry | undefined): Promise<void> {
+    if (this.#hasEnded || this.journal?.isParked) return;
+    const [{ cluster, lease }, { timing, log, stop }] = [this.#held, this.#worker];
+    this.#output ??= new OutputWriter({ jobKey: this.#raw.key, gateway: cluster.gateway, lease, timing, log, stop, codec: this.codec });
+    await this.#output.add(output, run, step);
+  }
+
   /** Takes what the handler logs. It leaves out lines of interceptors, which may be written for each job, and those that a replay repeats. */
   addLine(level: LogLevel, message: string, fields: LogFields | undefined): void {
     const { task, headersJson } = this.#held;
@@ -239,7 +250,8 @@ export class JobRun implements AttemptScope {
   #flush(): Promise<unknown> | undefined {
     const checkpoints = this.#writer?.written;
     const reports = this.#reporter?.flush();
-    return reports ? Promise.all([checkpoints, reports]) : checkpoints;
+    const output = this.#output?.stored;
+    return (reports ?? output) ? Promise.all([checkpoints, reports, output]) : checkpoints;
   }
 
   /** Takes no more checkpoints and reports. Returns a promise while some are being written. */

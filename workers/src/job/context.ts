@@ -58,3 +58,15 @@ export interface Reports {
    */
   readonly report: (progress: ProgressReport) => void;
 }
+
+/** What the handler of a task can stream to the readers of `client.runs.events`. */
+export interface Emits {
+  /**
+   * Adds output to the run. It is sent in batches and in order, and is stored before the next step ends or the job does. The promise
+   * resolves once it is queued. It rejects for data above 64 KiB, and with a broker that keeps no output.
+   *
+   * @example
+   * await ctx.emit('token', { text: 'Hello' });
+   */
+  readonly emit: (name: string, data?: object) => Promise<void>;
+}

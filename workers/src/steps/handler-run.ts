@@ -1,6 +1,7 @@
 /** One call of a handler. It adds durable steps and `report` to the context, and makes nothing else until the handler uses one. */
 import type { AttemptScope } from '../execution/attempt.ts';
-import type { JobContext, Reports } from '../job/context.ts';
+import { checkedOutput } from '../execution/output-writer.ts';
+import type { Emits, JobContext, Reports } from '../job/context.ts';
 import { NonRetryable } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
 import { asDeparture, type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
@@ -8,6 +9,7 @@ import { isUnopened, passedOn } from '../job/unopened.ts';
 import { callAllOf, callOf, restartOf } from './call-entries.ts';
 import { enqueueStep } from './enqueue-step.ts';
 import { sleepOf, waitOf } from './entries.ts';
+import { currentTry } from './inside-step.ts';
 import { LegacyRules } from './legacy/legacy-rules.ts';
 import type { StepMachine } from './machine.ts';
 import { RESTART_NAME } from './names.ts';
@@ -33,6 +35,7 @@ const NAMES = [
   'all',
   'race',
   'report',
+  'emit',
   'checkpoint',
 ] as const;
 
@@ -76,7 +79,7 @@ export class HandlerRun {
   readonly #ctx: JobContext;
   readonly #scope: AttemptScope;
   readonly #earlier: HandlerRun | undefined;
-  readonly #members: StepMembers & Reports & Pick<DurableCalls, 'checkpoint'>;
+  readonly #members: StepMembers & Reports & Emits & Pick<DurableCalls, 'checkpoint'>;
   /** Set from the start for a replay of a journal without an edition. */
   readonly #legacy: LegacyRules | undefined;
   #steps: StepMachine | undefined;
@@ -93,6 +96,7 @@ export class HandlerRun {
     this.#members = {
       checkpoint: (variables) => ctx.progress(variables),
       report: (progress) => (scope.latestRun === this ? scope.report?.(progress) : undefined),
+      emit: (name, data) => this.#emit(name, data),
       step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
       sleep: (name, time, options) => this.#use()?.open('sleep', name, options, () => sleepOf(this.#checked(time), options)) ?? never(),
       waitFor: (name, options) => this.#use()?.open('wait', name, options, () => waitOf(name, options)) ?? never(),
@@ -169,9 +173,15 @@ export class HandlerRun {
       if (!('all' in given)) given.all = members.all;
       if (!('race' in given)) given.race = members.race;
       if (!('report' in given)) given.report = members.report;
+      if (!('emit' in given)) given.emit = members.emit;
       if (!('checkpoint' in given)) given.checkpoint = members.checkpoint;
       return given;
     }
+    return this.#contextAfterOthers(given);
+  }
+
+  #contextAfterOthers(given: JobContext & { [Name in (typeof NAMES)[number]]?: unknown }): JobContext {
+    const members = this.#members;
     const own: PropertyDescriptorMap = {};
     let mustCopy = !Object.isExtensible(given);
     for (const name of NAMES) {
@@ -217,6 +227,14 @@ export class HandlerRun {
     const end = this.#steps?.outcomeOfThrow(error) ?? this.#legacy?.outcomeBeforeSteps(error) ?? outcomeOfError(error);
     // A worker with the codec can go on from the journal, so nothing is undone.
     return isUnopened(error) && (this.hasSteps || this.#scope.isReplay) ? asDeparture(end) : end;
+  }
+
+  /** What precedes a replayed entry was stored before that. */
+  async #emit(name: string, data: object = {}): Promise<void> {
+    const [scope, output, found] = [this.#scope, checkedOutput(name, data, this.#scope.codec), currentTry()];
+    const step = found?.id.startsWith(`${this.#job.id ?? this.#job.key}:`) ? found : undefined;
+    const isNew = step !== undefined || (this.isPastJournal ?? (!scope.isReplay || scope.openJournal().settled.length === 0));
+    if (isNew && scope.latestRun === this) await scope.emit?.(output, this, step);
   }
 
   #packed(value: unknown): object {

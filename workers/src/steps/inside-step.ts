@@ -3,12 +3,24 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 
 export const NESTED = 'It is inside a step, whose code a replay skips. Move it out, or make the outer step a plain function';
 
-const storage = new AsyncLocalStorage<{ run: object | undefined }>();
+/** One try of a step. All its tries have the same `id`. */
+export interface StepTry {
+  readonly name: string;
+  readonly id: string;
+}
+
+const storage = new AsyncLocalStorage<{ run: object | undefined; readonly try: StepTry }>();
 
 /** Stack traces show the name of this method, and programs may group errors by it. A minifier leaves it alone. */
 const named = {
-  async 'millrace.step'<A>(this: void, run: object, code: (argument: A) => unknown, argument: A): Promise<unknown> {
-    const step: { run: object | undefined } = { run };
+  async 'millrace.step'<A extends Pick<StepTry, 'id'>>(
+    this: void,
+    run: object,
+    name: string,
+    code: (argument: A) => unknown,
+    argument: A,
+  ): Promise<unknown> {
+    const step = { run: run as object | undefined, try: { name, id: argument.id } };
     try {
       return await storage.run(step, code, argument);
     } finally {
@@ -19,8 +31,13 @@ const named = {
 };
 
 /** Calls the code of a step of this run of a handler. */
-export const runAsStep: <A>(run: object, code: (argument: A) => unknown, argument: A) => Promise<unknown> = named['millrace.step'];
+export const runAsStep: (typeof named)['millrace.step'] = named['millrace.step'];
 
 export function isInsideStep(run: object): boolean {
   return storage.getStore()?.run === run;
+}
+
+/** The try whose code has caused the present call. It may have ended, or belong to another job. */
+export function currentTry(): StepTry | undefined {
+  return storage.getStore()?.try;
 }

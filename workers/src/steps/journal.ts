@@ -76,6 +76,8 @@ export interface JournalParts {
   readonly stop: AbortSignal;
   /** Returns a promise while checkpoints, progress or log lines are being written. */
   flush(): Promise<unknown> | undefined;
+  /** Returns a promise while output is being written. */
+  outputStored?(): Promise<unknown> | undefined;
   readonly stay?: {
     /** Returns how long a handler that waits now stays in the worker, in milliseconds; 0 if it does not. */
     begin(): number;
@@ -325,6 +327,9 @@ export class Journal {
     if (encoded === undefined || marks === undefined) return;
     // A parked job takes no checkpoints, and those of a step must not outlast its entry.
     if (parks || this.hasStepCheckpoint) await this.#parts.flush();
+    // A replay does not emit again what precedes an entry.
+    const output = this.#parts.outputStored?.();
+    if (output) await output;
     const requests = requestsOf(encoded);
     for (const entries of requests) {
       const isLast = entries === requests.at(-1);

@@ -49,7 +49,10 @@ export function runTry(
   const limited = timeoutMs === undefined ? settled : withTimeout(settled, timeoutMs, timing);
   const beganAtMs = timing.now();
   const ended = (hasFailed: boolean) => (result: unknown) => ({ hasFailed, result, durationMs: Math.round(timing.now() - beganAtMs) });
-  return runAsStep(owner, aroundStep ? () => aroundStep(name, () => limited(argument)) : limited, argument).then(ended(false), ended(true));
+  return runAsStep(owner, name, aroundStep ? () => aroundStep(name, () => limited(argument)) : limited, argument).then(
+    ended(false),
+    ended(true),
+  );
 }
 
 /** Throws for a result that cannot be written, and for a failure that only says that this worker lacks a codec. */

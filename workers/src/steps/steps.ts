@@ -1,6 +1,6 @@
 /** The types of durable steps, as a handler sees them: docs/guide/steps.md. */
 import type { EnqueueOptions, JobDefinition, Jsonified, RunKey } from '@millrace/client';
-import type { JobContext, Reports } from '../job/context.ts';
+import type { Emits, JobContext, Reports } from '../job/context.ts';
 import type { BpmnError } from '../job/errors.ts';
 import type { IfKnown, Resolved } from '../job/handler.ts';
 import type { Variables } from '../job/job.ts';
@@ -239,8 +239,8 @@ export interface Branches {
   ) => Promise<{ [Label in keyof T]: { readonly winner: Label; readonly value: ResultOf<T[Label]> } }[keyof T]>;
 }
 
-/** Like {@link WithDurableCalls}, with {@link Branches}. */
-export type WithBranches<C extends object> = WithDurableCalls<C> & Omit<Branches, keyof C>;
+/** Like {@link WithDurableCalls}, with {@link Branches} and {@link Emits}. */
+export type WithBranches<C extends object> = WithDurableCalls<C> & Omit<Branches & Emits, keyof C>;
 
-/** What the handler of a task gets beside its job, except for {@link Branches}. */
+/** What the handler of a task gets beside its job, except for {@link Branches} and {@link Emits}. */
 export interface DurableContext extends StepContext, DurableCalls {}

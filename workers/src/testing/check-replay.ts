@@ -1,10 +1,12 @@
 /** Replays the journals of open runs against new code, before that is deployed. */
+
 import { type Edition, type JobDefinition, MillraceError, parseJson, type RunSummary, type Runs } from '@millrace/client';
 import { GatewayError } from '../connection/gateway.ts';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { codecInterceptor } from '../interceptors/codec.ts';
 import { compose } from '../interceptors/compose.ts';
 import { validation } from '../interceptors/validation.ts';
+import type { Emits } from '../job/context.ts';
 import { messageOf } from '../job/errors.ts';
 import { type AcceptedHandler, type Handler, settle } from '../job/handler.ts';
 import type { Variables } from '../job/job.ts';
@@ -41,7 +43,7 @@ export interface ReplayReport {
  * @example
  * const { departures } = await checkReplay(client, 'charge-card', chargeCard);
  */
-export async function checkReplay<V = Variables, C extends object = DurableContext & Branches>(
+export async function checkReplay<V = Variables, C extends object = DurableContext & Branches & Emits>(
   { runs, edition }: { readonly runs: Omit<Runs, 'delete' | 'deleteAll'>; readonly edition?: Edition | undefined },
   job: string | JobDefinition<V, unknown, unknown>,
   handler: AcceptedHandler<V, object, C>,

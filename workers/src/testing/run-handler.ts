@@ -4,7 +4,7 @@ import type { AttemptScope } from '../execution/attempt.ts';
 import { codecInterceptor } from '../interceptors/codec.ts';
 import { compose } from '../interceptors/compose.ts';
 import type { AnyInterceptor } from '../interceptors/interceptor.ts';
-import type { JobContext, Reports } from '../job/context.ts';
+import type { Emits, JobContext, Reports } from '../job/context.ts';
 import { LeaseLost } from '../job/errors.ts';
 import { type AcceptedHandler, settle } from '../job/handler.ts';
 import type { Job, Variables } from '../job/job.ts';
@@ -27,8 +27,8 @@ import type { StepAnswers } from './memory-journal.ts';
 export interface RunHandlerOptions {
   /** Interceptors around the handler, outermost first. */
   readonly use?: readonly AnyInterceptor[];
-  /** Parts of the context to replace. A `report` of your own gets the handler's progress. */
-  readonly ctx?: Partial<JobContext & Reports>;
+  /** Parts of the context to replace. A `report` or `emit` of your own gets the handler's progress or output. */
+  readonly ctx?: Partial<JobContext & Reports & Emits>;
   readonly timing?: Timing;
   /** Answers the handler's waits and calls. Sleeps and time-outs take no time, and the handler is replayed after each. */
   readonly steps?: StepAnswers;
@@ -78,7 +78,7 @@ export function testJob<V = Variables>(job: Partial<Job<V>> = {}): Job<V> {
  * const outcome = await runHandler(chargeCard, { variables: { total: 12 } });
  * expect(outcome).toEqual({ kind: 'complete', variables: { charged: 12 } });
  */
-export async function runHandler<V = Variables, C extends object = DurableContext & Branches>(
+export async function runHandler<V = Variables, C extends object = DurableContext & Branches & Emits>(
   handler: AcceptedHandler<V, object, C>,
   job: Partial<Job<V>> = {},
   options: RunHandlerOptions = {},

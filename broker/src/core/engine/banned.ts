@@ -14,9 +14,11 @@ export function instanceOf(state: State, command: AnyRecord): number {
     case 'JOB':
     case 'JOB_PROGRESS':
     case 'JOURNAL':
-      return state.jobs.get(command.key)?.value.processInstanceKey ?? -1;
+      return instanceOfJob(state, command.key);
     case 'TIMER':
       return state.timers.get(command.key)?.value.processInstanceKey ?? -1;
+    case 'RUN_OUTPUT':
+      return command.intent === 'EMIT' ? instanceOfJob(state, command.key) : -1;
     case 'INCIDENT':
       return state.incidents.get(command.key)?.value.processInstanceKey ?? -1;
     // The processor rejects the offer of a message. Without an answer it would be repeated for
@@ -33,6 +35,10 @@ export function instanceOf(state: State, command: AnyRecord): number {
     default:
       return -1;
   }
+}
+
+function instanceOfJob(state: State, key: number): number {
+  return state.jobs.get(key)?.value.processInstanceKey ?? -1;
 }
 
 /** The process instance to ban after a command has made the engine fail; -1 for none. */

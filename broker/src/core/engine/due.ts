@@ -45,6 +45,7 @@ export function dueCommands(
   for (const index of state.repeatIndexes) commands.push(...index.commands(nowMs, max, lostBeforeMs));
   if (state.routing.settling.due(untilMs, 1).length > 0) commands.push(dueCommand('ROUTING', 'SETTLE', -1));
   if ((state.failedRuns.expiries.next() ?? Number.POSITIVE_INFINITY) <= untilMs) commands.push(dueCommand('FAILED_RUN', 'EXPIRE', -1));
+  if ((state.outputs.next() ?? Number.POSITIVE_INFINITY) <= untilMs) commands.push(dueCommand('RUN_OUTPUT', 'EXPIRE', -1));
   if (state.requestAges.some((ages) => (ages.next() ?? Number.POSITIVE_INFINITY) <= untilMs))
     commands.push({ valueType: 'REQUEST_BATCH', intent: 'EXPIRE', key: -1, value: { atMs: nowMs } });
   return commands;

@@ -1,7 +1,7 @@
 /** The engine of one partition. See the README beside this file. */
 
 import { type FeatureLevels, LEVELS, levelRejection, rangeText } from '../protocol/levels.ts';
-import { type AnyCommand, type AnyRecord, type RecordOf, type Rejection, rejection } from '../protocol/record.ts';
+import { type AnyCommand, type AnyRecord, type Rejection, rejection } from '../protocol/record.ts';
 import { instanceOf, instanceToBan } from './banned.ts';
 import { processorOf } from './commands/index.ts';
 import { answerStays } from './commands/journal-stay.ts';
@@ -15,6 +15,7 @@ import { postponeMoves } from './move/follow-ups.ts';
 import { callerObstacle } from './move/obstacles.ts';
 import { markedIfMoved } from './move/old-keys.ts';
 import { releaseObjects } from './object-references.ts';
+import { tellFollowers } from './output/followers.ts';
 import { missingDueRows, missingRowsOf } from './paging.ts';
 import { type EngineConfig, OversizedRecord, Processing, RecordAboveLevel } from './processing.ts';
 import { DueSchedules } from './schedules/placement.ts';
@@ -75,6 +76,7 @@ export class Engine {
       this.state.residency.check();
       announcePermits(p);
       noticeOutcomes(p);
+      tellFollowers(p);
       answerStays(p);
       releaseObjects(p);
       this.state.partition.commitKeys();
@@ -92,7 +94,7 @@ export class Engine {
    * Processes a command that changes no state and is in no log. Undefined: it needs rows from the store or is rejected, so nothing
    * has happened, and it must go through the log.
    */
-  processUnwritten(command: RecordOf<'INSTANCE_WATCH'>): readonly EngineAnswer[] | undefined {
+  processUnwritten(command: AnyRecord): readonly EngineAnswer[] | undefined {
     const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
     this.state.undoLog.begin();
     try {

@@ -123,6 +123,7 @@ export class Processing {
   readonly awaited: Awaited<AwaitedResult>;
   readonly awaitedDistributions: Awaited<AwaitedDistribution>;
   readonly watches: Watches;
+  readonly followers: Watches;
   readonly recentResults: Callers['recentResults'];
   readonly stays: Awaited<Stay>;
   #random: (() => number) | undefined;
@@ -138,6 +139,7 @@ export class Processing {
     this.awaited = callers.results;
     this.awaitedDistributions = callers.distributions;
     this.watches = callers.watches;
+    this.followers = callers.followers;
     this.recentResults = callers.recentResults;
     this.stays = callers.stays;
   }

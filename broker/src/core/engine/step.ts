@@ -84,12 +84,15 @@ export interface AwaitedResult {
   readonly sinceMs?: number;
 }
 
-/** A gateway that waits for the outcome of a process instance. */
-interface Watch {
+/** A gateway that waits for the outcome of a process instance, or follows it. */
+export interface Watch {
   readonly requestId: number;
   readonly tenantId: string;
   /** Milliseconds since 1970. */
   readonly untilMs: number;
+  /** Of a follower: what it has, as in RUN_OUTPUT FOLLOW. */
+  readonly after?: number;
+  readonly seen?: string;
 }
 
 /** A worker whose write is held until an entry settles. */
@@ -181,6 +184,7 @@ export class Callers {
   /** They wait at most as long as a partition may take to acknowledge, see `RETRY_FIRST_MS`. */
   readonly distributions: Awaited<AwaitedDistribution>;
   readonly watches: Watches;
+  readonly followers: Watches;
   /** For those who ask a moment after the end. */
   readonly recentResults = new RecentResults();
   /** By the key of the job. */
@@ -190,6 +194,7 @@ export class Callers {
     this.results = new Awaited(undoLog);
     this.distributions = new Awaited(undoLog);
     this.watches = new Watches(undoLog);
+    this.followers = new Watches(undoLog);
     this.stays = new Awaited(undoLog);
   }
 }

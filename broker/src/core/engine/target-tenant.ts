@@ -25,6 +25,7 @@ function tenantOf(state: State, command: AnyRecord): string | undefined {
       return state.elements.get(command.value.scopeKey)?.tenantId;
     case 'JOB':
     case 'JOB_PROGRESS':
+    case 'RUN_OUTPUT':
     case 'JOURNAL':
       return state.jobs.get(key)?.value.tenantId;
     case 'INCIDENT':

@@ -91,6 +91,7 @@ export const commandIntents = {
   JOB_LIMIT_USE: ['INSPECT'],
   JOB_GIVE_BACK: [],
   JOB_PROGRESS: ['REPORT'],
+  RUN_OUTPUT: ['EMIT', 'READ', 'FOLLOW', 'EXPIRE'],
   FLEET: [
     'JOIN',
     'ADOPT',
@@ -124,5 +125,11 @@ export type EventIntent<T extends ValueTypeName> = Exclude<Intent<T>, CommandInt
 
 /** Whether a command changes nothing, so that the leader answers it without the log. Older leaders write it all the same. */
 export function isRead({ valueType, intent }: { readonly valueType: string; readonly intent: string }): boolean {
+  if (valueType === 'RUN_OUTPUT') return intent === 'READ';
   return valueType === 'RUN' || valueType === 'FAILED_RUN' ? intent === 'GET' || intent === 'GET_JOURNAL' : valueType === 'KEY_LOOKUP';
+}
+
+/** Whether a command changes nothing and needs no confirmed leader. It is written only if the leader cannot answer from its memory. */
+export function isWatch({ valueType, intent }: { readonly valueType: string; readonly intent: string }): boolean {
+  return valueType === 'INSTANCE_WATCH' || (valueType === 'RUN_OUTPUT' && intent === 'FOLLOW');
 }

@@ -12,7 +12,8 @@ export function withoutDispensable(command: AnyCommand): AnyCommand | undefined 
     return { ...command, value: { ...command.value, enqueued: { ...command.value.enqueued, edition: 0, retryOf: -1n } } };
   if (command.valueType === 'JOB' && command.value.stackTrace !== '') return { ...command, value: { ...command.value, stackTrace: '' } };
   if (command.valueType === 'JOURNAL' && command.value.stayMs > 0) return { ...command, value: { ...command.value, stayMs: 0 } };
-  if (command.valueType === 'INSTANCE_MOVE' && !(isEmpty(command.value.rowsOfLevel3) && isEmpty(command.value.rowsOfLevel4)))
-    return { ...command, value: { ...command.value, rowsOfLevel3: instanceRows.initial, rowsOfLevel4: instanceRows.initial } };
-  return undefined;
+  if (command.valueType !== 'INSTANCE_MOVE') return undefined;
+  const [{ rowsOfLevel3, rowsOfLevel4, rowsOfLevel5 }, none] = [command.value, instanceRows.initial];
+  if ([rowsOfLevel3, rowsOfLevel4, rowsOfLevel5].every(isEmpty)) return undefined;
+  return { ...command, value: { ...command.value, rowsOfLevel3: none, rowsOfLevel4: none, rowsOfLevel5: none } };
 }

@@ -44,6 +44,7 @@ import {
 } from './values/process-instance.ts';
 import { run } from './values/run.ts';
 import { runId } from './values/run-id.ts';
+import { runOutput } from './values/run-output.ts';
 import { schedule, scheduleList } from './values/schedule.ts';
 import { fullQueue, heldCommand, instanceSuspension, suspension } from './values/suspension.ts';
 import { timeline } from './values/timeline.ts';
@@ -133,6 +134,7 @@ export const valueTypes = {
   JOB_LIMIT_USE: jobLimitUse,
   JOB_GIVE_BACK: jobGiveBack,
   JOB_PROGRESS: jobProgress,
+  RUN_OUTPUT: runOutput,
   FLEET: fleet,
   FLEET_COPY: fleetCopy,
   SCHEDULE: schedule,

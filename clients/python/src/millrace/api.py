@@ -92,6 +92,7 @@ __all__ = [
     "ElementInstanceFilter",
     "ElementInstanceInfo",
     "ElementMapping",
+    "EmittedOutput",
     "EnqueueJobRequest",
     "EnqueueJobResponse",
     "EnqueueJobsResponse",
@@ -105,6 +106,7 @@ __all__ = [
     "EvaluatedDecision",
     "EvaluatedDecisionInput",
     "EvaluatedDecisionOutput",
+    "FollowRunResponse",
     "FormFilter",
     "FormInfo",
     "FormMetadata",
@@ -147,6 +149,8 @@ __all__ = [
     "JournalEntryFilter",
     "JournalEntryInfo",
     "JournalEntryState",
+    "LastOutput",
+    "LastOutputs",
     "ListJobDeliveriesResponse",
     "ListJobLimitsResponse",
     "ListRunsResponse",
@@ -202,6 +206,9 @@ __all__ = [
     "RetryRunWithResponse",
     "RetryRunsResponse",
     "Run",
+    "RunChange",
+    "RunEvent",
+    "RunEventKind",
     "RunFilter",
     "RunProgress",
     "RunRef",
@@ -265,6 +272,7 @@ __all__ = [
     "VariableInfo",
     "VariableInstruction",
     "VariableMatch",
+    "WatchRunsResponse",
     "WorkerSubscription",
 ]
 
@@ -536,6 +544,17 @@ unspecified: Never sent.
 process_instance: An instance, and all that it has called.
 process: All versions of a process.
 job_type: The jobs of a type.
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+RunEventKind = Literal["unspecified", "state", "progress", "output", "unknown"]
+"""What an event of a run tells.
+
+unspecified: No kind.
+state: The name is the state in small letters, and the data has `hasEnded`.
+progress: The name is "progress", and the data has `done`, and perhaps `of` and `message`.
+output: Name and data are those that the handler has emitted.
 unknown: A value of a newer broker. It cannot be sent.
 """
 
@@ -1767,6 +1786,20 @@ class LogLine:
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
+class EmittedOutput:
+    """One output of a handler."""
+
+    name: str
+    """1 to 100 characters."""
+    data: Record | None = None
+    """An object, at most 64 KiB. Default (empty): `{}`."""
+    step: str | None = None
+    """The step that has emitted it, at most 1,000 characters. Default (empty): none."""
+    repetition: int | None = None
+    """Rises whenever the handler or a step runs again under this lease token. At most 10,000. Default: 0."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
 class DecisionDefinitionFilter:
     """Selects decision definitions. All conditions must hold."""
 
@@ -2003,6 +2036,24 @@ class RunProgress:
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
+class LastOutput:
+    """The last output with one name."""
+
+    name: str
+    """What the handler has called it."""
+    data: dict[str, Any]
+    """An object."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class LastOutputs:
+    """The last output of each name."""
+
+    items: tuple[LastOutput, ...]
+    """The most recent one is last. At most 100, with 128 KiB together."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
 class Run:
     """One run."""
 
@@ -2054,6 +2105,8 @@ class Run:
     """"no fitting worker": the workers that have asked for it cannot continue its journal, and `error`
     says why.
     """
+    outputs: LastOutputs | None = None
+    """Only from GetRun, and only if its handler has emitted something."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -3851,6 +3904,56 @@ class ListJobDeliveriesResponse:
     """One sentence for each broker, gateway or cluster that did not answer."""
 
 
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class RunEvent:
+    """Something that a run has emitted, or a change of it."""
+
+    cursor: str
+    """The `after` with which a stream continues behind this event."""
+    kind: RunEventKind
+    """What it tells."""
+    name: str
+    """Depends on the kind."""
+    data: dict[str, Any]
+    """An object."""
+    step: str | None = None
+    """The step that has emitted it. Absent outside of steps."""
+    execution: int | None = None
+    """Of output: from 1. It is higher when the code that emits runs again, so that a reader can start
+    over.
+    """
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class FollowRunResponse:
+    """The next events of a run. One without events keeps an idle stream open."""
+
+    events: tuple[RunEvent, ...]
+    """In their order."""
+    cursor: str
+    """The `after` with which another stream continues behind this response."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class RunChange:
+    """A run that has changed."""
+
+    cursor: str
+    """The `after` with which a stream continues behind this change."""
+    run: Run
+    """As in a list."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class WatchRunsResponse:
+    """The next changes. One without changes keeps an idle stream open."""
+
+    changes: tuple[RunChange, ...]
+    """Those of one partition are in their order."""
+    cursor: str
+    """The `after` with which another stream continues behind this response."""
+
+
 class Api:
     """`Client.api`. A failed call raises `MillraceError`, and is repeated only when that is safe.
 
@@ -4859,6 +4962,28 @@ class Api:
             dropped_lines: How many lines the worker has dropped. Default: 0.
         """
         return await self._caller.call(_CALL_REPORT_PROGRESS, job_key, lease_token, progress, lines, dropped_lines)
+
+    async def emit_output(
+        self,
+        job_key: int,
+        lease_token: str,
+        *,
+        offset: int | None = None,
+        outputs: Sequence[EmittedOutput] = (),
+    ) -> None:
+        """Adds output to the run or process instance of a job. A repeated call adds nothing. From feature
+        level 5.
+
+        Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
+        INVALID_ARGUMENT without a lease token, or past a limit.
+
+        Args:
+            job_key: Key of the job.
+            lease_token: The `jobLeaseToken` of the job.
+            offset: How many outputs the earlier calls with this lease token had. Default: 0.
+            outputs: In their order. At most 1,000, with 1 MiB of data together.
+        """
+        return await self._caller.call(_CALL_EMIT_OUTPUT, job_key, lease_token, offset, outputs)
 
     async def search_decision_definitions(
         self,
@@ -6324,6 +6449,7 @@ _MESSAGE_STATE = {0: "unspecified", 1: "buffered", 2: "expired"}
 _MESSAGE_SUBSCRIPTION_STATE = {0: "unspecified", 1: "created", 2: "correlated", 3: "deleted", 4: "migrated"}
 _DECISION_INSTANCE_STATE = {0: "unspecified", 1: "evaluated", 2: "failed"}
 _SUSPENSION_KIND = {0: "unspecified", 1: "process_instance", 2: "process", 3: "job_type"}
+_RUN_EVENT_KIND = {0: "unspecified", 1: "state", 2: "progress", 3: "output"}
 _STRING_LIST = Shape(
     StringList,
     Field("values", "values", "scalar", "list"),
@@ -6932,6 +7058,13 @@ _LOG_LINE = Shape(
     Field("level", "level", _LOG_LEVEL, "plain"),
     Field("message", "message", "scalar", "plain"),
 )
+_EMITTED_OUTPUT = Shape(
+    EmittedOutput,
+    Field("name", "name", "scalar", "required"),
+    Field("data", "data", "variables", "plain"),
+    Field("step", "step", "scalar", "plain"),
+    Field("repetition", "repetition", "scalar", "plain"),
+)
 _DECISION_DEFINITION_FILTER = Shape(
     DecisionDefinitionFilter,
     Field("decision_definition_id", "decision_definition_id", "scalar", "optional"),
@@ -7046,6 +7179,15 @@ _RUN_PROGRESS = Shape(
     Field("of", "of", "scalar", "optional"),
     Field("message", "message", "scalar", "optional"),
 )
+_LAST_OUTPUT = Shape(
+    LastOutput,
+    Field("name", "name", "scalar", "plain"),
+    Field("data", "data", "variables", "plain"),
+)
+_LAST_OUTPUTS = Shape(
+    LastOutputs,
+    Field("items", "items", _LAST_OUTPUT, "list"),
+)
 _RUN = Shape(
     Run,
     Field("key", "key", "scalar", "plain"),
@@ -7071,6 +7213,7 @@ _RUN = Shape(
     Field("unread_messages", "unread_messages", "scalar", "optional"),
     Field("started_at", "started_at_ms", "time", "optional"),
     Field("waiting_for", "waiting_for", "scalar", "optional"),
+    Field("outputs", "outputs", _LAST_OUTPUTS, "optional"),
 )
 _GET_RUN_RESPONSE = Shape(
     GetRunResponse,
@@ -7947,6 +8090,30 @@ _LIST_JOB_DELIVERIES_RESPONSE = Shape(
     Field("deliveries", "deliveries", _JOB_DELIVERY, "list"),
     Field("gaps", "gaps", "scalar", "list"),
 )
+_RUN_EVENT = Shape(
+    RunEvent,
+    Field("cursor", "cursor", "scalar", "plain"),
+    Field("kind", "kind", _RUN_EVENT_KIND, "plain"),
+    Field("name", "name", "scalar", "plain"),
+    Field("data", "data", "variables", "plain"),
+    Field("step", "step", "scalar", "optional"),
+    Field("execution", "execution", "scalar", "optional"),
+)
+_FOLLOW_RUN_RESPONSE = Shape(
+    FollowRunResponse,
+    Field("events", "events", _RUN_EVENT, "list"),
+    Field("cursor", "cursor", "scalar", "plain"),
+)
+_RUN_CHANGE = Shape(
+    RunChange,
+    Field("cursor", "cursor", "scalar", "plain"),
+    Field("run", "run", _RUN, "required"),
+)
+_WATCH_RUNS_RESPONSE = Shape(
+    WatchRunsResponse,
+    Field("changes", "changes", _RUN_CHANGE, "list"),
+    Field("cursor", "cursor", "scalar", "plain"),
+)
 _CALL_CANCEL_PROCESS_INSTANCE: Call[None] = Call(
     Method(gateway_pb2, "Gateway", "CancelProcessInstance", gateway_pb2.CancelProcessInstanceRequest, gateway_pb2.CancelProcessInstanceResponse),
     (
@@ -8464,6 +8631,17 @@ _CALL_REPORT_PROGRESS: Call[None] = Call(
         Field("dropped_lines", "dropped_lines", "scalar", "plain"),
     ),
     None,
+)
+_CALL_EMIT_OUTPUT: Call[None] = Call(
+    Method(progress_pb2, "Progress", "EmitOutput", progress_pb2.EmitOutputRequest, progress_pb2.EmitOutputResponse),
+    (
+        Field("job_key", "job_key", "scalar", "required"),
+        Field("lease_token", "lease_token", "scalar", "required"),
+        Field("offset", "offset", "scalar", "plain"),
+        Field("outputs", "outputs", _EMITTED_OUTPUT, "list"),
+    ),
+    None,
+    is_idempotent=True,
 )
 _CALL_SEARCH_DECISION_DEFINITIONS: Call[SearchDecisionDefinitionsResponse] = Call(
     Method(resources_pb2, "Resources", "SearchDecisionDefinitions", resources_pb2.SearchDecisionDefinitionsRequest, resources_pb2.SearchDecisionDefinitionsResponse),

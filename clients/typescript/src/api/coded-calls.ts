@@ -1,6 +1,6 @@
 /** Passes the variables of generated calls through a codec, wherever the contract has them. */
 import { mapField } from './messages.ts';
-import type { Members, MessageShape, Send } from './shapes.ts';
+import type { Members, MessageShape, Open, Send } from './shapes.ts';
 import { VALUES } from './values.ts';
 
 /** What `@millrace/codec` gives to `client.api`. */
@@ -21,6 +21,16 @@ export function coded(send: Send, codec: ApiCodec): Send {
     const response: Members = await send(call, copy, options);
     await open(call.response, response, codec);
     return response as never;
+  };
+}
+
+/** The requests of streams have no variables. */
+export function codedStream(plain: Open, codec: ApiCodec): Open {
+  return async function* (call, request, options) {
+    for await (const response of plain(call, request, options)) {
+      await open(call.response, response, codec);
+      yield response;
+    }
   };
 }
 

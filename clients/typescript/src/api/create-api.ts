@@ -4,12 +4,13 @@ import type { Transport } from '../calls/transport.ts';
 import { invalidArgument } from '../errors/errors.ts';
 import { checkNames } from '../values/known-names.ts';
 import { CALL_OPTION_NAMES } from '../values/request-fields.ts';
-import { type ApiCodec, coded } from './coded-calls.ts';
+import { type ApiCodec, coded, codedStream } from './coded-calls.ts';
 import type { Api } from './gen/api.ts';
 import { apiOver } from './gen/calls.ts';
 import { checkMessage, messageToWire, responseOf } from './messages.ts';
+import { resumedStream } from './resumed-stream.ts';
 import { sendCall, sendWithTrailer } from './send-call.ts';
-import type { Members, Send } from './shapes.ts';
+import type { CallShape, Members, Open, Send } from './shapes.ts';
 
 /** The generated calls, as a client has them. */
 export interface ClientApi extends Api {
@@ -19,18 +20,28 @@ export interface ClientApi extends Api {
 
 export function createApi(transport: Transport, codec?: ApiCodec): ClientApi {
   const send = codec === undefined ? sendOver(transport) : coded(sendOver(transport), codec);
-  const calls = apiOver(async (call, request = {}, options) => {
+  const open = codec === undefined ? openOver(transport) : codedStream(openOver(transport), codec);
+  const check = (call: CallShape, request: object, options: object = {}): void => {
     checkMessage(call.request, request, 'request');
     if (call.selection) checkLists((request as Members)['filter'] ?? {}, call.selection === 'lenient' && transport.edition === undefined);
     checkNames('options of a call', options ?? {}, CALL_OPTION_NAMES);
-    return send(call, request, options);
-  });
+  };
+  const calls = apiOver(
+    async (call, request = {}, options) => {
+      check(call, request, options);
+      return send(call, request, options);
+    },
+    async function* (call, request = {}, options) {
+      check(call, request, options);
+      yield* open(call, request, options);
+    },
+  );
   return Object.assign(calls, { withCodec: (other: ApiCodec) => createApi(transport, other) });
 }
 
 /** The calls for the client's other methods, which check their own requests and are wrapped by a codec as a whole. */
 export function createUncheckedApi(transport: Transport): Api {
-  return apiOver(sendOver(transport));
+  return apiOver(sendOver(transport), openOver(transport));
 }
 
 /** On the wire an empty list is no condition, so it would widen a bulk call. */
@@ -58,5 +69,12 @@ function sendOver(transport: Transport): Send {
     if (!call.hasTrailer) return responseOf(call, await sendCall(transport, call, message as never, { options }));
     const answer = await sendWithTrailer(transport, call, message as never, options);
     return Object.assign(responseOf<object>(call, answer), { positions: answer.positions }) as never;
+  };
+}
+
+function openOver(transport: Transport): Open {
+  return async function* (call, request, options) {
+    const message = messageToWire(call.request, (request ?? {}) as Members, transport.tenantId);
+    for await (const response of resumedStream(transport, call, message, options)) yield responseOf<Members>(call, response);
   };
 }

@@ -1,4 +1,4 @@
-/** Iterates over the pages of a generated call. */
+/** Iterates over the pages or the stream of a generated call. */
 import { MillraceError } from '../errors/errors.ts';
 import type { Members } from './shapes.ts';
 
@@ -16,4 +16,9 @@ export async function* itemsOf<Item>(
     if (page['nextPageToken'] === pageToken)
       throw new MillraceError('MALFORMED_ANSWER', 'Expected the next page, but got the same token again');
   }
+}
+
+/** Yields the items in the member `name` of each response. */
+export async function* streamedItems<Item>(name: string, responses: AsyncIterable<Members>): AsyncGenerator<Item> {
+  for await (const response of responses) yield* response[name] as Item[];
 }

@@ -54,3 +54,6 @@ export interface CallShape<Request = never, Response = object> {
 
 /** The generated signatures give the response its type. */
 export type Send = (call: CallShape, request: object | undefined, options: CallOptions | undefined) => Promise<never>;
+
+/** Yields the responses of a stream. */
+export type Open = (call: CallShape, request: object | undefined, options: CallOptions | undefined) => AsyncIterable<Members>;

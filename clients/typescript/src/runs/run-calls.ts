@@ -39,8 +39,6 @@ export function runCalls(transport: Transport, api: Api): Runs {
     checkNames('options of a call', options ?? {}, CALL_OPTION_NAMES);
     return transport.unary(method, request, { idempotent: true }, options);
   };
-  const pages = (request: Api.ListRunsRequest, options: CallOptions | undefined) =>
-    api.listRunsAll({ pageSize: PAGE_SIZE, ...request }, options);
   const changeAll =
     (change: Api['cancelRuns']) =>
     async (given: RunFilter, all: ChangeRunsOptions = {}): Promise<ChangedRuns> => {
@@ -93,14 +91,34 @@ export function runCalls(transport: Transport, api: Api): Runs {
     },
     list: (filter = {}, options = {}) => list(transport, api, filter, options),
     count: async (filter = {}, options) => api.countRuns({ filter: filterOf(filter, transport) }, options),
-    async *watch(filter = {}, options) {
-      for await (const run of watchRuns(filterOf(filter, transport), (request) => pages(request, options), options?.signal))
-        yield summaryOf(run);
+    watch: (filter = {}, options = {}) => watch(transport, api, filter, options),
+    async *events(ref, given = {}) {
+      checkNames('options of events', given, { after: true, ...CALL_OPTION_NAMES });
+      const { after, ...options } = given;
+      for await (const event of api.followRun({ ref: refToWire(ref, transport), after }, options))
+        if (event.kind !== 'unspecified' && event.kind !== 'unrecognized') yield { ...event, kind: event.kind };
     },
     cancelAll: changeAll(api.cancelRuns),
     retryAll: changeAll(api.retryRuns),
     deleteAll: changeAll(api.deleteRuns),
   };
+}
+
+async function* watch(
+  transport: Transport,
+  api: Api,
+  given: RunFilter,
+  { after, ...options }: NonNullable<Parameters<Runs['watch']>[1]>,
+): ReturnType<Runs['watch']> {
+  const filter = filterOf(given, transport);
+  try {
+    for await (const { run, cursor } of api.watchRuns({ filter, after }, options)) yield { ...summaryOf(run), cursor };
+  } catch (error) {
+    // A broker below feature level 5 has no such stream.
+    if (after || !MillraceError.is(error) || !['UNIMPLEMENTED', 'FAILED_PRECONDITION'].includes(error.code)) throw error;
+    const pages = (request: Api.ListRunsRequest) => api.listRunsAll({ pageSize: PAGE_SIZE, ...request }, options);
+    for await (const run of watchRuns(filter, pages, options.signal)) yield summaryOf(run);
+  }
 }
 
 async function* list(
@@ -222,7 +240,8 @@ function summaryOf(run: Api.Run): RunSummary {
 }
 
 function runOf({ run }: Api.GetRunResponse, transport: Transport): Run | undefined {
-  return run && { ...summaryOf(run), ...valuesOf(run, transport), isUndoing: run.undoing, unreadMessages: run.unreadMessages };
+  const outputs = run?.outputs && { outputs: Object.fromEntries(run.outputs.items.map(({ name, data }) => [name, data])) };
+  return run && { ...summaryOf(run), ...valuesOf(run, transport), isUndoing: run.undoing, unreadMessages: run.unreadMessages, ...outputs };
 }
 
 function valuesOf({ input, result }: Api.Run, { edition }: Transport): Pick<Run, 'input' | 'result'> {

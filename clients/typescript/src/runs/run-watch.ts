@@ -1,4 +1,4 @@
-/** Follows runs by asking again and again for those that have changed. All times are the brokers', so this machine's clock does not matter. */
+/** Watches runs below feature level 5, by asking again and again for those that have changed. All times are the brokers'. */
 import { setTimeout } from 'node:timers/promises';
 import type { Api } from '../api/gen/api.ts';
 import { MillraceError } from '../errors/errors.ts';

@@ -64,6 +64,23 @@ export interface Run<Out = Variables, Given = Variables> extends RunSummary<Out>
   readonly isUndoing?: boolean | undefined;
   /** The messages in its mailbox, if it has any. */
   readonly unreadMessages?: number | undefined;
+  /** The data of the last `ctx.emit` of each name, if there was any. Only from `get`. */
+  readonly outputs?: Readonly<Record<string, Variables>> | undefined;
+}
+
+/** Something that a run has emitted, or a change of it. */
+export interface RunEvent {
+  /** As `after`, it continues behind this event. */
+  readonly cursor: string;
+  readonly kind: 'state' | 'progress' | 'output';
+  /** The state, 'progress', or the name of the output. */
+  readonly name: string;
+  /** `{ hasEnded }` of a state, `{ done, of, message }` of progress, or what the handler has emitted. */
+  readonly data: Variables;
+  /** The step that has emitted it. */
+  readonly step?: string | undefined;
+  /** Of output: from 1. When it rises within a step, that step has begun again, so drop what it had emitted before. */
+  readonly execution?: number | undefined;
 }
 
 /** The options of `runs.send`. */
@@ -188,9 +205,20 @@ export interface Runs {
   count(filter?: RunFilter, options?: CallOptions): Promise<Readonly<Record<RunState, number>>>;
   /**
    * Yields the runs that have not ended, and then each run whose state, attempt or progress changes, until the loop is left or `signal`
-   * aborts. It looks twice a second, so it can miss a state that lasts less. RESOURCE_EXHAUSTED if over 100,000 runs match at once.
+   * aborts. It can miss a state that lasts a fraction of a second. It reconnects, and `after` continues behind the run with that `cursor`.
    */
-  watch(filter?: RunFilter, options?: CallOptions): AsyncIterable<RunSummary>;
+  watch(
+    filter?: RunFilter,
+    options?: CallOptions & { readonly after?: string | undefined },
+  ): AsyncIterable<RunSummary & { readonly cursor?: string | undefined }>;
+  /**
+   * Yields what a run emits, each once and in order, with its present state and progress. It reconnects, and ends with the run or when
+   * `signal` aborts. Errors: NOT_FOUND; OUT_OF_RANGE when the output behind `after` is not kept any more.
+   *
+   * @example
+   * for await (const { kind, data } of client.runs.events({ job: 'answer', id: 'ada' })) if (kind === 'output') console.log(data);
+   */
+  events(ref: RunRef<unknown, unknown>, options?: CallOptions & { readonly after?: string | undefined }): AsyncIterable<RunEvent>;
   /**
    * Cancels the runs that match and have not ended, callers before their children. A child that ends with its caller is not counted.
    * INVALID_ARGUMENT for a filter without a condition, PERMISSION_DENIED for a forbidden job type. After another error, repeat it.

@@ -51,6 +51,7 @@ import { requestBatchCommands } from './request-batch.ts';
 import { resourceDeletionCommands } from './resource-deletion.ts';
 import { routingCommands } from './routing.ts';
 import { runCommands } from './run.ts';
+import { runOutputCommands } from './run-output.ts';
 import { scheduleCommands } from './schedule.ts';
 import { signalCommands } from './signal.ts';
 import { instanceSuspensionCommands, suspensionCommands } from './suspension.ts';
@@ -132,6 +133,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   JOB_LIMIT_USE: jobLimitUseCommands,
   JOB_GIVE_BACK: {},
   JOB_PROGRESS: jobProgressCommands,
+  RUN_OUTPUT: runOutputCommands,
   FLEET: fleetCommands,
   FLEET_COPY: fleetCopyCommands,
   SCHEDULE: scheduleCommands,

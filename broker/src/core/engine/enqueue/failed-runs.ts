@@ -29,7 +29,7 @@ const SEALED_MS = REQUEST_KEPT_MS + 60_000;
 /** Retries of one run that are told apart. With more at once, the seal lasts for all of its time. */
 const SEALS_MAX = 32;
 /** The longest time for which a run is kept, unless the broker's `--keep` has an age. Milliseconds. */
-const KEEP_MS_DEFAULT = 30 * 24 * 3_600_000;
+export const KEEP_MS_DEFAULT = 30 * 24 * 3_600_000;
 /** What one command lists, and what it lets expire. It ends with the run that exceeds the bytes. */
 const PAGE = { runsMax: 500, bytesMax: 1024 * 1024 };
 

@@ -1,11 +1,12 @@
 /** Tells gateways when a process instance has an outcome. Only the leader knows who waits, so nothing is written. */
 import { isJobDefinition } from '../../protocol/job-definition.ts';
-import { rejection } from '../../protocol/record.ts';
+import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { WATCH_MS } from '../../protocol/values/instance-watch.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
 import type { Processing, Processors } from '../processing.ts';
+import type { Watch, Watches } from '../step.ts';
 
 /** The instances of one partition that are watched. */
 const WATCHED: SharedLimit = { sharedMax: 100_000, tenantShare: 1_000, totalMax: 150_000 };
@@ -14,32 +15,41 @@ const EXPIRED_PER_WATCH_MAX = 4;
 
 export const instanceWatchCommands: Processors<'INSTANCE_WATCH'> = {
   WATCH(p, { key, requestId }) {
-    const { watches } = p;
     const instance = p.state.plainRuns.get(key)?.value ?? p.state.elements.get(key);
     if (instance?.processInstanceKey !== key || p.state.incidents.isAnyIn(key)) {
       p.answer(p.compose('INSTANCE_WATCH', 'NOTICED', key, {}));
       return undefined;
     }
-    for (const [oldKey, old] of watches.oldest(EXPIRED_PER_WATCH_MAX))
-      if (old.every(({ untilMs }) => untilMs <= p.nowMs)) notice(p, oldKey);
-    const earlier = watches.get(key) ?? [];
-    if (earlier.length === 0 && !watches.instances.hasRoom(WATCHED, instance.tenantId, 1))
-      return rejection(
-        'INVALID_STATE',
-        `Expected callers to wait for at most ${WATCHED.sharedMax} results of partition ${p.config.partitionId}, but there would be more: ask later`,
-      );
-    // The clock of the log may be ahead of that of a gateway, which then still waits.
-    if (earlier.some(({ untilMs }) => untilMs <= p.nowMs)) notice(p, key);
-    const staying = watches.get(key) ?? [];
-    watches.delete(key);
-    watches.set(key, [...staying, { requestId, tenantId: instance.tenantId, untilMs: p.nowMs + WATCH_MS }]);
-    return undefined;
+    return addWatch(p, p.watches, key, { requestId, tenantId: instance.tenantId }, (oldKey) => notice(p, oldKey));
   },
   GET(p, { key, value }) {
     p.answer(p.compose('INSTANCE_WATCH', 'NOTICED', key, outcomeOf(p, key, value)));
     return undefined;
   },
 };
+
+/** `expire` answers all who wait for an instance, and forgets them. */
+export function addWatch(
+  p: Processing,
+  watches: Watches,
+  key: number,
+  watch: Omit<Watch, 'untilMs'>,
+  expire: (key: number) => void,
+): Rejection | undefined {
+  for (const [oldKey, old] of watches.oldest(EXPIRED_PER_WATCH_MAX)) if (old.every(({ untilMs }) => untilMs <= p.nowMs)) expire(oldKey);
+  const earlier = watches.get(key) ?? [];
+  if (earlier.length === 0 && !watches.instances.hasRoom(WATCHED, watch.tenantId, 1))
+    return rejection(
+      'INVALID_STATE',
+      `Expected callers to wait for at most ${WATCHED.sharedMax} results of partition ${p.config.partitionId}, but there would be more: ask later`,
+    );
+  // The clock of the log may be ahead of that of a gateway, which then still waits.
+  if (earlier.some(({ untilMs }) => untilMs <= p.nowMs)) expire(key);
+  const staying = watches.get(key) ?? [];
+  watches.delete(key);
+  watches.set(key, [...staying, { ...watch, untilMs: p.nowMs + WATCH_MS }]);
+  return undefined;
+}
 
 /** Reads only what is in memory: most other keys are of runs that have ended long ago. */
 function outcomeOf(p: Processing, key: number, { scopes }: Value<'INSTANCE_WATCH'>): Partial<Value<'INSTANCE_WATCH'>> {

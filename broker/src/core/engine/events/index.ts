@@ -31,6 +31,7 @@ import {
 } from './message.ts';
 import { plainRunEvents } from './plain-run.ts';
 import { instanceCreated, processInstanceEvents, runJoined, variableEvents } from './process-instance.ts';
+import { jobProgressEvents, runOutputEvents } from './run-output.ts';
 import { scheduleEvents } from './schedule.ts';
 import { fullQueueEvents, heldCommandEvents, instanceSuspensionEvents, suspensionEvents } from './suspension.ts';
 import {
@@ -61,7 +62,8 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     COUNTED: (state, { key, value: { jobKey, count, goesLast } }) =>
       state.jobs.setGivenBack(jobKey, { count, place: goesLast ? key : jobKey }),
   },
-  JOB_PROGRESS: { REPORTED: noStateChange },
+  JOB_PROGRESS: jobProgressEvents,
+  RUN_OUTPUT: runOutputEvents,
   TIMER: timerEvents,
   MESSAGE_START_EVENT_SUBSCRIPTION: messageStartEventSubscriptionEvents,
   VARIABLE: variableEvents,
@@ -110,7 +112,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   RUN: {
     ANSWERED: noStateChange,
     LINKED: noStateChange,
-    FAILED: noStateChange,
+    FAILED: (state, { key }) => state.outputs.noteFailure(key),
     INHERITED: inheritMailbox,
     DELETED: noStateChange,
     SUPERSEDED: supersedeFailedRun,
@@ -138,7 +140,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     STATE_CHANGED: (state, { key, value }) => state.batchOperations.changeState(key, value.state),
   },
   HISTORY_DELETION: {
-    DELETED: noStateChange,
+    DELETED: (state, { value }) => state.outputs.deleteTree(value.processInstanceKey),
     ERASED(state, { value, sourcePosition, timestampMs }) {
       if (value.rewritesHistory) state.erasures.add({ position: sourcePosition, atMs: timestampMs });
     },

@@ -24,7 +24,7 @@ export function plainRunEvents(apply: (state: State, record: AnyRecord) => void)
       state.jobs.deletePlain(record.key);
       state.undoLog.drop(input, '');
       state.undoLog.drop(job.variables, '');
-      instanceEnded(state, job.processInstanceKey);
+      instanceEnded(state, job.processInstanceKey, record.timestampMs);
     },
   };
 }

@@ -113,7 +113,7 @@ function ended(state: State, record: Record): void {
     leaveScope(state, record);
     return;
   }
-  instanceEnded(state, record.key, record.intent === 'ELEMENT_TERMINATED');
+  instanceEnded(state, record.key, record.timestampMs, record.intent === 'ELEMENT_TERMINATED');
   if (state.journals.isCalled(record.key)) state.journals.calls.delete(record.key);
   else if (value.parentElementInstanceKey >= 0 && state.elements.get(value.parentElementInstanceKey) !== undefined) {
     state.elements.change(value.parentElementInstanceKey, { calledInstanceKey: -1 });
@@ -121,10 +121,11 @@ function ended(state: State, record: Record): void {
 }
 
 /** Removes what other tables keep about a process instance. */
-export function instanceEnded(state: State, key: number, isTerminated = false): void {
+export function instanceEnded(state: State, key: number, atMs: number, isTerminated = false): void {
   const creation = isTerminated || state.failedRuns.table.size === 0 ? undefined : state.creations.get(key);
   if (creation !== undefined && creation.isCalled !== true) state.failedRuns.outdate(idOfCreation(creation.value), key);
   state.creations.table.delete(key);
+  state.outputs.ended(key, isTerminated, atMs);
   state.sizes.ended(key);
   if (state.moves.formerKeys.size > 0) state.moves.formerKeys.delete(key);
   state.suspensions.instanceEnded(key);

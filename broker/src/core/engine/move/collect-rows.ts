@@ -100,6 +100,7 @@ function rowsOf(state: State, elements: readonly ElementInstanceRow[]): Omit<Ins
     creations: find(state.creations, instances, itself).map(({ key, value, isCalled = false }) => ({ key, value, isCalled })),
     locks: find(state.messageStarts.locks, instances, itself),
     formerKeys: find(state.moves.formerKeys, instances, itself),
+    outputs: instances.flatMap((key) => state.outputs.whole(key) ?? []),
   };
 }
 

@@ -30,6 +30,10 @@ export const MOVED_TABLES: Readonly<Record<TableName, keyof InstanceRows | 'stay
   'message-start-locks': 'locks',
   'former-keys': 'formerKeys',
   schedules: 'schedules',
+  'output-heads': 'outputs',
+  // Its rows come and go with their heads.
+  'output-chunks': 'stays',
+  'output-totals': 'stays',
   // Its rows come and go with those of their jobs.
   'delayed-jobs': 'stays',
   processes: 'stays',

@@ -64,6 +64,7 @@ function subjectOf(command: AnyRecord): number {
     case 'JOB_PROGRESS':
     case 'JOURNAL':
     case 'RUN':
+    case 'RUN_OUTPUT':
     case 'INCIDENT':
     case 'USER_TASK':
       return command.key;

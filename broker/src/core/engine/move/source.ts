@@ -168,7 +168,7 @@ function askTarget(p: Processing, move: Move, withRows: boolean): undefined {
   const rows = withRows ? withJobIds(move.rows, p.config.partition) : NO_ROWS;
   const request = {
     ...(withRows ? { ...move, rows } : { moveKey, keys }),
-    ...(withRows && mayBeTooNew(p, move) && { rows: NO_ROWS, [needsMoreThan(p, 3, move) ? 'rowsOfLevel4' : 'rowsOfLevel3']: rows }),
+    ...(withRows && mayBeTooNew(p, move) && { rows: NO_ROWS, [`rowsOfLevel${levelOf(p, move)}`]: rows }),
     processInstanceKey: -1,
     firstUnsettled,
     returnedJobs: returnsForTarget(move),
@@ -184,6 +184,10 @@ function mayBeTooNew(p: Processing, move: Move): boolean {
   return needsMoreThan(p, FLEET_LEVEL, move);
 }
 
+function levelOf(p: Processing, move: Move): number {
+  return needsMoreThan(p, 4, move) ? 5 : needsMoreThan(p, 3, move) ? 4 : 3;
+}
+
 function needsMoreThan(p: Processing, level: number, move: Move): boolean {
   return p.levels.above(level, { valueType: 'INSTANCE_MOVE', intent: 'IMPORT', value: move }) !== undefined;
 }
@@ -193,7 +197,7 @@ function obstacleOf(p: Processing, move: Move, verdict: Move): Obstacle {
     return obstacle(verdict.obstacle, verdict.reason);
   return obstacle(
     'NO_TARGET',
-    `it needs feature level ${needsMoreThan(p, 3, move) ? 4 : 3}, which cluster ${move.clusterId} lacks: upgrade it, and run 'millrace admin finalize' there`,
+    `it needs feature level ${levelOf(p, move)}, which cluster ${move.clusterId} lacks: upgrade it, and run 'millrace admin finalize' there`,
   );
 }
 

@@ -42,6 +42,7 @@ const PUT: { readonly [L in ListName]: (state: State, entry: Entry<L>) => void }
   creations: ({ creations }, { key, value, isCalled }) => creations.table.put(key, isCalled ? { value, isCalled } : { value }),
   locks: ({ messageStarts }, { key, ...row }) => messageStarts.locks.put(key, row),
   schedules: ({ schedules }, { key, value }) => schedules.table.put(key, { value }),
+  outputs: ({ outputs }, { key, head, items }) => outputs.append(key, { ...head, last: head.last - items.length }, items),
   formerKeys: ({ moves }, { key, ...row }) => moves.formerKeys.put(key, row),
 };
 
@@ -64,8 +65,8 @@ export function removeRows(state: State, rows: InstanceRows, lists: readonly Lis
   requireRows(state, rows);
   for (const { key } of rows.elements) state.plainRuns.expand(key);
   for (const list of lists.toReversed()) {
-    // A job also leaves its lane.
-    const table = list === 'jobs' ? state.jobs : state.tables.get(TABLE_IDS.get(list) ?? -1);
+    // A job also leaves its lane, and output has chunks.
+    const table = list === 'jobs' || list === 'outputs' ? state[list] : state.tables.get(TABLE_IDS.get(list) ?? -1);
     for (const { key } of rows[list].toReversed())
       if (list === 'suspensions') state.suspensions.table.delete(instanceSuspensionId(key));
       else table?.delete(key);

@@ -30,7 +30,8 @@ export function importInstance(p: Processing, { value: request }: RecordOf<'INST
 }
 
 function decide(p: Processing, sent: Move): Move {
-  const [field, level] = isEmpty(sent.rowsOfLevel4) ? (['rowsOfLevel3', 3] as const) : (['rowsOfLevel4', 4] as const);
+  const level = ([5, 4] as const).find((one) => !isEmpty(sent[`rowsOfLevel${one}`])) ?? 3;
+  const field = `rowsOfLevel${level}` as const;
   const isReadable = !isEmpty(sent[field]) && p.state.partition.level >= level;
   const request = isReadable ? { ...sent, rows: sent[field], [field]: sent.rows } : sent;
   const { moveKey, firstUnsettled } = request;

@@ -1,5 +1,6 @@
 /** Where rows keep the values of users, which may refer to objects of the codec. */
 import type { Value } from '../../protocol/value-types.ts';
+import type { OutputHead, OutputItem } from '../../protocol/values/run-output.ts';
 import type { TableName } from './tables.ts';
 
 /** JSON, or an encoded record with JSON in it. */
@@ -24,6 +25,8 @@ export const ROW_PAYLOADS: Readonly<Record<TableName, ((row: never) => Payload) 
   schedules: ({ value }: { readonly value: Value<'SCHEDULE'> }) => value.settings.variables,
   'failed-runs': ({ value: { view, checkpoint, entries } }: { readonly value: Value<'FAILED_RUN'> }) =>
     [view.input, checkpoint, ...entries.map(({ value }) => value)].join(''),
+  'output-heads': ({ head }: { readonly head: OutputHead }) => head.latest.map(({ data }) => data).join(''),
+  'output-chunks': ({ items }: { readonly items: readonly OutputItem[] }) => items.map(({ data }) => data).join(''),
   messages: ofValue,
   'message-subscriptions': ofValue,
   'process-message-subscriptions': ofValue,
@@ -98,4 +101,5 @@ export const ROW_PAYLOADS: Readonly<Record<TableName, ((row: never) => Payload) 
   'permit-links': undefined,
   erasures: undefined,
   'failed-run-totals': undefined,
+  'output-totals': undefined,
 };

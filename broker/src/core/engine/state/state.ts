@@ -29,6 +29,7 @@ import {
 import { MessageTransfers } from './message-transfers.ts';
 import { Messages } from './messages.ts';
 import { Moves } from './moves.ts';
+import { Outputs } from './outputs.ts';
 import { joinRows, type PagedRows } from './paged-rows.ts';
 import { PartitionRemoval } from './partition-removal.ts';
 import { PartitionState } from './partition-state.ts';
@@ -92,6 +93,7 @@ export class State {
   readonly schedules = new Schedules(this.undoLog, this.moves);
   readonly creations = new Creations(this.undoLog, this.residency);
   readonly failedRuns = new FailedRuns(this.undoLog, this.residency);
+  readonly outputs = new Outputs(this.undoLog, this.residency);
   readonly messages = new Messages(this.undoLog, this.residency);
   readonly runIds = new RunIds(this.undoLog, this.residency, this.messages, this.partition);
   /** Messages and holds. Both follow their text to other partitions and clusters. */
@@ -134,6 +136,8 @@ export class State {
     this.lastingRequests.paged,
     this.runIds.paged,
     this.failedRuns.paged,
+    this.outputs.heads,
+    this.outputs.chunks,
     this.messageSubscriptions.paged,
     this.processMessageSubscriptions.paged,
   ] as unknown as readonly PagedRows[];
@@ -167,6 +171,7 @@ export class State {
     this.runIds.migration,
     this.lastingRequests.deadlines,
     this.failedRuns.expiries,
+    this.outputs,
     this.routing.settling,
     ...this.repeatIndexes,
     ...this.requestAges,

@@ -85,6 +85,9 @@ export const TABLES = {
   erasures: 140,
   'failed-runs': 150,
   'failed-run-totals': 151,
+  'output-heads': 170,
+  'output-chunks': 171,
+  'output-totals': 172,
 } as const;
 
 export type TableName = keyof typeof TABLES;

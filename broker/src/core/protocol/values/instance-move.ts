@@ -119,6 +119,7 @@ export const instanceMove = valueType({
     rowsOfLevel3: since(3, newerRows),
     /** The same for rows with fields of level 4. */
     rowsOfLevel4: since(4, newerRows),
+    rowsOfLevel5: since(5, newerRows),
   },
 });
 

@@ -22,6 +22,7 @@ import { job, userTask } from './job.ts';
 import { journalEntry } from './journal.ts';
 import { processMessageSubscription } from './message.ts';
 import { ELEMENT_TYPES, EVENT_TYPES, processInstanceCreation } from './process-instance.ts';
+import { outputHead, outputItem } from './run-output.ts';
 import { scheduleValue } from './schedule.ts';
 import { heldCommand, instanceSuspension } from './suspension.ts';
 import { compensationSubscription, conditionalSubscription, signalSubscription, timer } from './trigger.ts';
@@ -88,6 +89,7 @@ export const instanceRows = shape({
   journalCalls: since(3, list(shape({ key: key(), entryKey: key() }))),
   /** The schedule whose last run the root is. It can also move without any instance. */
   schedules: since(3, list(shape({ key: key(), value: scheduleValue }))),
+  outputs: since(5, list(shape({ key: key(), head: outputHead, items: list(outputItem) }))),
 });
 
 export type InstanceRows = FieldValue<typeof instanceRows>;

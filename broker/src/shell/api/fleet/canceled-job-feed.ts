@@ -11,8 +11,8 @@ import { type CancelNotice, partitionCancelFeed } from '../../gateway/service/jo
 import { refuse } from '../../gateway/service/refusal.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
-import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
 import type { ServerStreamingCall, ServiceHost } from '../wire/calls.ts';
+import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 
 /** Notices are dropped while so many jobs are unsent. Their workers learn of it when they renew the lease. */
 const UNSENT_JOBS_MAX = 100_000;

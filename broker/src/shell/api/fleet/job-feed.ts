@@ -17,8 +17,8 @@ import type { Cancel } from '../../platform/timers.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
-import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
 import type { DuplexCall, ServiceHost } from '../wire/calls.ts';
+import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 
 /** Most offers on one stream. */
 const OFFERS_MAX = 100_000;

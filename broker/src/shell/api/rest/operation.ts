@@ -1,5 +1,6 @@
 /** What an operation of the REST API is: a method, a path, the shapes of its bodies, and its code. */
 
+import type { ServerResponse } from 'node:http';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Freshness, PositionToken, QuestionOptions, ReadModel } from '../../downstream/read-model/questions.ts';
 import type { Channel } from '../../gateway/fleet/channel.ts';
@@ -55,6 +56,8 @@ export interface RestReply {
   /** Default: JSON. */
   readonly contentType?: string;
   readonly body?: string | Uint8Array;
+  /** In place of all others: writes an answer that goes on. It throws a RequestError only before the headers. */
+  readonly stream?: (response: ServerResponse) => Promise<void>;
   /** Called when the body has left the broker. */
   readonly sent?: () => void;
 }

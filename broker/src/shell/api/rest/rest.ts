@@ -225,6 +225,7 @@ async function answerOperation({ request, response, url, caller }: Asked, option
     : operation.run(asked, content, options));
   noteWrite(request.socket, positionsFrom(reply.headers?.[POSITION_HEADER] ?? '') ?? []);
   response.setHeader(TIME_HEADER, options.gateway.clock.nowMs());
+  if (reply.stream !== undefined) return await reply.stream(response.setHeaders(new Map(Object.entries(INERT_HEADERS))));
   if (method === 'GET' || url.pathname.endsWith('/search')) reserveUntilSent(response, reply);
   send(response, reply);
 }

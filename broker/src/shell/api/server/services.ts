@@ -13,6 +13,7 @@ import { WorkersService } from '@millrace/proto/v1/workers';
 import { removePartitions } from '../../gateway/service/admin/removal/remove-partitions.ts';
 import { handOverJob, saveCheckpoint } from '../../gateway/service/commands/attempt-commands.ts';
 import { createDeployment } from '../../gateway/service/commands/create-deployment.ts';
+import { emitOutput } from '../../gateway/service/commands/emit-output.ts';
 import { removeJobLimit, setJobLimit } from '../../gateway/service/commands/job-limit-commands.ts';
 import { reportProgress } from '../../gateway/service/commands/report-progress.ts';
 import { resolveIncident } from '../../gateway/service/commands/resolve-incident.ts';
@@ -30,17 +31,21 @@ import { listSuspensions } from '../../gateway/service/list-suspensions.ts';
 import type { CarriedRouting, NameWith } from '../../gateway/service/operations.ts';
 import { deleteRun, deleteRuns } from '../../gateway/service/runs/delete-runs.ts';
 import { failedRunsAt } from '../../gateway/service/runs/failed-runs.ts';
+import { followRun } from '../../gateway/service/runs/follow-run.ts';
 import { cancelRuns, countRuns, listRuns, retryRuns } from '../../gateway/service/runs/many-runs.ts';
 import { leavingAt } from '../../gateway/service/runs/moving-runs.ts';
 import { cancelRun, getRun, getRunJournal, retryRun, retryRunWith } from '../../gateway/service/runs/one-run.ts';
 import { restartByKey, restartRun } from '../../gateway/service/runs/restart-run.ts';
 import { journalByKey, runById, runByKey } from '../../gateway/service/runs/run-commands.ts';
+import { awaitOutput, outputByKey } from '../../gateway/service/runs/run-output.ts';
 import { sendById, sendByKey, sendToRun } from '../../gateway/service/runs/send-to-run.ts';
+import { watchRuns } from '../../gateway/service/runs/watch-runs.ts';
 import { listSchedules } from '../../gateway/service/schedules/list-schedules.ts';
 import * as schedules from '../../gateway/service/schedules/schedule-commands.ts';
 import { getJobBacklog } from '../../gateway/service/workers/job-backlog.ts';
 import { healthHandlers, healthService } from '../grpc/health.ts';
 import { addReflection } from '../grpc/reflection.ts';
+import { resumedStream } from '../grpc/resumed-stream.ts';
 import { type AnyCommandRpc, commandsOf, handlersOf, type ProxyParts, type Service, service, unary } from '../grpc/service.ts';
 import { batchOperationsService } from '../history/batch-operations.ts';
 import { resourcesService } from '../history/resources.ts';
@@ -70,7 +75,7 @@ const services = [
   fleetService,
   service(AttemptsService, { saveCheckpoint, handOverJob }),
   jobsService,
-  service(ProgressService, { reportProgress }),
+  service(ProgressService, { reportProgress, emitOutput }),
   journalService,
   service(FanOutsService, { readOutcomes }),
   service(RunsService, {
@@ -86,6 +91,8 @@ const services = [
     retryRuns: unary(retryRuns),
     sendToRun: unary(sendToRun),
     getRunJournal: unary(getRunJournal),
+    followRun: resumedStream(followRun, (cursor) => ({ events: [], cursor })),
+    watchRuns: resumedStream(watchRuns, (cursor) => ({ changes: [], cursor })),
   }),
   searchesService,
   resourcesService,
@@ -135,6 +142,8 @@ const outcomes: WithoutMethod = {
   journalByKey,
   failedRunsAt,
   leavingAt,
+  outputByKey,
+  awaitOutput,
 };
 /** The forms that only REST has of operations with a method. */
 const restForms: readonly AnyCommandRpc[] = [resolveIncident, createDeployment];

@@ -6,8 +6,8 @@ import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
-import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
 import type { ServerStreamingCall } from '../wire/calls.ts';
+import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 
 export function streamBalance(call: ServerStreamingCall<BalanceReplicasRequest, BalanceReplicasResponse>, context: GatewayContext): void {
   const stopped = new AbortController();

@@ -7,8 +7,8 @@ import type { FollowOutput } from '../../gateway/service/records/follow.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
 import { service } from '../grpc/service.ts';
-import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
 import type { ServerStreamingCall } from '../wire/calls.ts';
+import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 
 type Call = ServerStreamingCall<FollowRequest, FollowResponse>;
 

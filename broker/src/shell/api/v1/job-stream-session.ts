@@ -25,8 +25,8 @@ import type { WorkerOrigin } from '../../gateway/service/workers/local-workers.t
 import { atEndOfRound } from '../../platform/event-loop.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf, userAgentOf } from '../grpc/guarded-services.ts';
-import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
 import type { DuplexCall } from '../wire/calls.ts';
+import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 import { JobStreamCancellations } from './job-stream-cancellations.ts';
 import { readMembership, slotsOf } from './job-stream-membership.ts';
 import { jobStreamMessage } from './job-stream-messages.ts';

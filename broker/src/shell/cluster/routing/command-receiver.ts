@@ -1,5 +1,5 @@
 /** Submits the commands of all members at the replica of this broker, when it leads. */
-import { isRead } from '../../../core/protocol/command-intents.ts';
+import { isRead, isWatch } from '../../../core/protocol/command-intents.ts';
 import type { AnyCommand, AnyRecord, CommandOf } from '../../../core/protocol/record.ts';
 import type { Answer, Partition } from '../../partition/replica/partition.ts';
 import type { Timers } from '../../platform/timers.ts';
@@ -107,5 +107,5 @@ function isNotFound({ recordType, rejectionType }: AnyRecord): boolean {
 
 function onlyReads(command: AnyCommand): boolean {
   const { valueType, intent } = command;
-  return isRead(command) || valueType === 'INSTANCE_WATCH' || (valueType === 'JOURNAL' && intent === 'READ');
+  return isRead(command) || isWatch(command) || (valueType === 'JOURNAL' && intent === 'READ');
 }

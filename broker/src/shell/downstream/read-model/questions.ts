@@ -410,6 +410,11 @@ export interface Statistics {
       readonly lastCompletionTime: string | null;
     };
   };
+  /** For each partition: no run has changed after `timeMs`, and `position` rises with each change. It needs feature level 5. */
+  readonly lastRunChange: {
+    readonly about: Readonly<Record<never, never>>;
+    readonly item: { readonly partition: number; readonly timeMs: number; readonly position: number };
+  };
   /** The instances that were items of some batch operations, or whose incidents were. */
   readonly batchInstances: {
     readonly about: { readonly batchOperationKey: Condition<string> };

@@ -5,7 +5,9 @@
  * Times are milliseconds since 1970. Words are stored as their place in the list of the field (see
  * `collections.ts`), so these lists only grow at their end.
  */
+
 import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
+import { JOB_STATES } from './collections.ts';
 import type { Dialect, RowChange } from './dialect.ts';
 import { comparedForms } from './json-value.ts';
 import {
@@ -288,6 +290,9 @@ INSERT INTO meta VALUES ('${HAS_RUN_DOCUMENTS}', '1');
 /** With the default backoff, a job has failed so often after three seconds. */
 export const FAILURES_IN_A_ROW = 3;
 
+/** Unlike its end time, this counts a job whose error nobody has caught. */
+export const IS_UNFINISHED_JOB = `state NOT IN (${JOB_STATES.indexOf('COMPLETED')}, ${JOB_STATES.indexOf('CANCELED')})`;
+
 /** The values say nothing once the job is completed or canceled. `failing`: its failures since it last slept or had an incident. */
 const RUN_STATES_SCRIPT = `
 ALTER TABLE job ADD COLUMN run_state INTEGER;
@@ -295,6 +300,9 @@ ALTER TABLE job ADD COLUMN failing INTEGER;
 CREATE INDEX job_failing ON job (definition, type, run_state, failing, ended) WHERE ended IS NULL AND failing >= ${FAILURES_IN_A_ROW};
 CREATE INDEX job_leased ON job (instance) WHERE ended IS NULL AND deadline IS NOT NULL;
 CREATE INDEX run_queue ON run (queue) WHERE queue IS NOT NULL;
+CREATE INDEX job_changed ON job (updated) WHERE ${IS_UNFINISHED_JOB};
+CREATE INDEX job_reported ON job (reported) WHERE ${IS_UNFINISHED_JOB} AND reported IS NOT NULL;
+CREATE INDEX instance_called_ended ON instance (ended) WHERE root IS NOT NULL AND ended IS NOT NULL;
 INSERT INTO meta VALUES ('${HAS_RUN_STATES}', '1');
 `;
 

@@ -43,6 +43,8 @@ const PART_OF: Readonly<Record<string, string>> = {
   outcomeByKey: 'getResult',
   runByKey: 'getRun',
   runById: 'getRun',
+  outputByKey: 'followRun',
+  awaitOutput: 'followRun',
   sendByKey: 'sendToRun',
   sendById: 'sendToRun',
   journalByKey: 'getRunJournal',
@@ -197,7 +199,8 @@ async function compareRest(_line: string, route: (typeof routes)[number]): Promi
       headers: ADA,
       body: example === undefined ? null : JSON.stringify(example),
     });
-    return { status: response.status, text: await response.text() };
+    const isEndless = response.headers.get('content-type') === 'text/event-stream';
+    return { status: response.status, text: String(await (isEndless ? response.body?.cancel() : response.text())) };
   };
   const answer = await call(fleet.proxy.restAddress);
   const direct = await call((served.routing === 'home' && !route.path.includes('{processInstanceKey}') ? home : cluster).restAddress);

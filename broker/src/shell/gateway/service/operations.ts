@@ -120,7 +120,7 @@ const rows = {
   deployJobType: { permission: ['forward'], routing: 'home', fleet: 'home', askedBy: 'client', endsWork: true },
   watchInstance: { permission: ['forward'], routing: 'key', fleet: 'key', askedBy: 'client' },
 
-  // Runs. The last seven are steps of the others, which a proxy takes in the name of the caller.
+  // Runs. Those behind `watchRuns` are steps of the others, which a proxy takes in the name of the caller.
   getRun: QUERY,
   listRuns: QUERY,
   countRuns: QUERY,
@@ -133,6 +133,8 @@ const rows = {
   deleteRuns: { ...QUERY, permission: ['operate'] },
   sendToRun: { ...QUERY, permission: ['operate'] },
   getRunJournal: QUERY,
+  followRun: QUERY,
+  watchRuns: QUERY,
   sendByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   sendById: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
   journalByKey: { permission: ['read'], routing: 'key', fleet: 'key', askedBy: 'client' },
@@ -140,6 +142,8 @@ const rows = {
   runById: { permission: ['read', 'operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
   restartByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   failedRunsAt: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
+  outputByKey: { permission: ['read'], routing: 'key', fleet: 'key', askedBy: 'client' },
+  awaitOutput: { permission: ['forward'], routing: 'key', fleet: 'key', askedBy: 'client' },
   leavingAt: { permission: ['read'], routing: 'key', fleet: 'key', askedBy: 'client' },
   restartRun: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
 
@@ -192,6 +196,7 @@ const rows = {
   extendLease: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   saveCheckpoint: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client' },
   reportProgress: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client' },
+  emitOutput: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client' },
   // A step that is refused has run in vain, and a job that cannot park keeps its worker's slot.
   writeJournal: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   readOutcomes: { permission: ['work', 'read'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },

@@ -1019,6 +1019,28 @@ class SyncApi:
         """
         return _run(self._inner.report_progress(job_key, lease_token, progress=progress, lines=lines, dropped_lines=dropped_lines))
 
+    def emit_output(
+        self,
+        job_key: int,
+        lease_token: str,
+        *,
+        offset: int | None = None,
+        outputs: Sequence[EmittedOutput] = (),
+    ) -> None:
+        """Adds output to the run or process instance of a job. A repeated call adds nothing. From feature
+        level 5.
+
+        Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
+        INVALID_ARGUMENT without a lease token, or past a limit.
+
+        Args:
+            job_key: Key of the job.
+            lease_token: The `jobLeaseToken` of the job.
+            offset: How many outputs the earlier calls with this lease token had. Default: 0.
+            outputs: In their order. At most 1,000, with 1 MiB of data together.
+        """
+        return _run(self._inner.emit_output(job_key, lease_token, offset=offset, outputs=outputs))
+
     def search_decision_definitions(
         self,
         *,

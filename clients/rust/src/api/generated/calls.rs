@@ -455,6 +455,16 @@ impl<'a> Api<'a> {
         self.send(rpc, request).await
     }
 
+    /// Adds output to the run or process instance of a job. A repeated call adds nothing. From feature
+    /// level 5.
+    ///
+    /// Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
+    /// INVALID_ARGUMENT without a lease token, or past a limit.
+    pub async fn emit_output(self, request: EmitOutputRequest) -> Result<EmitOutputResponse, Error> {
+        let rpc = rpcs::EMIT_OUTPUT;
+        self.send(rpc, request).await
+    }
+
     /// Searches the versions of deployed decisions.
     pub async fn search_decision_definitions(self, request: SearchDecisionDefinitionsRequest) -> Result<SearchDecisionDefinitionsResponse, Error> {
         let rpc = rpcs::SEARCH_DECISION_DEFINITIONS;

@@ -624,6 +624,30 @@ impl FromWire<i32> for SuspensionKind {
     }
 }
 
+impl IntoWire<i32> for RunEventKind {
+    fn into_wire(self) -> Result<i32, Error> {
+        Ok(match self {
+            Self::Unspecified => 0,
+            Self::State => 1,
+            Self::Progress => 2,
+            Self::Output => 3,
+            Self::Unrecognized(number) => number,
+        })
+    }
+}
+
+impl FromWire<i32> for RunEventKind {
+    fn from_wire(wire: i32) -> Self {
+        match wire {
+            0 => Self::Unspecified,
+            1 => Self::State,
+            2 => Self::Progress,
+            3 => Self::Output,
+            _ => Self::Unrecognized(wire),
+        }
+    }
+}
+
 impl IntoWire<contract::gateway_protocol::latest::CancelProcessInstanceRequest> for CancelProcessInstanceRequest {
     fn into_wire(self) -> Result<contract::gateway_protocol::latest::CancelProcessInstanceRequest, Error> {
         Ok(contract::gateway_protocol::latest::CancelProcessInstanceRequest {
@@ -2846,6 +2870,52 @@ impl FromWire<contract::millrace::v1::latest::ReportProgressResponse> for Report
 
 impl Visit for ReportProgressResponse {}
 
+impl IntoWire<contract::millrace::v1::latest::EmittedOutput> for EmittedOutput {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::EmittedOutput, Error> {
+        Ok(contract::millrace::v1::latest::EmittedOutput {
+            name: self.name,
+            data: self.data.into_wire()?,
+            step: self.step,
+            repetition: self.repetition,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for EmittedOutput {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.name.visit(parts);
+        self.data.visit(parts);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::EmitOutputRequest> for EmitOutputRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::EmitOutputRequest, Error> {
+        Ok(contract::millrace::v1::latest::EmitOutputRequest {
+            job_key: self.job_key,
+            lease_token: self.lease_token,
+            offset: self.offset,
+            outputs: self.outputs.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for EmitOutputRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.items(&mut self.outputs);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::EmitOutputResponse> for EmitOutputResponse {
+    fn from_wire(_: contract::millrace::v1::latest::EmitOutputResponse) -> Self {
+        Self {
+        }
+    }
+}
+
+impl Visit for EmitOutputResponse {}
+
 impl IntoWire<contract::millrace::v1::latest::DecisionDefinitionFilter> for DecisionDefinitionFilter {
     fn into_wire(self) -> Result<contract::millrace::v1::latest::DecisionDefinitionFilter, Error> {
         Ok(contract::millrace::v1::latest::DecisionDefinitionFilter {
@@ -3191,6 +3261,35 @@ impl FromWire<contract::millrace::v1::latest::RunProgress> for RunProgress {
 
 impl Visit for RunProgress {}
 
+impl FromWire<contract::millrace::v1::latest::LastOutput> for LastOutput {
+    fn from_wire(wire: contract::millrace::v1::latest::LastOutput) -> Self {
+        Self {
+            name: wire.name,
+            data: FromWire::from_wire(wire.data),
+        }
+    }
+}
+
+impl Visit for LastOutput {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.data.visit(parts);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::LastOutputs> for LastOutputs {
+    fn from_wire(wire: contract::millrace::v1::latest::LastOutputs) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+        }
+    }
+}
+
+impl Visit for LastOutputs {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.items(&mut self.items);
+    }
+}
+
 impl FromWire<contract::millrace::v1::latest::Run> for Run {
     fn from_wire(wire: contract::millrace::v1::latest::Run) -> Self {
         Self {
@@ -3217,6 +3316,7 @@ impl FromWire<contract::millrace::v1::latest::Run> for Run {
             unread_messages: wire.unread_messages,
             started_at: FromWire::from_wire(wire.started_at_ms),
             waiting_for: wire.waiting_for,
+            outputs: FromWire::from_wire(wire.outputs),
         }
     }
 }
@@ -3225,6 +3325,7 @@ impl Visit for Run {
     fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
         self.input.visit(parts);
         self.result.visit(parts);
+        self.outputs.visit(parts);
     }
 }
 
@@ -5874,3 +5975,99 @@ impl FromWire<contract::millrace::v1::latest::ListJobDeliveriesResponse> for Lis
 }
 
 impl Visit for ListJobDeliveriesResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::FollowRunRequest> for FollowRunRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::FollowRunRequest, Error> {
+        Ok(contract::millrace::v1::latest::FollowRunRequest {
+            r#ref: Some(self.r#ref.into_wire()?),
+            after: self.after,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for FollowRunRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.r#ref.visit(parts);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::RunEvent> for RunEvent {
+    fn from_wire(wire: contract::millrace::v1::latest::RunEvent) -> Self {
+        Self {
+            cursor: wire.cursor,
+            kind: FromWire::from_wire(wire.kind),
+            name: wire.name,
+            data: FromWire::from_wire(wire.data),
+            step: wire.step,
+            execution: wire.execution,
+        }
+    }
+}
+
+impl Visit for RunEvent {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.data.visit(parts);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::FollowRunResponse> for FollowRunResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::FollowRunResponse) -> Self {
+        Self {
+            events: FromWire::from_wire(wire.events),
+            cursor: wire.cursor,
+        }
+    }
+}
+
+impl Visit for FollowRunResponse {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.items(&mut self.events);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::WatchRunsRequest> for WatchRunsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::WatchRunsRequest, Error> {
+        Ok(contract::millrace::v1::latest::WatchRunsRequest {
+            filter: self.filter.into_wire()?,
+            after: self.after,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for WatchRunsRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::RunChange> for RunChange {
+    fn from_wire(wire: contract::millrace::v1::latest::RunChange) -> Self {
+        Self {
+            cursor: wire.cursor,
+            run: FromWire::from_wire(wire.run.unwrap_or_default()),
+        }
+    }
+}
+
+impl Visit for RunChange {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.run.visit(parts);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::WatchRunsResponse> for WatchRunsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::WatchRunsResponse) -> Self {
+        Self {
+            changes: FromWire::from_wire(wire.changes),
+            cursor: wire.cursor,
+        }
+    }
+}
+
+impl Visit for WatchRunsResponse {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.items(&mut self.changes);
+    }
+}

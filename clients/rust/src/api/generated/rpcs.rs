@@ -151,6 +151,9 @@ pub(crate) const LIST_JOB_LIMITS: Rpc<contract::millrace::v1::latest::ListJobLim
 pub(crate) const REPORT_PROGRESS: Rpc<contract::millrace::v1::latest::ReportProgressRequest, contract::millrace::v1::latest::ReportProgressResponse> =
     Rpc::new("/millrace.v1.Progress/ReportProgress").idempotent(false);
 
+pub(crate) const EMIT_OUTPUT: Rpc<contract::millrace::v1::latest::EmitOutputRequest, contract::millrace::v1::latest::EmitOutputResponse> =
+    Rpc::new("/millrace.v1.Progress/EmitOutput").idempotent(true);
+
 pub(crate) const SEARCH_DECISION_DEFINITIONS: Rpc<contract::millrace::v1::latest::SearchDecisionDefinitionsRequest, contract::millrace::v1::latest::SearchDecisionDefinitionsResponse> =
     Rpc::new("/millrace.v1.Resources/SearchDecisionDefinitions").idempotent(true);
 

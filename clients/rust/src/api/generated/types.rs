@@ -446,6 +446,23 @@ pub enum SuspensionKind {
     Unrecognized(i32),
 }
 
+/// What an event of a run tells.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum RunEventKind {
+    /// No kind.
+    #[default]
+    Unspecified,
+    /// The name is the state in small letters, and the data has `hasEnded`.
+    State,
+    /// The name is "progress", and the data has `done`, and perhaps `of` and `message`.
+    Progress,
+    /// Name and data are those that the handler has emitted.
+    Output,
+    /// A value of a newer broker.
+    Unrecognized(i32),
+}
+
 /// The instance to cancel.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
@@ -4499,6 +4516,100 @@ impl ReportProgressRequest {
 pub struct ReportProgressResponse {
 }
 
+/// One output of a handler.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct EmittedOutput {
+    /// 1 to 100 characters.
+    pub name: String,
+    /// An object, at most 64 KiB. Default (empty): `{}`.
+    pub data: Json,
+    /// The step that has emitted it, at most 1,000 characters. Default (empty): none.
+    pub step: String,
+    /// Rises whenever the handler or a step runs again under this lease token. At most 10,000. Default: 0.
+    pub repetition: u32,
+}
+
+impl EmittedOutput {
+    /// Takes the fields that are required.
+    pub fn new(name: impl Into<String>) -> Self {
+        Self {
+            name: name.into(),
+            data: Default::default(),
+            step: Default::default(),
+            repetition: Default::default(),
+        }
+    }
+
+    /// An object, at most 64 KiB. Default (empty): `{}`.
+    #[must_use]
+    pub fn data(mut self, data: &impl serde::Serialize) -> Self {
+        self.data = Json::of(data);
+        self
+    }
+
+    /// The step that has emitted it, at most 1,000 characters. Default (empty): none.
+    #[must_use]
+    pub fn step(mut self, step: impl Into<String>) -> Self {
+        self.step = step.into();
+        self
+    }
+
+    /// Rises whenever the handler or a step runs again under this lease token. At most 10,000. Default: 0.
+    #[must_use]
+    pub fn repetition(mut self, repetition: u32) -> Self {
+        self.repetition = repetition;
+        self
+    }
+}
+
+/// What a handler has emitted since the last call. A worker sends the next call when this one is
+/// answered.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct EmitOutputRequest {
+    /// Key of the job.
+    pub job_key: i64,
+    /// The `jobLeaseToken` of the job.
+    pub lease_token: String,
+    /// How many outputs the earlier calls with this lease token had. Default: 0.
+    pub offset: u32,
+    /// In their order. At most 1,000, with 1 MiB of data together.
+    pub outputs: Vec<EmittedOutput>,
+}
+
+impl EmitOutputRequest {
+    /// Takes the fields that are required.
+    pub fn new(job_key: i64, lease_token: impl Into<String>) -> Self {
+        Self {
+            job_key: job_key,
+            lease_token: lease_token.into(),
+            offset: Default::default(),
+            outputs: Default::default(),
+        }
+    }
+
+    /// How many outputs the earlier calls with this lease token had. Default: 0.
+    #[must_use]
+    pub fn offset(mut self, offset: u32) -> Self {
+        self.offset = offset;
+        self
+    }
+
+    /// In their order. At most 1,000, with 1 MiB of data together.
+    #[must_use]
+    pub fn outputs(mut self, outputs: impl IntoIterator<Item = EmittedOutput>) -> Self {
+        self.outputs = outputs.into_iter().collect();
+        self
+    }
+}
+
+/// The output is stored.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct EmitOutputResponse {
+}
+
 /// Selects decision definitions. All conditions must hold.
 #[derive(Debug, Default, Clone, PartialEq)]
 #[non_exhaustive]
@@ -5143,6 +5254,24 @@ pub struct RunProgress {
     pub message: Option<String>,
 }
 
+/// The last output with one name.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct LastOutput {
+    /// What the handler has called it.
+    pub name: String,
+    /// An object.
+    pub data: Json,
+}
+
+/// The last output of each name.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct LastOutputs {
+    /// The most recent one is last. At most 100, with 128 KiB together.
+    pub items: Vec<LastOutput>,
+}
+
 /// One run.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
@@ -5194,6 +5323,8 @@ pub struct Run {
     /// "no fitting worker": the workers that have asked for it cannot continue its journal, and `error`
     /// says why.
     pub waiting_for: Option<String>,
+    /// Only from GetRun, and only if its handler has emitted something.
+    pub outputs: Option<LastOutputs>,
 }
 
 /// The run.
@@ -10116,4 +10247,113 @@ pub struct ListJobDeliveriesResponse {
     pub deliveries: Vec<JobDelivery>,
     /// One sentence for each broker, gateway or cluster that did not answer.
     pub gaps: Vec<String>,
+}
+
+/// The run to follow.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct FollowRunRequest {
+    /// Required.
+    pub r#ref: RunRef,
+    /// The `cursor` of the last event that the reader has. Default (empty): from the oldest kept output.
+    pub after: String,
+}
+
+impl FollowRunRequest {
+    /// Takes the fields that are required.
+    pub fn new(r#ref: RunRef) -> Self {
+        Self {
+            r#ref: r#ref,
+            after: Default::default(),
+        }
+    }
+
+    /// The `cursor` of the last event that the reader has. Default (empty): from the oldest kept output.
+    #[must_use]
+    pub fn after(mut self, after: impl Into<String>) -> Self {
+        self.after = after.into();
+        self
+    }
+}
+
+/// Something that a run has emitted, or a change of it.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct RunEvent {
+    /// The `after` with which a stream continues behind this event.
+    pub cursor: String,
+    /// What it tells.
+    pub kind: RunEventKind,
+    /// Depends on the kind.
+    pub name: String,
+    /// An object.
+    pub data: Json,
+    /// The step that has emitted it. Absent outside of steps.
+    pub step: Option<String>,
+    /// Of output: from 1. It is higher when the code that emits runs again, so that a reader can start
+    /// over.
+    pub execution: Option<i32>,
+}
+
+/// The next events of a run. One without events keeps an idle stream open.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct FollowRunResponse {
+    /// In their order.
+    pub events: Vec<RunEvent>,
+    /// The `after` with which another stream continues behind this response.
+    pub cursor: String,
+}
+
+/// The runs to watch.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct WatchRunsRequest {
+    /// Default (absent): all of the default tenant.
+    pub filter: Option<RunFilter>,
+    /// The `cursor` of the last change that the reader has. Changes of the same millisecond come again.
+    /// Default (empty): it begins with the runs that have not ended.
+    pub after: String,
+}
+
+impl WatchRunsRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all of the default tenant.
+    #[must_use]
+    pub fn filter(mut self, filter: RunFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// The `cursor` of the last change that the reader has. Changes of the same millisecond come again.
+    /// Default (empty): it begins with the runs that have not ended.
+    #[must_use]
+    pub fn after(mut self, after: impl Into<String>) -> Self {
+        self.after = after.into();
+        self
+    }
+}
+
+/// A run that has changed.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct RunChange {
+    /// The `after` with which a stream continues behind this change.
+    pub cursor: String,
+    /// As in a list.
+    pub run: Run,
+}
+
+/// The next changes. One without changes keeps an idle stream open.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct WatchRunsResponse {
+    /// Those of one partition are in their order.
+    pub changes: Vec<RunChange>,
+    /// The `after` with which another stream continues behind this response.
+    pub cursor: String,
 }

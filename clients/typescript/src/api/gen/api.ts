@@ -443,6 +443,16 @@ export interface Api {
    */
   readonly reportProgress: (request: Api.ReportProgressRequest, options?: CallOptions) => Promise<Api.ReportProgressResponse>;
   /**
+   * Adds output to the run or process instance of a job. A repeated call adds nothing. From feature
+   * level 5.
+   *
+   * Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
+   * INVALID_ARGUMENT without a lease token, or past a limit.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly emitOutput: (request: Api.EmitOutputRequest, options?: CallOptions) => Promise<Api.EmitOutputResponse>;
+  /**
    * Searches the versions of deployed decisions.
    *
    * It is retried after an unknown outcome.
@@ -951,6 +961,23 @@ export interface Api {
    * It is retried after an unknown outcome.
    */
   readonly listJobDeliveries: (request: Api.ListJobDeliveriesRequest, options?: CallOptions) => Promise<Api.ListJobDeliveriesResponse>;
+  /**
+   * Streams the output, the state and the progress of a run, and ends with the run. Each output comes
+   * once and in order. Of states and progress the present ones come, so a short one can be left out. A
+   * key may also be that of a process instance. It needs the permission to read. From feature level 5.
+   *
+   * Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
+   *
+   * It reconnects, and continues where it was. `signal` ends the loop without an error.
+   */
+  readonly followRun: (request: Api.FollowRunRequest, options?: CallOptions) => AsyncIterableIterator<Api.RunEvent>;
+  /**
+   * Streams the matching runs that have not ended, and then each one whose state, attempt or progress
+   * changes. A short state can be left out. It needs the permission to read. From feature level 5.
+   *
+   * It reconnects, and continues where it was. `signal` ends the loop without an error.
+   */
+  readonly watchRuns: (request?: Api.WatchRunsRequest, options?: CallOptions) => AsyncIterableIterator<Api.RunChange>;
 }
 
 /** The requests and responses of `client.api`. Responses may get more members, and unions more values. */
@@ -1225,6 +1252,17 @@ export declare namespace Api {
    * - 'unrecognized': A value of a newer broker. It cannot be sent.
    */
   export type SuspensionKind = 'unspecified' | 'processInstance' | 'process' | 'jobType' | 'unrecognized';
+
+  /**
+   * What an event of a run tells.
+   *
+   * - 'unspecified': No kind.
+   * - 'state': The name is the state in small letters, and the data has `hasEnded`.
+   * - 'progress': The name is "progress", and the data has `done`, and perhaps `of` and `message`.
+   * - 'output': Name and data are those that the handler has emitted.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type RunEventKind = 'unspecified' | 'state' | 'progress' | 'output' | 'unrecognized';
 
   /** The instance to cancel. */
   export interface CancelProcessInstanceRequest {
@@ -2888,6 +2926,37 @@ export declare namespace Api {
   export interface ReportProgressResponse {
   }
 
+  /** One output of a handler. */
+  export interface EmittedOutput {
+    /** 1 to 100 characters. */
+    readonly name: string;
+    /** An object, at most 64 KiB. Default (empty): `{}`. */
+    readonly data?: object | undefined;
+    /** The step that has emitted it, at most 1,000 characters. Default (empty): none. */
+    readonly step?: string | undefined;
+    /** Rises whenever the handler or a step runs again under this lease token. At most 10,000. Default: 0. */
+    readonly repetition?: number | undefined;
+  }
+
+  /**
+   * What a handler has emitted since the last call. A worker sends the next call when this one is
+   * answered.
+   */
+  export interface EmitOutputRequest {
+    /** Key of the job. */
+    readonly jobKey: KeyInput<'job'>;
+    /** The `jobLeaseToken` of the job. */
+    readonly leaseToken: string;
+    /** How many outputs the earlier calls with this lease token had. Default: 0. */
+    readonly offset?: number | undefined;
+    /** In their order. At most 1,000, with 1 MiB of data together. */
+    readonly outputs?: readonly EmittedOutput[] | undefined;
+  }
+
+  /** The output is stored. */
+  export interface EmitOutputResponse {
+  }
+
   /** Selects decision definitions. All conditions must hold. */
   export interface DecisionDefinitionFilter {
     /** Of the decision with this id. */
@@ -3162,6 +3231,20 @@ export declare namespace Api {
     readonly message?: string | undefined;
   }
 
+  /** The last output with one name. */
+  export interface LastOutput {
+    /** What the handler has called it. */
+    readonly name: string;
+    /** An object. */
+    readonly data: Variables;
+  }
+
+  /** The last output of each name. */
+  export interface LastOutputs {
+    /** The most recent one is last. At most 100, with 128 KiB together. */
+    readonly items: readonly LastOutput[];
+  }
+
   /** One run. */
   export interface Run {
     /** Key of its process instance. */
@@ -3213,6 +3296,8 @@ export declare namespace Api {
      * says why.
      */
     readonly waitingFor?: string | undefined;
+    /** Only from GetRun, and only if its handler has emitted something. */
+    readonly outputs?: LastOutputs | undefined;
   }
 
   /** The run. */
@@ -5522,5 +5607,67 @@ export declare namespace Api {
     readonly deliveries: readonly JobDelivery[];
     /** One sentence for each broker, gateway or cluster that did not answer. */
     readonly gaps: readonly string[];
+  }
+
+  /** The run to follow. */
+  export interface FollowRunRequest {
+    /** Required. */
+    readonly ref: RunRef;
+    /** The `cursor` of the last event that the reader has. Default (empty): from the oldest kept output. */
+    readonly after?: string | undefined;
+  }
+
+  /** Something that a run has emitted, or a change of it. */
+  export interface RunEvent {
+    /** The `after` with which a stream continues behind this event. */
+    readonly cursor: string;
+    /** What it tells. */
+    readonly kind: RunEventKind;
+    /** Depends on the kind. */
+    readonly name: string;
+    /** An object. */
+    readonly data: Variables;
+    /** The step that has emitted it. Absent outside of steps. */
+    readonly step?: string | undefined;
+    /**
+     * Of output: from 1. It is higher when the code that emits runs again, so that a reader can start
+     * over.
+     */
+    readonly execution?: number | undefined;
+  }
+
+  /** The next events of a run. One without events keeps an idle stream open. */
+  export interface FollowRunResponse {
+    /** In their order. */
+    readonly events: readonly RunEvent[];
+    /** The `after` with which another stream continues behind this response. */
+    readonly cursor: string;
+  }
+
+  /** The runs to watch. */
+  export interface WatchRunsRequest {
+    /** Default (absent): all of the default tenant. */
+    readonly filter?: RunFilter | undefined;
+    /**
+     * The `cursor` of the last change that the reader has. Changes of the same millisecond come again.
+     * Default (empty): it begins with the runs that have not ended.
+     */
+    readonly after?: string | undefined;
+  }
+
+  /** A run that has changed. */
+  export interface RunChange {
+    /** The `after` with which a stream continues behind this change. */
+    readonly cursor: string;
+    /** As in a list. */
+    readonly run: Run;
+  }
+
+  /** The next changes. One without changes keeps an idle stream open. */
+  export interface WatchRunsResponse {
+    /** Those of one partition are in their order. */
+    readonly changes: readonly RunChange[];
+    /** The `after` with which another stream continues behind this response. */
+    readonly cursor: string;
   }
 }

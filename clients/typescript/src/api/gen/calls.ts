@@ -13,8 +13,8 @@ import { SearchesService } from '@millrace/proto/v1/searches';
 import { StatisticsService } from '@millrace/proto/v1/statistics';
 import { SuspensionsService } from '@millrace/proto/v1/suspensions';
 import { WorkersService } from '@millrace/proto/v1/workers';
-import { itemsOf } from '../pages.ts';
-import type { CallShape, MessageShape, Send } from '../shapes.ts';
+import { itemsOf, streamedItems } from '../pages.ts';
+import type { CallShape, MessageShape, Open, Send } from '../shapes.ts';
 import { enumOf, VALUES } from '../values.ts';
 import type { Api } from './api.ts';
 
@@ -41,6 +41,7 @@ const MessageState = enumOf({ unspecified: 0, buffered: 1, expired: 2 });
 const MessageSubscriptionState = enumOf({ unspecified: 0, created: 1, correlated: 2, deleted: 3, migrated: 4 });
 const DecisionInstanceState = enumOf({ unspecified: 0, evaluated: 1, failed: 2 });
 const SuspensionKind = enumOf({ unspecified: 0, processInstance: 1, process: 2, jobType: 3 });
+const RunEventKind = enumOf({ unspecified: 0, state: 1, progress: 2, output: 3 });
 
 const CancelProcessInstanceRequest: MessageShape = {
   processInstanceKey: { value: VALUES.key, isRequired: true },
@@ -811,6 +812,20 @@ const ReportProgressRequest: MessageShape = {
 };
 const ReportProgressResponse: MessageShape = {
 };
+const EmittedOutput: MessageShape = {
+  name: { value: VALUES.string, isRequired: true },
+  data: { value: VALUES.variables },
+  step: { value: VALUES.string },
+  repetition: { value: VALUES.uint32 },
+};
+const EmitOutputRequest: MessageShape = {
+  jobKey: { value: VALUES.key, isRequired: true },
+  leaseToken: { value: VALUES.string, isRequired: true },
+  offset: { value: VALUES.uint32 },
+  outputs: { message: EmittedOutput, isList: true },
+};
+const EmitOutputResponse: MessageShape = {
+};
 const DecisionDefinitionFilter: MessageShape = {
   decisionDefinitionId: { value: VALUES.string, hasPresence: true },
   decisionRequirementsKey: { value: VALUES.key, hasPresence: true },
@@ -942,6 +957,13 @@ const RunProgress: MessageShape = {
   of: { value: VALUES.int64, hasPresence: true },
   message: { value: VALUES.string, hasPresence: true },
 };
+const LastOutput: MessageShape = {
+  name: { value: VALUES.string },
+  data: { value: VALUES.variables },
+};
+const LastOutputs: MessageShape = {
+  items: { message: LastOutput, isList: true },
+};
 const Run: MessageShape = {
   key: { value: VALUES.key },
   type: { value: VALUES.string },
@@ -966,6 +988,7 @@ const Run: MessageShape = {
   unreadMessages: { value: VALUES.int32, hasPresence: true },
   startedAt: { value: VALUES.time, wireName: 'startedAtMs', hasPresence: true },
   waitingFor: { value: VALUES.string, hasPresence: true },
+  outputs: { message: LastOutputs, hasPresence: true },
 };
 const GetRunResponse: MessageShape = {
   run: { message: Run, hasPresence: true },
@@ -2030,6 +2053,34 @@ const ListJobDeliveriesResponse: MessageShape = {
   deliveries: { message: JobDelivery, isList: true },
   gaps: { value: VALUES.string, isList: true },
 };
+const FollowRunRequest: MessageShape = {
+  ref: { message: RunRef, hasPresence: true, isRequired: true },
+  after: { value: VALUES.string },
+};
+const RunEvent: MessageShape = {
+  cursor: { value: VALUES.string },
+  kind: { value: RunEventKind },
+  name: { value: VALUES.string },
+  data: { value: VALUES.variables },
+  step: { value: VALUES.string, hasPresence: true },
+  execution: { value: VALUES.int32, hasPresence: true },
+};
+const FollowRunResponse: MessageShape = {
+  events: { message: RunEvent, isList: true },
+  cursor: { value: VALUES.string },
+};
+const WatchRunsRequest: MessageShape = {
+  filter: { message: RunFilter, hasPresence: true, isSentEmpty: true },
+  after: { value: VALUES.string },
+};
+const RunChange: MessageShape = {
+  cursor: { value: VALUES.string },
+  run: { message: Run, hasPresence: true, isRequired: true },
+};
+const WatchRunsResponse: MessageShape = {
+  changes: { message: RunChange, isList: true },
+  cursor: { value: VALUES.string },
+};
 
 const call = <Request, Response extends object>(shape: CallShape<Request, Response>) => shape;
 
@@ -2083,6 +2134,7 @@ export const CALLS = {
   removeJobLimit: call({ method: LimitsService.removeJobLimit, request: RemoveJobLimitRequest, response: RemoveJobLimitResponse, idempotent: true }),
   listJobLimits: call({ method: LimitsService.listJobLimits, request: ListJobLimitsRequest, response: ListJobLimitsResponse, idempotent: true }),
   reportProgress: call({ method: ProgressService.reportProgress, request: ReportProgressRequest, response: ReportProgressResponse, idempotent: false }),
+  emitOutput: call({ method: ProgressService.emitOutput, request: EmitOutputRequest, response: EmitOutputResponse, idempotent: true }),
   searchDecisionDefinitions: call({ method: ResourcesService.searchDecisionDefinitions, request: SearchDecisionDefinitionsRequest, response: SearchDecisionDefinitionsResponse, idempotent: true }),
   searchDecisionRequirements: call({ method: ResourcesService.searchDecisionRequirements, request: SearchDecisionRequirementsRequest, response: SearchDecisionRequirementsResponse, idempotent: true }),
   searchForms: call({ method: ResourcesService.searchForms, request: SearchFormsRequest, response: SearchFormsResponse, idempotent: true }),
@@ -2146,9 +2198,11 @@ export const CALLS = {
   listWorkers: call({ method: WorkersService.listWorkers, request: ListWorkersRequest, response: ListWorkersResponse, idempotent: true }),
   getJobBacklog: call({ method: WorkersService.getJobBacklog, request: GetJobBacklogRequest, response: GetJobBacklogResponse, idempotent: true }),
   listJobDeliveries: call({ method: WorkersService.listJobDeliveries, request: ListJobDeliveriesRequest, response: ListJobDeliveriesResponse, idempotent: true }),
+  followRun: call({ method: RunsService.followRun, request: FollowRunRequest, response: FollowRunResponse, idempotent: false }),
+  watchRuns: call({ method: RunsService.watchRuns, request: WatchRunsRequest, response: WatchRunsResponse, idempotent: false }),
 };
 
-export function apiOver(send: Send): Api {
+export function apiOver(send: Send, open: Open): Api {
   return {
     cancelProcessInstance: (request, options) => send(CALLS.cancelProcessInstance, request, options),
     completeJob: (request, options) => send(CALLS.completeJob, request, options),
@@ -2201,6 +2255,7 @@ export function apiOver(send: Send): Api {
     removeJobLimit: (request, options) => send(CALLS.removeJobLimit, request, options),
     listJobLimits: (request, options) => send(CALLS.listJobLimits, request, options),
     reportProgress: (request, options) => send(CALLS.reportProgress, request, options),
+    emitOutput: (request, options) => send(CALLS.emitOutput, request, options),
     searchDecisionDefinitions: (request, options) => send(CALLS.searchDecisionDefinitions, request, options),
     searchDecisionDefinitionsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchDecisionDefinitions, page, options)),
     searchDecisionRequirements: (request, options) => send(CALLS.searchDecisionRequirements, request, options),
@@ -2293,5 +2348,7 @@ export function apiOver(send: Send): Api {
     listWorkers: (request, options) => send(CALLS.listWorkers, request, options),
     getJobBacklog: (request, options) => send(CALLS.getJobBacklog, request, options),
     listJobDeliveries: (request, options) => send(CALLS.listJobDeliveries, request, options),
+    followRun: (request, options) => streamedItems('events', open(CALLS.followRun, request, options)),
+    watchRuns: (request, options) => streamedItems('changes', open(CALLS.watchRuns, request, options)),
   };
 }

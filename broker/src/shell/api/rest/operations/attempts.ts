@@ -4,6 +4,7 @@ import { LogLevel } from '@millrace/proto/v1/progress';
 import { LOG_LEVELS } from '../../../../core/protocol/values/job-progress.ts';
 import { ENTRY_KINDS } from '../../../../core/protocol/values/journal.ts';
 import { handOverJob, saveCheckpoint } from '../../../gateway/service/commands/attempt-commands.ts';
+import { emitOutput } from '../../../gateway/service/commands/emit-output.ts';
 import { reportProgress } from '../../../gateway/service/commands/report-progress.ts';
 import { writeJournal } from '../../../gateway/service/commands/write-journal.ts';
 import { accepted, invalidRequest } from '../../http/problem-document.ts';
@@ -99,6 +100,20 @@ export const attemptOperations: readonly Operation[] = [
       progress: progress && { done: progress.done, total: progress.of ?? 0n, message: progress.message ?? '' },
       lines: lines.map(({ level = 'INFO', message }) => ({ level: LogLevel[`LOG_LEVEL_${level}`], message })),
       droppedLines: 0,
+    }),
+  }),
+  command({
+    id: 'emitOutput',
+    method: 'POST',
+    path: '/jobs/{jobKey}/output',
+    summary: 'Adds output to the run of a job. The offset counts the earlier outputs of this lease, so a repeated request adds nothing.',
+    rpc: emitOutput,
+    body: object({ jobLeaseToken: text, offset: int32, outputs: list(object({ name: text, data: optional(document) })) }),
+    request: ({ jobLeaseToken: leaseToken, offset, outputs }, { jobKey = 0n }) => ({
+      jobKey,
+      leaseToken,
+      offset,
+      outputs: outputs.map(({ name, data = '' }) => ({ name, data, step: '', repetition: 0 })),
     }),
   }),
   command({

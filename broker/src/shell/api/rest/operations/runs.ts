@@ -1,22 +1,35 @@
 /** Runs. An id can be any text, so it is in no path. */
 
-import type { CancelRunsRequest, CancelRunsResponse, Run, RunFilter, RunRef, RunState } from '@millrace/proto/v1/runs';
+import type {
+  CancelRunsRequest,
+  CancelRunsResponse,
+  Run,
+  RunEvent,
+  RunFilter,
+  RunRef,
+  RunState,
+  WatchRunsResponse,
+} from '@millrace/proto/v1/runs';
 import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
 import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
 import type { OperationName } from '../../../gateway/service/operations.ts';
 import { deleteRun, deleteRuns } from '../../../gateway/service/runs/delete-runs.ts';
+import { followRun } from '../../../gateway/service/runs/follow-run.ts';
 import { cancelRuns, countRuns, listRuns, retryRuns } from '../../../gateway/service/runs/many-runs.ts';
 import { cancelRun, getRun, retryRunWith } from '../../../gateway/service/runs/one-run.ts';
 import { sendToRun } from '../../../gateway/service/runs/send-to-run.ts';
 import type { Narrowed } from '../../../gateway/service/runs/state-only-runs.ts';
+import { watchRuns } from '../../../gateway/service/runs/watch-runs.ts';
 import type { Requester } from '../../../gateway/service/submit.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
+import { cursorOf, EVENT_STREAM, eventStream } from '../event-stream.ts';
 import { JsonText, type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
 import { date, document, flag, integer, key, list, object, optional, type Shape, text, word } from '../shape.ts';
 import { withUniqueMembers } from '../unique-members.ts';
 import { requestOf, startMembers } from './enqueued-jobs.ts';
 
 const STATES = RUN_STATES.map((state) => state.toLowerCase());
+const KINDS = ['state', 'progress', 'output'];
 const NARROWING: ReadonlySet<string> = new Set(['types', 'tags', 'queue', 'before', 'keys', 'errorHashCode']);
 
 const [someText, someInteger, someDate] = [optional(text), optional(integer), optional(date)];
@@ -55,6 +68,7 @@ const run = object({
   callerKey: optional(key),
   undoing: optional(flag),
   unreadMessages: someInteger,
+  outputs: optional(document),
 });
 const ofPage = { filter, keys: optional(list(key)), errorHashCode: someInteger, pageToken: someText };
 const onePage = object(ofPage);
@@ -119,7 +133,7 @@ function runToJson(found: Run | undefined): object {
       'NOT_FOUND',
       'there is no such run: there never was one, or it has ended and was deleted. A run in a sequence is found only by its key',
     );
-  const { input, result, progress, enqueuedAtMs, startedAtMs, dueAtMs, endedAtMs, changedAtMs, ...others } = found;
+  const { input, result, progress, outputs, enqueuedAtMs, startedAtMs, dueAtMs, endedAtMs, changedAtMs, ...others } = found;
   return {
     ...others,
     id: found.id || undefined,
@@ -127,6 +141,7 @@ function runToJson(found: Run | undefined): object {
     state: STATES[found.state - 1],
     input: input && new JsonText(input),
     result: result && new JsonText(result),
+    outputs: outputs && Object.fromEntries(outputs.items.map(({ name, data }) => [name, new JsonText(data)])),
     progress: progress && { done: numberOf(progress.done), of: numberOf(progress.of), message: progress.message },
     enqueuedAt: dateOf(enqueuedAtMs),
     startedAt: dateOf(startedAtMs),
@@ -134,6 +149,10 @@ function runToJson(found: Run | undefined): object {
     endedAt: dateOf(endedAtMs),
     changedAt: dateOf(changedAtMs),
   };
+}
+
+function eventToJson({ kind, data, ...others }: RunEvent): { readonly cursor: string; readonly kind: unknown; readonly data: JsonText } {
+  return { ...others, kind: KINDS[kind - 1], data: new JsonText(data) };
 }
 
 function changedToJson({ count, skipped, nextPageToken }: CancelRunsResponse): object {
@@ -164,6 +183,34 @@ export const runOperations: readonly Operation[] = [
     async run(request, _body, { gateway }) {
       const asked = refOf(ref.read(JSON.stringify(Object.fromEntries(request.query)), ''));
       return { body: writeJson(runToJson(accepted(await getRun({ ref: asked }, gateway, requesterOf(request))).run)) };
+    },
+  },
+  {
+    id: 'followRun',
+    method: 'GET',
+    path: '/runs/events',
+    summary: 'Streams the output, the state and the progress of a run as server-sent events. Last-Event-ID or after resumes it.',
+    query: { key: key.schema, type: text.schema, id: text.schema, tenantId: text.schema, after: text.schema },
+    answer: object({ cursor: text, kind: word(KINDS), name: text, data: document, step: someText, execution: someInteger }).schema,
+    answerTypes: [EVENT_STREAM],
+    run(request, _body, context) {
+      const { after: _, ...query } = Object.fromEntries(request.query);
+      const asked = { ref: refOf(ref.read(JSON.stringify(query), '')), after: cursorOf(request) };
+      return eventStream({ run: followRun, asked, itemsOf: ({ events }) => events.map(eventToJson) }, request, context);
+    },
+  },
+  {
+    id: 'watchRuns',
+    method: 'GET',
+    path: '/runs/changes',
+    summary: 'Streams the open runs of a filter, and then each change, as server-sent events. Last-Event-ID or after resumes it.',
+    query: { filter: text.schema, after: text.schema },
+    answer: object({ cursor: text, run }).schema,
+    answerTypes: [EVENT_STREAM],
+    run(request, _body, context) {
+      const asked = { filter: filterOf(filter.read(request.query.get('filter') ?? '{}', 'filter')), after: cursorOf(request) };
+      const itemsOf = ({ changes }: WatchRunsResponse) => changes.map(({ cursor, run: changed }) => ({ cursor, run: runToJson(changed) }));
+      return eventStream({ run: watchRuns, asked, itemsOf }, request, context);
     },
   },
   post(

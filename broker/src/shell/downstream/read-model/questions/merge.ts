@@ -86,6 +86,7 @@ export const mergings: { readonly [S in keyof Statistics]: Merging } = {
     lowest: ['firstFailureTime'],
     highest: ['lastFailureTime', 'lastCompletionTime'],
   },
+  lastRunChange: { group: ['partition'] },
   retries: { group: [] },
   batchInstances: { group: ['processInstanceKey'] },
   instancesByError: {

@@ -5,9 +5,10 @@
 import type { RunState } from '../../../../core/protocol/values/run.ts';
 import { BACKING_OFF, PARKED_JOB } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
-import { HAS_RUNS, readNumber } from '../meta.ts';
+import { HAS_RUN_STATES, HAS_RUNS, readNumber } from '../meta.ts';
 import { query, type Sql, type Statements } from '../statements.ts';
 import { ALL, among, isObject, joined, type LooseFilter } from './conditions.ts';
+import { changedBetween } from './run-changes.ts';
 import { IS_UNRETRIED_FAILURE } from './run-sql.ts';
 
 /** So many candidates are named by their keys. */
@@ -51,7 +52,8 @@ interface Candidates {
  * `isLaterPage`: a cursor says where to begin. To collect all candidates for each page would make a list cost the square of its length.
  */
 export function* withRunCandidates(dialect: Dialect, own: Sql, filter: LooseFilter = {}, isLaterPage = false): Statements<Sql> {
-  const parts = filter['processInstanceKey'] === undefined ? [ofQueue(filter), yield* ofTags(dialect, filter), ofStates(filter)] : [];
+  const isOne = filter['processInstanceKey'] !== undefined;
+  const parts = isOne ? [] : [yield* ofChanges(filter), ofQueue(filter), yield* ofTags(dialect, filter), ofStates(filter)];
   const { text, parameters } = joined('AND', [...parts.flatMap(({ row }) => row ?? []), own]);
   const selects = parts.flatMap(({ keys }) => keys ?? []);
   for (const select of selects) {
@@ -78,6 +80,12 @@ function ofStates({ state, nextKey }: LooseFilter): Candidates {
     keys: hasKeys ? plain(states.map(({ keys }) => keys).join(' UNION ALL ')) : undefined,
     row: joined('OR', [...new Set(states.map(({ row }) => row))].map(plain)),
   };
+}
+
+function* ofChanges({ changeDate }: LooseFilter): Statements<Candidates> {
+  const [fromMs, untilMs] = ['$gte', '$lte'].map((name) => (isObject(changeDate) ? Date.parse(String(changeDate[name])) : Number.NaN));
+  if (fromMs === undefined || Number.isNaN(fromMs) || (yield* readNumber(HAS_RUN_STATES)) === undefined) return {};
+  return { keys: changedBetween(fromMs, untilMs || Number.MAX_SAFE_INTEGER) };
 }
 
 /** The rarest tag names the candidates. */

@@ -1,9 +1,9 @@
 /** Where runs are. `later-columns.ts` fills in the placeholders. */
 import { runStateWithoutJob } from '../../../../core/engine/state/run-state.ts';
 import { JOB_VERSION_TAG } from '../../../../core/protocol/job-definition.ts';
-import { JOB_STATES } from '../collections.ts';
 import { JOB_PHASES } from '../job-phase-collection.ts';
 import { runStateNumber as numberOf } from '../run-collection.ts';
+import { IS_UNFINISHED_JOB } from '../schema.ts';
 
 const ofRun = (column: string): string => `(SELECT r.${column} FROM :runRows r WHERE r.key = x.key)`;
 const ofReport = (column: string): string => `(SELECT p.${column} FROM :reportedJobs p WHERE p.key = j.key)`;
@@ -16,8 +16,7 @@ const INCIDENT = ofIncident('message');
 /** Of the row `r` of a run. It has an index. */
 export const IS_UNRETRIED_FAILURE = 'r.failed = 1 AND r.retried_as IS NULL';
 
-/** Unlike its end time, this counts a job whose error nobody has caught. */
-const IS_OPEN_JOB = `o.state NOT IN (${JOB_STATES.indexOf('COMPLETED')}, ${JOB_STATES.indexOf('CANCELED')})`;
+const IS_OPEN_JOB = `o.${IS_UNFINISHED_JOB}`;
 
 /** A modification can give a run several jobs. As in the engine, the latest open one counts. */
 const JOB = `(SELECT coalesce(max(CASE WHEN ${IS_OPEN_JOB} THEN o.key END), max(o.key)) FROM job o WHERE o.instance = x.key)`;

@@ -45,7 +45,8 @@ export function limitedToTenants(command: AnyCommand, tenantIds: readonly string
 
 /** Only its partition knows what a schedule starts or a run is, so their commands take the rules along. Undefined for other commands. */
 export function withScopes(command: AnyCommand, parts: readonly VisiblePart[]): AnyCommand | undefined {
-  if (!HAS_SCOPES.has(command.valueType) || command.intent === 'WATCH') return undefined;
+  const hasScopes = command.valueType === 'RUN_OUTPUT' ? command.intent === 'READ' : HAS_SCOPES.has(command.valueType);
+  if (!hasScopes || command.intent === 'WATCH') return undefined;
   return { ...command, value: { ...command.value, scopes: scopesOf(parts) } } as AnyCommand;
 }
 
@@ -95,6 +96,7 @@ function targetOf({ valueType, key, value }: AnyCommand): Target | undefined {
       return { collections: ['incidents'], key };
     case 'JOB':
     case 'JOB_PROGRESS':
+    case 'RUN_OUTPUT':
     case 'JOURNAL':
       return { collections: ['jobs'], key };
     case 'USER_TASK':

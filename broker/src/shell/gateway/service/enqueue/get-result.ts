@@ -13,6 +13,7 @@ import { operations } from '../operations.ts';
 import { NO_HISTORY } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { durationMs } from '../request-fields.ts';
+import { PASSING } from '../response-stream.ts';
 import { FailedRuns } from '../runs/failed-runs.ts';
 import type { Requester } from '../submit.ts';
 import { type Outcome, outcomeInHistory } from './instance-outcome.ts';
@@ -28,8 +29,6 @@ const MOVES_MAX = 1_000;
 const FAILURE_LENGTH_MAX = 500;
 /** Pauses after a look that has failed, or that has found nothing new. */
 const PAUSES = { firstMs: 20, maxMs: 1_000 };
-/** After these, the next try may work. */
-const PASSING: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.RESOURCE_EXHAUSTED]);
 /** With these, a history says that it cannot tell. */
 const UNKNOWN: ReadonlySet<number> = new Set([NO_HISTORY.code, status.FAILED_PRECONDITION]);
 

@@ -8,10 +8,10 @@ import type { CommandRpc } from '../command-rpc.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import type { Refusal } from '../refusal.ts';
+import { SharedWaits } from '../shared-waits.ts';
 import { submitCommand } from '../submit.ts';
 
 type Context = Pick<ServiceContext, 'submit'>;
-type Listener = (refusal: Refusal | undefined) => void;
 
 export const watchInstance: CommandRpc<WatchedInstance, Done> = {
   name: 'WatchInstance',
@@ -28,29 +28,10 @@ export const watchInstance: CommandRpc<WatchedInstance, Done> = {
   respond: () => ({}),
 };
 
-const underWay = new WeakMap<Context, Map<bigint, Set<Listener>>>();
+const waits = new SharedWaits<Done | Refusal>();
 
 /** Resolves when the instance may have changed, or the signal aborts; with a refusal if the wait has failed. */
-export function outcomeNoticed(context: Context, processInstanceKey: bigint, signal: AbortSignal): Promise<Refusal | undefined> {
-  if (signal.aborted) return Promise.resolve(undefined);
-  const watches = underWay.get(context) ?? new Map<bigint, Set<Listener>>();
-  underWay.set(context, watches);
-  const listeners = watches.get(processInstanceKey) ?? new Set();
-  if (!watches.has(processInstanceKey)) {
-    watches.set(processInstanceKey, listeners);
-    void submitCommand(watchInstance, { processInstanceKey }, context).then((result) => {
-      watches.delete(processInstanceKey);
-      for (const listener of listeners) listener(isProblem<Refusal>(result) ? result : undefined);
-    });
-  }
-  return new Promise((resolve) => {
-    const leave = (): void => end(undefined);
-    const end: Listener = (refusal) => {
-      listeners.delete(end);
-      signal.removeEventListener('abort', leave);
-      resolve(refusal);
-    };
-    listeners.add(end);
-    signal.addEventListener('abort', leave);
-  });
+export async function outcomeNoticed(context: Context, processInstanceKey: bigint, signal: AbortSignal): Promise<Refusal | undefined> {
+  const result = await waits.join(context, processInstanceKey, () => submitCommand(watchInstance, { processInstanceKey }, context), signal);
+  return isProblem<Refusal>(result) ? result : undefined;
 }

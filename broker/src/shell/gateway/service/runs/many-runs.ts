@@ -84,6 +84,11 @@ function listedOf(kept: KeptRun, withData: boolean): wire.Run {
   return { ...run, input: withData ? input : undefined, error: error && shortened(error), changedAtMs: run.endedAtMs };
 }
 
+export function listedItem(item: Run): wire.Run {
+  const run = runOfItem({ ...item, errorMessage: item.errorMessage && shortened(item.errorMessage) });
+  return { ...run, changedAtMs: BigInt(Date.parse(item.changeDate)) };
+}
+
 function shortened(error: string): string {
   return wellFormed(error.slice(0, ERROR_LENGTH_MAX));
 }
@@ -103,11 +108,7 @@ async function listInHistory(
   const listed = page.items.slice(0, data.length);
   const nextPageToken = listed.length < page.items.length ? await cursorBehindRuns(history, listed) : cursorBehind(page, limit);
   if (isProblem<Refusal>(nextPageToken)) return nextPageToken;
-  const runs = listed.map((item, index) => ({
-    ...runOfItem({ ...item, errorMessage: item.errorMessage && shortened(item.errorMessage) }),
-    changedAtMs: BigInt(Date.parse(item.changeDate)),
-    ...data[index],
-  }));
+  const runs = listed.map((item, index) => ({ ...listedItem(item), ...data[index] }));
   return { runs: runs.filter((_, index) => data[index] !== undefined), nextPageToken };
 }
 
@@ -371,7 +372,10 @@ function typesProblem(types: readonly string[]): string | undefined {
   return tooLong && `Expected job types of at most ${JOB_TYPE_LENGTH_MAX} characters, but one has ${tooLong.length}`;
 }
 
-function filterOf(given: wire.RunFilter | undefined, context: ServiceContext): (Filter<'runs'> & { readonly tenantId: string }) | Refusal {
+export function filterOf(
+  given: wire.RunFilter | undefined,
+  context: ServiceContext,
+): (Filter<'runs'> & { readonly tenantId: string }) | Refusal {
   const { types, states, tags, queue, beforeMs, tenantId: named } = given ?? NO_FILTER;
   const [words, tenantId] = [stateWords(states), checkedTenant('Runs', named, context)];
   if (isProblem(words)) return words;

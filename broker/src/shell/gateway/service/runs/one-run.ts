@@ -21,6 +21,7 @@ import { type Change, keptForRetry, linkOpenRetry, restartEnded, restartKept } f
 import { askEngine, freeHolder, journalByKey, type Target } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { reportsOf, runOfItem, stateWords } from './run-messages.ts';
+import { lastOutputs } from './run-output.ts';
 
 /** Most moves and retries of one run that are followed. */
 export const KEYS_MAX = 1_000;
@@ -51,6 +52,17 @@ interface Reached {
 }
 
 export async function getRun(
+  request: wire.GetRunRequest,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<wire.GetRunResponse | Refusal> {
+  const answer = await withoutOutputs(request, context, requester);
+  if (isProblem(answer) || answer.run === undefined) return answer;
+  const outputs = await lastOutputs(answer.run.key, context, requester);
+  return isProblem<Refusal>(outputs) ? outputs : outputs === undefined ? answer : { run: { ...answer.run, outputs } };
+}
+
+async function withoutOutputs(
   { ref }: wire.GetRunRequest,
   context: ServiceContext,
   requester: Requester,
@@ -137,7 +149,9 @@ async function restartedRun(key: bigint, old: wire.Run, context: ServiceContext,
   const held = await askEngine('GET', { processInstanceKey: key }, context, requester);
   const mayRead = requester.caller?.grant(operations.getRun).refusal === undefined;
   const now =
-    mayRead && !isProblem(held) && held.run === undefined ? await getRun({ ref: wire.RunRef.create({ key }) }, context, requester) : held;
+    mayRead && !isProblem(held) && held.run === undefined
+      ? await withoutOutputs({ ref: wire.RunRef.create({ key }) }, context, requester)
+      : held;
   const { type, id, tenantId, tags, sequence, queue } = old;
   const begun = { key, type, id, tenantId, tags, sequence, queue, state: wire.RunState.RUN_STATE_WAITING, attempt: 1, hasIncident: false };
   return (isProblem(now) ? undefined : now.run) ?? begun;

@@ -44,10 +44,10 @@ export interface RunVariables {
 }
 
 /** Why the history cannot be asked for runs yet: older brokers do not know the collection. */
-export function runsLevelProblem({ cluster }: ServiceContext): string | undefined {
-  const level = cluster.upgrade?.level ?? RUNS_LEVEL;
+export function runsLevelProblem({ cluster }: ServiceContext, feature = { name: 'runs', level: RUNS_LEVEL }): string | undefined {
+  const level = cluster.upgrade?.level ?? feature.level;
   // A new cluster names the first level until its first command.
-  return level > FIRST_LEVEL && level < RUNS_LEVEL ? levelProblem({ name: 'runs', level: RUNS_LEVEL }, level) : undefined;
+  return level > FIRST_LEVEL && level < feature.level ? levelProblem(feature, level) : undefined;
 }
 
 export class RunHistory {
@@ -77,6 +77,19 @@ export class RunHistory {
     return isProblem<Refusal>(after)
       ? after
       : await this.#ask({ after }, (model, options) => model.search('runs', { ...search, mayShorten: true, skipsTotal: true }, options));
+  }
+
+  /** A page of one partition. It does not wait for the latest writes. */
+  searchIn(partition: number, search: Search<'runs'>): Promise<Page<'runs'> | Refusal> {
+    return this.#ask({ partitions: [partition] }, (model, options) => model.search('runs', { ...search, mayShorten: true }, options));
+  }
+
+  /** By partition. `catchesUp`: waits for the latest writes. */
+  async lastChanges(catchesUp: boolean): Promise<ReadonlyMap<number, Statistics['lastRunChange']['item']> | Refusal> {
+    const after = catchesUp ? await allPositions(this.#context) : [];
+    if (isProblem<Refusal>(after)) return after;
+    const found = await this.#ask({ after }, (model, options) => model.statistics('lastRunChange', {}, options));
+    return isProblem<Refusal>(found) ? found : new Map(found.items.map((item) => [item.partition, item]));
   }
 
   /** At most `max` runs. It does not wait for the latest writes. */

@@ -79,6 +79,7 @@ function effectOfKind(command: AnyCommand, state: State): CommandEffect {
   if (command.valueType === 'SIGNAL') return state.signalSubscriptions.isAwaited(command.value) ? 'wakes' : 'begins';
   if (command.valueType === 'RUN' && command.intent === 'SEND') return command.value.orEnqueue.input === '' ? 'continues' : 'begins';
   if (command.valueType === 'JOB' && command.intent === 'SAVE_CHECKPOINT') return 'records';
+  if (command.valueType === 'RUN_OUTPUT') return command.intent === 'EMIT' ? 'records' : 'waits';
   if (command.valueType !== 'SCHEDULE') return EFFECTS[command.valueType] ?? 'begins';
   // Services set their schedules at each start, and must be able to start to work a backlog off.
   const isReplaced = command.intent === 'SET' && state.schedules.keyOf(nameOfSchedule(command.value)) !== undefined;

@@ -1,7 +1,7 @@
 /** Decides whether the command of a caller gets into the inbox, and answers those that never reach the log. */
 
 import { queueName } from '../../../../core/engine/state/jobs.ts';
-import { isRead } from '../../../../core/protocol/command-intents.ts';
+import { isRead, isWatch } from '../../../../core/protocol/command-intents.ts';
 import { withoutDispensable } from '../../../../core/protocol/dispensable.ts';
 import type { AnyCommand, CommandOf } from '../../../../core/protocol/record.ts';
 import { job, ROOM_PAUSE_MS } from '../../../../core/protocol/values/job.ts';
@@ -114,7 +114,7 @@ export class Admission {
   #enqueue(command: AnyCommand, { signal, requestId, exempt }: SubmitOptions, bytes: number): Promise<Answer> {
     return new Promise((resolve) => {
       const id = this.#parts.requests.add(resolve, signal, requestId);
-      if (command.valueType === 'INSTANCE_WATCH' && this.#queues.committed.processUnwritten(command, id)) return;
+      if (isWatch(command) && this.#queues.committed.processUnwritten(command, id)) return;
       this.#queues.inbox.add({ command, requestId: id, bytes, endsWork: exempt === true });
       this.#queues.committed.forecast.waiting(command);
       this.#pacer.wake();

@@ -4,7 +4,7 @@ import { queueName } from '../../../../core/engine/state/jobs.ts';
 import type { MissingRows } from '../../../../core/engine/state/residency.ts';
 import type { Effect, Step } from '../../../../core/engine/step.ts';
 import type { Problem } from '../../../../core/protocol/problem.ts';
-import { type AnyRecord, type CommandOf, type RecordOf, variablesOf } from '../../../../core/protocol/record.ts';
+import { type AnyCommand, type AnyRecord, variablesOf } from '../../../../core/protocol/record.ts';
 import { JobForecast } from '../jobs/job-forecast.ts';
 import { RECORDS_AHEAD } from '../state/page-store.ts';
 import { proofOf, withCause } from './causes.ts';
@@ -126,11 +126,11 @@ export class CommittedCommands {
   }
 
   /** Processes a command now, which spares it a commit. False: it must go through the log. */
-  processUnwritten(command: CommandOf<'INSTANCE_WATCH'>, requestId: number): boolean {
+  processUnwritten(command: AnyCommand, requestId: number): boolean {
     const { engine, clock, requests } = this.#parts;
     // Otherwise the state may show what the next leader decides differently.
     if (!this.#stages.outbox.answersEarly) return false;
-    const answers = engine.processUnwritten(commandRecordOf(command, requestId, clock.nowMs()) as RecordOf<'INSTANCE_WATCH'>);
+    const answers = engine.processUnwritten(commandRecordOf(command, requestId, clock.nowMs()));
     for (const answer of answers ?? []) requests.answer(answer.requestId, answer.record, Math.max(0, this.#recordedPosition));
     return answers !== undefined;
   }

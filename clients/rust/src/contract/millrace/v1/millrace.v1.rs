@@ -1083,6 +1083,42 @@ pub struct LogLine {
     #[prost(string, tag="2")]
     pub message: ::prost::alloc::string::String,
 }
+/// What a handler has emitted since the last call. A worker sends the next call when this one is answered.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EmitOutputRequest {
+    /// Key of the job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// The `jobLeaseToken` of the job.
+    #[prost(string, tag="2")]
+    pub lease_token: ::prost::alloc::string::String,
+    /// How many outputs the earlier calls with this lease token had. Default: 0.
+    #[prost(uint32, tag="3")]
+    pub offset: u32,
+    /// In their order. At most 1,000, with 1 MiB of data together.
+    #[prost(message, repeated, tag="4")]
+    pub outputs: ::prost::alloc::vec::Vec<EmittedOutput>,
+}
+/// The output is stored.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EmitOutputResponse {
+}
+/// One output of a handler.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EmittedOutput {
+    /// 1 to 100 characters.
+    #[prost(string, tag="1")]
+    pub name: ::prost::alloc::string::String,
+    /// JSON text of an object, at most 64 KiB. Default (empty): `{}`.
+    #[prost(string, tag="2")]
+    pub data: ::prost::alloc::string::String,
+    /// The step that has emitted it, at most 1,000 characters. Default (empty): none.
+    #[prost(string, tag="3")]
+    pub step: ::prost::alloc::string::String,
+    /// Rises whenever the handler or a step runs again under this lease token. At most 10,000. Default: 0.
+    #[prost(uint32, tag="4")]
+    pub repetition: u32,
+}
 /// How serious a line is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -5737,7 +5773,7 @@ pub struct RunRef {
     pub tenant_id: ::prost::alloc::string::String,
 }
 /// One run. Times are ms since the epoch.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Run {
     /// Key of its process instance.
     #[prost(int64, tag="1")]
@@ -5808,6 +5844,26 @@ pub struct Run {
     /// "no fitting worker": the workers that have asked for it cannot continue its journal, and `error` says why.
     #[prost(string, optional, tag="23")]
     pub waiting_for: ::core::option::Option<::prost::alloc::string::String>,
+    /// Only from GetRun, and only if its handler has emitted something.
+    #[prost(message, optional, tag="24")]
+    pub outputs: ::core::option::Option<LastOutputs>,
+}
+/// The last output of each name.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct LastOutputs {
+    /// The most recent one is last. At most 100, with 128 KiB together.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<LastOutput>,
+}
+/// The last output with one name.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LastOutput {
+    /// What the handler has called it.
+    #[prost(string, tag="1")]
+    pub name: ::prost::alloc::string::String,
+    /// JSON text of an object.
+    #[prost(string, tag="2")]
+    pub data: ::prost::alloc::string::String,
 }
 /// How far a handler has come.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -5852,7 +5908,7 @@ pub struct GetRunRequest {
     pub r#ref: ::core::option::Option<RunRef>,
 }
 /// The run.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GetRunResponse {
     /// Absent if there is none that the caller may see.
     #[prost(message, optional, tag="1")]
@@ -5866,7 +5922,7 @@ pub struct CancelRunRequest {
     pub r#ref: ::core::option::Option<RunRef>,
 }
 /// The canceled run.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct CancelRunResponse {
     /// Absent if there is none, or it had ended.
     #[prost(message, optional, tag="1")]
@@ -5883,7 +5939,7 @@ pub struct RetryRunRequest {
     pub from_step: ::prost::alloc::string::String,
 }
 /// The retried run.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct RetryRunResponse {
     /// As it is after the retry.
     #[prost(message, optional, tag="1")]
@@ -5907,7 +5963,7 @@ pub struct RetryRunWithRequest {
     pub if_states: ::prost::alloc::vec::Vec<i32>,
 }
 /// The retried run.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct RetryRunWithResponse {
     /// As it is after the retry.
     #[prost(message, optional, tag="1")]
@@ -6125,6 +6181,79 @@ pub struct GetRunJournalResponse {
     #[prost(message, optional, tag="3")]
     pub journal: ::core::option::Option<JournalState>,
 }
+/// The run to follow.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FollowRunRequest {
+    /// Required.
+    #[prost(message, optional, tag="1")]
+    pub r#ref: ::core::option::Option<RunRef>,
+    /// The `cursor` of the last event that the reader has. Default (empty): from the oldest kept output.
+    #[prost(string, tag="2")]
+    pub after: ::prost::alloc::string::String,
+}
+/// The next events of a run. One without events keeps an idle stream open.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct FollowRunResponse {
+    /// In their order.
+    #[prost(message, repeated, tag="1")]
+    pub events: ::prost::alloc::vec::Vec<RunEvent>,
+    /// The `after` with which another stream continues behind this response.
+    #[prost(string, tag="2")]
+    pub cursor: ::prost::alloc::string::String,
+}
+/// Something that a run has emitted, or a change of it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RunEvent {
+    /// The `after` with which a stream continues behind this event.
+    #[prost(string, tag="1")]
+    pub cursor: ::prost::alloc::string::String,
+    /// What it tells.
+    #[prost(enumeration="RunEventKind", tag="2")]
+    pub kind: i32,
+    /// Depends on the kind.
+    #[prost(string, tag="3")]
+    pub name: ::prost::alloc::string::String,
+    /// JSON text of an object.
+    #[prost(string, tag="4")]
+    pub data: ::prost::alloc::string::String,
+    /// The step that has emitted it. Absent outside of steps.
+    #[prost(string, optional, tag="5")]
+    pub step: ::core::option::Option<::prost::alloc::string::String>,
+    /// Of output: from 1. It is higher when the code that emits runs again, so that a reader can start over.
+    #[prost(int32, optional, tag="6")]
+    pub execution: ::core::option::Option<i32>,
+}
+/// The runs to watch.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WatchRunsRequest {
+    /// Default (absent): all of the default tenant.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<RunFilter>,
+    /// The `cursor` of the last change that the reader has. Changes of the same millisecond come again.
+    /// Default (empty): it begins with the runs that have not ended.
+    #[prost(string, tag="2")]
+    pub after: ::prost::alloc::string::String,
+}
+/// The next changes. One without changes keeps an idle stream open.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct WatchRunsResponse {
+    /// Those of one partition are in their order.
+    #[prost(message, repeated, tag="1")]
+    pub changes: ::prost::alloc::vec::Vec<RunChange>,
+    /// The `after` with which another stream continues behind this response.
+    #[prost(string, tag="2")]
+    pub cursor: ::prost::alloc::string::String,
+}
+/// A run that has changed.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct RunChange {
+    /// The `after` with which a stream continues behind this change.
+    #[prost(string, tag="1")]
+    pub cursor: ::prost::alloc::string::String,
+    /// As in a list.
+    #[prost(message, optional, tag="2")]
+    pub run: ::core::option::Option<Run>,
+}
 /// Where a run stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -6178,6 +6307,43 @@ impl RunState {
             "RUN_STATE_COMPLETED" => Some(Self::Completed),
             "RUN_STATE_FAILED" => Some(Self::Failed),
             "RUN_STATE_CANCELED" => Some(Self::Canceled),
+            _ => None,
+        }
+    }
+}
+/// What an event of a run tells.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum RunEventKind {
+    /// No kind.
+    Unspecified = 0,
+    /// The name is the state in small letters, and the data has `hasEnded`.
+    State = 1,
+    /// The name is "progress", and the data has `done`, and perhaps `of` and `message`.
+    Progress = 2,
+    /// Name and data are those that the handler has emitted.
+    Output = 3,
+}
+impl RunEventKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "RUN_EVENT_KIND_UNSPECIFIED",
+            Self::State => "RUN_EVENT_KIND_STATE",
+            Self::Progress => "RUN_EVENT_KIND_PROGRESS",
+            Self::Output => "RUN_EVENT_KIND_OUTPUT",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "RUN_EVENT_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "RUN_EVENT_KIND_STATE" => Some(Self::State),
+            "RUN_EVENT_KIND_PROGRESS" => Some(Self::Progress),
+            "RUN_EVENT_KIND_OUTPUT" => Some(Self::Output),
             _ => None,
         }
     }

@@ -822,6 +822,30 @@ pub mod progress_client {
                 .insert(GrpcMethod::new("millrace.v1.Progress", "ReportProgress"));
             self.inner.unary(req, path, codec).await
         }
+        pub async fn emit_output(
+            &mut self,
+            request: impl tonic::IntoRequest<super::EmitOutputRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EmitOutputResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/millrace.v1.Progress/EmitOutput",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("millrace.v1.Progress", "EmitOutput"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated client implementations.
@@ -4039,6 +4063,54 @@ pub mod runs_client {
             req.extensions_mut()
                 .insert(GrpcMethod::new("millrace.v1.Runs", "GetRunJournal"));
             self.inner.unary(req, path, codec).await
+        }
+        pub async fn follow_run(
+            &mut self,
+            request: impl tonic::IntoRequest<super::FollowRunRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::FollowRunResponse>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/millrace.v1.Runs/FollowRun",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("millrace.v1.Runs", "FollowRun"));
+            self.inner.server_streaming(req, path, codec).await
+        }
+        pub async fn watch_runs(
+            &mut self,
+            request: impl tonic::IntoRequest<super::WatchRunsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::WatchRunsResponse>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/millrace.v1.Runs/WatchRuns",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("millrace.v1.Runs", "WatchRuns"));
+            self.inner.server_streaming(req, path, codec).await
         }
     }
 }

@@ -52,3 +52,31 @@ class LogLine(_message.Message):
     level: LogLevel
     message: str
     def __init__(self, level: _Optional[_Union[LogLevel, str]] = ..., message: _Optional[str] = ...) -> None: ...
+
+class EmitOutputRequest(_message.Message):
+    __slots__ = ("job_key", "lease_token", "offset", "outputs")
+    JOB_KEY_FIELD_NUMBER: _ClassVar[int]
+    LEASE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
+    OUTPUTS_FIELD_NUMBER: _ClassVar[int]
+    job_key: int
+    lease_token: str
+    offset: int
+    outputs: _containers.RepeatedCompositeFieldContainer[EmittedOutput]
+    def __init__(self, job_key: _Optional[int] = ..., lease_token: _Optional[str] = ..., offset: _Optional[int] = ..., outputs: _Optional[_Iterable[_Union[EmittedOutput, _Mapping]]] = ...) -> None: ...
+
+class EmitOutputResponse(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class EmittedOutput(_message.Message):
+    __slots__ = ("name", "data", "step", "repetition")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    STEP_FIELD_NUMBER: _ClassVar[int]
+    REPETITION_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    data: str
+    step: str
+    repetition: int
+    def __init__(self, name: _Optional[str] = ..., data: _Optional[str] = ..., step: _Optional[str] = ..., repetition: _Optional[int] = ...) -> None: ...

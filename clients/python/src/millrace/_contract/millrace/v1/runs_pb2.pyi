@@ -19,6 +19,13 @@ class RunState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     RUN_STATE_COMPLETED: _ClassVar[RunState]
     RUN_STATE_FAILED: _ClassVar[RunState]
     RUN_STATE_CANCELED: _ClassVar[RunState]
+
+class RunEventKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    RUN_EVENT_KIND_UNSPECIFIED: _ClassVar[RunEventKind]
+    RUN_EVENT_KIND_STATE: _ClassVar[RunEventKind]
+    RUN_EVENT_KIND_PROGRESS: _ClassVar[RunEventKind]
+    RUN_EVENT_KIND_OUTPUT: _ClassVar[RunEventKind]
 RUN_STATE_UNSPECIFIED: RunState
 RUN_STATE_DELAYED: RunState
 RUN_STATE_WAITING: RunState
@@ -28,6 +35,10 @@ RUN_STATE_RETRYING: RunState
 RUN_STATE_COMPLETED: RunState
 RUN_STATE_FAILED: RunState
 RUN_STATE_CANCELED: RunState
+RUN_EVENT_KIND_UNSPECIFIED: RunEventKind
+RUN_EVENT_KIND_STATE: RunEventKind
+RUN_EVENT_KIND_PROGRESS: RunEventKind
+RUN_EVENT_KIND_OUTPUT: RunEventKind
 
 class RunRef(_message.Message):
     __slots__ = ("key", "type", "id", "tenant_id")
@@ -42,7 +53,7 @@ class RunRef(_message.Message):
     def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ...) -> None: ...
 
 class Run(_message.Message):
-    __slots__ = ("key", "type", "id", "tenant_id", "state", "attempt", "tags", "sequence", "input", "result", "error", "has_incident", "progress", "enqueued_at_ms", "due_at_ms", "ended_at_ms", "changed_at_ms", "caller_key", "queue", "undoing", "unread_messages", "started_at_ms", "waiting_for")
+    __slots__ = ("key", "type", "id", "tenant_id", "state", "attempt", "tags", "sequence", "input", "result", "error", "has_incident", "progress", "enqueued_at_ms", "due_at_ms", "ended_at_ms", "changed_at_ms", "caller_key", "queue", "undoing", "unread_messages", "started_at_ms", "waiting_for", "outputs")
     KEY_FIELD_NUMBER: _ClassVar[int]
     TYPE_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
@@ -66,6 +77,7 @@ class Run(_message.Message):
     UNREAD_MESSAGES_FIELD_NUMBER: _ClassVar[int]
     STARTED_AT_MS_FIELD_NUMBER: _ClassVar[int]
     WAITING_FOR_FIELD_NUMBER: _ClassVar[int]
+    OUTPUTS_FIELD_NUMBER: _ClassVar[int]
     key: int
     type: str
     id: str
@@ -89,7 +101,22 @@ class Run(_message.Message):
     unread_messages: int
     started_at_ms: int
     waiting_for: str
-    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., state: _Optional[_Union[RunState, str]] = ..., attempt: _Optional[int] = ..., tags: _Optional[_Iterable[str]] = ..., sequence: _Optional[str] = ..., input: _Optional[str] = ..., result: _Optional[str] = ..., error: _Optional[str] = ..., has_incident: bool = ..., progress: _Optional[_Union[RunProgress, _Mapping]] = ..., enqueued_at_ms: _Optional[int] = ..., due_at_ms: _Optional[int] = ..., ended_at_ms: _Optional[int] = ..., changed_at_ms: _Optional[int] = ..., caller_key: _Optional[int] = ..., queue: _Optional[str] = ..., undoing: bool = ..., unread_messages: _Optional[int] = ..., started_at_ms: _Optional[int] = ..., waiting_for: _Optional[str] = ...) -> None: ...
+    outputs: LastOutputs
+    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., state: _Optional[_Union[RunState, str]] = ..., attempt: _Optional[int] = ..., tags: _Optional[_Iterable[str]] = ..., sequence: _Optional[str] = ..., input: _Optional[str] = ..., result: _Optional[str] = ..., error: _Optional[str] = ..., has_incident: bool = ..., progress: _Optional[_Union[RunProgress, _Mapping]] = ..., enqueued_at_ms: _Optional[int] = ..., due_at_ms: _Optional[int] = ..., ended_at_ms: _Optional[int] = ..., changed_at_ms: _Optional[int] = ..., caller_key: _Optional[int] = ..., queue: _Optional[str] = ..., undoing: bool = ..., unread_messages: _Optional[int] = ..., started_at_ms: _Optional[int] = ..., waiting_for: _Optional[str] = ..., outputs: _Optional[_Union[LastOutputs, _Mapping]] = ...) -> None: ...
+
+class LastOutputs(_message.Message):
+    __slots__ = ("items",)
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[LastOutput]
+    def __init__(self, items: _Optional[_Iterable[_Union[LastOutput, _Mapping]]] = ...) -> None: ...
+
+class LastOutput(_message.Message):
+    __slots__ = ("name", "data")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    data: str
+    def __init__(self, name: _Optional[str] = ..., data: _Optional[str] = ...) -> None: ...
 
 class RunProgress(_message.Message):
     __slots__ = ("done", "of", "message")
@@ -332,3 +359,59 @@ class GetRunJournalResponse(_message.Message):
     variables: str
     journal: _journal_pb2.JournalState
     def __init__(self, job_key: _Optional[int] = ..., variables: _Optional[str] = ..., journal: _Optional[_Union[_journal_pb2.JournalState, _Mapping]] = ...) -> None: ...
+
+class FollowRunRequest(_message.Message):
+    __slots__ = ("ref", "after")
+    REF_FIELD_NUMBER: _ClassVar[int]
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    ref: RunRef
+    after: str
+    def __init__(self, ref: _Optional[_Union[RunRef, _Mapping]] = ..., after: _Optional[str] = ...) -> None: ...
+
+class FollowRunResponse(_message.Message):
+    __slots__ = ("events", "cursor")
+    EVENTS_FIELD_NUMBER: _ClassVar[int]
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    events: _containers.RepeatedCompositeFieldContainer[RunEvent]
+    cursor: str
+    def __init__(self, events: _Optional[_Iterable[_Union[RunEvent, _Mapping]]] = ..., cursor: _Optional[str] = ...) -> None: ...
+
+class RunEvent(_message.Message):
+    __slots__ = ("cursor", "kind", "name", "data", "step", "execution")
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    STEP_FIELD_NUMBER: _ClassVar[int]
+    EXECUTION_FIELD_NUMBER: _ClassVar[int]
+    cursor: str
+    kind: RunEventKind
+    name: str
+    data: str
+    step: str
+    execution: int
+    def __init__(self, cursor: _Optional[str] = ..., kind: _Optional[_Union[RunEventKind, str]] = ..., name: _Optional[str] = ..., data: _Optional[str] = ..., step: _Optional[str] = ..., execution: _Optional[int] = ...) -> None: ...
+
+class WatchRunsRequest(_message.Message):
+    __slots__ = ("filter", "after")
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    filter: RunFilter
+    after: str
+    def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., after: _Optional[str] = ...) -> None: ...
+
+class WatchRunsResponse(_message.Message):
+    __slots__ = ("changes", "cursor")
+    CHANGES_FIELD_NUMBER: _ClassVar[int]
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    changes: _containers.RepeatedCompositeFieldContainer[RunChange]
+    cursor: str
+    def __init__(self, changes: _Optional[_Iterable[_Union[RunChange, _Mapping]]] = ..., cursor: _Optional[str] = ...) -> None: ...
+
+class RunChange(_message.Message):
+    __slots__ = ("cursor", "run")
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    RUN_FIELD_NUMBER: _ClassVar[int]
+    cursor: str
+    run: Run
+    def __init__(self, cursor: _Optional[str] = ..., run: _Optional[_Union[Run, _Mapping]] = ...) -> None: ...

@@ -1397,6 +1397,34 @@ public final class MillraceApi {
   }
 
   /**
+   * Adds output to the run or process instance of a job. A repeated call adds nothing. From feature
+   * level 5.
+   *
+   * <p>Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
+   * INVALID_ARGUMENT without a lease token, or past a limit.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public EmitOutputResponse emitOutput(EmitOutputRequest request) {
+    return new EmitOutputResponse(wire.emitOutput(request), calls);
+  }
+
+  /**
+   * Adds output to the run or process instance of a job. A repeated call adds nothing. From feature
+   * level 5.
+   *
+   * <p>Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
+   * INVALID_ARGUMENT without a lease token, or past a limit.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public EmitOutputResponse emitOutput(Consumer<EmitOutputRequest> settings) {
+    var request = new EmitOutputRequest();
+    settings.accept(request);
+    return emitOutput(request);
+  }
+
+  /**
    * Searches the versions of deployed decisions.
    *
    * @throws MillraceException if the call fails

@@ -36,6 +36,7 @@ public final class Run {
   private final Integer unreadMessages;
   private final Instant startedAt;
   private final String waitingFor;
+  private final LastOutputs outputs;
 
   Run(dev.millrace.contract.v1.Run wire, ApiCalls calls) {
     this.key = wire.getKey();
@@ -61,6 +62,7 @@ public final class Run {
     this.unreadMessages = wire.hasUnreadMessages() ? wire.getUnreadMessages() : null;
     this.startedAt = wire.hasStartedAtMs() ? Instant.ofEpochMilli(wire.getStartedAtMs()) : null;
     this.waitingFor = wire.hasWaitingFor() ? wire.getWaitingFor() : null;
+    this.outputs = wire.hasOutputs() ? new LastOutputs(wire.getOutputs(), calls) : null;
   }
 
   /** Key of its process instance. */
@@ -181,8 +183,13 @@ public final class Run {
     return Optional.ofNullable(this.waitingFor);
   }
 
+  /** Only from GetRun, and only if its handler has emitted something. */
+  public Optional<LastOutputs> outputs() {
+    return Optional.ofNullable(this.outputs);
+  }
+
   private Object[] fieldValues() {
-    return new Object[] {key, type, id, tenantId, state, attempt, tags, sequence, input, result, error, hasIncident, progress, enqueuedAt, dueAt, endedAt, changedAt, callerKey, queue, undoing, unreadMessages, startedAt, waitingFor};
+    return new Object[] {key, type, id, tenantId, state, attempt, tags, sequence, input, result, error, hasIncident, progress, enqueuedAt, dueAt, endedAt, changedAt, callerKey, queue, undoing, unreadMessages, startedAt, waitingFor, outputs};
   }
 
   @Override
@@ -197,6 +204,6 @@ public final class Run {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("Run", "key type id tenantId state attempt tags sequence input result error hasIncident progress enqueuedAt dueAt endedAt changedAt callerKey queue undoing unreadMessages startedAt waitingFor", fieldValues());
+    return ApiCalls.describe("Run", "key type id tenantId state attempt tags sequence input result error hasIncident progress enqueuedAt dueAt endedAt changedAt callerKey queue undoing unreadMessages startedAt waitingFor outputs", fieldValues());
   }
 }

@@ -499,6 +499,15 @@ public final class WireCalls {
     return calls.send(method, wire.build());
   }
 
+  public dev.millrace.contract.v1.EmitOutputResponse emitOutput(EmitOutputRequest request) {
+    return emitOutput(request.toWire(calls));
+  }
+
+  public dev.millrace.contract.v1.EmitOutputResponse emitOutput(dev.millrace.contract.v1.EmitOutputRequest.Builder wire) {
+    var method = dev.millrace.contract.v1.ProgressGrpc.getEmitOutputMethod();
+    return calls.send(method, wire.build());
+  }
+
   public dev.millrace.contract.v1.SearchDecisionDefinitionsResponse searchDecisionDefinitions(SearchDecisionDefinitionsRequest request) {
     return searchDecisionDefinitions(request.toWire(calls));
   }

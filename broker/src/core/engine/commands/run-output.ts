@@ -1,0 +1,74 @@
+/** Processors of RUN_OUTPUT. A suspension holds none of them. */
+import { wireKey } from '../../protocol/key.ts';
+import { rejection } from '../../protocol/record.ts';
+import { RUN_KEEP_MS_MIN } from '../../protocol/values/job-options.ts';
+import { outputHead } from '../../protocol/values/run-output.ts';
+import { isAllowed } from '../../protocol/values/schedule.ts';
+import { KEEP_MS_DEFAULT } from '../enqueue/failed-runs.ts';
+import { presentWriters, writerOf } from '../events/run-output.ts';
+import { answerOf, follow } from '../output/followers.ts';
+import type { Processors } from '../processing.ts';
+import { outputBytes } from '../state/outputs.ts';
+
+/** Jobs of one process instance that emit at a time. */
+const WRITERS_MAX = 1_000;
+/** What one command lets expire. It ends with the instance that exceeds the bytes. */
+const EXPIRED = { instancesMax: 500, bytesMax: 8 * 1024 * 1024 };
+
+export const runOutputCommands: Processors<'RUN_OUTPUT'> = {
+  EMIT(p, { key, value }) {
+    const { leaseToken, offset, items } = value;
+    const job = p.state.jobs.get(key)?.value;
+    if (job === undefined || leaseToken === '' || leaseToken !== job.leaseToken) {
+      const reason = job === undefined ? 'no such job was found' : 'the attempt of this lease token has ended: drop it';
+      return rejection('NOT_FOUND', `Expected to add output of job with key '${wireKey(p.config.partition, key)}', but ${reason}`);
+    }
+    const { processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId, run } = job;
+    const head = p.state.outputs.get(processInstanceKey)?.head ?? outputHead.initial;
+    const writer = writerOf(head, key, value);
+    if (writer === undefined && presentWriters(p.state, head).length >= WRITERS_MAX)
+      return rejection(
+        'INVALID_STATE',
+        `Expected at most ${WRITERS_MAX} jobs of one process instance to emit at a time, but there are more: emit from fewer of them`,
+      );
+    const repeated = Math.max(0, (writer?.count ?? 0) - offset);
+    const { failedRunKeepMs: longestMs = KEEP_MS_DEFAULT } = p.config;
+    const kept = (keepMs: number): number => Math.max(RUN_KEEP_MS_MIN, keepMs < 0 ? longestMs : Math.min(keepMs, longestMs));
+    if (repeated < items.length)
+      p.emit('RUN_OUTPUT', 'EMITTED', key, {
+        leaseToken,
+        offset: offset + repeated,
+        items: items.slice(repeated),
+        processInstanceKey,
+        processDefinitionKey,
+        bpmnProcessId,
+        tenantId,
+        origin: wireKey(p.config.partition, processInstanceKey),
+        keepCompletedMs: kept(run.keepCompletedMs),
+        keepFailedMs: kept(run.keepFailedMs),
+      });
+    p.answer(p.compose('RUN_OUTPUT', 'ANSWERED', key, {}));
+    return undefined;
+  },
+  READ(p, { key, value: { after, scopes } }) {
+    const answer = answerOf(p, key, after);
+    const { isGone, tenantId, bpmnProcessId } = answer.value.page;
+    if (isGone || !isAllowed(scopes, tenantId, bpmnProcessId))
+      return rejection('NOT_FOUND', 'Expected a run that has not ended or has output, but there is none');
+    p.answer(answer);
+    return undefined;
+  },
+  FOLLOW: follow,
+  EXPIRE(p) {
+    const { outputs } = p.state;
+    for (let [count, bytes] = [0, 0]; count < EXPIRED.instancesMax && bytes < EXPIRED.bytesMax; count++) {
+      const key = outputs.firstDue(p.nowMs) ?? -1;
+      const row = outputs.get(key);
+      if (row === undefined) break;
+      bytes += outputBytes(row);
+      const { tenantId, bpmnProcessId } = row.head;
+      p.emit('RUN_OUTPUT', 'DROPPED', key, { processInstanceKey: key, tenantId, bpmnProcessId });
+    }
+    return undefined;
+  },
+};

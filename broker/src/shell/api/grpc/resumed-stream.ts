@@ -1,0 +1,37 @@
+/** Binds a server stream that its reader can resume. */
+import { once } from 'node:events';
+import { status } from '../../../core/protocol/status.ts';
+import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import { refuse } from '../../gateway/service/refusal.ts';
+import { type Streamed, serveStream } from '../../gateway/service/response-stream.ts';
+import type { ServerStreamingCall } from '../wire/calls.ts';
+import { StreamKeepalive } from '../wire/stream-keepalive.ts';
+import { grpcError } from './grpc-error.ts';
+import { callerOf } from './guarded-services.ts';
+
+/** `empty` makes the response that keeps an idle stream open. */
+export function resumedStream<Request extends { readonly after: string }, Response extends { readonly cursor: string }>(
+  run: Streamed<Request, Response>,
+  empty: (cursor: string) => Response,
+): (context: ServiceContext) => (call: ServerStreamingCall<Request, Response>) => void {
+  return (context) => (call) => {
+    const gone = new AbortController();
+    call.on('cancelled', () => gone.abort());
+    let [cursor, isBlocked] = [call.request.after, false];
+    const keepalive = new StreamKeepalive(context.timers, () => void (isBlocked || call.write(empty(cursor))));
+    const send = async (response: Response, signal: AbortSignal): Promise<void> => {
+      cursor = response.cursor;
+      keepalive.sent();
+      isBlocked = !call.write(response);
+      if (isBlocked) await once(call, 'drain', { signal }).catch(() => undefined);
+      isBlocked = false;
+    };
+    void serveStream((reader) => run(call.request, reader, context, { caller: callerOf(call) }), { gone: gone.signal, send }, context)
+      .catch((error: unknown) => refuse(status.INTERNAL, String(error)))
+      .then((refusal) => {
+        keepalive.stop();
+        if (refusal === undefined) call.end();
+        else if (!gone.signal.aborted) call.emit('error', grpcError(refusal));
+      });
+  };
+}

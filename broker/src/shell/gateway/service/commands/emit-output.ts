@@ -1,0 +1,58 @@
+/** The command with which a worker adds output. */
+import { EmitOutputRequest, EmitOutputResponse, type EmittedOutput } from '@millrace/proto/v1/progress';
+import { counterOfKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { type OutputItem, runOutput } from '../../../../core/protocol/values/run-output.ts';
+import { commandCodec } from '../command-codec.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import { operations } from '../operations.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { checkedVariables } from '../request-fields.ts';
+import { NO_TOKEN } from './attempt-commands.ts';
+
+const CALL = { outputsMax: 1_000, bytesMax: 1024 * 1024 };
+const DATA_BYTES_MAX = 64 * 1024;
+/** In UTF-16 units. */
+const NAME_LENGTH_MAX = 100;
+const STEP_LENGTH_MAX = 1_000;
+/** Executions must stay within the 31 bits of the contract over many leases. */
+const REPETITION_MAX = 10_000;
+
+export const emitOutput: CommandRpc<EmitOutputRequest, EmitOutputResponse> = {
+  name: 'EmitOutput',
+  operation: operations.emitOutput,
+  codec: commandCodec(EmitOutputRequest, EmitOutputResponse),
+  keyOf: ({ jobKey }) => jobKey,
+  prepare({ jobKey, leaseToken, offset, outputs }) {
+    if (leaseToken === '') return NO_TOKEN;
+    if (offset < 0) return invalid(`an offset from 0, but it is ${offset}`);
+    const bytes = outputs.reduce((sum, { data }) => sum + Buffer.byteLength(data), 0);
+    if (outputs.length > CALL.outputsMax || bytes > CALL.bytesMax)
+      return invalid(
+        `at most ${CALL.outputsMax} outputs with ${CALL.bytesMax} bytes, but got ${outputs.length} with ${bytes}: send several calls`,
+      );
+    const items = outputs.map(itemOf);
+    const refusal = items.find((item) => isProblem<Refusal>(item));
+    if (refusal !== undefined) return refusal;
+    const value = runOutput.codec.complete({ leaseToken, offset, items: items as OutputItem[] });
+    return { valueType: 'RUN_OUTPUT', intent: 'EMIT', key: counterOfKey(jobKey), value };
+  },
+  respond: () => ({}),
+};
+
+function itemOf({ name, data: given, step, repetition }: EmittedOutput): OutputItem | Refusal {
+  if (name === '' || name.length > NAME_LENGTH_MAX)
+    return invalid(`a name of 1 to ${NAME_LENGTH_MAX} characters, but it has ${name.length}`);
+  if (step.length > STEP_LENGTH_MAX) return invalid(`a step of at most ${STEP_LENGTH_MAX} characters, but it has ${step.length}`);
+  if (repetition > REPETITION_MAX) return invalid(`a repetition of at most ${REPETITION_MAX}, but it is ${repetition}`);
+  const bytes = Buffer.byteLength(given);
+  if (bytes > DATA_BYTES_MAX)
+    return invalid(`at most ${DATA_BYTES_MAX} bytes in the output '${name}', but it has ${bytes}: emit it in parts`);
+  const data = checkedVariables(given);
+  return isProblem(data) ? data : { name, data, step, execution: repetition };
+}
+
+function invalid(expected: string): Refusal {
+  return refuse(status.INVALID_ARGUMENT, `Expected ${expected}`);
+}

@@ -1,0 +1,57 @@
+/** What the streams that a reader can resume have in common, whether gRPC or server-sent events carry them. */
+import { status } from '../../../core/protocol/status.ts';
+import { OUTPUT_LEVEL } from '../../../core/protocol/values/run-output.ts';
+import type { ServiceContext } from './gateway-context.ts';
+import { type Refusal, refuse } from './refusal.ts';
+import { runsLevelProblem } from './runs/run-history.ts';
+import type { Requester } from './submit.ts';
+
+export const FOLLOWING = { name: 'following runs', level: OUTPUT_LEVEL };
+
+/** Streams of one gateway. A reader that does not read keeps one response in memory. */
+const READERS_MAX = 10_000;
+
+/** After these, the next try may work. */
+export const PASSING: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.RESOURCE_EXHAUSTED]);
+
+export interface Reader<Response> {
+  /** Aborts when the reader has gone, or the gateway shuts down. */
+  readonly signal: AbortSignal;
+  /** Resolves when the reader has room for more, or the signal aborts. */
+  send(response: Response): Promise<void>;
+}
+
+/** Resolves when there is nothing more to send, or the signal has aborted. */
+export type Streamed<Request, Response> = (
+  request: Request,
+  reader: Reader<Response>,
+  context: ServiceContext,
+  requester: Requester,
+) => Promise<Refusal | undefined>;
+
+const readers = new WeakMap<ServiceContext, number>();
+
+/** `transport` makes the reader. `gone` aborts when its connection ends. */
+export async function serveStream<Response>(
+  run: (reader: Reader<Response>) => Promise<Refusal | undefined>,
+  transport: { readonly gone: AbortSignal; send(response: Response, signal: AbortSignal): Promise<void> },
+  context: ServiceContext,
+): Promise<Refusal | undefined> {
+  const problem = runsLevelProblem(context, FOLLOWING);
+  if (problem !== undefined) return refuse(status.FAILED_PRECONDITION, problem);
+  const count = (change: number): void => void readers.set(context, (readers.get(context) ?? 0) + change);
+  if ((readers.get(context) ?? 0) >= READERS_MAX)
+    return refuse(status.RESOURCE_EXHAUSTED, `Expected at most ${READERS_MAX} readers of runs at one gateway: retry later, or use another`);
+  const over = new AbortController();
+  const [{ signal }, end, causes] = [over, () => over.abort(), [transport.gone, context.shuttingDown]];
+  for (const cause of causes) cause.addEventListener('abort', end);
+  if (causes.some(({ aborted }) => aborted)) end();
+  count(1);
+  try {
+    const refusal = await run({ signal, send: (response) => transport.send(response, signal) });
+    return signal.aborted ? refuse(status.UNAVAILABLE, 'the gateway is shutting down: ask another one') : refusal;
+  } finally {
+    count(-1);
+    for (const cause of causes) cause.removeEventListener('abort', end);
+  }
+}

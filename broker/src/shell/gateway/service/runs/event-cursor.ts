@@ -1,0 +1,73 @@
+/** Where a reader stands in the events of a run, and the events with which a page brings it up to date. */
+import { type RunEvent, RunEventKind } from '@millrace/proto/v1/runs';
+import { status } from '../../../../core/protocol/status.ts';
+import { stampOf } from '../../../../core/protocol/values/run-output.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import type { KeyedPage } from './run-output.ts';
+
+const FORM = /^(\d{1,18})\.(\d{1,15})\.(\d[oe]|)\.([0-9a-z]{1,7})$/;
+/** The stamp of a run without a report. */
+const NO_PROGRESS = '0';
+
+const TOO_OLD = refuse(
+  status.OUT_OF_RANGE,
+  "Expected the output behind the cursor, but it is not kept any more, or is of an earlier run: read again without 'after'",
+);
+
+export class EventCursor {
+  /** The key of the run at its first output, or before that any of its keys. 0: the reader has nothing. */
+  key = 0n;
+  /** The number of the last output. */
+  after = 0;
+  #state = '';
+  #progress = NO_PROGRESS;
+
+  static parse(text: string): EventCursor | Refusal {
+    const cursor = new EventCursor();
+    if (text === '') return cursor;
+    const [, key, after, state = '', progress = ''] = FORM.exec(text) ?? [];
+    if (key === undefined) return refuse(status.INVALID_ARGUMENT, "Expected the cursor of an event in 'after', but got another text");
+    [cursor.key, cursor.after, cursor.#state, cursor.#progress] = [BigInt(key), Number(after), state, progress];
+    return cursor;
+  }
+
+  get text(): string {
+    return this.key === 0n ? '' : `${this.key}.${this.after}.${this.#state}.${this.#progress}`;
+  }
+
+  /** The reader has the last event of its run. */
+  get isAtEnd(): boolean {
+    return this.#state.endsWith('e');
+  }
+
+  /** Returns what the page has beyond the cursor, and moves behind that. */
+  advance(page: KeyedPage): RunEvent[] | Refusal {
+    const isOther = this.after > 0 && (page.origin !== this.key || page.last < this.after);
+    // A reader that has begun before the first output must not miss any either.
+    if (isOther || (this.key !== 0n && page.first > this.after + 1)) return TOO_OLD;
+    [this.key, this.after] = [page.origin || page.key, page.items.length === 0 ? this.after : page.first - 1];
+    const [state = '', progress = ''] = stampOf(page).split('.');
+    const events: RunEvent[] = [];
+    const add = (event: Omit<RunEvent, 'cursor'>): void => void events.push({ ...event, cursor: this.text });
+    const addState = (): void => {
+      if (state === this.#state) return;
+      this.#state = state;
+      add({ kind: RunEventKind.RUN_EVENT_KIND_STATE, name: page.state.toLowerCase(), data: `{"hasEnded":${page.hasEnded}}` });
+    };
+    // A run emits while it is running, and takes all other states afterwards.
+    if (page.state === 'RUNNING') addState();
+    for (const { name, data, step, execution } of page.items) {
+      this.after++;
+      add({ kind: RunEventKind.RUN_EVENT_KIND_OUTPUT, name, data, step: step || undefined, execution });
+    }
+    if (this.after < page.last) return events;
+    if (progress !== this.#progress && progress !== NO_PROGRESS) {
+      const { done, total, message } = page.progress;
+      const data = JSON.stringify({ done, of: total || undefined, message: message || undefined });
+      this.#progress = progress;
+      add({ kind: RunEventKind.RUN_EVENT_KIND_PROGRESS, name: 'progress', data });
+    }
+    addState();
+    return events;
+  }
+}

@@ -1,0 +1,147 @@
+/** Streams the events of one run. The reader pulls page by page from the leader, so nothing waits for a slow one. */
+import { ResultState } from '@millrace/proto/v1/jobs';
+import type { FollowRunRequest, FollowRunResponse, Run } from '@millrace/proto/v1/runs';
+import { isBelowAllKeys } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
+import { lastProgress, outputPage, stampOf } from '../../../../core/protocol/values/run-output.ts';
+import { Backoff } from '../../../platform/backoff.ts';
+import { sleep } from '../../../platform/timers.ts';
+import { getResult } from '../enqueue/get-result.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { changeableInstance, NO_HISTORY } from '../queries.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { PASSING, type Reader } from '../response-stream.ts';
+import type { Requester } from '../submit.ts';
+import { EventCursor } from './event-cursor.ts';
+import { runOfKept } from './failed-runs.ts';
+import { reach, targetOf } from './one-run.ts';
+import type { Target } from './run-commands.ts';
+import { runOfItem } from './run-messages.ts';
+import { type KeyedPage, NO_RUN, nextOutput, readOutput } from './run-output.ts';
+
+/** Pauses after a read that has failed. */
+const PAUSES = { firstMs: 20, maxMs: 1_000 };
+/** After so many failures in a row, the stream ends, and its reader tries another gateway. */
+const FAILURES_MAX = 8;
+
+const JUST_ENDING = refuse(status.UNAVAILABLE, 'the run is just ending or moving: repeat the call');
+
+export async function followRun(
+  { ref, after }: FollowRunRequest,
+  reader: Reader<FollowRunResponse>,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Refusal | undefined> {
+  const [target, cursor] = [targetOf(ref, context), EventCursor.parse(after)];
+  if (isProblem(target)) return target;
+  if (isProblem<Refusal>(cursor)) return cursor;
+  const pages = new Pages(cursor, context, requester);
+  let page: KeyedPage | Refusal | undefined = await pages.first(target);
+  for (let isFirst = true; page !== undefined && !reader.signal.aborted; isFirst = false) {
+    if (isProblem<Refusal>(page)) return page;
+    const events = cursor.advance(page);
+    if (isProblem<Refusal>(events)) return events;
+    if (page.hasEnded && cursor.after >= page.last) return void (events.length > 0 && (await reader.send({ events, cursor: cursor.text })));
+    if (events.length > 0 || isFirst) await reader.send({ events, cursor: cursor.text });
+    page = await pages.behind(page, reader.signal);
+  }
+  return undefined;
+}
+
+class Pages {
+  readonly #cursor: EventCursor;
+  readonly #context: ServiceContext;
+  readonly #requester: Requester;
+
+  constructor(cursor: EventCursor, context: ServiceContext, requester: Requester) {
+    this.#cursor = cursor;
+    this.#context = context;
+    this.#requester = requester;
+  }
+
+  /** A cursor keeps its reader with its run when a later one takes the id. It may be forged, so it leads to no run with another id. */
+  async first(target: Target): Promise<KeyedPage | Refusal> {
+    if (target.id !== undefined && !isBelowAllKeys(this.#cursor.key)) {
+      const run = await this.#find({ processInstanceKey: this.#cursor.key });
+      if (isProblem<Refusal>(run)) {
+        if (run !== NO_RUN) return run;
+      } else if (run?.type === target.type && run?.id === target.id && run.tenantId === target.tenantId) return await this.#ofRun(run);
+    }
+    return await this.#locate(target);
+  }
+
+  /** Undefined: the signal has aborted. */
+  async behind(last: KeyedPage, signal: AbortSignal): Promise<KeyedPage | Refusal | undefined> {
+    const [{ key }, { after }, { timers, random }] = [last, this.#cursor, this.#context];
+    if (after >= last.last) {
+      const next = await nextOutput({ key, after, seen: stampOf(last) }, this.#context, signal);
+      // A leader that was just replaced can be behind the reader.
+      if (next === undefined || !(isProblem<Refusal>(next) || next.isGone || next.last < after)) return next;
+      if (isProblem<Refusal>(next)) await sleep(timers, next.code === status.FAILED_PRECONDITION ? PAUSES.maxMs : PAUSES.firstMs);
+    }
+    const backoff = new Backoff(PAUSES, random);
+    for (let failures = 1; !signal.aborted; failures++) {
+      const read = await this.#read(key);
+      const page = isMissing(read) ? await this.#locate({ processInstanceKey: key }) : read;
+      if (!isProblem<Refusal>(page) || !PASSING.has(page.code) || failures === FAILURES_MAX) return page;
+      await sleep(timers, backoff.nextMs());
+    }
+    return undefined;
+  }
+
+  #read(key: bigint): Promise<KeyedPage | Refusal> {
+    return readOutput(key, this.#cursor.after, this.#context, this.#requester);
+  }
+
+  async #locate(target: Target): Promise<KeyedPage | Refusal> {
+    const [run, key] = [await this.#find(target), target.processInstanceKey];
+    if (run !== undefined) return isProblem<Refusal>(run) ? run : await this.#ofRun(run);
+    return key === undefined || isBelowAllKeys(key) ? NO_RUN : await this.#ofInstance(key);
+  }
+
+  async #find(target: Target): Promise<Run | Refusal | undefined> {
+    const reached = await reach('GET', target, this.#context, this.#requester, operations.followRun);
+    if (isProblem(reached)) return reached === NO_HISTORY ? undefined : reached;
+    const { open, ended, kept } = reached;
+    // The engine also tells of a run that the caller may only operate.
+    if (open !== undefined) return open.input === undefined ? NO_RUN : open;
+    return ended === undefined ? kept && runOfKept(kept) : runOfItem(ended);
+  }
+
+  async #ofRun({ key, state, progress, endedAtMs }: Run): Promise<KeyedPage | Refusal> {
+    const page = await this.#read(key);
+    if (!isMissing(page)) return page;
+    if (endedAtMs === undefined) return page === NO_RUN ? page : JUST_ENDING;
+    const last = progress && { done: Number(progress.done ?? 0), total: Number(progress.of ?? 0), message: progress.message ?? '' };
+    return endOf(key, RUN_STATES[state - 1] ?? 'COMPLETED', last);
+  }
+
+  /** For a process instance, and for a run without a history. */
+  async #ofInstance(key: bigint): Promise<KeyedPage | Refusal> {
+    const page = await this.#read(key);
+    if (!isMissing(page) || page === NO_RUN) return page;
+    // A result is also for those who may only operate.
+    const isLimited = this.#requester.caller?.grant(operations.followRun).limits !== undefined;
+    const seen = isLimited ? await changeableInstance(key, operations.followRun, this.#context, this.#requester) : undefined;
+    if (isProblem<Refusal>(seen)) return isMissing(seen) ? NO_RUN : seen;
+    const asked = { processInstanceKey: key, waitMs: 0n, acceptsFailed: true };
+    const outcome = await getResult(asked, this.#context, this.#requester);
+    if (isProblem<Refusal>(outcome)) return isMissing(outcome) ? NO_RUN : outcome;
+    const moved = outcome.processInstanceKey === key ? page : await this.#read(outcome.processInstanceKey);
+    if (!isMissing(moved)) return moved;
+    if (outcome.state === ResultState.RESULT_STATE_COMPLETED) return endOf(key, 'COMPLETED');
+    return outcome.state === ResultState.RESULT_STATE_CANCELED ? endOf(key, 'CANCELED') : JUST_ENDING;
+  }
+}
+
+function isMissing(page: object): boolean {
+  return isProblem<Refusal>(page) && page.code === status.NOT_FOUND;
+}
+
+/** The page of a run that has ended, and has no output. */
+function endOf(key: bigint, state: KeyedPage['state'], progress = lastProgress.initial): KeyedPage {
+  return { ...outputPage.complete({ state, hasEnded: true, progress }), key, origin: 0n };
+}

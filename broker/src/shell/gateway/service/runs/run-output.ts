@@ -1,0 +1,95 @@
+/** The commands with which a gateway reads the output of a run, and waits for more. */
+import type { LastOutputs } from '@millrace/proto/v1/runs';
+import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { WATCH_MS } from '../../../../core/protocol/values/instance-watch.ts';
+import { type OutputPage, runOutput } from '../../../../core/protocol/values/run-output.ts';
+import { OutputAnswer, OutputQuery } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
+import { refusalOfScope } from '../authorization/command-limits.ts';
+import { commandCodec } from '../command-codec.ts';
+import { type CommandRpc, type CommandSteps, expectRecord } from '../command-rpc.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { FOLLOWING } from '../response-stream.ts';
+import { SharedWaits } from '../shared-waits.ts';
+import { type Requester, submitCommand } from '../submit.ts';
+import { KEEPS_NONE } from './failed-runs.ts';
+import { runsLevelProblem } from './run-history.ts';
+
+/** A page with the keys of the command's answer. */
+export interface KeyedPage extends OutputPage, Omit<OutputAnswer, 'page'> {}
+
+export const NO_RUN = refuse(
+  status.NOT_FOUND,
+  'Expected a run to follow, but there never was one, or it has ended and was deleted. A run in a sequence is found only by its key',
+);
+
+function stepsOf(intent: 'READ' | 'FOLLOW'): Omit<CommandSteps<OutputQuery, OutputAnswer>, 'name'> {
+  return {
+    prepare: ({ processInstanceKey, after, seen }) => ({
+      valueType: 'RUN_OUTPUT',
+      intent,
+      key: counterOfKey(processInstanceKey),
+      value: runOutput.codec.complete({ after: Number(after), seen }),
+    }),
+    respond(record, partition) {
+      const answer = expectRecord(record, 'RUN_OUTPUT');
+      if (isProblem(answer)) return answer;
+      const { origin, page } = answer.value;
+      return { key: wireKey(partition.number, answer.key), origin: origin < 0n ? 0n : origin, page: JSON.stringify(page) };
+    },
+  };
+}
+
+const codec = commandCodec(OutputQuery, OutputAnswer);
+const keyOf = ({ processInstanceKey }: OutputQuery): bigint => processInstanceKey;
+
+export const outputByKey: CommandRpc<OutputQuery, OutputAnswer> = {
+  ...stepsOf('READ'),
+  name: 'OutputByKey',
+  operation: operations.outputByKey,
+  codec,
+  keyOf,
+};
+export const awaitOutput: CommandRpc<OutputQuery, OutputAnswer> = {
+  ...stepsOf('FOLLOW'),
+  name: 'AwaitOutput',
+  operation: operations.awaitOutput,
+  codec,
+  keyOf,
+  resultTimeoutOf: () => BigInt(WATCH_MS),
+};
+
+function pageOf(answer: OutputAnswer | Refusal): KeyedPage | Refusal {
+  return isProblem(answer) ? answer : { ...(JSON.parse(answer.page) as OutputPage), key: answer.key, origin: answer.origin };
+}
+
+/** Follows moves. NOT_FOUND if the engine has nothing that the caller may see. */
+export async function readOutput(key: bigint, after: number, context: ServiceContext, requester: Requester): Promise<KeyedPage | Refusal> {
+  const page = pageOf(await submitCommand(outputByKey, { processInstanceKey: key, after: BigInt(after), seen: '' }, context, requester));
+  // A command takes only the cluster's rules along, and those of a proxy may be narrower.
+  const isHidden = !isProblem<Refusal>(page) && refusalOfScope(operations.followRun, requester.caller, page.tenantId, page.bpmnProcessId);
+  return isHidden ? NO_RUN : page;
+}
+
+const waits = new SharedWaits<KeyedPage | Refusal>();
+
+/** Waits for more than a reader has. Readers share it, so the caller must have read the run before. Undefined: the signal has aborted. */
+export function nextOutput(
+  { key, after, seen }: { readonly key: bigint; readonly after: number; readonly seen: string },
+  context: ServiceContext,
+  signal: AbortSignal,
+): Promise<KeyedPage | Refusal | undefined> {
+  const begin = async () => pageOf(await submitCommand(awaitOutput, { processInstanceKey: key, after: BigInt(after), seen }, context));
+  return waits.join(context, `${key} ${after} ${seen}`, begin, signal);
+}
+
+/** Undefined if the run has none. */
+export async function lastOutputs(key: bigint, context: ServiceContext, requester: Requester): Promise<LastOutputs | Refusal | undefined> {
+  if (runsLevelProblem(context, FOLLOWING) !== undefined) return undefined;
+  const page = await readOutput(key, -1, context, requester);
+  if (isProblem<Refusal>(page)) return KEEPS_NONE.has(page.code) ? undefined : page;
+  return page.items.length === 0 ? undefined : { items: page.items.map(({ name, data }) => ({ name, data })) };
+}

@@ -1,0 +1,182 @@
+/** Streams the runs of a filter as they change. A cursor has, for each partition, the time from which its changes are still to come. */
+import type { Run, RunChange, WatchRunsRequest, WatchRunsResponse } from '@millrace/proto/v1/runs';
+import { TIME_MS_MAX } from '../../../../core/protocol/gen/bounds.ts';
+import { partitionOfKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { Filter } from '../../../downstream/read-model/questions.ts';
+import { sleep } from '../../../platform/timers.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import type { Reader } from '../response-stream.ts';
+import type { Requester } from '../submit.ts';
+import { historyChanges, type LastChanges } from './history-changes.ts';
+import { filterOf, listedItem } from './many-runs.ts';
+import { readEachOnce } from './moving-runs.ts';
+import { RunHistory } from './run-history.ts';
+import { cursorBehind } from './run-pages.ts';
+
+/** Runs of one response. */
+const PAGE_SIZE = 250;
+/** One question covers so many milliseconds of changes at first. The span follows their number, because all of it is sorted for each page. */
+const SPAN = { firstMs: 1_000, minMs: 10, factor: 4 };
+/** A line of a log also counts as a change. So a run is left out if it was the same so shortly before, for at most so many runs. */
+const REMEMBERED = { ms: 5_000, runsMax: 10_000 };
+/** After a look, a watch pauses for a multiple of its time, so that it does not keep the history busy. */
+const PAUSE = { perLookTime: 2, maxMs: 5_000 };
+
+/** Its first letter says whether the open runs are still to come. */
+const CURSOR = /^[oc](_\d{1,4}\.\d{1,15})*$/;
+
+export async function watchRuns(
+  { filter: given, after }: WatchRunsRequest,
+  reader: Reader<WatchRunsResponse>,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Refusal | undefined> {
+  const [beganMs, filter] = [context.clock.nowMs(), filterOf(given, context)];
+  if (isProblem<Refusal>(filter)) return filter;
+  if (after !== '' && !CURSOR.test(after))
+    return refuse(status.INVALID_ARGUMENT, "Expected the cursor of a change in 'after', but got another text");
+  const watch = new Watch(filter, reader, context, requester);
+  const first = await watch.begin(after, beganMs);
+  if (isProblem<Refusal>(first)) return first;
+  for await (const last of historyChanges(first, context, requester, reader.signal)) {
+    const refusal = isProblem<Refusal>(last) ? last : await watch.catchUp(last);
+    if (refusal !== undefined) return refusal;
+  }
+  return undefined;
+}
+
+class Watch {
+  readonly #filter: Filter<'runs'>;
+  readonly #reader: Reader<WatchRunsResponse>;
+  readonly #context: ServiceContext;
+  readonly #requester: Requester;
+  readonly #history: RunHistory;
+  /** By partition: the cursor, and the position of the history that the last look began with. */
+  readonly #fromMs = new Map<number, number>();
+  readonly #positions = new Map<number, number>();
+  /** What the reader has got lately, the oldest first. */
+  readonly #sent = new Map<bigint, { readonly version: string; readonly atMs: number }>();
+  #listsOpen = false;
+  #lookMs = 0;
+
+  constructor(filter: Filter<'runs'>, reader: Reader<WatchRunsResponse>, context: ServiceContext, requester: Requester) {
+    this.#filter = filter;
+    this.#reader = reader;
+    this.#context = context;
+    this.#requester = requester;
+    this.#history = new RunHistory(context, operations.watchRuns, requester);
+  }
+
+  get #cursor(): string {
+    return [this.#listsOpen ? 'o' : 'c', ...Array.from(this.#fromMs, (place) => place.join('.'))].join('_');
+  }
+
+  /** A run that has ended since the call arrived counts, however quick it was. */
+  async begin(after: string, beganMs: number): Promise<LastChanges | Refusal> {
+    const last = await this.#history.lastChanges(true);
+    if (isProblem<Refusal>(last)) return last;
+    const [phase, ...places] = after.split('_');
+    const given = new Map(places.map((place) => place.split('.').map(Number) as [number, number]));
+    for (const { partition, timeMs } of last.values())
+      this.#fromMs.set(partition, Math.min(TIME_MS_MAX, after === '' ? Math.min(beganMs, timeMs) : (given.get(partition) ?? 0)));
+    this.#listsOpen = phase !== 'c';
+    const refusal = (after === '' ? await this.#skipEnded() : undefined) ?? (this.#listsOpen ? await this.#sendOpen() : undefined);
+    this.#listsOpen = false;
+    if (refusal === undefined) await this.#reader.send({ changes: [], cursor: this.#cursor });
+    return refusal ?? last;
+  }
+
+  async catchUp(last: LastChanges): Promise<Refusal | undefined> {
+    for (const { partition, position, timeMs } of last.values()) {
+      if (position <= (this.#positions.get(partition) ?? -1)) continue;
+      const refusal = await this.#sendChanges(partition, timeMs);
+      if (refusal !== undefined) return refusal;
+      this.#positions.set(partition, position);
+    }
+    await sleep(this.#context.timers, Math.min(PAUSE.maxMs, PAUSE.perLookTime * this.#lookMs));
+    this.#lookMs = 0;
+    return undefined;
+  }
+
+  /** The last millisecond with a change may get more of them, so the watch begins with it. Runs that had ended in it are no news. */
+  async #skipEnded(): Promise<Refusal | undefined> {
+    for (const [partition, fromMs] of this.#fromMs) {
+      const note = async (runs: readonly Run[]): Promise<void> => void runs.filter((run) => run.endedAtMs && this.#isNews(run));
+      const pages = await this.#eachPage(partition, fromMs, fromMs, note);
+      if (typeof pages !== 'number') return pages;
+    }
+    return undefined;
+  }
+
+  async #sendOpen(): Promise<Refusal | undefined> {
+    for (let after: string | undefined; after !== '' && !this.#reader.signal.aborted; ) {
+      const search = { sort: [{ field: 'startDate' }], page: { limit: PAGE_SIZE, after } } as const;
+      const read = (filter: Filter<'runs'>) => this.#history.search({ ...search, filter }, false);
+      const page = await readEachOnce({ ...this.#filter, isOpen: true }, this.#history, read, this.#context, this.#requester);
+      if (isProblem<Refusal>(page)) return page;
+      const [runs, cursor] = [page.items.map(listedItem), this.#cursor];
+      for (const run of runs)
+        if (Number(run.changedAtMs) >= (this.#fromMs.get(partitionOfKey(run.key)) ?? 0) - REMEMBERED.ms) this.#isNews(run);
+      if (runs.length > 0) await this.#reader.send({ changes: runs.map((run) => ({ cursor, run })), cursor });
+      after = cursorBehind(page, PAGE_SIZE);
+    }
+    return undefined;
+  }
+
+  async #sendChanges(partition: number, lastMs: number): Promise<Refusal | undefined> {
+    const send = async (runs: readonly Run[]): Promise<void> => {
+      const changes: RunChange[] = [];
+      for (const run of runs) {
+        this.#fromMs.set(partition, Number(run.changedAtMs));
+        if (this.#isNews(run)) changes.push({ cursor: this.#cursor, run });
+      }
+      if (changes.length > 0) await this.#reader.send({ changes, cursor: this.#cursor });
+    };
+    for (let spanMs = SPAN.firstMs; !this.#reader.signal.aborted; ) {
+      const fromMs = this.#fromMs.get(partition) ?? 0;
+      const untilMs = Math.max(fromMs, Math.min(fromMs + spanMs, lastMs));
+      const pages = await this.#eachPage(partition, fromMs, untilMs, send);
+      if (typeof pages !== 'number') return pages;
+      if (this.#reader.signal.aborted) break;
+      this.#fromMs.set(partition, untilMs);
+      if (untilMs >= lastMs) break;
+      spanMs = pages > 1 ? Math.max(SPAN.minMs, Math.floor(spanMs / SPAN.factor)) : spanMs * SPAN.factor;
+    }
+    return undefined;
+  }
+
+  /** Resolves with the number of pages. */
+  async #eachPage(
+    partition: number,
+    fromMs: number,
+    untilMs: number,
+    take: (runs: readonly Run[]) => Promise<void>,
+  ): Promise<number | Refusal> {
+    const { clock } = this.#context;
+    const filter = { ...this.#filter, changeDate: { $gte: new Date(fromMs).toISOString(), $lte: new Date(untilMs).toISOString() } };
+    let pages = 0;
+    for (let after: string | undefined; after !== '' && !this.#reader.signal.aborted; pages++) {
+      const askedMs = clock.monotonicMs();
+      const page = await this.#history.searchIn(partition, { filter, sort: [{ field: 'changeDate' }], page: { limit: PAGE_SIZE, after } });
+      if (isProblem<Refusal>(page)) return page;
+      this.#lookMs += clock.monotonicMs() - askedMs;
+      await take(page.items.map(listedItem));
+      after = cursorBehind(page, PAGE_SIZE);
+    }
+    return pages;
+  }
+
+  /** Also notes the run as sent. */
+  #isNews({ key, state, attempt, progress, changedAtMs }: Run): boolean {
+    const [before, atMs] = [this.#sent.get(key), Number(changedAtMs)];
+    const version = [state, attempt, progress?.done, progress?.of, progress?.message].join(' ');
+    this.#sent.delete(key);
+    this.#sent.set(key, { version, atMs });
+    if (this.#sent.size > REMEMBERED.runsMax) this.#sent.delete(this.#sent.keys().next().value ?? key);
+    return before?.version !== version || atMs - before.atMs > REMEMBERED.ms;
+  }
+}

@@ -1,0 +1,288 @@
+/** Tests `ctx.emit`, `runs.events` and `runs.watch` with real handlers, by client, REST and command. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Client, RunEvent } from '@millrace/client';
+import { silentLogger, worker } from '@millrace/worker';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import type { Broker } from '../../broker/src/app/broker.ts';
+import { runCommand } from '../../broker/src/cli/run-command.ts';
+import { clusterOfKey } from '../../broker/src/core/protocol/key.ts';
+import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
+import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
+import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
+import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
+import { type Cluster, startCluster } from '../cluster/cluster.ts';
+import { connect } from '../cluster/connect.ts';
+import { Fleet } from '../cluster/fleet.ts';
+import { inProcess } from '../cluster/in-process.ts';
+import { until } from '../cluster/until.ts';
+import { all, codeOf, offered } from './calls.ts';
+
+const workerOf = (client: Client) => worker({ client, log: silentLogger });
+
+function serve(builder: { run(): { drain(): Promise<unknown> } }): void {
+  const running = builder.run();
+  onTestFinished(async () => void (await running.drain()));
+}
+
+function told(events: readonly RunEvent[]): string[] {
+  return events.flatMap(({ kind, name, step, execution }) => (kind === 'output' ? `${name} ${step ?? '-'} ${execution}` : []));
+}
+
+/** Collects in the background until the test ends. */
+function collect<T>(open: (signal: AbortSignal) => AsyncIterable<T>): T[] {
+  const [found, stop] = [[] as T[], new AbortController()];
+  const reading = (async () => {
+    for await (const item of open(stop.signal)) found.push(item);
+  })();
+  onTestFinished(async () => {
+    stop.abort();
+    await reading;
+  });
+  return found;
+}
+
+/** A run that the test works on. */
+async function held(client: Client, type: string, id?: string) {
+  const { key } = await client.enqueue(type, {}, { id, ifExists: id === undefined ? undefined : 'replace' });
+  const { key: jobKey, leaseToken = '' } = await until(async () => (await offered(client, type))[0]);
+  let offset = 0;
+  const emit = (...all: readonly object[]) =>
+    client.api.emitOutput({
+      jobKey,
+      leaseToken,
+      offset: (offset += all.length) - all.length,
+      outputs: all.map((data) => ({ name: 'n', data })),
+    });
+  return { key, jobKey, leaseToken, emit, complete: () => client.completeJob({ jobKey, leaseToken }) };
+}
+
+describe('one broker', () => {
+  let cluster: Cluster<Broker>;
+  const open = (options: Parameters<typeof connect>[1] = {}) => connect(cluster.broker(0), { deadline: '1m', ...options });
+  const get = (path: string, headers = {}) => fetch(`http://${cluster.broker(0).restAddress}/millrace/v1${path}`, { headers });
+  beforeAll(async () => {
+    cluster = await startCluster(inProcess(), { flags: { partitions: '2' } });
+  });
+  afterAll(() => cluster.stop());
+
+  test('a reader gets each state that lasts, the progress and the output, and can resume behind any event', async () => {
+    const client = open();
+    const { key } = await client.enqueue('live', {}, { delay: '1h' });
+    const events = collect((signal) => client.runs.events(key, { signal }));
+    const seen = (name: string) => until(() => events.at(-1)?.name === name);
+    await seen('delayed');
+    await client.runs.retry(key);
+    await seen('waiting');
+    const { key: jobKey, leaseToken = '' } = await until(async () => (await offered(client, 'live'))[0]);
+    await seen('running');
+    await client.reportProgress({ jobKey, leaseToken, progress: { done: 1, of: 2 } });
+    await seen('progress');
+    await client.api.emitOutput({ jobKey, leaseToken, outputs: ['a', 'b', 'a'].map((name, n) => ({ name, data: { n } })) });
+    await client.completeJob({ jobKey, leaseToken });
+    await seen('completed');
+    expect(events.map(({ name }) => name).join(' ')).toBe('delayed waiting running progress a b a completed');
+    expect([events[3]?.data, events[7]?.data]).toEqual([{ done: 1, of: 2 }, { hasEnded: true }]);
+    for (let at = 3; at < events.length; at++)
+      expect(await all(client.runs.events(key, { after: events[at]?.cursor }))).toEqual(events.slice(at + 1));
+    expect((await client.runs.get(key))?.outputs).toEqual({ a: { n: 2 }, b: { n: 1 } });
+    await client.runs.delete(key);
+    expect(await codeOf(all(client.runs.events(key)))).toBe('NOT_FOUND');
+  });
+
+  test('a run without output ends its stream, too', async () => {
+    const client = open();
+    const run = await held(client, 'silent');
+    const live = collect((signal) => client.runs.events(run.key, { signal }));
+    await until(() => live.length === 1);
+    await client.runs.cancel(run.key);
+    await until(() => live.length === 2);
+    expect(await all(client.runs.events(run.key))).toMatchObject([{ kind: 'state', name: 'canceled' }]);
+    expect(await client.runs.get(run.key)).not.toHaveProperty('outputs');
+  });
+
+  test.each([undefined, 2027] as const)('a replay repeats nothing, and a try has a higher execution (edition %s)', async (edition) => {
+    const [client, type] = [open({ edition }), `steps-${edition}`];
+    let tries = 0;
+    serve(
+      workerOf(client).task(type, async (_job, ctx) => {
+        await ctx.emit('begin');
+        const write = async (): Promise<void> => {
+          await ctx.emit('token');
+          if (++tries === 1) throw new Error('cut off');
+        };
+        await ctx.step('write', write, { attempts: 2, backoff: { from: 1, to: 1 } });
+        await ctx.emit('middle');
+        await ctx.receive('go');
+        void ctx.emit('end');
+      }),
+    );
+    const { key } = await client.enqueue(type);
+    const reading = all(client.runs.events(key));
+    await until(async () => (await client.runs.get(key))?.outputs?.['middle']);
+    await until(async () => (await client.runs.get(key))?.state === 'sleeping');
+    await client.runs.send(key, 'go');
+    const outputs = (await reading).filter(({ kind }) => kind === 'output');
+    expect(outputs.map(({ name, step }) => [name, step].join())).toEqual(['begin,', 'token,write', 'token,write', 'middle,', 'end,']);
+    expect(outputs[2]?.execution).toBeGreaterThan(outputs[1]?.execution ?? Number.NaN);
+  });
+
+  test('thousands of outputs keep their order, and one that is too large fails only its emit', async () => {
+    const client = open();
+    serve(
+      workerOf(client).task('many', async (_job, ctx) => {
+        for (let n = 0; n < 5_000; n++) await ctx.emit('n', { n });
+        return { error: await ctx.emit('large', { text: 'x'.repeat(70_000) }).catch(({ message }: Error) => message) };
+      }),
+    );
+    const { key } = await client.enqueue('many');
+    const numbers = (await all(client.runs.events(key))).flatMap(({ kind, data }) => (kind === 'output' ? data['n'] : []));
+    expect(numbers).toEqual(Array.from({ length: 5_000 }, (_, n) => n));
+    expect(await client.result(key)).toEqual({ error: expect.stringContaining('emit it in parts') });
+  });
+
+  test('a reader that does not read slows nothing, and is told when it has lost output', async () => {
+    const client = open();
+    const run = await held(client, 'slow');
+    const events = open().runs.events(run.key)[Symbol.asyncIterator]();
+    await events.next();
+    for (let call = 0; call < 20; call++) await run.emit(...Array(15).fill({ text: 'x'.repeat(60_000) }));
+    await run.complete();
+    expect(await codeOf(all({ [Symbol.asyncIterator]: () => events }))).toBe('OUT_OF_RANGE');
+    expect(told(await all(client.runs.events(run.key)))).toHaveLength(34);
+  });
+
+  test('a cursor stays with its run when another takes the id, and leads to no run with another id', async () => {
+    const client = open();
+    const first = await held(client, 'named', 'a');
+    await first.emit({ n: 1 }, { n: 2 });
+    const second = await held(client, 'named', 'a');
+    await second.emit({ n: 3 });
+    const other = await held(client, 'named', 'b');
+    await other.complete();
+    const after = (await all(client.runs.events(first.key)))[0]?.cursor;
+    expect(await all(client.runs.events({ job: 'named', id: 'a' }, { after }))).toMatchObject([{ data: { n: 2 } }, { name: 'canceled' }]);
+    expect(await codeOf(all(client.runs.events({ job: 'named', id: 'b' }, { after })))).toBe('OUT_OF_RANGE');
+    expect(await codeOf(all(client.runs.events(first.key, { after: 'x' })))).toBe('INVALID_ARGUMENT');
+  });
+
+  test('sealed output stays sealed, and an erasure removes it', async () => {
+    const [plain, client] = [open(), open({ codec: temporaryCodec().codec })];
+    serve(workerOf(client).task('pay', (_job, ctx) => ctx.emit('account', { iban: IBAN })));
+    const { key } = await client.enqueue('pay', { customerId: 'c-17' });
+    expect(await all(client.runs.events(key))).toContainEqual(expect.objectContaining({ data: { iban: IBAN } }));
+    expect(await all(client.api.followRun({ ref: { key } }))).toContainEqual(expect.objectContaining({ data: { iban: IBAN } }));
+    expect((await client.runs.get(key))?.outputs).toEqual({ account: { iban: IBAN } });
+    expect(JSON.stringify([await all(plain.runs.events(key)), await all(plain.followRecords())])).not.toContain(IBAN);
+    await plain.erase({ variable: 'customerId', value: 'c-17' });
+    expect(await codeOf(all(plain.runs.events(key)))).toBe('NOT_FOUND');
+  });
+
+  test('server-sent events resume with Last-Event-ID, and the command prints the same', async () => {
+    const run = await held(open(), 'rest', 'a');
+    const [live, url] = [await get('/runs/events?type=rest&id=a'), `http://${cluster.broker(0).restAddress}/millrace/v1`];
+    const body = `{"jobLeaseToken":"${run.leaseToken}","offset":0,"outputs":[{"name":"n","data":{"n":\n1}},{"name":"n"}]}`;
+    expect((await fetch(`${url}/jobs/${run.jobKey}/output`, { method: 'POST', body })).status).toBe(204);
+    await run.complete();
+    const eventsOf = async (response: Response) =>
+      Array.from((await response.text()).matchAll(/^id: .*\ndata: (.*)\n\n/gm), ([, json = '']) => JSON.parse(json) as RunEvent);
+    const events = await eventsOf(live);
+    expect(live.headers.get('content-type')).toBe('text/event-stream');
+    expect(events).toMatchObject([{ name: 'running' }, { kind: 'output', data: { n: 1 } }, { data: {} }, { name: 'completed' }]);
+    const behind = (at: number) => get(`/runs/events?key=${run.key}&after=${events[0]?.cursor}`, { 'last-event-id': events[at]?.cursor });
+    expect(await eventsOf(await behind(1))).toEqual(events.slice(2));
+    expect([(await behind(3)).status, (await get('/runs/events?type=rest&id=none')).status]).toEqual([204, 404]);
+    const settings = { addresses: [cluster.broker(0).gatewayAddress], env: {} };
+    const printed = await runCommand({ name: 'runs', arguments: ['watch', run.key], json: false, options: {} }, settings);
+    expect(JSON.stringify(printed)).toMatch(/output +n +#1.*state +completed/);
+  });
+
+  test('a watch has the open runs, misses no end of a quick one, and resumes', async () => {
+    const client = open();
+    await (await held(client, 'quick')).complete();
+    const delayed = await client.enqueue('quick', {}, { delay: '1h' });
+    serve(workerOf(client).task('quick', () => undefined));
+    const seen = collect((signal) => client.runs.watch({ job: 'quick' }, { signal }));
+    const enqueue = async () => (await client.enqueueAll(Array(300).fill({ job: 'quick' }))).map((run) => (run as { key: string }).key);
+    const ends = (runs: typeof seen) => runs.flatMap(({ key, state }) => (state === 'completed' ? key : [])).sort();
+    const first = await enqueue();
+    await until(() => ends(seen).length >= first.length);
+    expect([seen[0]?.key, ends(seen)]).toEqual([delayed.key, first.sort()]);
+    const [after, second] = [seen.at(-1)?.cursor, await enqueue()];
+    const resumed = collect((signal) => client.runs.watch({ job: 'quick' }, { signal, after }));
+    await until(() => second.every((key) => ends(resumed).includes(key)));
+    expect(resumed.map(({ key }) => key)).not.toContain(delayed.key);
+    const reader = (await get(`/runs/changes?filter=${JSON.stringify({ types: ['quick'], states: ['delayed'] })}`)).body?.getReader();
+    onTestFinished(() => reader?.cancel());
+    let text = '';
+    await until(async () => (text += Buffer.from((await reader?.read())?.value ?? []).toString()).includes(`"key":"${delayed.key}"`));
+  });
+});
+
+test('a gateway without replicas tells of output and of changes', async () => {
+  const cluster = await startCluster(inProcess(), { brokers: 2, flags: { partitions: '2' } });
+  onTestFinished(() => cluster.stop());
+  const client = connect(await cluster.startGateway(), { deadline: '1m' });
+  const run = await held(client, 'far');
+  const [events, changes] = [all(client.runs.events(run.key)), collect((signal) => client.runs.watch({}, { signal }))];
+  await run.emit({ n: 1 });
+  await until(() => changes.length === 1);
+  await run.emit({ n: 2 });
+  await run.complete();
+  expect(told(await events)).toEqual(['n - 1', 'n - 1']);
+  await until(() => changes.at(-1)?.state === 'completed');
+});
+
+test('through a proxy, a caller follows only what it may read, also to another cluster', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'millrace-following-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [access, credentials, hash] = [join(folder, 'access'), join(folder, 'credentials'), await hashPassword('secret')];
+  const rules = [
+    { who: ['ada'], may: ['read', 'operate', 'work', 'administer'] },
+    { who: ['bo'], may: ['read', 'operate'], tenants: ['t'], processes: ['job.shown'] },
+    { who: ['bo'], may: ['operate', 'work'], tenants: ['t'] },
+    { who: ['fleet'], may: ['forward'] },
+  ];
+  writeFileSync(access, JSON.stringify({ users: { ada: hash, bo: hash, fleet: hash }, rules }));
+  writeFileSync(credentials, 'fleet:secret');
+  const flags = { access, 'fleet-credentials-file': credentials, 'multi-tenancy': 'true' };
+  const fleet = await Fleet.start(inProcess(), 2, flags, flags);
+  onTestFinished(() => fleet.stop());
+  const as = (username: string, tenantId: string) =>
+    connect(fleet.proxy, { auth: { kind: 'basic', username, password: 'secret' }, tenantId, deadline: '1m' });
+  const bo = as('bo', 't');
+  const runs = [await held(as('ada', 't'), 'shown'), await held(as('ada', 't'), 'hidden'), await held(as('ada', 'u'), 'shown')] as const;
+  const [shown, hidden, foreign] = runs;
+  const [events, changes] = [all(bo.runs.events(shown.key)), collect((signal) => bo.runs.watch({}, { signal }))];
+  const refusals = () => Promise.all([hidden, foreign].map(({ key }) => codeOf(all(bo.runs.events(key)))));
+  for (const run of runs) await run.emit({ n: 1 });
+  expect(await refusals()).toEqual(['NOT_FOUND', 'NOT_FOUND']);
+  const { jobKey, leaseToken } = foreign;
+  expect(await codeOf(bo.api.emitOutput({ jobKey, leaseToken, offset: 1, outputs: [{ name: 'x' }] }))).not.toBe('OK');
+  await until(() => changes.length > 0);
+  const plan = { sourceClusterId: clusterOfKey(BigInt(shown.key)) };
+  await as('ada', 't').batchOperations.start({ type: 'MOVE_PROCESS_INSTANCE', instances: { processInstanceKey: shown.key }, plan });
+  const moved = await until(async () => [(await bo.runs.get(shown.key))?.key].find((key) => key !== shown.key));
+  await shown.emit({ n: 2 });
+  for (const run of runs.toReversed()) await run.complete();
+  for (const reading of [events, all(bo.runs.events(shown.key))]) expect(told(await reading)).toEqual(['n - 1', 'n - 1']);
+  expect(await refusals()).toEqual(['NOT_FOUND', 'NOT_FOUND']);
+  await until(() => changes.at(-1)?.state === 'completed');
+  expect(new Set(changes.map(({ key }) => key))).toEqual(new Set([shown.key, moved]));
+});
+
+test('below feature level 5, emit and events say the cure, and a watch asks again and again', async () => {
+  const platform = { ...systemPlatform, build: { id: 'old', levels: featureLevels({ min: 1, max: 4 }) } };
+  const cluster = await startCluster(inProcess({ platform }), { brokers: 2, flags: { partitions: 1 } });
+  onTestFinished(() => cluster.stop());
+  const { key } = await connect(cluster.broker(0), { deadline: '1m' }).enqueue('old');
+  await cluster.replace(0, inProcess());
+  const client = connect(cluster.broker(0), { deadline: '1m' });
+  const changes = collect((signal) => client.runs.watch({}, { signal }));
+  await until(() => changes.length > 0);
+  serve(workerOf(client).task('old', async (_job, ctx) => ({ error: await ctx.emit('a').catch(({ message }: Error) => message) })));
+  expect(await client.result(key)).toEqual({ error: expect.stringContaining('millrace admin finalize') });
+  await expect(all(client.runs.events(key))).rejects.toThrow('millrace admin finalize');
+  await until(() => changes.at(-1)?.state === 'completed');
+});

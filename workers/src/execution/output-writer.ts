@@ -1,0 +1,189 @@
+/** Sends what the handler of one job emits: docs/reference/worker-protocol.md, "Output". One call is under way at a time. */
+import { type Api, checkVariables, encodeVariables, type JobCodec, parseJson } from '@millrace/client';
+import { classifyError } from '../connection/error-class.ts';
+import { asGatewayError, type JobGateway, type RawJob } from '../connection/gateway.ts';
+import { codecFailure, messageOf, NonRetryable } from '../job/errors.ts';
+import type { StepTry } from '../steps/inside-step.ts';
+import type { Logger } from '../telemetry/log.ts';
+import { backoffMs } from '../time/backoff.ts';
+import { pause, type Timing } from '../time/timing.ts';
+import type { Lease } from './lease.ts';
+
+const NAME_LENGTH_MAX = 100;
+const DATA_BYTES_MAX = 64 * 1024;
+/** One call. It leaves the broker's limit room for what a codec adds. With so much queued, `emit` waits. */
+const BATCH = { outputsMax: 1_000, bytesMax: 256 * 1024 };
+/** With so much queued, `emit` rejects: its caller does not wait for it. */
+const QUEUED = { outputsMax: 100_000, bytesMax: 16 * 1024 * 1024 };
+/** The broker takes no higher one. */
+const REPETITION_MAX = 10_000;
+/** Longest time of a call, in milliseconds. */
+const CALL_MS_MAX = 10_000;
+
+const NO_OUTPUT = "Expected a Millrace broker at feature level 5 for ctx.emit. Upgrade the brokers, and run 'millrace admin finalize'";
+
+export interface Output {
+  readonly name: string;
+  /** JSON text, so that the handler may change its object afterwards. */
+  readonly text: string;
+  readonly bytes: number;
+}
+
+type Queued = Output & Pick<Api.EmittedOutput, 'step' | 'repetition'>;
+
+interface Parts {
+  readonly jobKey: RawJob['key'];
+  readonly gateway: Pick<JobGateway, 'emitOutput'>;
+  readonly lease: Pick<Lease, 'token' | 'lost' | 'deadline' | 'refused' | 'expire'>;
+  readonly timing: Timing;
+  readonly log: Logger;
+  readonly codec: JobCodec | undefined;
+  /** Aborted when no call is repeated any more. */
+  readonly stop: AbortSignal;
+}
+
+export function checkedOutput(name: string, data: object, codec: JobCodec | undefined): Output {
+  if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
+    throw new NonRetryable(`Expected a name of 1 to ${NAME_LENGTH_MAX} characters before the data of ctx.emit`);
+  const packed = codec ? (codec.pack(data) as object) : data;
+  checkVariables(packed);
+  const text = encodeVariables(packed) || '{}';
+  const bytes = Buffer.byteLength(text);
+  if (bytes <= DATA_BYTES_MAX) return { name, text, bytes };
+  throw new NonRetryable(`Expected at most ${DATA_BYTES_MAX} bytes in the output '${name}', but it has ${bytes}: emit it in parts`);
+}
+
+export class OutputWriter {
+  readonly #parts: Parts;
+  readonly #queue: Queued[] = [];
+  #queuedBytes = 0;
+  /** How many outputs were added, and how many of them are stored or dropped. */
+  #added = 0;
+  #offset = 0;
+  /** Those who wait until the offset has reached their count. */
+  readonly #waiting: { readonly count: number; readonly resolve: () => void }[] = [];
+  #isSending = false;
+  #failure: Error | undefined;
+  /** The call of the handler that has last emitted, its repetition, and the highest one of its steps. */
+  #run: object | undefined;
+  #repetitions = { ofRun: -1, highest: -1 };
+  readonly #ofStep = new Map<string, number>();
+  readonly #ofTry = new WeakMap<StepTry, number>();
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    if (parts.lease.token === undefined || parts.gateway.emitOutput === undefined) this.#failure = new NonRetryable(NO_OUTPUT);
+  }
+
+  /** Resolves when all that was added so far is stored or dropped. Undefined if it is already. */
+  get stored(): Promise<void> | undefined {
+    if (!this.#isSending) return undefined;
+    return new Promise((resolve) => this.#waiting.push({ count: this.#added, resolve }));
+  }
+
+  /** `run`: the call of the handler. */
+  async add(output: Output, run: object, step: StepTry | undefined): Promise<void> {
+    this.#throwIfFailed();
+    if (this.#queue.length >= QUEUED.outputsMax || this.#queuedBytes >= QUEUED.bytesMax)
+      throw new NonRetryable(`Expected at most ${QUEUED.outputsMax} unsent outputs with ${QUEUED.bytesMax} bytes: await ctx.emit`);
+    this.#queue.push({ ...output, step: step?.name, repetition: Math.min(REPETITION_MAX, this.#repetitionOf(run, step)) });
+    this.#queuedBytes += output.bytes;
+    this.#added += 1;
+    if (!this.#isSending) void this.#sendAll();
+    const isFull = this.#queue.length >= BATCH.outputsMax || this.#queuedBytes >= BATCH.bytesMax;
+    // The first output waits, so that a broker's refusal reaches the handler.
+    if (!isFull && this.#offset > 0) return;
+    await this.stored;
+    this.#throwIfFailed();
+  }
+
+  #throwIfFailed(): void {
+    if (this.#failure) throw this.#failure;
+  }
+
+  #repetitionOf(run: object, step: StepTry | undefined): number {
+    const repetitions = this.#repetitions;
+    if (run !== this.#run) [this.#run, repetitions.ofRun] = [run, ++repetitions.highest];
+    if (step === undefined) return repetitions.ofRun;
+    const known = this.#ofTry.get(step);
+    if (known !== undefined) return known;
+    const repetition = Math.max(repetitions.ofRun, (this.#ofStep.get(step.id) ?? -1) + 1);
+    this.#ofTry.set(step, repetition);
+    this.#ofStep.set(step.id, repetition);
+    repetitions.highest = Math.max(repetitions.highest, repetition);
+    return repetition;
+  }
+
+  async #sendAll(): Promise<void> {
+    this.#isSending = true;
+    while (this.#queue.length > 0) {
+      const batch = this.#takeBatch();
+      if (!this.#failure) await this.#send(batch);
+      this.#offset += batch.length;
+      while ((this.#waiting[0]?.count ?? Number.POSITIVE_INFINITY) <= this.#offset) this.#waiting.shift()?.resolve();
+    }
+    this.#isSending = false;
+  }
+
+  #takeBatch(): readonly Queued[] {
+    let [count, bytes] = [0, 0];
+    for (; count < Math.min(this.#queue.length, BATCH.outputsMax) && bytes < BATCH.bytesMax; count++)
+      bytes += this.#queue[count]?.bytes ?? 0;
+    this.#queuedBytes -= bytes;
+    return this.#queue.splice(0, count);
+  }
+
+  /** Repeats the call while the lease lasts. Never rejects. */
+  async #send(batch: readonly Queued[]): Promise<void> {
+    const { jobKey, gateway, lease, timing, stop } = this.#parts;
+    const outputs = await this.#encoded(batch);
+    for (let tries = 0; outputs !== undefined && !stop.aborted; tries += 1) {
+      lease.expire(timing.now());
+      if (lease.lost && lease.lost.why !== 'closing') return;
+      const request = { jobKey, leaseToken: lease.token ?? '', offset: this.#offset, outputs };
+      try {
+        await gateway.emitOutput?.(request, {
+          deadlineMs: Math.max(1, Math.min(CALL_MS_MAX, lease.deadline() - timing.now())),
+          signal: stop,
+        });
+        return;
+      } catch (error) {
+        const { status, message } = asGatewayError(error);
+        const errorClass = classifyError(status, message, (error as Error).cause);
+        if (errorClass === 'refused') return this.#fail(new NonRetryable(status === 'UNIMPLEMENTED' ? NO_OUTPUT : message));
+        if (errorClass === 'gone') lease.refused(request.leaseToken);
+        if (lease.lost?.why === 'closing' && (errorClass === 'gone' || timing.now() >= lease.deadline())) return;
+        await pause(
+          timing,
+          Math.min(
+            backoffMs(tries, () => timing.random()),
+            lease.deadline() - timing.now(),
+          ),
+          stop,
+        );
+      }
+    }
+  }
+
+  /** Undefined if the codec has failed. */
+  async #encoded(batch: readonly Queued[]): Promise<Api.EmittedOutput[] | undefined> {
+    const { codec } = this.#parts;
+    const outputs: Api.EmittedOutput[] = [];
+    try {
+      for (const { name, text, step, repetition } of batch) {
+        const data = parseJson(text) as object;
+        if (codec) outputs.push({ name: codec.redact(name), data: await codec.encode(data), step: step && codec.redact(step), repetition });
+        else outputs.push({ name, data, step, repetition });
+      }
+      return outputs;
+    } catch (error) {
+      this.#fail(codec ? codecFailure(codec, error) : new NonRetryable(messageOf(error)));
+      return undefined;
+    }
+  }
+
+  #fail(failure: Error): void {
+    this.#failure = failure;
+    this.#parts.log.warn('output not stored', { code: 'worker-output-refused', jobKey: this.#parts.jobKey, error: failure.message });
+  }
+}
