@@ -6,7 +6,7 @@ export const TIERS = ['unit', 'house', 'integration', 'long', 'seeds'] as const;
 export type Tier = (typeof TIERS)[number];
 
 /** Whole stories on a real broker that `npm test` runs beside the unit tests. */
-const STORIES = [/^examples\/(first-worker|orders|rx-pipeline)\//, /^test\/conformance\/clients\/zeebe-node\./];
+const STORIES = [/^examples\/(first-worker|live-page|orders|rx-pipeline)\//, /^test\/conformance\/clients\/zeebe-node\./];
 
 /** The simulators, and other tests that draw many cases from seeds and need no broker process. */
 const SEEDS = [

@@ -1,6 +1,15 @@
 /** The handler for an agent whose settings are in code. */
 import { checkNames, type Duration, type NamesOf, parseDuration } from '@millrace/client';
-import { type Job, type JobContext, NonRetryable, type Outcome, realTiming, type Timing, type Variables } from '@millrace/worker';
+import {
+  type Emits,
+  type Job,
+  type JobContext,
+  NonRetryable,
+  type Outcome,
+  realTiming,
+  type Timing,
+  type Variables,
+} from '@millrace/worker';
 import type { LanguageModel } from 'ai';
 import type { AgentContext, AgentMetrics } from './conversation.ts';
 import type { JsonSchema } from './json.ts';
@@ -37,6 +46,8 @@ export interface AgentOptions<V = Variables> {
   /** Longest time for one model call, after which the job fails and is retried; default '5m'. */
   readonly modelTimeout?: Duration;
   readonly settings?: ModelSettings;
+  /** Emits the model's text as it comes, as the output `token` with `text`, for `client.runs.events`; default false. */
+  readonly stream?: boolean;
   /** The clock, for tests. */
   readonly timing?: Timing;
 }
@@ -64,6 +75,7 @@ const optionNames: NamesOf<AgentOptions> = {
   onEvent: true,
   modelTimeout: true,
   settings: true,
+  stream: true,
   timing: true,
 };
 
@@ -93,13 +105,14 @@ export function agent<V = Variables>(options: AgentOptions<V>): AgentHandler<V> 
     timing: options.timing ?? realTiming,
     response: ({ text, json, context }): AgentResponse => ({ responseText: text, responseJson: json, metrics: context.metrics, context }),
   } satisfies Partial<Plan>;
-  return async (job, { signal }) => {
+  return async (job, ctx) => {
     const of = <T>(value: PerJob<T, V>): T => (typeof value === 'function' ? (value as (job: Job<V>) => T)(job) : value);
     const opening = () => ({
       instructions: of(instructions),
       prompt: requirePrompt(prompt === undefined ? (job as Job).variables['prompt'] : of(prompt), "the option or the variable 'prompt'"),
     });
-    return await step(job as Job, signal, { ...fixed, ...checkedForJob(of(model), of(limits)), opening });
+    const onText = options.stream ? (text: string) => (ctx as JobContext & Emits).emit('token', { text }) : undefined;
+    return await step(job as Job, ctx.signal, { ...fixed, ...checkedForJob(of(model), of(limits)), opening, onText });
   };
 }
 

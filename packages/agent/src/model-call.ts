@@ -17,6 +17,7 @@ import { asText, type JsonSchema, jsonIn } from './json.ts';
 import { isSigned, renderMessages, type SentReasoning } from './model-messages.ts';
 import { withProviderDefaults } from './provider-defaults.ts';
 import { readProviderError } from './provider-errors.ts';
+import { type OnText, streamedReply } from './streamed-reply.ts';
 import type { Tool } from './tools.ts';
 
 /** Settings that the AI SDK passes to the provider, such as `temperature`, `maxOutputTokens` and `providerOptions`. */
@@ -35,6 +36,8 @@ export interface ModelRequest {
   readonly tools: ReadonlyMap<string, Tool>;
   readonly json: JsonAnswer | undefined;
   readonly signal: AbortSignal;
+  /** With it, the model is asked for a stream. */
+  readonly onText?: OnText | undefined;
 }
 
 export interface Reply {
@@ -62,7 +65,10 @@ export async function callModel(request: ModelRequest): Promise<Reply> {
   );
 }
 
-async function generate({ model, settings, messages, tools, json, signal }: ModelRequest, reasoning: SentReasoning): Promise<Reply> {
+async function generate(
+  { model, settings, messages, tools, json, signal, onText }: ModelRequest,
+  reasoning: SentReasoning,
+): Promise<Reply> {
   const system = messages.flatMap((message) => (message.role === 'system' ? [textOf(message.content)] : []));
   if (json !== undefined) system.push(formatInstruction(json));
   // Many servers cannot call tools while they enforce a format. So it is enforced only after the model has tried to answer.
@@ -83,7 +89,7 @@ async function generate({ model, settings, messages, tools, json, signal }: Mode
     tools: Object.fromEntries(described),
     // The SDK's own parser would throw for a wrong answer, and the reply and its tokens would be lost.
     ...(enforces && { toolChoice: 'none', output: { ...Output.text(), responseFormat: Promise.resolve({ type: 'json', ...json }) } }),
-    prepareStep: (step) => ({ model: wrapLanguageModel({ model: step.model as Wrappable, middleware: keeping(replies) }) }),
+    prepareStep: (step) => ({ model: wrapLanguageModel({ model: step.model as Wrappable, middleware: keeping(replies, onText) }) }),
     maxRetries: 0,
     abortSignal: signal,
   });
@@ -105,12 +111,12 @@ async function generate({ model, settings, messages, tools, json, signal }: Mode
 type Wrappable = Parameters<typeof wrapLanguageModel>[0]['model'];
 
 /** Keeps the reply as the provider sent it. The SDK would round long integers, and replace a call by an earlier one with its id. */
-function keeping(replies: RawReply[]): LanguageModelMiddleware {
+function keeping(replies: RawReply[], onText: OnText | undefined): LanguageModelMiddleware {
   return {
     specificationVersion: 'v3',
     transformParams: ({ params, model }) => Promise.resolve(withProviderDefaults(params, model)),
-    async wrapGenerate({ doGenerate }) {
-      const result = await doGenerate();
+    async wrapGenerate(asking) {
+      const result = await (onText ? streamedReply(asking, onText) : asking.doGenerate());
       replies.push(result);
       return result;
     },

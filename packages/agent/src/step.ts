@@ -11,6 +11,7 @@ import { callModel, type JsonAnswer, type ModelSettings, type Reply } from './mo
 import { readProviderError } from './provider-errors.ts';
 import { counted, type Decision, decide } from './reply.ts';
 import { contextVariables, loadContext } from './stored-context.ts';
+import type { OnText } from './streamed-reply.ts';
 import { type Collected, readCollected, takeResults } from './tool-results.ts';
 import { type AdHocElement, type Tool, toolsOf } from './tools.ts';
 import { sentOf, storable, tokensOf } from './window.ts';
@@ -37,6 +38,7 @@ export interface Plan {
   /** Wait after a failed model call, in milliseconds; undefined: the task's policy. */
   readonly backoff: number | undefined;
   readonly timing: Timing;
+  readonly onText?: OnText | undefined;
   /** The variable `agent` for an answer. */
   response(answer: Extract<Decision, { readonly kind: 'answer' }>): object;
 }
@@ -76,16 +78,17 @@ interface Turn {
 }
 
 async function askModel(job: Job, signal: AbortSignal, plan: Plan, { context, tools }: Turn): Promise<Outcome> {
-  const { model, settings, json, limits, timing, modelTimeoutMs } = plan;
+  const { model, settings, json, limits, timing, modelTimeoutMs, onText } = plan;
   const leftMs = context.startedAtMs + limits.durationMs - timing.now();
   const timeout = new AbortController();
   const cancelTimer = timing.after(Math.min(leftMs, modelTimeoutMs), () => timeout.abort());
   const messages = windowFor(context, plan);
   let reply: Reply;
   try {
-    reply = await callModel({ model, settings, messages, tools, json, signal: AbortSignal.any([signal, timeout.signal]) });
+    reply = await callModel({ model, settings, messages, tools, json, onText, signal: AbortSignal.any([signal, timeout.signal]) });
   } catch (error) {
     signal.throwIfAborted();
+    if (onText && error instanceof NonRetryable) throw error;
     if (!timeout.signal.aborted) return afterError(job, plan, context, error, leftMs);
     if (leftMs <= modelTimeoutMs) return again(job, context, 'The time of the agent ended during a model call');
     return failure(

@@ -54,7 +54,7 @@ export type ScriptedModel = Model & {
  */
 export function scriptedModel(script: readonly (ScriptedReply | Replier)[] | Replier): ScriptedModel {
   const requests: ScriptedRequest[] = [];
-  return {
+  const model: ScriptedModel = {
     specificationVersion: 'v3',
     provider: 'millrace',
     modelId: 'scripted',
@@ -67,7 +67,27 @@ export function scriptedModel(script: readonly (ScriptedReply | Replier)[] | Rep
       if (entry === undefined) throw new RangeError(`Expected a script with reply ${request.turn + 1}, but it has only ${script.length}`);
       return resultOf(typeof entry === 'function' ? await replyOf(entry, request) : entry, request);
     },
-    doStream: () => Promise.reject(new Error('Expected generateText, but the scripted model was asked to stream')),
+    doStream: async (options) => streamOf(await model.doGenerate(options)),
+  };
+  return model;
+}
+
+/** The text comes word by word. */
+function streamOf({ content, finishReason, usage }: Awaited<ReturnType<Model['doGenerate']>>): Awaited<ReturnType<Model['doStream']>> {
+  return {
+    stream: new ReadableStream({
+      start(parts) {
+        for (const part of content) {
+          if (part.type === 'tool-call') parts.enqueue(part);
+          if (part.type !== 'text') continue;
+          parts.enqueue({ type: 'text-start', id: '' });
+          for (const delta of part.text.split(/(?= )/)) parts.enqueue({ type: 'text-delta', id: '', delta });
+          parts.enqueue({ type: 'text-end', id: '' });
+        }
+        parts.enqueue({ type: 'finish', finishReason, usage });
+        parts.close();
+      },
+    }),
   };
 }
 
