@@ -71,7 +71,7 @@ export interface Clusters {
   /** Why {@link pick} finds none. */
   noneAvailable(): Refusal;
   /** Asks the clusters that are up for their list, and resolves when they have answered or failed. Calls share rounds. */
-  refresh(): Promise<void>;
+  refresh(isAsked?: (cluster: ProxiedCluster) => boolean): Promise<void>;
   /** Calls `changed` after the list, the health of a cluster or its `sendsJobs` has changed. */
   onChange(changed: () => void): Cancel;
 }

@@ -114,8 +114,8 @@ export class FleetClusters implements Clusters {
     return this.#rotations.any.shareOf(cluster);
   }
 
-  async refresh(): Promise<void> {
-    await Promise.all(this.all.map((cluster) => this.#askAnew(cluster)));
+  async refresh(isAsked: (cluster: ProxiedCluster) => boolean = () => true): Promise<void> {
+    await Promise.all(this.all.filter(isAsked).map((cluster) => this.#askAnew(cluster)));
   }
 
   onChange(changed: () => void): Cancel {

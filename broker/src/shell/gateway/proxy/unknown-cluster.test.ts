@@ -2,9 +2,10 @@
 import { CompleteJobRequest } from '@millrace/proto/gateway';
 import { describe, expect, test } from 'vitest';
 import type { FleetEntry } from '../../../core/protocol/fleet-list.ts';
-import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
+import { partitionNumber, partitionOfKey, wireKey } from '../../../core/protocol/key.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { completeJob } from '../service/commands/complete-job.ts';
+import { allPositions } from '../service/queries.ts';
 import { submitCommand } from '../service/submit.ts';
 import { ScriptedFleet } from './scripted-fleet.suite.ts';
 
@@ -67,4 +68,14 @@ test('queries and repairs with such a key can be repeated while a cluster is dea
     { code: status.UNAVAILABLE, problem: doubt },
     { gaps: [doubt] },
   ]);
+});
+
+test('a read of all runs covers a cluster that has just been added', async () => {
+  const { fleet, add } = await started({ identity: 'linked' });
+  fleet.context.repairs.processedPosition = async (of) => ({ partitionId: partitionOfKey(of), position: 1 });
+  add();
+  fleet.list = { ...fleet.list, clusters: fleet.list.clusters.map((entry) => ({ ...entry, identity: 'linked', partitionCount: 1 })) };
+  expect(await answerOf(fleet, allPositions(fleet.context))).toMatchObject(
+    [0, 1, 2].map((id) => ({ partitionId: partitionNumber(id, 1) })),
+  );
 });

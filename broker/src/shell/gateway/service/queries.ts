@@ -76,6 +76,10 @@ export function positionOf(key: bigint, { repairs }: ServiceContext): Promise<Po
 
 /** The same for all partitions. */
 export async function allPositions(context: ServiceContext): Promise<readonly PositionToken[] | Refusal> {
-  const positions = await Promise.all(context.repairs.partitionNumbers().map((number) => positionOf(wireKey(number, 0), context)));
+  const { repairs } = context;
+  const ask = (number: number): Promise<PositionToken | Refusal> => positionOf(wireKey(number, 0), context);
+  const asked = new Map(repairs.partitionNumbers().map((number) => [number, ask(number)]));
+  await Promise.all([repairs.refreshPartitions?.(), ...asked.values()]);
+  const positions = await Promise.all(repairs.partitionNumbers().map((number) => asked.get(number) ?? ask(number)));
   return positions.find((one) => isProblem<Refusal>(one)) ?? (positions as readonly PositionToken[]);
 }

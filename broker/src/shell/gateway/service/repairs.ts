@@ -43,6 +43,8 @@ export interface Repairs {
   processedPosition(key: bigint): Promise<PositionToken | Refusal>;
   /** The partitions that queries cover, by their numbers in keys. */
   partitionNumbers(): readonly number[];
+  /** Of a proxy, whose list of clusters may be a second old. Afterwards {@link partitionNumbers} has all that were added before the call. */
+  refreshPartitions?(): Promise<void>;
   /** Asks all clusters what has become of keys. */
   readonly locate: Locate;
   startBatch(head: BatchHead, plan: BatchPlan, items: ChosenItems, requester: Requester): Promise<WrittenBatch | Refusal>;

@@ -37,6 +37,7 @@ export function fleetQueries(clusters: Clusters, context: FollowContext): { read
       clusters.all
         .filter(({ entry }) => isLinked(entry))
         .flatMap(({ id, entry }) => Array.from({ length: entry.partitionCount }, (_, index) => partitionNumber(id, index + 1))),
+    refreshPartitions: () => clusters.refresh(({ entry }) => isLinked(entry)),
     locate(keys) {
       const askers = clusters.all
         .filter(({ entry }) => isLinked(entry))
