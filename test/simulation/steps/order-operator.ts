@@ -40,7 +40,7 @@ export class OrderOperator {
   /** That of the order's latest run. */
   #key = '';
   #callCount = 0;
-  #effectCountAtRetry = 0;
+  #progressAtRetry = 0;
   #hasReopened = false;
   #wasInterrupted = false;
   /** When the broker confirmed the cancellation. */
@@ -168,9 +168,10 @@ export class OrderOperator {
     const { fail, tell, mark, hasEdition } = this.#desk;
     const last = ledger.throws.at(-1);
     const mayBeRefused = ledger.throws.some(({ cause, isAhead }) => cause !== 'bad release' && isAhead);
-    // A retry may cure a clean-up, and so uncover the failure before it.
-    const isRepeat = this.#hasReopened && !(last?.isAhead && ledger.effects.size > this.#effectCountAtRetry);
-    this.#effectCountAtRetry = ledger.effects.size;
+    const progress = ledger.effects.size + ledger.confirmed.size;
+    // A retry may cure a clean-up, or first hand over its result, and so uncover the failure before it.
+    const isRepeat = this.#hasReopened && !(last?.isAhead && progress > this.#progressAtRetry);
+    this.#progressAtRetry = progress;
     // A run that was interrupted before it threw goes on from there, with the failures that it has.
     this.#hasReopened ||= !(this.patches.isInterrupted && last?.cause === 'bad release');
     ledger.isRepaired = true;
