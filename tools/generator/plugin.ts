@@ -30,7 +30,7 @@ async function filesOf(language: string, model: Model) {
   const unmarked = files.find(({ content }) => !content.split('\n', 1)[0]?.includes(GENERATED));
   if (unmarked !== undefined) throw new Error(`Expected the comment "${GENERATED}" in the first line of ${language}/${unmarked.path}`);
   const methods = new Set(files.flatMap(({ content }) => content.match(/\w+(?=[(<]|: \()/g) ?? []));
-  const missing = model.calls.map((call) => emitter.methodName(call)).filter((name) => !methods.has(name));
+  const missing = [...model.calls, ...model.streams].map((call) => emitter.methodName(call)).filter((name) => !methods.has(name));
   if (missing.length > 0) throw new Error(`The emitter for ${language} has left out ${missing.join(', ')}`);
   return files.map(({ path, content }) => ({ name: `${language}/${path}`, content }));
 }

@@ -1734,3 +1734,28 @@ func (client Client) ListJobDeliveries(ctx context.Context, request ListJobDeliv
 	}
 	return listJobDeliveriesResponseFrom(c, answer), nil
 }
+
+// FollowRun streams the output, the state and the progress of a run, and ends with the run. Each output comes
+// once and in order. Of states and progress the present ones come, so a short one can be left out. A
+// key may also be that of a process instance. It needs the permission to read. From feature level 5.
+//
+// Errors: NOT_FOUND; OUT_OF_RANGE when output behind After is not kept any more.
+//
+// It reconnects, and continues where it was. An error ends it.
+func (client Client) FollowRun(ctx context.Context, request FollowRunRequest) iter.Seq2[RunEvent, error] {
+	c := client.converter(ctx)
+	return allResponses(c, "/millrace.v1.Runs/FollowRun", request.toWire(c), func(answer *millracepb.FollowRunResponse) []RunEvent {
+		return followRunResponseFrom(c, answer).Events
+	})
+}
+
+// WatchRuns streams the matching runs that have not ended, and then each one whose state, attempt or progress
+// changes. A short state can be left out. It needs the permission to read. From feature level 5.
+//
+// It reconnects, and continues where it was. An error ends it.
+func (client Client) WatchRuns(ctx context.Context, request WatchRunsRequest) iter.Seq2[RunChange, error] {
+	c := client.converter(ctx)
+	return allResponses(c, "/millrace.v1.Runs/WatchRuns", request.toWire(c), func(answer *millracepb.WatchRunsResponse) []RunChange {
+		return watchRunsResponseFrom(c, answer).Changes
+	})
+}

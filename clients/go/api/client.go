@@ -16,7 +16,9 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"slices"
 
+	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/internal/hooks"
 )
 
@@ -71,6 +73,23 @@ func allPages[Item any](first string, fetch func(token string) (items []Item, ne
 			if token = next; token == "" {
 				return
 			}
+		}
+	}
+}
+
+// allResponses iterates over the items of a stream.
+func allResponses[Answer proto.Message, Item any](c converter, path string, request proto.Message, itemsOf func(Answer) []Item) iter.Seq2[Item, error] {
+	return func(yield func(Item, error) bool) {
+		var answer Answer
+		err := *c.problem
+		if err == nil {
+			err = c.Stream(c.ctx, path, proto.Clone(request), answer.ProtoReflect().Type(), func(answer proto.Message) bool {
+				return !slices.ContainsFunc(itemsOf(answer.(Answer)), func(item Item) bool { return !yield(item, nil) })
+			})
+		}
+		if err != nil {
+			var none Item
+			yield(none, err)
 		}
 	}
 }

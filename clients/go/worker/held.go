@@ -61,9 +61,10 @@ type heldJob struct {
 	keepsCredit bool
 	// checkpoints are kept for interceptors that repeat the handler. It needs no lock.
 	checkpoints atomic.Pointer[checkpoints]
-	// journal and reporter are nil until the handler uses them. They need no lock.
+	// journal, reporter and output are nil until the handler uses them. They need no lock.
 	journal  atomic.Pointer[journal]
 	reporter atomic.Pointer[reporter]
+	output   atomic.Pointer[output]
 	// unrecorded has the keys of the steps that have begun, and have neither an entry nor lost a race. It needs no lock.
 	unrecorded sync.Map
 	// loneStep runs while the handler waits for nothing else, and checkpoints belong to it. These two need no lock.

@@ -200,6 +200,8 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 			entry.Edition = &j.edition
 		}
 	}
+	// A replay does not emit what precedes an entry.
+	h.output.Load().flush()
 	if request.Park || request.HandBack != nil || h.hasStepCheckpoint.Load() {
 		h.reporter.Load().flush()
 		// A checkpoint needs the lease, and that of a step must not outlast its entry.

@@ -248,6 +248,7 @@ func (s *session) conclude(held *heldJob, end *outcome, cause error) {
 // report tells the broker how a job has ended. end is nil when no handler has returned.
 func (s *session) report(held *heldJob, end *outcome, cause error) {
 	s.working.Add(-1)
+	held.output.Load().flush()
 	held.reporter.Load().flush()
 	// A checkpoint that is under way is written first.
 	held.progress.Lock()

@@ -80,7 +80,9 @@ func Step[T any](ctx context.Context, name string, code func(ctx context.Context
 	}
 	step := &stepCall{
 		stepSettings: settings,
-		code:         func(ctx context.Context, id string) (any, error) { return code(ctx, id) },
+		code: func(ctx context.Context, id string) (any, error) {
+			return code(context.WithValue(ctx, tryKey{}, newTry(id)), id)
+		},
 		readBack: func(result any) (string, error) {
 			typed, _ := result.(T) // A nil interface has no type.
 			return variables.ReadBack(typed)

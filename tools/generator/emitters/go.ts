@@ -1,5 +1,5 @@
 /** Writes Go's package `api`. Its hand-written part is clients/go/api/client.go and convert.go. */
-import type { Call, Emitter, Enum, Field, Message, OutputFile } from '../model.ts';
+import type { Call, Emitter, Enum, Field, Message, OutputFile, Stream } from '../model.ts';
 import { camel, GENERATED } from '../text.ts';
 import { enumTable, reader, writer } from './go/conversions.ts';
 import { typeOf } from './go/fields.ts';
@@ -12,11 +12,11 @@ const IMPORTS = [
 
 export const emitter: Emitter = {
   methodName: (call) => exported(call.name),
-  emit: ({ calls, messages, enums }) => [
-    file(
-      'api/calls.gen.go',
-      calls.flatMap((call) => [method(call), ...iterator(call), ...bulkMethod(call)]),
-    ),
+  emit: ({ calls, streams, messages, enums }) => [
+    file('api/calls.gen.go', [
+      ...calls.flatMap((call) => [method(call), ...iterator(call), ...bulkMethod(call)]),
+      ...streams.map(streamMethod),
+    ]),
     file('api/types.gen.go', [...enums.map(enumType), ...messages.map(struct)]),
     file('api/wire.gen.go', [
       ...enums.map(enumTable),
@@ -75,6 +75,22 @@ function iterator({ name, request, response, pages }: Call): string[][] {
         block(`return allPages(request.${token}, func(token string) (${items}, string, error) {`, fetch, '})'),
       ),
     ],
+  ];
+}
+
+function streamMethod({ name, doc, path, request, response, items }: Stream): string[] {
+  const [list, answer] = [typeOf(items, response), `*${wireType(response.wire)}`];
+  const head = `func (client Client) ${exported(name)}(ctx context.Context, request ${exported(request.name)})`;
+  return [
+    ...docComment(exported(name), [...doc, '', 'It reconnects, and continues where it was. An error ends it.'], true),
+    ...block(`${head} iter.Seq2[${list.slice(2)}, error] {`, [
+      'c := client.converter(ctx)',
+      ...block(
+        `return allResponses(c, "${path}", request.toWire(c), func(answer ${answer}) ${list} {`,
+        [`return ${camel(response.name)}From(c, answer).${exported(items.name)}`],
+        '})',
+      ),
+    ]),
   ];
 }
 

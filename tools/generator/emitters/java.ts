@@ -1,5 +1,5 @@
 /** Writes the package dev.millrace.api. Its code calls the hand-written class ApiCalls. */
-import type { Call, Emitter } from '../model.ts';
+import type { Call, Emitter, Stream } from '../model.ts';
 import { accessor, block, javadoc, javaFile, memberName, spaced, wireClass } from './java/source.ts';
 import { enumClass, messageClass } from './java/types.ts';
 import { javaValue } from './java/values.ts';
@@ -13,8 +13,8 @@ const API_DOC = [
 
 export const emitter: Emitter = {
   methodName: (call) => memberName(call.name),
-  emit: ({ calls, messages, enums }) => [
-    javaFile('MillraceApi', apiClass(calls)),
+  emit: ({ calls, streams, messages, enums }) => [
+    javaFile('MillraceApi', apiClass(calls, streams)),
     javaFile('WireCalls', wireCallsClass(calls)),
     javaFile('NotIdempotent', notIdempotent(calls), 'dev.millrace'),
     ...messages.map((message) => javaFile(message.name, messageClass(message, calls))),
@@ -22,7 +22,7 @@ export const emitter: Emitter = {
   ],
 };
 
-function apiClass(calls: readonly Call[]): string[] {
+function apiClass(calls: readonly Call[], streams: readonly Stream[]): string[] {
   const members = [
     ['private final ApiCalls calls;', 'private final WireCalls wire;'],
     [
@@ -30,6 +30,7 @@ function apiClass(calls: readonly Call[]): string[] {
       ...block('public MillraceApi(ApiCalls calls)', ['this.calls = calls;', 'this.wire = new WireCalls(calls);']),
     ],
     ...calls.flatMap(methods),
+    ...streams.flatMap(streamMethods),
   ];
   return [...javadoc(API_DOC), ...block('public final class MillraceApi', spaced(members))];
 }
@@ -50,6 +51,18 @@ function methods(call: Call): string[][] {
       `return wire.${name}Pages(request).flatMap(page -> new ${response.name}(page, calls).${memberName(pages.items.name)}().stream());`,
     ]),
   ];
+}
+
+function streamMethods(stream: Stream): string[][] {
+  const { name, service, wireName, response, items } = stream;
+  const doc = [...stream.doc, '', 'It reconnects, and continues where it was. Close the stream if you do not read it to its end.'];
+  return overloads(stream, `Stream<${javaValue(items.type).boxed}> ${memberName(name)}`, doc, [
+    `var method = ${wireClass(service)}Grpc.get${wireName}Method();`,
+    'var wire = request.toWire(calls);',
+    'return calls',
+    '    .resumed(method, wire.build(), last -> wire.setAfter(last.getCursor()).build())',
+    `    .flatMap(response -> new ${response.name}(response, calls).${memberName(items.name)}().stream());`,
+  ]);
 }
 
 function bulkBody({ name, response }: Call, { counts }: NonNullable<Call['bulk']>): string[] {

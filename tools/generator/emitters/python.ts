@@ -1,5 +1,5 @@
 /** Writes `millrace.api`: a method with keyword arguments for each call, frozen dataclasses, and enums as literal strings. */
-import type { Call, Doc, Emitter, Enum, Field, Message, Model } from '../model.ts';
+import type { Call, Doc, Emitter, Enum, Field, Message, Model, Stream } from '../model.ts';
 import { GENERATED, snake } from '../text.ts';
 import { blockingFiles } from './python/blocking.ts';
 import { attribute, docstring, identifier, indented, itemType, parameter } from './python/fields.ts';
@@ -39,8 +39,12 @@ export const emitter: Emitter = {
       [HEAD, ...wireImports(model), '', '__all__ = [', ...indented(names.map((name) => `"${name}",`)), ']'],
       ...model.enums.map(literal),
       ...classes.map(dataclass),
-      [API_HEAD, ...indented(model.calls.flatMap((call) => [...method(call), ...iterator(call), ...bulkMethod(call)]))],
-      [...model.enums.flatMap(enumTable), ...classes.flatMap(messageTable), ...model.calls.flatMap(callTable)],
+      [
+        API_HEAD,
+        ...indented(model.calls.flatMap((call) => [...method(call), ...iterator(call), ...bulkMethod(call)])),
+        ...indented(model.streams.flatMap(streamMethod)),
+      ],
+      [...model.enums.flatMap(enumTable), ...classes.flatMap(messageTable), ...[...model.calls, ...model.streams].flatMap(callTable)],
     ];
     const content = `${blocks.map((lines) => lines.join('\n')).join('\n\n\n')}\n`;
     return [{ path: 'src/millrace/api.py', content }, ...blockingFiles(content)];
@@ -91,6 +95,14 @@ function iterator(call: Call): string[] {
   ];
   const head = `def iter_${name.replace(/^list_/, '')}`;
   return ['', ...signature(head, fields, `AsyncIterator[${itemType(items.type, true)}]`), ...indented(body)];
+}
+
+function streamMethod(stream: Stream): string[] {
+  const { request, items } = stream;
+  const doc = [...stream.doc, '', 'It reconnects, and continues where it was.'];
+  const values = [callConstantOf(stream), `"${identifier(items.name)}"`, ...request.fields.map(({ name }) => identifier(name))];
+  const body = [...docstring(doc), `return self._caller.stream(${values.join(', ')})`];
+  return ['', ...signature(`def ${methodName(stream)}`, request.fields, `AsyncIterator[${itemType(items.type, true)}]`), ...indented(body)];
 }
 
 function bulkMethod(call: Call): string[] {

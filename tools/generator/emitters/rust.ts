@@ -1,5 +1,5 @@
 /** Writes the module `api` of the Rust crate. Its hand-written part is in clients/rust/src/api. */
-import type { Call, Emitter, Field, Selection } from '../model.ts';
+import type { Call, Emitter, Field, Selection, Stream } from '../model.ts';
 import { GENERATED, prefixed, snake } from '../text.ts';
 import { conversions } from './rust/conversions.ts';
 import { constantOf, rpcOf } from './rust/rpcs.ts';
@@ -9,7 +9,9 @@ import { enumOf, structOf } from './rust/types.ts';
 export const emitter: Emitter = {
   methodName: (call) => snake(call.name),
   emit(model) {
-    const methods = model.calls.flatMap((call) => [...methodOf(call), ...pagerOf(call), ...bulkMethodOf(call)]);
+    const methods = model.calls
+      .flatMap((call) => [...methodOf(call), ...pagerOf(call), ...bulkMethodOf(call)])
+      .concat(model.streams.flatMap(streamMethodOf));
     return [
       file('types', [
         'use std::time::{Duration, SystemTime};',
@@ -24,7 +26,7 @@ export const emitter: Emitter = {
         'use crate::{Error, contract};',
         ...conversions(model),
       ]),
-      file('rpcs', ['use crate::client::Rpc;', 'use crate::contract;', ...model.calls.flatMap(rpcOf)]),
+      file('rpcs', ['use crate::client::Rpc;', 'use crate::contract;', ...[...model.calls, ...model.streams].flatMap(rpcOf)]),
       file('calls', [
         'use super::types::*;',
         'use super::{Api, Items, rpcs};',
@@ -86,6 +88,18 @@ function pagerOf({ name, request, pages }: Call): string[] {
         `async { page.await.map(|page| (page.${identifier(items.name)}, ${text(`page.${nextToken.name}`, nextToken.hasPresence)})) }`,
       ]),
       '})',
+    ]),
+  ];
+}
+
+function streamMethodOf(stream: Stream): string[] {
+  const { name, doc, request, response, items } = stream;
+  return [
+    '',
+    ...docOf([...doc, '', 'It reconnects, and continues where it was.']),
+    ...block(`pub fn ${snake(name)}(self, request: ${request.name}) -> Items<'a, ${itemType(items.type)}>`, [
+      `let items_of = |response: ${response.name}| response.${identifier(items.name)};`,
+      `self.stream(rpcs::${constantOf(stream)}, request, |request, last| request.after.clone_from(&last.cursor), items_of)`,
     ]),
   ];
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // ReplayEachStep is a key in the context of a worker's Run. With any value, handlers are replayed between two steps.
@@ -61,6 +63,8 @@ type Later struct{}
 type Transport interface {
 	// Call has the retries of the client. wait is how long the gateway may hold it.
 	Call(ctx context.Context, path string, request, answer any, wait time.Duration) error
+	// Stream passes each response to take until that returns false. After a break, it changes the request and sends it again.
+	Stream(ctx context.Context, path string, request proto.Message, answer protoreflect.MessageType, take func(proto.Message) bool) error
 	// Edition returns that of the client; 0 for none.
 	Edition() int
 	// Tenant returns that of the client for an empty id.

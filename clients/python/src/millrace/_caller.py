@@ -6,6 +6,7 @@ import functools
 import re
 import uuid
 import warnings
+from contextlib import aclosing
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Generic, Literal, NamedTuple, TypeVar
@@ -14,6 +15,7 @@ from millrace._bounds import TIME_MS_MAX
 from millrace._json import decoded, dump_value, dump_variables, encoded, load_variables
 from millrace._lazy import api
 from millrace._names import names
+from millrace._resumed import resumed
 from millrace._standard_form import in_standard_form
 from millrace._time import epoch_ms, milliseconds
 from millrace.errors import MillraceError, invalid_argument
@@ -62,7 +64,7 @@ class Shape:
 
 @dataclass(frozen=True)
 class Call(Generic[R]):
-    """A unary call whose result is an `R`."""
+    """A call whose result is an `R`, or a stream of them."""
 
     method: Method[Any, Any]
     parameters: tuple[Field, ...]
@@ -223,6 +225,15 @@ class Caller:
         """Send the values of the parameters, in their order. Raise MillraceError."""
         named = {one.name: value for one, value in zip(call.parameters, values, strict=True)}
         return await self.read(call, await self.send(call, await self.request(call, **named)))
+
+    async def stream(self, call: Call[Any], items: str, *values: object) -> AsyncIterator[Any]:
+        """Give the field `items` of each response of a stream, item by item."""
+        named = {one.name: value for one, value in zip(call.parameters, values, strict=True)}
+        wire = await self.request(call, **named)
+        async with aclosing(resumed(self._connection, call.method, wire)) as answers:
+            async for answer in answers:
+                for item in getattr(await self.read(call, answer), items):
+                    yield item
 
     async def request(self, call: Call[Any], /, **values: object) -> Any:
         """Return the message of a call. It can be sent again without sealing or storing anew."""

@@ -19,7 +19,7 @@ from millrace.errors import MillraceError, from_rpc, invalid_argument
 from millrace.settings import TLS
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
+    from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
     from types import ModuleType
 
     from google.protobuf.message import Message
@@ -251,6 +251,21 @@ class Connection:
 
         call.add_done_callback(release)
         return call
+
+    async def responses(self, method: Method[Q, A], request: Q) -> AsyncGenerator[A, None]:
+        """Give the responses of a stream. Raise MillraceError."""
+        call = await self.open(method, request)
+        try:
+            async for response in call:
+                yield response
+        except grpc.aio.AioRpcError as error:
+            raise from_rpc(error) from error
+        except asyncio.CancelledError:
+            if not _is_cancelled():  # gRPC ends the calls of a closed channel in this way.
+                self._check_open()
+            raise
+        finally:
+            call.cancel()
 
     def refused(self, error: MillraceError) -> None:
         """Tell that a stream ended with this error: a refused token is replaced."""

@@ -6425,6 +6425,35 @@ class Api:
         """
         return await self._caller.call(_CALL_LIST_JOB_DELIVERIES, job_key)
 
+    def follow_run(
+        self,
+        ref: RunRef,
+        *,
+        after: str | None = None,
+    ) -> AsyncIterator[RunEvent]:
+        """Streams the output, the state and the progress of a run, and ends with the run. Each output comes
+        once and in order. Of states and progress the present ones come, so a short one can be left out. A
+        key may also be that of a process instance. It needs the permission to read. From feature level 5.
+
+        Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
+
+        It reconnects, and continues where it was.
+        """
+        return self._caller.stream(_CALL_FOLLOW_RUN, "events", ref, after)
+
+    def watch_runs(
+        self,
+        *,
+        filter: RunFilter | None = None,
+        after: str | None = None,
+    ) -> AsyncIterator[RunChange]:
+        """Streams the matching runs that have not ended, and then each one whose state, attempt or progress
+        changes. A short state can be left out. It needs the permission to read. From feature level 5.
+
+        It reconnects, and continues where it was.
+        """
+        return self._caller.stream(_CALL_WATCH_RUNS, "changes", filter, after)
+
 
 _PARTITION_BROKER_ROLE = {0: "leader", 1: "follower", 2: "inactive"}
 _PARTITION_BROKER_HEALTH = {0: "healthy", 1: "unhealthy", 2: "dead"}
@@ -9282,4 +9311,20 @@ _CALL_LIST_JOB_DELIVERIES: Call[ListJobDeliveriesResponse] = Call(
     ),
     _LIST_JOB_DELIVERIES_RESPONSE,
     is_idempotent=True,
+)
+_CALL_FOLLOW_RUN: Call[FollowRunResponse] = Call(
+    Method(runs_pb2, "Runs", "FollowRun", runs_pb2.FollowRunRequest, runs_pb2.FollowRunResponse),
+    (
+        Field("ref", "ref", _RUN_REF, "required"),
+        Field("after", "after", "scalar", "plain"),
+    ),
+    _FOLLOW_RUN_RESPONSE,
+)
+_CALL_WATCH_RUNS: Call[WatchRunsResponse] = Call(
+    Method(runs_pb2, "Runs", "WatchRuns", runs_pb2.WatchRunsRequest, runs_pb2.WatchRunsResponse),
+    (
+        Field("filter", "filter", _RUN_FILTER, "filter"),
+        Field("after", "after", "scalar", "plain"),
+    ),
+    _WATCH_RUNS_RESPONSE,
 )

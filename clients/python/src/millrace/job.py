@@ -213,6 +213,20 @@ class Job(Steps, Generic[V]):
         if (report := getattr(self._lease, "report", None)) is not None:
             report(done, of, message)
 
+    async def emit(self, name: str, data: Record | None = None) -> None:
+        """Add output to the run, for the readers of `client.runs.events`.
+
+        It is sent in batches and in order, and is stored before the next step ends or the job does.
+        This returns once it is queued. It raises `NonRetryableError` for data above 64 KiB, and
+        with a broker that keeps no output. In a thread, use `job.sync.emit`.
+        """
+        if (emit := getattr(self._lease, "emit", None)) is not None:
+            await emit(name, data)
+
+    def _emit_blocking(self, name: str, data: Record | None) -> None:
+        if (emit := getattr(self._lease, "emit_blocking", None)) is not None:
+            emit(name, data)
+
     @Overridable
     def log(self) -> logging.LoggerAdapter[logging.Logger]:
         """Return the logger `millrace.job`, with the fields `type` and `job_key`.

@@ -67,15 +67,26 @@ class Runs:
 
         `Client.api` has further filters, and counts, retries and cancels by them.
         """
-        chosen = definition_of(job or "", JobOptions())
-        wanted = api.RunFilter(
-            types=[] if job is None else [chosen.type],
-            states=[] if state is None else [state],
-            tags=tags,
-            tenant_id=chosen.tenant_id,
-        )
-        found = self._client._caller.api.iter_runs(filter=wanted)
+        found = self._client._caller.api.iter_runs(filter=_filter_of(job, state, tags))
         return (self._typed_like(job, run) async for run in found)
+
+    def events(self, run: _RunHandle | RunId, *, after: str = "") -> AsyncIterator[api.RunEvent]:
+        """Iterate over what a run emits, with its state and progress, until it ends.
+
+        It reconnects. `after` continues behind the event with that `cursor`.
+        """
+        return self._client._caller.api.follow_run(_ref_of(run), after=after)
+
+    def watch(
+        self,
+        job: str | JobDefinition[Any, Any] | None = None,
+        *,
+        state: api.RunState | None = None,
+        tags: Sequence[str] = (),
+        after: str = "",
+    ) -> AsyncIterator[api.RunChange]:
+        """Iterate over the open runs, and then over each one that changes. See `events`."""
+        return self._client._caller.api.watch_runs(filter=_filter_of(job, state, tags), after=after)
 
     async def retry(self, run: _RunHandle | RunId, *, from_step: str = "") -> api.Run:
         """Start a failed or ended run again, or a delayed one now. See `Api.retry_run`.
@@ -128,6 +139,18 @@ class Runs:
     def _typed_like(self, given: object, run: _T) -> _T:
         source = given.job if isinstance(given, RunId) else given
         return typed_like(source, run, self._client._edition)
+
+
+def _filter_of(
+    job: str | JobDefinition[Any, Any] | None, state: api.RunState | None, tags: Sequence[str]
+) -> api.RunFilter:
+    chosen = definition_of(job or "", JobOptions())
+    return api.RunFilter(
+        types=[] if job is None else [chosen.type],
+        states=[] if state is None else [state],
+        tags=tags,
+        tenant_id=chosen.tenant_id,
+    )
 
 
 def _ref_of(run: _RunHandle | RunId) -> api.RunRef:

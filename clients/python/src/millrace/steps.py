@@ -78,7 +78,7 @@ class CallOptions(TypedDict, total=False):
 class RunningStep:
     """What the code of a step gets, if it needs an argument."""
 
-    __slots__ = ("_is_dropped", "id")
+    __slots__ = ("__weakref__", "_is_dropped", "id")
 
     id: str
     """Idempotency key of the step. It is the same for each try, attempt and worker."""
@@ -106,10 +106,13 @@ class Steps:
     def _uses(self) -> Uses:
         raise NotImplementedError
 
+    def _emit_blocking(self, name: str, data: Record | None) -> None:
+        raise NotImplementedError
+
     @property
     def sync(self) -> SyncSteps:
         """The same calls for code in a thread. They block."""
-        return SyncSteps(self._uses())
+        return SyncSteps(self._uses(), self._emit_blocking)
 
     @overload
     def read(self, kind: type[T], value: object) -> T: ...
@@ -276,10 +279,16 @@ class Steps:
 class SyncSteps:
     """`Job.sync`. A call raises `asyncio.CancelledError` when the job is parked or lost."""
 
-    __slots__ = ("_uses",)
+    __slots__ = ("_emit", "_uses")
 
-    def __init__(self, uses: Uses) -> None:
-        self._uses = uses
+    def __init__(
+        self, uses: Uses, emit: Callable[[str, Record | None], None] = lambda _name, _data: None
+    ) -> None:
+        self._uses, self._emit = uses, emit
+
+    def emit(self, name: str, data: Record | None = None) -> None:
+        """See `Job.emit`."""
+        self._emit(name, data)
 
     @_noting_defaults
     def step(

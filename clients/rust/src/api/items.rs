@@ -11,7 +11,7 @@ use crate::Error;
 /// Gives the items of a page, and the token of the next.
 type Page<'a, T> = Pin<Box<dyn Future<Output = Result<(Vec<T>, String), Error>> + Send + 'a>>;
 
-/// A `Stream` of the items of all pages. It ends after its first error.
+/// A `Stream` of the items of all pages, or of all responses. It ends after its first error.
 #[must_use = "no page is fetched before the first item is awaited"]
 pub struct Items<'a, T> {
     fetch: Box<dyn Fn(String) -> Page<'a, T> + Send + 'a>,

@@ -32,9 +32,12 @@ pub(crate) mod rpcs;
 mod types;
 mod wire;
 
-use prost::Message;
+use std::sync::Arc;
 
-use crate::client::Rpc;
+use prost::Message;
+use tokio::sync::Mutex;
+
+use crate::client::{Resumed, Rpc};
 use crate::{Client, Error};
 pub use items::Items;
 pub use json::Json;
@@ -77,5 +80,33 @@ impl Api<'_> {
         let mut response = Out::from_wire(self.0.send(rpc, request.into_wire()?).await?);
         Parts::of(&mut response, "").decode(self.0).await;
         Ok(response)
+    }
+}
+
+impl<'a> Api<'a> {
+    /// `resume` makes the request continue behind a response. The requests of streams have no variables.
+    fn stream<Q: Message + Clone + 'a, A: Message + Default + 'a, Out: FromWire<A> + Visit + Send + 'a, T: Unpin + 'a>(
+        self,
+        rpc: Rpc<Q, A>,
+        mut request: impl IntoWire<Q> + Visit,
+        resume: fn(&mut Q, &A),
+        items_of: fn(Out) -> Vec<T>,
+    ) -> Items<'a, T> {
+        // That fills in the tenant.
+        drop(Parts::of(&mut request, self.0.tenant_id()));
+        let responses = Arc::new(Mutex::new(request.into_wire().map(|request| Resumed::new(rpc, request, resume))));
+        // Each response is a page, and any token but the empty one asks for the next.
+        Items::new(String::new(), move |_| {
+            let responses = responses.clone();
+            async move {
+                let mut responses = responses.lock().await;
+                let Some(wire) = responses.as_mut().map_err(|error| error.without_source())?.next(self.0).await? else {
+                    return Ok((Vec::new(), String::new()));
+                };
+                let mut response = Out::from_wire(wire);
+                Parts::of(&mut response, "").decode(self.0).await;
+                Ok((items_of(response), "more".to_owned()))
+            }
+        })
     }
 }

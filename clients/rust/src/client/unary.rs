@@ -45,7 +45,7 @@ impl Client {
 }
 
 /// For messages that are encoded already.
-struct Verbatim;
+pub(super) struct Verbatim;
 
 impl Codec for Verbatim {
     type Encode = Bytes;

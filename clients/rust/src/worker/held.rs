@@ -76,6 +76,7 @@ pub(super) struct Claim {
     pub(super) run_edition: Option<i32>,
     pub(super) journal: OnceLock<Arc<Journal>>,
     pub(super) log: OnceLock<Box<JobLog>>,
+    pub(super) output: OnceLock<Box<super::output::Output>>,
 }
 
 // No handler runs while something in here is locked, so its panic leaves nothing half changed.
@@ -141,6 +142,7 @@ impl Held {
             run_edition: job.run_edition,
             journal: OnceLock::new(),
             log: OnceLock::new(),
+            output: OnceLock::new(),
         });
         if claim.has_journal {
             claim.journal().deliver(job.custom_headers.clone());

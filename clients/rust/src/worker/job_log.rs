@@ -182,8 +182,9 @@ impl Claim {
         }
     }
 
-    /// Sends the rest before the job is parked, or for the last time before its outcome.
+    /// Sends the rest, also of the output, before the job is parked, or for the last time before its outcome.
     pub(super) async fn flush_log(&self, is_last: bool) {
+        self.flush_output().await;
         let Some(log) = self.log.get() else { return };
         log.lock().is_closed |= is_last;
         // Boxed, so that the futures of jobs without a log stay small. A log never holds a job up for long.

@@ -18,6 +18,7 @@ mod job;
 mod job_log;
 mod metrics;
 mod open_calls;
+mod output;
 mod poll;
 mod progress;
 mod push;

@@ -203,7 +203,7 @@ impl Session {
     }
 
     /// The lease token, if the job has one. It fails when another worker may have the job, and newer checkpoints.
-    fn token_to_write(&self, claim: &Claim) -> Result<Option<String>, &'static str> {
+    pub(super) fn token_to_write(&self, claim: &Claim) -> Result<Option<String>, &'static str> {
         claim.check_lease();
         let mut state = self.lock();
         let held = state.claimed(claim).filter(|held| Instant::now() < held.ends_at).ok_or(ENDED)?;

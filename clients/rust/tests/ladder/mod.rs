@@ -8,6 +8,7 @@ mod codec_names;
 mod enqueued;
 mod failures;
 mod habits;
+mod output;
 mod runs;
 mod steps;
 
@@ -98,6 +99,7 @@ async fn jobs_steps_and_schedules() {
     let (broker, client) = start_broker().await;
     tokio::join!(enqueued::run(&client, broker.address()), steps::run(&client), failures::run(&client));
     tokio::join!(boxed(|| habits::run(&client)), boxed(|| all_journals::run(&client)), boxed(|| runs::run(&broker)));
+    boxed(|| output::run(&client, broker.address())).await;
     #[cfg(feature = "codec")]
     codec_names::run(broker.address()).await;
     #[cfg(feature = "codec")]

@@ -47,6 +47,12 @@ class _RemoteLease:
     def report(self, done: int, of: int | None, message: str) -> None:
         self._send(frame("report", done, of, message))
 
+    async def emit(self, name: str, data: object) -> None:
+        raise NonRetryableError(
+            f"Expected no output such as {name!r} from a handler that runs in a process. "
+            "Emit it from another handler, which runs this one with job.call"
+        )
+
     def add_line(self, level: int, text: str) -> None:
         self._send(frame("add_line", level, text))
 

@@ -304,6 +304,8 @@ class Journal:
             self.settled.append(entry)
 
     async def _write(self, request: pb.WriteJournalRequest) -> None:
+        if self._held.output is not None:
+            await self._held.output.stored()  # A replay does not emit what precedes an entry.
         # A parked job takes no checkpoints, and those of a step must not outlast its entry.
         if (
             request.park

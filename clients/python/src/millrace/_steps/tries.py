@@ -15,6 +15,7 @@ from millrace._steps.refusal import DepartureError, RefusalError, is_unfit
 from millrace._time import Duration, backoff_ms, checked_ms, seconds
 from millrace._worker.abandoned import give_up
 from millrace._worker.failures import deciding
+from millrace._worker.output import current_try
 from millrace.errors import MillraceError, RetryableError
 from millrace.steps import RunningStep
 
@@ -68,6 +69,7 @@ class Try:
 
     async def run(self, caller: Caller, code: Callable[..., object]) -> Ended:
         """Fail with `TimeoutError` after the time-out, whatever the code still returns."""
+        current_try.set(self.step)
         if self._timeout is None:
             return await caller.run(code, self.step)
         if not isinstance(caller, LoopCaller):  # Its thread must be free to go on.

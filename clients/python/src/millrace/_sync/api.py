@@ -2480,3 +2480,32 @@ class SyncApi:
             job_key: Key of the job.
         """
         return _run(self._inner.list_job_deliveries(job_key))
+
+    def follow_run(
+        self,
+        ref: RunRef,
+        *,
+        after: str | None = None,
+    ) -> Iterator[RunEvent]:
+        """Streams the output, the state and the progress of a run, and ends with the run. Each output comes
+        once and in order. Of states and progress the present ones come, so a short one can be left out. A
+        key may also be that of a process instance. It needs the permission to read. From feature level 5.
+
+        Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
+
+        It reconnects, and continues where it was.
+        """
+        return _iterate(self._inner.follow_run(ref, after=after))
+
+    def watch_runs(
+        self,
+        *,
+        filter: RunFilter | None = None,
+        after: str | None = None,
+    ) -> Iterator[RunChange]:
+        """Streams the matching runs that have not ended, and then each one whose state, attempt or progress
+        changes. A short state can be left out. It needs the permission to read. From feature level 5.
+
+        It reconnects, and continues where it was.
+        """
+        return _iterate(self._inner.watch_runs(filter=filter, after=after))

@@ -298,6 +298,24 @@ class SyncRuns:
         """
         return _iterate(self._inner.list(job, state=state, tags=tags))
 
+    def events(self, run: _RunHandle | RunId, *, after: str = "") -> Iterator[api.RunEvent]:
+        """Iterate over what a run emits, with its state and progress, until it ends.
+
+        It reconnects. `after` continues behind the event with that `cursor`.
+        """
+        return _iterate(self._inner.events(run, after=after))
+
+    def watch(
+        self,
+        job: str | JobDefinition[Any, Any] | None = None,
+        *,
+        state: api.RunState | None = None,
+        tags: Sequence[str] = (),
+        after: str = "",
+    ) -> Iterator[api.RunChange]:
+        """Iterate over the open runs, and then over each one that changes. See `events`."""
+        return _iterate(self._inner.watch(job, state=state, tags=tags, after=after))
+
     def retry(self, run: _RunHandle | RunId, *, from_step: str = "") -> api.Run:
         """Start a failed or ended run again, or a delayed one now. See `Api.retry_run`.
 

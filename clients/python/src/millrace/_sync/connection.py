@@ -1,4 +1,4 @@
-"""Sends unary gRPC calls over blocking sockets. `Connection` decides when they are repeated."""
+"""Sends gRPC calls over blocking sockets. `Connection` decides when they are repeated."""
 
 from __future__ import annotations
 
@@ -36,6 +36,7 @@ from millrace.errors import MillraceError, code_name, from_status, invalid_argum
 
 if TYPE_CHECKING:
     import ssl
+    from collections.abc import AsyncGenerator, Iterator
 
     from millrace.settings import Gateway, Settings
 
@@ -43,6 +44,9 @@ _IDLE_LINKS_MAX = 32
 """Connections that are kept between calls. Each call that is under way has one of its own."""
 _PREFIX_BYTES = 5
 """Before a message: whether it is compressed, and its length."""
+_BODY_BYTES_MAX = _PREFIX_BYTES + MESSAGE_BYTES_MAX
+_SILENCE_MAX = 60.0
+"""Seconds after which a stream counts as broken. A gateway sends something in less than half."""
 _TIMEOUT_MAX = 99_999_999
 """`grpc-timeout` has at most eight digits."""
 _CODES_OF_HTTP = {
@@ -104,7 +108,7 @@ class _Pool:
 
 
 class BlockingConnection(Connection):
-    """A connection whose coroutines block, and so never suspend. It opens no streams."""
+    """A connection whose coroutines block, and so never suspend. It opens no job streams."""
 
     def __init__(self, settings: Settings) -> None:
         super().__init__(settings)
@@ -113,6 +117,21 @@ class BlockingConnection(Connection):
     async def call(self, method: Method[Q, A], request: Q, **options: Any) -> A:
         """Send a command as `Connection.call` does, in any process."""
         return await self._repeat(method, request, **options)
+
+    async def responses(self, method: Method[Q, A], request: Q) -> AsyncGenerator[A, None]:
+        """Give the responses of a stream, which has a connection of its own."""
+        self._check_open()
+        metadata, body = await self._metadata(self.settings.deadline), _framed(request)
+        gateway, link = self._own_pool().take(time.monotonic() + self.settings.deadline)
+        fields = (*_head(gateway, method.path, None), *metadata)
+        parts = link.parts(fields, body, _BODY_BYTES_MAX, lambda: time.monotonic() + _SILENCE_MAX)
+        with contextlib.closing(link), _translated():
+            for response in parts:
+                while (whole := _take_message(response)) is not None:
+                    yield _message_of(method, whole)
+                self._check_open()
+                if response.is_complete and (error := _error_of(response)) is not None:
+                    raise error
 
     async def close(self, grace: float) -> None:
         """Close the idle connections. A call that is under way closes its own at its end."""
@@ -143,17 +162,20 @@ class BlockingConnection(Connection):
         send = functools.partial(self._send, method, request, until)
         return await self._authorized(send, await self._metadata(limit), until)
 
-    async def _send(self, method: Method[Q, A], request: Q, until: float, metadata: Metadata) -> A:
+    def _own_pool(self) -> _Pool:
         # uWSGI forks without Python's hooks, so only the process id tells.
         if (pool := self._pool).pid != os.getpid():
             pool = self._pool = _Pool(self.settings)
-        message = request.SerializeToString()
-        body = len(message).to_bytes(_PREFIX_BYTES, "big") + message
+        return pool
+
+    async def _send(self, method: Method[Q, A], request: Q, until: float, metadata: Metadata) -> A:
+        pool, body = self._own_pool(), _framed(request)
         gateway, link = pool.take(until)
         is_kept = False
         try:
             fields = (*_head(gateway, method.path, until), *metadata)
-            response = _exchange(link, fields, body, until)
+            with _translated():
+                response = link.request(fields, body, _BODY_BYTES_MAX, until)
             error = _error_of(response)
             # After UNAVAILABLE, the next attempt may find a better gateway.
             is_kept = error is None or error.code != "UNAVAILABLE"
@@ -164,7 +186,7 @@ class BlockingConnection(Connection):
                 link.close()
         if error is not None:
             raise error
-        return _message_of(method, response)
+        return _message_of(method, response.body)
 
 
 def _context_for(gateway: Gateway) -> ssl.SSLContext | None:
@@ -178,10 +200,28 @@ def _context_for(gateway: Gateway) -> ssl.SSLContext | None:
     return context
 
 
-def _head(gateway: Gateway, path: str, until: float) -> Metadata:
-    tls = gateway.certificates()
+def _framed(request: Any) -> bytes:
+    message: bytes = request.SerializeToString()
+    return len(message).to_bytes(_PREFIX_BYTES, "big") + message
+
+
+def _take_message(response: Response) -> bytearray | None:
+    """Remove the first message from the body, if all of it is there."""
+    end = _PREFIX_BYTES + int.from_bytes(response.body[1:_PREFIX_BYTES], "big")
+    if len(response.body) < end:
+        return None
+    whole = response.body[:end]
+    del response.body[:end]
+    return whole
+
+
+def _timeout_of(until: float) -> str:
     left_ms = math.ceil(max(0.001, until - time.monotonic()) * 1_000)
-    timeout = f"{left_ms}m" if left_ms <= _TIMEOUT_MAX else f"{min(_TIMEOUT_MAX, left_ms // 1000)}S"
+    return f"{left_ms}m" if left_ms <= _TIMEOUT_MAX else f"{min(_TIMEOUT_MAX, left_ms // 1000)}S"
+
+
+def _head(gateway: Gateway, path: str, until: float | None) -> Metadata:
+    tls = gateway.certificates()
     return (
         (":method", "POST"),
         (":scheme", "http" if tls is None else "https"),
@@ -189,14 +229,16 @@ def _head(gateway: Gateway, path: str, until: float) -> Metadata:
         (":authority", (tls and tls.server_name) or gateway.target),
         ("content-type", "application/grpc"),
         ("te", "trailers"),
-        ("grpc-timeout", timeout),
+        *(() if until is None else (("grpc-timeout", _timeout_of(until)),)),
         ("user-agent", USER_AGENT),
     )
 
 
-def _exchange(link: Link, fields: Metadata, body: bytes, until: float) -> Response:
+@contextlib.contextmanager
+def _translated() -> Iterator[None]:
+    """Turn the errors of a link into those of gRPC."""
     try:
-        return link.request(fields, body, _PREFIX_BYTES + MESSAGE_BYTES_MAX, until)
+        yield
     except TimeoutError as error:
         raise from_status(
             "DEADLINE_EXCEEDED", "Expected an answer in time, but none came"
@@ -225,8 +267,8 @@ def _error_of(response: Response) -> MillraceError | None:
     return from_status(code_name(int(status)), reason, details)
 
 
-def _message_of(method: Method[Q, A], response: Response) -> A:
-    prefix, message = response.body[:_PREFIX_BYTES], bytes(response.body[_PREFIX_BYTES:])
+def _message_of(method: Method[Q, A], body: bytearray) -> A:
+    prefix, message = body[:_PREFIX_BYTES], bytes(body[_PREFIX_BYTES:])
     if prefix == len(message).to_bytes(_PREFIX_BYTES, "big"):
         with contextlib.suppress(DecodeError):
             return method.answer.FromString(message)

@@ -11,8 +11,12 @@ import ssl
 import struct
 import time
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
 from millrace._sync.header_blocks import Fields, decode, encode
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
 
 _DATA, _HEADERS, _, _RESET, _SETTINGS, _PUSH, _PING, _GOAWAY, _WINDOW, _CONTINUATION = range(10)
 _END_STREAM = _ACK = 0x1
@@ -110,6 +114,16 @@ class Link:
 
     def request(self, fields: Fields, body: bytes, bytes_max: int, until: float) -> Response:
         """Send a request whose body is not empty, and return the whole answer."""
+        *_, response = self.parts(fields, body, bytes_max, lambda: until)
+        return response
+
+    def parts(
+        self, fields: Fields, body: bytes, bytes_max: int, until: Callable[[], float]
+    ) -> Iterator[Response]:
+        """Do the same, and give the answer whenever it may have grown. Its body may be taken.
+
+        A stream that has used up its window falls silent, so its reader opens another.
+        """
         self._response = response = Response(bytes_max)
         self._stream = stream = self._stream + 2
         self._stream_room, self._header_bytes = self._first_room, 0
@@ -123,7 +137,8 @@ class Link:
         while not response.is_complete:
             size = min(len(body) - sent, self._room, self._stream_room, _FRAME_BYTES_MAX)
             if size <= 0:
-                self._exchange(until)
+                self._exchange(until())
+                yield response
                 continue
             sent += size
             self._room -= size
@@ -133,7 +148,6 @@ class Link:
         # A server may answer early, which leaves the stream open on this side.
         self._is_ending |= sent < len(body)
         self._response, self.used_at = None, time.monotonic()
-        return response
 
     def _queue(self, kind: int, flags: int, stream: int, payload: bytes) -> None:
         self._unsent += _HEAD.pack(len(payload) << 8 | kind, flags, stream) + payload

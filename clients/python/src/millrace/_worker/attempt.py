@@ -12,16 +12,18 @@ import threading
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import JOURNAL_HEADER
+from millrace._loops import in_loop, running_loop
 from millrace._standard_form import Form, form_of
 from millrace._steps.machine import Machine, machine_of, rules_of
 from millrace._worker.failures import deciding
 from millrace._worker.handlers import is_async, resolved
 from millrace._worker.held import Phase
 from millrace._worker.outcome import Failed
+from millrace._worker.output import Output, checked_output, current_try
 from millrace._worker.parameters import load_stored, parameters_of
 from millrace._worker.reporter import Reporter
 from millrace._worker.threads import in_thread
-from millrace.errors import BpmnError, MillraceError
+from millrace.errors import BpmnError, MillraceError, NonRetryableError
 from millrace.job import Job
 
 if TYPE_CHECKING:
@@ -125,6 +127,34 @@ class Attempt:
         """Show the progress of the job. Any thread may call this."""
         if (reporter := self._reporter()) is not None:
             reporter.report(done, of, message)
+
+    async def emit(self, name: str, data: object) -> None:
+        """Add output, unless a replay only says it again. Any loop may await this."""
+        held = self._held
+        if running_loop() is not held.runner.loop:
+            await in_loop(held.runner.loop, self.emit(name, data))
+            return
+        output = checked_output(name, data, held)
+        if self._steps is not None:
+            is_new = self._steps.is_past_journal or current_try.get() is not None
+        elif held.journal is not None:
+            is_new = not held.journal.settled
+        else:
+            is_new = JOURNAL_HEADER not in held.wire.customHeaders
+        is_working = held.current is self and held.phase is Phase.WORKING and not held.is_parked
+        if is_new and is_working and not held.job_type.steps.only_checks:
+            held.output = held.output or Output(held)
+            await held.output.add(output, self)
+
+    def emit_blocking(self, name: str, data: object) -> None:
+        """Do the same in a thread."""
+        loop = self._held.runner.loop
+        if running_loop() is loop:
+            raise NonRetryableError(
+                "Expected job.sync.emit in a thread, but it would block the event loop. In an "
+                "async function, leave out 'sync' and await it"
+            )
+        asyncio.run_coroutine_threadsafe(self.emit(name, data), loop).result()
 
     def add_line(self, level: int, text: str) -> None:
         """Add a line to the log of the job, unless a replay only says it again."""

@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from millrace._worker.log import FailureLimit
     from millrace._worker.metrics import TypeMetrics
     from millrace._worker.outcome import BackoffPolicy, Outcome
+    from millrace._worker.output import Output
     from millrace._worker.reporter import Reporter
     from millrace._worker.runner import Runner
     from millrace.codec._session import Session
@@ -109,6 +110,7 @@ class HeldJob:
         "journal",
         "lost",
         "outcome",
+        "output",
         "phase",
         "redelivery",
         "renew_at",
@@ -137,6 +139,7 @@ class HeldJob:
         self.codec: Session | None = None
         self.journal: Journal | None = None
         self.reporter: Reporter | None = None
+        self.output: Output | None = None
         self.reported = 0.0
         self.redelivery: tuple[ActivatedJob, float] | None = None
         """The same job, and when it came again. It begins when this one is settled."""
@@ -182,7 +185,9 @@ class HeldJob:
         return policy(retries_left)
 
     async def flush(self) -> None:
-        """Wait until checkpoints, progress and log lines are written."""
+        """Wait until output, checkpoints, progress and log lines are written."""
+        if self.output is not None:
+            await self.output.stored()
         if self.checkpoints is not None:
             await self.checkpoints.written()
         if self.reporter is not None:

@@ -297,7 +297,7 @@ class Runner:
         is_result = isinstance(outcome, _RESULTS)
         if held.lost is not None and not (is_result and held.has_finished):
             outcome = GivenBack() if held.lost == "closing" else None
-        if held.checkpoints or held.reporter or held.journal:
+        if held.checkpoints or held.reporter or held.journal or held.output:
             await held.flush()  # The next attempt must find the checkpoints.
         if (journal := held.journal) is not None:
             if journal.writing is not None:

@@ -1189,4 +1189,25 @@ impl<'a> Api<'a> {
         let rpc = rpcs::LIST_JOB_DELIVERIES;
         self.send(rpc, request).await
     }
+
+    /// Streams the output, the state and the progress of a run, and ends with the run. Each output comes
+    /// once and in order. Of states and progress the present ones come, so a short one can be left out. A
+    /// key may also be that of a process instance. It needs the permission to read. From feature level 5.
+    ///
+    /// Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
+    ///
+    /// It reconnects, and continues where it was.
+    pub fn follow_run(self, request: FollowRunRequest) -> Items<'a, RunEvent> {
+        let items_of = |response: FollowRunResponse| response.events;
+        self.stream(rpcs::FOLLOW_RUN, request, |request, last| request.after.clone_from(&last.cursor), items_of)
+    }
+
+    /// Streams the matching runs that have not ended, and then each one whose state, attempt or progress
+    /// changes. A short state can be left out. It needs the permission to read. From feature level 5.
+    ///
+    /// It reconnects, and continues where it was.
+    pub fn watch_runs(self, request: WatchRunsRequest) -> Items<'a, RunChange> {
+        let items_of = |response: WatchRunsResponse| response.changes;
+        self.stream(rpcs::WATCH_RUNS, request, |request, last| request.after.clone_from(&last.cursor), items_of)
+    }
 }

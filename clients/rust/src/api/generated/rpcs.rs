@@ -342,3 +342,9 @@ pub(crate) const GET_JOB_BACKLOG: Rpc<contract::millrace::v1::latest::GetJobBack
 
 pub(crate) const LIST_JOB_DELIVERIES: Rpc<contract::millrace::v1::latest::ListJobDeliveriesRequest, contract::millrace::v1::latest::ListJobDeliveriesResponse> =
     Rpc::new("/millrace.v1.Workers/ListJobDeliveries").idempotent(true);
+
+pub(crate) const FOLLOW_RUN: Rpc<contract::millrace::v1::latest::FollowRunRequest, contract::millrace::v1::latest::FollowRunResponse> =
+    Rpc::new("/millrace.v1.Runs/FollowRun").idempotent(false);
+
+pub(crate) const WATCH_RUNS: Rpc<contract::millrace::v1::latest::WatchRunsRequest, contract::millrace::v1::latest::WatchRunsResponse> =
+    Rpc::new("/millrace.v1.Runs/WatchRuns").idempotent(false);

@@ -236,7 +236,7 @@ impl Claim {
     }
 }
 
-pub(super) fn is_refusal(error: &Error) -> bool {
+pub(in crate::worker) fn is_refusal(error: &Error) -> bool {
     error.is_too_large() || (concerns_one_call(error.code()) && error.code() != Code::Cancelled)
 }
 
@@ -268,6 +268,8 @@ impl Session {
             claim.journal().lock().codec_failure = Some(error);
             return true;
         }
+        // A replay does not emit what precedes an entry.
+        claim.flush_output().await;
         let restarts = write.entries.iter().any(|entry| entry.restart.is_some());
         // The checkpoints of a step must not outlast its entry.
         if park || restarts || claim.has_step_checkpoint.load(Relaxed) {
@@ -339,7 +341,7 @@ impl Session {
     }
 
     /// Ends the attempt unless the job has come again with another token. Returns whether the token is the newest.
-    pub(super) fn stop_holder(self: &Arc<Self>, claim: &Claim, token: &str, reason: StopReason) -> bool {
+    pub(in crate::worker) fn stop_holder(self: &Arc<Self>, claim: &Claim, token: &str, reason: StopReason) -> bool {
         let mut state = self.lock();
         state.claimed(claim).filter(|held| held.token.as_deref() == Some(token)).map(|held| self.stop(held, reason)).is_some()
     }

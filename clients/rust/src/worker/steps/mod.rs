@@ -49,6 +49,7 @@ pub use check_replay::{Departure, ReplayReport};
 pub(super) use driver::{drive, expect_replay};
 #[cfg(feature = "testing")]
 pub(super) use effects::Effects;
+pub(super) use journal::is_refusal;
 pub(super) use journal::{CHECKPOINT_HEADER, EDITION, INTERRUPTED_HEADER, JOURNAL_HEADER, Journal};
 pub(super) use names::id_of;
 pub use names::keyed;

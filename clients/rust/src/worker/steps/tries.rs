@@ -22,6 +22,7 @@ use super::uses::{Use, sleep_of};
 use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry};
 use crate::worker::attempt::Unfinished;
 use crate::worker::job::{BPMN_ERROR, Job, JobError, NON_RETRYABLE, text_of_panic};
+use crate::worker::output::{CURRENT_TRY, Try};
 use crate::worker::signal::Signal;
 use crate::worker::task::Backoff;
 
@@ -99,7 +100,8 @@ where
     let times_out_at = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
     let signal = of_handler.for_attempt(times_out_at);
     let unfinished = Unfinished(&signal);
-    let work = pin!(code(Step { id, signal: signal.clone() }));
+    let (current, step) = (Try::new(&id), Step { id, signal: signal.clone() });
+    let work = pin!(CURRENT_TRY.scope(current, code(step)));
     let result = match times_out_at {
         Some(at) => timeout_at(at, work).await.ok(),
         None => Some(work.await),

@@ -85,6 +85,12 @@ public final class ApiCalls {
         : client.streams.await(method, request, limit, Repeatable.test(method, request));
   }
 
+  /** The responses of a stream. {@code behind} makes the request that continues after one. */
+  public <Q, A> Stream<A> resumed(MethodDescriptor<Q, A> method, Q request, Function<A, Q> behind) {
+    var responses = new ResumedStream<>(client.streams, method, request, behind);
+    return StreamSupport.stream(responses, false).onClose(responses::close);
+  }
+
   /** No page is fetched before it is needed. */
   public static <P> Stream<P> pages(
       String firstToken, Function<String, P> fetch, Function<P, String> nextToken) {

@@ -57,6 +57,9 @@ final class Held {
   /** The broker has parked the job, so it has no lease and gets no outcome. */
   volatile boolean isParked;
 
+  /** Null until the handler emits. */
+  volatile Output output;
+
   Held(ActivatedJob wire, int task, long arrivedAt, Duration lease, Duration lifetime) {
     this.wire = wire;
     this.task = task;

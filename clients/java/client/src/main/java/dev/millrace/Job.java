@@ -302,6 +302,20 @@ public final class Job {
   }
 
   /**
+   * Adds output to the run, for the readers of {@code client.api().followRun}. It is sent in
+   * batches and in order, and is stored before the next step ends or the job does. This returns
+   * once it is queued. Output belongs to a step if the thread of that step emits it.
+   *
+   * @param data what Jackson writes as an object, or null
+   * @throws JobFailure for data above 64 KiB, and with a broker that keeps no output
+   */
+  public void emit(String name, Object data) {
+    if (attempt != null) {
+      run.emit(attempt, name, data);
+    }
+  }
+
+  /**
    * A logger whose lines, from the level info on, also go to the job's log at the broker. Everyone
    * who may read the instance sees them; {@link Worker.Builder#sendLogs} switches that off.
    */

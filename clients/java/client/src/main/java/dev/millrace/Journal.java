@@ -206,6 +206,10 @@ final class Journal {
    * @throws MillraceException if the broker refuses the write
    */
   WriteJournalResponse write(WriteJournalRequest.Builder request) throws InterruptedException {
+    if (job.output != null) {
+      // A replay does not emit what precedes an entry.
+      job.output.flush();
+    }
     var part = WriteJournalRequest.newBuilder().setKnown(request.getKnown());
     var size = 0;
     for (var entry : hidden(request.getEntriesList())) {

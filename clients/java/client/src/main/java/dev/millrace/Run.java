@@ -298,6 +298,23 @@ final class Run {
     }
   }
 
+  /** A replay does not repeat what precedes an entry. */
+  void emit(Attempt attempt, String name, Object data) {
+    var output = Output.checked(json, name, data);
+    var steps = attempt.steps;
+    var isRepeated = !Output.isInStep() && (steps == null || !steps.isCaughtUp()) && isReplay();
+    if (!isRepeated && attempt.isRunning && attempt.equals(latest) && !job.isParked) {
+      output().add(output, attempt);
+    }
+  }
+
+  private synchronized Output output() {
+    if (job.output == null) {
+      job.output = new Output(session, job);
+    }
+    return job.output;
+  }
+
   boolean isReplay() {
     return delivery != null && delivery.hasEntries();
   }
@@ -322,6 +339,9 @@ final class Run {
   }
 
   private void closeReports() {
+    if (job.output != null) {
+      job.output.flush();
+    }
     if (reporter != null) {
       reporter.close();
     }

@@ -72,7 +72,8 @@ final class Tries<T> {
     Object value = null;
     thrown = null;
     try {
-      value = limited(() -> call.code().run(new Step(idempotencyKey)));
+      Callable<?> code = () -> call.code().run(new Step(idempotencyKey));
+      value = limited(() -> Output.asTry(idempotencyKey, code));
     } catch (Throwable e) { // NOPMD - Whatever the code throws is its failure.
       thrown = e instanceof Exception exception ? Futures.unwrapped(exception) : e;
     }

@@ -172,7 +172,10 @@ final class StepTries<T> {
     try {
       value =
           StepCode.run(
-              replay, use, call.options().timeout, () -> StepCode.call(call, new Step(key)));
+              replay,
+              use,
+              call.options().timeout,
+              () -> Output.asTry(key, () -> StepCode.call(call, new Step(key))));
     } catch (InterruptedException | Error e) { // NOPMD - It is thrown on.
       noteEscape(use, e, beganAt);
       throw e;

@@ -4015,4 +4015,82 @@ public final class MillraceApi {
     settings.accept(request);
     return listJobDeliveries(request);
   }
+
+  /**
+   * Streams the output, the state and the progress of a run, and ends with the run. Each output comes
+   * once and in order. Of states and progress the present ones come, so a short one can be left out. A
+   * key may also be that of a process instance. It needs the permission to read. From feature level 5.
+   *
+   * <p>Errors: NOT_FOUND; OUT_OF_RANGE when output behind {@code after} is not kept any more.
+   *
+   * <p>It reconnects, and continues where it was. Close the stream if you do not read it to its end.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<RunEvent> followRun(FollowRunRequest request) {
+    var method = dev.millrace.contract.v1.RunsGrpc.getFollowRunMethod();
+    var wire = request.toWire(calls);
+    return calls
+        .resumed(method, wire.build(), last -> wire.setAfter(last.getCursor()).build())
+        .flatMap(response -> new FollowRunResponse(response, calls).events().stream());
+  }
+
+  /**
+   * Streams the output, the state and the progress of a run, and ends with the run. Each output comes
+   * once and in order. Of states and progress the present ones come, so a short one can be left out. A
+   * key may also be that of a process instance. It needs the permission to read. From feature level 5.
+   *
+   * <p>Errors: NOT_FOUND; OUT_OF_RANGE when output behind {@code after} is not kept any more.
+   *
+   * <p>It reconnects, and continues where it was. Close the stream if you do not read it to its end.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<RunEvent> followRun(Consumer<FollowRunRequest> settings) {
+    var request = new FollowRunRequest();
+    settings.accept(request);
+    return followRun(request);
+  }
+
+  /**
+   * Streams the matching runs that have not ended, and then each one whose state, attempt or progress
+   * changes. A short state can be left out. It needs the permission to read. From feature level 5.
+   *
+   * <p>It reconnects, and continues where it was. Close the stream if you do not read it to its end.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<RunChange> watchRuns(WatchRunsRequest request) {
+    var method = dev.millrace.contract.v1.RunsGrpc.getWatchRunsMethod();
+    var wire = request.toWire(calls);
+    return calls
+        .resumed(method, wire.build(), last -> wire.setAfter(last.getCursor()).build())
+        .flatMap(response -> new WatchRunsResponse(response, calls).changes().stream());
+  }
+
+  /**
+   * Streams the matching runs that have not ended, and then each one whose state, attempt or progress
+   * changes. A short state can be left out. It needs the permission to read. From feature level 5.
+   *
+   * <p>It reconnects, and continues where it was. Close the stream if you do not read it to its end.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<RunChange> watchRuns(Consumer<WatchRunsRequest> settings) {
+    var request = new WatchRunsRequest();
+    settings.accept(request);
+    return watchRuns(request);
+  }
+
+  /**
+   * Streams the matching runs that have not ended, and then each one whose state, attempt or progress
+   * changes. A short state can be left out. It needs the permission to read. From feature level 5.
+   *
+   * <p>It reconnects, and continues where it was. Close the stream if you do not read it to its end.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<RunChange> watchRuns() {
+    return watchRuns(new WatchRunsRequest());
+  }
 }

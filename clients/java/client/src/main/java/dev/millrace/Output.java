@@ -1,0 +1,229 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.EmitOutputRequest;
+import dev.millrace.contract.v1.EmittedOutput;
+import dev.millrace.contract.v1.ProgressGrpc;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/** Sends what the handler of one job emits: docs/reference/worker-protocol.md, "Output". */
+final class Output {
+  private static final int NAME_MAX = 100;
+  private static final int DATA_BYTES_MAX = 64 * 1024;
+
+  /** The limits of one call. With so much queued, {@link #add} waits. */
+  private static final int BATCH_MAX = 1_000;
+
+  private static final int BATCH_BYTES_MAX = 256 * 1024;
+  private static final int REPETITION_MAX = 10_000;
+
+  /** Calls for one batch while the worker stops. */
+  private static final int CLOSING_CALLS_MAX = 3;
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final String NO_OUTPUT =
+      "expected a Millrace broker at feature level 5 for emit. Upgrade the brokers, and run "
+          + "'millrace admin finalize'";
+  private static final ThreadLocal<Try> CURRENT = new ThreadLocal<>();
+
+  /** One try of a step. All its tries have the same id. */
+  private static final class Try {
+    private final String id;
+
+    /** -1 until it emits. */
+    private int repetition = -1;
+
+    private Try(String id) {
+      this.id = id;
+    }
+  }
+
+  private final Session session;
+  private final Held job;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition advanced = lock.newCondition();
+  private final Deque<EmittedOutput> queue = new ArrayDeque<>();
+  private final Map<String, Integer> ofStep = new HashMap<>();
+  private int queuedBytes;
+
+  /** How many outputs were added, and how many of them are stored or dropped. */
+  private int added;
+
+  private int offset;
+  private String failure;
+
+  /** The attempt that has last emitted, its repetition, and the highest one of its steps. */
+  private Run.Attempt attempt;
+
+  private int ofAttempt;
+  private int highest = -1;
+
+  Output(Session session, Held job) {
+    this.session = session;
+    this.job = job;
+    this.failure = job.wire.getJobLeaseToken().isEmpty() ? NO_OUTPUT : null;
+  }
+
+  /** Runs the code of a step, so that what this thread emits meanwhile belongs to that. */
+  static <T> T asTry(String id, Callable<T> code) throws Exception {
+    CURRENT.set(new Try(id));
+    try {
+      return code.call();
+    } finally {
+      CURRENT.remove();
+    }
+  }
+
+  static boolean isInStep() {
+    return CURRENT.get() != null;
+  }
+
+  /** Throws for what the broker would refuse. */
+  static EmittedOutput.Builder checked(Json json, String name, Object data) {
+    if (name.isEmpty() || name.length() > NAME_MAX) {
+      throw JobFailure.permanent("expected a name of 1 to " + NAME_MAX + " characters for emit");
+    }
+    var text = json.encode(data);
+    var bytes = text.getBytes(StandardCharsets.UTF_8).length;
+    if (bytes > DATA_BYTES_MAX) {
+      throw JobFailure.permanent(
+          "expected at most %d bytes in the output '%s', but it has %d: emit it in parts"
+              .formatted(DATA_BYTES_MAX, name, bytes));
+    }
+    var output = EmittedOutput.newBuilder().setName(json.redact(name)).setData(text);
+    if (isInStep()) {
+      // The id of a step is that of the job, its name, and a count.
+      var id = CURRENT.get().id;
+      output.setStep(json.redact(id.substring(id.indexOf(':') + 1, id.lastIndexOf(':'))));
+    }
+    return output;
+  }
+
+  void add(EmittedOutput.Builder output, Run.Attempt from) {
+    lock.lock();
+    try {
+      if (failure == null) {
+        queue.add(output.setRepetition(Math.min(REPETITION_MAX, repetitionOf(from))).build());
+        queuedBytes += queue.getLast().getSerializedSize();
+        added++;
+        if (added == offset + 1) {
+          session.threads.execute(this::sendAll);
+        }
+        if (offset == 0 || queue.size() >= BATCH_MAX || queuedBytes >= BATCH_BYTES_MAX) {
+          flush();
+        }
+      }
+      if (failure != null) {
+        throw JobFailure.permanent(failure);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private int repetitionOf(Run.Attempt from) {
+    if (!from.equals(attempt)) {
+      attempt = from;
+      highest++;
+      ofAttempt = highest;
+    }
+    var current = CURRENT.get();
+    if (current != null && current.repetition < 0) {
+      current.repetition = Math.max(ofAttempt, ofStep.getOrDefault(current.id, -1) + 1);
+      ofStep.put(current.id, current.repetition);
+      highest = Math.max(highest, current.repetition);
+    }
+    return current == null ? ofAttempt : current.repetition;
+  }
+
+  /** Waits until all that was added so far is stored or dropped. The lease limits that. */
+  void flush() {
+    lock.lock();
+    try {
+      var count = added;
+      while (offset < count) {
+        advanced.awaitUninterruptibly();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void sendAll() {
+    var hasMore = true;
+    while (hasMore) {
+      var request = take();
+      var refusal = send(request);
+      lock.lock();
+      try {
+        failure = refusal;
+        offset = refusal == null ? offset + request.getOutputsCount() : added;
+        hasMore = offset < added;
+        if (!hasMore) {
+          queue.clear();
+        }
+        advanced.signalAll();
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  private EmitOutputRequest.Builder take() {
+    lock.lock();
+    try {
+      var request = EmitOutputRequest.newBuilder().setOffset(offset);
+      var left = queuedBytes - BATCH_BYTES_MAX;
+      while (!queue.isEmpty() && request.getOutputsCount() < BATCH_MAX && queuedBytes > left) {
+        queuedBytes -= queue.getFirst().getSerializedSize();
+        request.addOutputs(queue.remove());
+      }
+      return request;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Repeats a call while the lease lasts. Returns why the broker refuses it, or null. */
+  private String send(EmitOutputRequest.Builder request) {
+    for (var calls = 1; mayCall(calls); calls++) {
+      var wire = job.wire;
+      request.setJobKey(wire.getKey()).setLeaseToken(wire.getJobLeaseToken());
+      try {
+        session.client.callOnce(ProgressGrpc.getEmitOutputMethod(), request.build(), TIMEOUT);
+        return null;
+      } catch (RuntimeException e) {
+        var problem = MillraceException.of(e, "EmitOutput");
+        if (problem.code() == ErrorCode.NOT_FOUND) {
+          session.locked(() -> job.notFound(wire));
+        } else if (problem.code() == ErrorCode.UNIMPLEMENTED || Journal.isFinal(problem)) {
+          return refused(problem);
+        } else {
+          new Stop().pause(Backoff.afterMs(calls, problem.isUnsent()));
+        }
+      }
+    }
+    return null;
+  }
+
+  private boolean mayCall(int calls) {
+    session.locked(job::checkLease);
+    return job.lost == null || job.lost == Lost.CLOSING && calls <= CLOSING_CALLS_MAX;
+  }
+
+  private String refused(MillraceException problem) {
+    var reason = problem.code() == ErrorCode.UNIMPLEMENTED ? NO_OUTPUT : problem.getMessage();
+    session
+        .about(job, session.warn("worker-output-refused"))
+        .addKeyValue("error", reason)
+        .log("output not stored");
+    return reason;
+  }
+}

@@ -1,0 +1,162 @@
+"""Sends what the handler of one job emits: docs/reference/worker-protocol.md, "Output"."""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import logging
+from collections import deque
+from typing import TYPE_CHECKING
+from weakref import WeakKeyDictionary
+
+from millrace._connection import Method
+from millrace._contract.millrace.v1 import progress_pb2 as pb
+from millrace._json import dump_variables, load_variables
+from millrace._standard_form import for_run
+from millrace._time import Backoff
+from millrace._worker.log import event
+from millrace._worker.outcome import is_refusal
+from millrace.errors import MillraceError, NonRetryableError
+
+if TYPE_CHECKING:
+    from millrace._worker.held import HeldJob
+    from millrace.steps import RunningStep
+
+_EMIT = Method(pb, "Progress", "EmitOutput", pb.EmitOutputRequest, pb.EmitOutputResponse)
+
+_NAME_MAX = 100
+_DATA_BYTES_MAX = 64 * 1024
+_BATCH_MAX, _BATCH_BYTES_MAX = 1_000, 256 * 1024
+"""One call. With so much queued, `emit` waits."""
+_REPETITION_MAX = 10_000
+_CALL_MAX = 10.0
+"""Longest time of a call, in seconds."""
+_NO_OUTPUT = (
+    "Expected a Millrace broker at feature level 5 for job.emit. Upgrade the brokers, and run "
+    "'millrace admin finalize'"
+)
+
+current_try: contextvars.ContextVar[RunningStep | None] = contextvars.ContextVar(
+    "current_try", default=None
+)
+"""The try of a step that this code belongs to."""
+
+
+def checked_output(name: str, data: object, held: HeldJob) -> pb.EmittedOutput:
+    """Copy the data. Raise NonRetryableError for what the broker would refuse."""
+    if not isinstance(name, str) or not 0 < len(name) <= _NAME_MAX:
+        raise NonRetryableError(f"Expected a name of 1 to {_NAME_MAX} characters for job.emit")
+    plain = for_run({} if data is None else data, held)
+    text = dump_variables(plain if held.codec is None else held.codec.pack(plain))
+    if (size := len(text.encode())) > _DATA_BYTES_MAX:
+        raise NonRetryableError(
+            f"Expected at most {_DATA_BYTES_MAX} bytes in the output {name!r}, but it has {size}: "
+            "emit it in parts"
+        )
+    return pb.EmittedOutput(name=name, data=text or "{}")
+
+
+class Output:
+    """One call at a time. It is used only in the loop of the worker."""
+
+    def __init__(self, held: HeldJob) -> None:
+        self._held = held
+        self._queue: deque[pb.EmittedOutput] = deque()
+        self._queued_bytes = self._added = self._offset = 0
+        self._sending: asyncio.Task[None] | None = None
+        self._has_advanced = asyncio.Event()
+        self._failure = None if held.wire.jobLeaseToken else _NO_OUTPUT
+        self._attempt: object = None
+        self._of_attempt = self._highest = -1
+        self._of_step: dict[str, int] = {}
+        self._of_try: WeakKeyDictionary[RunningStep, int] = WeakKeyDictionary()
+
+    async def add(self, output: pb.EmittedOutput, attempt: object) -> None:
+        """Queue an output of a run of the handler. Raise NonRetryableError after a refusal."""
+        if self._failure is None:
+            if (step := current_try.get()) is not None:
+                # Its id is that of the job, its name, and a count.
+                output.step = step.id.removesuffix(":undo").partition(":")[2].rpartition(":")[0]
+            output.repetition = min(_REPETITION_MAX, self._repetition_of(attempt, step))
+            self._queue.append(output)
+            self._queued_bytes += output.ByteSize()
+            self._added += 1
+            self._sending = self._sending or self._held.runner.spawn(self._send_all())
+            is_full = len(self._queue) >= _BATCH_MAX or self._queued_bytes >= _BATCH_BYTES_MAX
+            # The sender needs a turn of the loop, also beside a handler that awaits nothing else.
+            await (self.stored() if is_full or self._offset == 0 else asyncio.sleep(0))
+        if self._failure is not None:
+            raise NonRetryableError(self._failure)
+
+    async def stored(self) -> None:
+        """Wait until all that was added so far is stored or dropped."""
+        count = self._added
+        while self._offset < count and self._sending is not None:
+            await self._has_advanced.wait()
+
+    def _repetition_of(self, attempt: object, step: RunningStep | None) -> int:
+        if attempt is not self._attempt:
+            self._attempt = attempt
+            self._of_attempt = self._highest = self._highest + 1
+        if step is None:
+            return self._of_attempt
+        if step not in self._of_try:
+            repetition = max(self._of_attempt, self._of_step.get(step.id, -1) + 1)
+            self._of_try[step] = self._of_step[step.id] = repetition
+            self._highest = max(self._highest, repetition)
+        return self._of_try[step]
+
+    async def _send_all(self) -> None:
+        try:
+            while self._queue:
+                batch, size = list[pb.EmittedOutput](), 0
+                while self._queue and len(batch) < _BATCH_MAX and size < _BATCH_BYTES_MAX:
+                    batch.append(self._queue.popleft())
+                    size += batch[-1].ByteSize()
+                self._queued_bytes -= size
+                if self._failure is None:
+                    await self._store(batch)
+                self._offset += len(batch)
+                self._wake()
+        finally:
+            self._sending = None
+            self._wake()
+
+    def _wake(self) -> None:
+        self._has_advanced.set()
+        self._has_advanced = asyncio.Event()
+
+    async def _store(self, batch: list[pb.EmittedOutput]) -> None:
+        held = self._held
+        try:
+            if (codec := held.codec) is not None:
+                for one in batch:
+                    one.data = dump_variables(await codec.encode_packed(load_variables(one.data)))
+                    one.name, one.step = map(codec.secrets.redact, (one.name, one.step))
+            await self._repeat(pb.EmitOutputRequest(job_key=held.wire.key, outputs=batch))
+        except MillraceError as error:
+            self._failure = _NO_OUTPUT if error.code == "UNIMPLEMENTED" else error.reason
+            fields = {"job_key": held.wire.key, "problem": self._failure}
+            event(
+                logging.WARNING, "worker-output-refused", "output not stored", error=None, **fields
+            )
+
+    async def _repeat(self, request: pb.EmitOutputRequest) -> None:
+        held, runner, backoff = self._held, self._held.runner, Backoff()
+        while held.lost in {None, "closing"} and not runner.is_aborted:
+            if (left := held.deadline - runner.now()) <= 0:
+                return
+            request.lease_token, request.offset = held.wire.jobLeaseToken, self._offset
+            try:
+                limit = min(_CALL_MAX, left)
+                await runner._connection.call(_EMIT, request, deadline=limit, is_repeated=False)
+            except MillraceError as error:
+                if is_refusal(error):
+                    raise
+                if error.code != "NOT_FOUND":
+                    await asyncio.sleep(min(backoff.next(), held.deadline - runner.now()))
+                elif request.lease_token == held.wire.jobLeaseToken:
+                    runner.lose(held, "gone")
+                    return
+            else:
+                return
