@@ -204,7 +204,9 @@ describe('one broker', () => {
     const delayed = await client.enqueue('quick', {}, { delay: '1h' });
     serve(workerOf(client).task('quick', () => undefined));
     const seen = collect((signal) => client.runs.watch({ job: 'quick' }, { signal }));
-    const enqueue = async () => (await client.enqueueAll(Array(300).fill({ job: 'quick' }))).map((run) => (run as { key: string }).key);
+    // Ids spread the runs. The last change of a quiet partition would come again.
+    const jobs = () => Array.from({ length: 300 }, () => ({ job: 'quick', id: crypto.randomUUID() }));
+    const enqueue = async () => (await client.enqueueAll(jobs())).map((run) => (run as { key: string }).key);
     const ends = (runs: typeof seen) => runs.flatMap(({ key, state }) => (state === 'completed' ? key : [])).sort();
     const first = await enqueue();
     await until(() => ends(seen).length >= first.length);
