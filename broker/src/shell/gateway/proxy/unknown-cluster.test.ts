@@ -72,7 +72,7 @@ test('queries and repairs with such a key can be repeated while a cluster is dea
 
 test('a read of all runs covers a cluster that has just been added', async () => {
   const { fleet, add } = await started({ identity: 'linked' });
-  fleet.context.repairs.processedPosition = async (of) => ({ partitionId: partitionOfKey(of), position: 1 });
+  fleet.context.repairs.processedPosition = async (of) => ({ partitionId: partitionOfKey(of), position: 1n });
   add();
   fleet.list = { ...fleet.list, clusters: fleet.list.clusters.map((entry) => ({ ...entry, identity: 'linked', partitionCount: 1 })) };
   expect(await answerOf(fleet, allPositions(fleet.context))).toMatchObject(
