@@ -127,10 +127,7 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
   let failure: Outcome | undefined;
   const delivered = copyOfJob(first);
   const handle = compose(options.use ?? [], (attempt, context) => settle(run(attempt, context), context));
-  const stepRules = new StepRules({
-    edition: resolveEdition(options.edition),
-    ...(options.strict && { steps: 'strict', trial: 'replay each step' }),
-  });
+  const stepRules = stepRulesOf(options);
   for (let given = first; ; given = copyOfJob(delivered, allCheckpoints())) {
     const ctx = testContext(first, options, timing, (saved): boolean => {
       if (scope.latestRun?.admitCheckpoint(saved) === false) return false;
@@ -181,6 +178,10 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
     failure = problem === undefined ? end : outcome.fail(problem, { retries: 0 });
     if (failure.kind !== 'fail' || isDeparture(failure) || !options.undo || !journals.beginUndoing()) return failure;
   }
+}
+
+function stepRulesOf({ edition, strict }: RunHandlerOptions): StepRules {
+  return new StepRules({ edition: resolveEdition(edition), ...(strict && { steps: 'strict', trial: 'replay each step' }) });
 }
 
 /** As in the broker, the checkpoint of a step ends with the next step that is not tried again. */
