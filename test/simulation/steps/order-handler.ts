@@ -123,7 +123,8 @@ export class OrderHandler implements Calls {
         note({ kind: 'asks', race: name, name: label });
         ends.set(end.status === 'fulfilled' ? label : end.reason, label);
       }
-      return end.status === 'fulfilled' ? end.value : Promise.reject(end.reason);
+      if (end.status === 'rejected') throw end.reason;
+      return end.value;
     };
     const onEnd = (end: unknown): void => (ends.has(end) ? note({ kind: 'gets', race: name, name: ends.get(end) ?? '' }) : undefined);
     const watched = Object.entries(operands).map(([label, one]) => [label, typeof one === 'function' ? noted(label, one) : one] as const);
