@@ -5,6 +5,7 @@ import type { Field } from '../../../broker/src/core/protocol/field.ts';
 import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
 import { newEntry } from '../../../broker/src/core/protocol/values/journal.ts';
+import { outputItem } from '../../../broker/src/core/protocol/values/run-output.ts';
 import { reserveBytesFor } from '../../../broker/src/shell/partition/log/disk-budget.ts';
 import { DiskClaims } from '../../../broker/src/shell/partition/replica/budgets/disk-claims.ts';
 import { FLOODS, type Flood, WITHOUT_FLOOD } from './floods.ts';
@@ -150,32 +151,50 @@ test.each(CASES)('%s (%s) stay within the heap', { timeout: 120_000 }, async (_n
   expect(memoryBytes).toBeLessThan(2 * SMALL_MEMORY.memoryBytes);
 });
 
-test('running jobs whose steps fill the memory give up their attempts without using them, and all end', { timeout: 120_000 }, async () => {
-  const trial = await TrialPartition.open(SMALL_MEMORY, ['work']);
-  for (let index = 0; index < TARGETS; index++) await trial.insist(enqueue('work'));
-  const written = new Map<number, number>();
-  const attempts: number[] = [];
-  let running: Held[] = [];
-  let ended = 0;
-  for (let round = 0; round < 100 && ended < TARGETS; round++) {
-    const given: Held[] = [];
-    // One by one, because a whole activation would be larger than this budget.
-    for (let next = await trial.activate('work', 1); next.length > 0; next = await trial.activate('work', 1)) given.push(...next);
-    attempts.push(...given.map(({ job }) => job.attempt));
-    running = [...running.filter(({ key }) => !given.some((one) => one.key === key)), ...given];
-    for (const held of [...running]) {
-      const { key, leaseToken } = held;
-      const count = written.get(key) ?? 0;
-      const entries = [newEntry.complete({ name: `step ${count}`, value: `"${key} ${count} ${'x'.repeat(20_000)}"`, durationMs: 0 })];
-      const answer = await trial.give(commandOf('JOURNAL', 'WRITE', { leaseToken, entries, known: count }, key), EXEMPT);
-      if (typeof answer === 'string') continue;
-      const isWritten = answer.recordType === 'EVENT';
-      if (isWritten) written.set(key, count + 1);
-      if (isWritten && count < 9) continue;
-      running = running.filter((one) => one !== held);
-      if (isWritten) await trial.complete(held).then(() => ended++);
+test.each([false, true])(
+  'running jobs whose steps fill the memory give up their attempts without using them, and all end (they emit: %s)',
+  { timeout: 120_000 },
+  async (emits) => {
+    const trial = await TrialPartition.open(SMALL_MEMORY, ['work']);
+    for (let index = 0; index < TARGETS; index++) await trial.insist(enqueue('work'));
+    const written = new Map<number, number>();
+    const attempts: number[] = [];
+    let running: Held[] = [];
+    let ended = 0;
+    for (let round = 0; round < 100 && ended < TARGETS; round++) {
+      const given: Held[] = [];
+      // One by one, because a whole activation would be larger than this budget.
+      for (let next = await trial.activate('work', 1); next.length > 0; next = await trial.activate('work', 1)) given.push(...next);
+      attempts.push(...given.map(({ job }) => job.attempt));
+      running = [...running.filter(({ key }) => !given.some((one) => one.key === key)), ...given];
+      for (const held of [...running]) {
+        const { key, leaseToken } = held;
+        const count = written.get(key) ?? 0;
+        const entries = [newEntry.complete({ name: `step ${count}`, value: `"${key} ${count} ${'x'.repeat(20_000)}"`, durationMs: 0 })];
+        const items = [outputItem.complete({ name: 'a', data: `{"a":"${'x'.repeat(20_000)}"}` })];
+        // A worker writes no step before its output is stored.
+        if (emits && typeof (await trial.give(commandOf('RUN_OUTPUT', 'EMIT', { leaseToken, offset: count, items }, key))) === 'string')
+          continue;
+        const answer = await trial.give(commandOf('JOURNAL', 'WRITE', { leaseToken, entries, known: count }, key), EXEMPT);
+        if (typeof answer === 'string') continue;
+        const isWritten = answer.recordType === 'EVENT';
+        if (isWritten) written.set(key, count + 1);
+        if (isWritten && count < 9) continue;
+        running = running.filter((one) => one !== held);
+        if (isWritten) await trial.complete(held).then(() => ended++);
+      }
+      await trial.pass(500);
     }
-    await trial.pass(500);
-  }
-  expect([ended, attempts.length > TARGETS, new Set(attempts)]).toEqual([TARGETS, true, new Set([1])]);
+    expect([ended, attempts.length > TARGETS, new Set(attempts)]).toEqual([TARGETS, true, new Set([1])]);
+  },
+);
+
+test('output that fills the disk leaves room for the steps of other jobs', { timeout: 120_000 }, async () => {
+  const trial = await TrialPartition.open(SMALL_DISK, ['work', 'witness']);
+  await trial.insist(enqueue('witness'));
+  const [{ key, leaseToken }] = (await trial.activate('witness', 1)) as [Held];
+  await pour(trial, FLOODS.find(({ name }) => name === 'output') as Flood, DROP_BYTES.disk);
+  expect(await trial.give(enqueue('work'))).toBeTypeOf('string');
+  const entries = [newEntry.complete({ name: 'step', value: `"${'x'.repeat(DROP_BYTES.disk)}"`, durationMs: 0 })];
+  expect(await trial.give(commandOf('JOURNAL', 'WRITE', { leaseToken, entries }, key), EXEMPT)).toMatchObject({ recordType: 'EVENT' });
 });

@@ -22,6 +22,8 @@ export const ALLOWANCES = {
   advances: { memory: 1.75, disk: 1 / 4 },
   /** A message or a signal that an instance waits for. */
   wakes: { memory: 1.75, disk: 1 / 4 },
+  /** Output outlasts its job, so it must leave the disk's room to steps. It can leave the memory at once. */
+  emits: { memory: 1.75, disk: 1 / 8 },
   /** A call that waits in memory, and stores nothing. */
   waits: { memory: 1.25, disk: ALL },
   /** It adds data to accepted work, which may never need it. */
@@ -79,7 +81,7 @@ function effectOfKind(command: AnyCommand, state: State): CommandEffect {
   if (command.valueType === 'SIGNAL') return state.signalSubscriptions.isAwaited(command.value) ? 'wakes' : 'begins';
   if (command.valueType === 'RUN' && command.intent === 'SEND') return command.value.orEnqueue.input === '' ? 'continues' : 'begins';
   if (command.valueType === 'JOB' && command.intent === 'SAVE_CHECKPOINT') return 'records';
-  if (command.valueType === 'RUN_OUTPUT') return command.intent === 'EMIT' ? 'records' : 'waits';
+  if (command.valueType === 'RUN_OUTPUT') return command.intent === 'EMIT' ? 'emits' : 'waits';
   if (command.valueType !== 'SCHEDULE') return EFFECTS[command.valueType] ?? 'begins';
   // Services set their schedules at each start, and must be able to start to work a backlog off.
   const isReplaced = command.intent === 'SET' && state.schedules.keyOf(nameOfSchedule(command.value)) !== undefined;

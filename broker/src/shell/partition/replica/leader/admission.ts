@@ -132,11 +132,11 @@ export class Admission {
     if (ofDisk !== undefined || pages.memory === undefined || this.#memoryAdmits(effect, bytes)) return ofDisk;
     const { budget } = pages.memory;
     // Running jobs cannot be paged out. If they all waited for memory, none would ever free any.
-    if (command.valueType === 'JOURNAL' && !budget.admits(effect, bytes) && budget.excessRowBytes === 0) this.#giveBack(command);
+    if (holdsJobUp(command) && !budget.admits(effect, bytes) && budget.excessRowBytes === 0) this.#giveBack(command);
     return budget.refused();
   }
 
-  #giveBack({ key, value: { leaseToken } }: CommandOf<'JOURNAL'>): void {
+  #giveBack({ key, value: { leaseToken } }: CommandOf<'JOURNAL' | 'RUN_OUTPUT'>): void {
     const value = job.codec.complete({ leaseToken, retryBackoff: ROOM_PAUSE_MS });
     if (leaseToken !== '') void this.#admit({ valueType: 'JOB', intent: 'YIELD', key, value }, { exempt: true });
   }
@@ -171,6 +171,11 @@ export class Admission {
   #refuse(waiting: readonly WaitingCommand[], answer: Answer): void {
     for (const { requestId } of waiting) this.#parts.requests.settle(requestId, answer);
   }
+}
+
+/** Whether a running job cannot go on without this command. */
+function holdsJobUp(command: AnyCommand): command is CommandOf<'JOURNAL'> | CommandOf<'RUN_OUTPUT'> {
+  return command.valueType === 'JOURNAL' || (command.valueType === 'RUN_OUTPUT' && command.intent === 'EMIT');
 }
 
 /** Whether a command is one of the frequent ones, with nothing large beside its variables. They are not searched for texts. */
