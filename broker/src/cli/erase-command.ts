@@ -118,7 +118,8 @@ function printReport(erasure: Erasure, isDryRun: boolean, searched: string): voi
   else if (uncovered.length > 0) printError('Repeat the command when that is resolved.');
   else printWhatIsGone(erasure);
   print(searched);
-  print(`Not searched: ${['other names', 'free text', ...(erasure.unsearched ?? ['sealed and offloaded values'])].join('; ')}.`);
+  const unsearched = ['other names', 'free text', 'the output of handlers', ...(erasure.unsearched ?? ['sealed and offloaded values'])];
+  print(`Not searched: ${unsearched.join('; ')}.`);
   print(isDryRun ? 'These would keep copies:' : 'These still have copies:');
   printTable(['WHERE', 'UNTIL'], copyRows(copies), { isCompact: true });
 }
