@@ -136,7 +136,7 @@ export class Admission {
     return budget.refused();
   }
 
-  #giveBack({ key, value: { leaseToken } }: CommandOf<'JOURNAL' | 'RUN_OUTPUT'>): void {
+  #giveBack({ key, value: { leaseToken } }: CommandOf<'JOURNAL'> | CommandOf<'RUN_OUTPUT'>): void {
     const value = job.codec.complete({ leaseToken, retryBackoff: ROOM_PAUSE_MS });
     if (leaseToken !== '') void this.#admit({ valueType: 'JOB', intent: 'YIELD', key, value }, { exempt: true });
   }
