@@ -2,8 +2,8 @@
  * Benchmark of the loads with which a team first compares job queues: fresh servers with default settings, and no warm-up but the
  * load before. `npm run bench everyday -- --against bullmq,graphile` prints a table of ratios after each pair.
  *
- * Flags: `--only idle,trickle,result,serial,bulk,ids,wide,large,steady` (default: all), `--brokers 1,3` (default 1),
- * `--scale 0.1` (a share of the jobs, to try something out), `--set NAME=VALUE` (a flag of the brokers; repeatable),
+ * Flags: `--only idle,trickle,result,serial,bulk,ids,wide,large,steady,plain,options,logged,retried,read,children` (default: all),
+ * `--brokers 1,3` (default 1), `--scale 0.1` (a share of the jobs, to try something out), `--set NAME=VALUE` (a flag of the brokers; repeatable),
  * `--profile DIR` (CPU profiles of the brokers), `--engine bullmq|bullmq-everysec|graphile|graphile-batched` (runs that one alone).
  */
 import { once } from 'node:events';
@@ -15,7 +15,8 @@ import { parseArgs } from 'node:util';
 import type { QUEUE_PEERS } from '../../tools/scripts/bench-everyday.mjs';
 import { eventually, runProgram } from '../exporters/target.ts';
 import { machineMicros } from '../process-usage.ts';
-import { loads } from './everyday/loads.ts';
+import { lifeLoads } from './everyday/lives.ts';
+import { loads as queueLoads } from './everyday/loads.ts';
 import { startMillraceQueues } from './everyday/millrace.ts';
 import type { Queues } from './everyday/queues.ts';
 import { printFigures } from './load/bench-broker.ts';
@@ -25,6 +26,8 @@ import { startGraphileQueues } from './peers/graphile.ts';
 
 /** Longest time for one load, in milliseconds. A lost job would keep it waiting for ever. */
 const LOAD_MS_MAX = 600_000;
+
+const loads = { ...queueLoads, ...lifeLoads };
 
 type StartQueues = (folder: string) => Promise<Queues>;
 const peers: Readonly<Record<string, StartQueues>> = {
@@ -81,8 +84,10 @@ async function runAll(start: () => Promise<Queues>, about: object): Promise<void
       await queues.stop();
     }
   };
-  const series = (Object.keys(loads) as (keyof typeof loads)[]).filter((name) => name !== 'steady' && only.includes(name));
-  if (series.length > 0) await withServers((queues) => runSeries(series, queues, about));
+  for (const group of [queueLoads, lifeLoads]) {
+    const series = (Object.keys(group) as (keyof typeof loads)[]).filter((name) => name !== 'steady' && only.includes(name));
+    if (series.length > 0) await withServers((queues) => runSeries(series, queues, about));
+  }
   // It has servers of its own, because the faster product would end with more data.
   if (only.includes('steady')) await withServers((queues) => runLoad('steady', queues, about));
 }

@@ -23,6 +23,12 @@ const ROWS = [
   ['Memory after the 50,000, MiB', 'bulk', 'megabytes'],
   ['Disk at the end, MiB', 'end', 'diskMegabytes'],
   ['Steady load: jobs a second', 'steady', 'perSecond'],
+  ['Enqueued one by one: jobs a second', 'plain', 'perSecond'],
+  ['With id, priority and retention: jobs a second', 'options', 'perSecond'],
+  ['Two log lines and a progress report: jobs a second', 'logged', 'perSecond'],
+  ['Fails once: jobs a second', 'retried', 'perSecond'],
+  ['The caller reads the state once: jobs a second', 'read', 'perSecond'],
+  ['Children of one parent: jobs a second', 'children', 'perSecond'],
 ];
 
 const shown = (number) => number.toLocaleString('en-US', { maximumSignificantDigits: 3 });

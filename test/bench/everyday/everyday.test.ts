@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest';
 import { compareEveryday, everydayTables } from '../../../tools/scripts/bench-everyday.mjs';
 import { drain, fill, large, small, wide } from './backlog.ts';
-import type { Payload, Queue } from './queues.ts';
+import { live } from './lives.ts';
+import type { Lives, Payload, Queue } from './queues.ts';
 
 const line = (p50Ms?: number, brokers?: number): object => ({ load: 'result', brokers, p50Ms });
 
@@ -39,4 +40,21 @@ test.each(Object.entries({ small, wide, large }))('a %s job with the values of a
   await drain(backlog, 1);
   jobs[1] = { ...kind.make(0), id: 1 };
   await expect(drain(backlog, 1)).rejects.toThrow('Expected a job as it was enqueued');
+});
+
+test('a life fails with a wrong value, without a state, and with a wrong sum', async () => {
+  let handle: (payload: Payload) => unknown;
+  const livesWith = (given: (payload: Payload) => Payload, state?: string): Lives => ({
+    add: (_life, payload) => Promise.resolve(handle(given(payload))).then(() => () => Promise.resolve(state)),
+    work(_life, _max, handler) {
+      handle = (payload) => handler(payload, { log() {}, progress() {} });
+      return () => Promise.resolve();
+    },
+    sumOfChildren: () => Promise.resolve(2),
+  });
+  const [right, wrong] = [livesWith((payload) => payload, 'waiting'), livesWith((payload) => ({ ...payload, to: '' }))];
+  await live(right, 'read', 0, 3);
+  await expect(live(wrong, 'logged', 0, 3)).rejects.toThrow('job 0 has other values');
+  await expect(live(wrong, 'read', 0, 3)).rejects.toThrow('Expected a state of job');
+  await expect(live(right, 'children', 0, 3)).rejects.toThrow('Expected 3 as the sum');
 });

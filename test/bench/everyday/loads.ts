@@ -15,10 +15,10 @@ const LOOKS_MAX = 100;
 const REFUSED_MS = 20;
 
 /** Returns its figures. `scaled` applies `--scale` to a number of jobs or milliseconds. */
-type Load = (queues: Queues, scaled: (full: number) => number) => Promise<object>;
+export type Load = (queues: Queues, scaled: (full: number) => number) => Promise<object>;
 
 /** Times `work`. Processor time counts until the servers are quiet again, so that it includes what they put off. */
-async function measure({ cpuMicros }: Queues, count: number, work: () => Promise<unknown>): Promise<object> {
+export async function measure({ cpuMicros }: Queues, count: number, work: () => Promise<unknown>): Promise<object> {
   const before = { server: cpuMicros(), own: process.cpuUsage(), atMs: performance.now() };
   await work();
   const perSecond = (1000 * count) / (performance.now() - before.atMs);

@@ -22,12 +22,33 @@ export interface Queue {
   work(max: number, handler: (payload: Payload) => Payload, options?: { readonly isEndless: boolean }): Promise<StopWorker>;
 }
 
+/**
+ * What happens to a job, and the name of its queue. `options`: it has an id, a priority and a retention. `logged`: it logs two lines and
+ * reports progress. `retried`: it fails once, and waits 50 ms. `read`: its caller reads its state. `children`: one parent awaits all.
+ */
+export type Life = 'plain' | 'options' | 'logged' | 'retried' | 'read' | 'children';
+
+export interface Notes {
+  log(line: string): unknown;
+  progress(percent: number): unknown;
+}
+
+export interface Lives {
+  /** Returns what reads the job's state. */
+  add(life: Life, payload: Payload): Promise<() => Promise<string | undefined>>;
+  work(life: Life, max: number, handler: (payload: Payload, notes: Notes) => Promise<Payload>): StopWorker;
+  /** Runs a parent with a child for each payload. It adds up the `id`s of their results. */
+  sumOfChildren(life: Life, payloads: readonly Payload[]): Promise<number>;
+}
+
 /** Freshly started servers, with a client. Figures are sums over all servers. */
 export interface Queues {
   readonly hasResults: boolean;
   /** Has the data of the servers. */
   readonly folder: string;
   queue(name: string): Queue;
+  /** Missing if the product has no logs, progress or children. */
+  readonly lives?: Lives;
   /** Processor time so far, in microseconds. */
   readonly cpuMicros: () => number;
   residentBytes(): number;

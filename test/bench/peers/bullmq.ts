@@ -5,7 +5,7 @@ import { runProgram, stopProgram } from '../../exporters/target.ts';
 import { cpuMicros, residentBytes } from '../../process-usage.ts';
 import { OpenInstances } from '../end-to-end/open-instances.ts';
 import { orderOf } from '../end-to-end/shapes.ts';
-import type { Payload, Queues } from '../everyday/queues.ts';
+import type { Life, Lives, Payload, Queues } from '../everyday/queues.ts';
 import type { StartPeer } from './peer.ts';
 import { fetchedOnce } from './programs.ts';
 import { type RedisServer, type Sync, startRedis } from './redis.ts';
@@ -20,8 +20,19 @@ interface Closable {
   close(): Promise<void>;
 }
 
+interface SdkJob {
+  readonly id: string;
+  readonly data: Payload;
+  waitUntilFinished(events: Closable): Promise<Payload>;
+  getState(): Promise<string>;
+  getChildrenValues(): Promise<Record<string, Payload>>;
+  log(line: string): Promise<unknown>;
+  updateProgress(percent: number): Promise<unknown>;
+}
+
 interface SdkQueue extends Closable {
-  add(name: string, data: object): Promise<{ waitUntilFinished(events: Closable): Promise<Payload> }>;
+  add(name: string, data: object, options?: object): Promise<SdkJob>;
+  getJob(id: string): Promise<SdkJob | undefined>;
   addBulk(jobs: readonly object[]): Promise<unknown>;
 }
 
@@ -29,7 +40,8 @@ interface SdkQueue extends Closable {
 interface Sdk {
   readonly Queue: new (name: string, options: object) => SdkQueue;
   readonly QueueEvents: new (name: string, options: object) => Closable;
-  readonly Worker: new (name: string, handler: (job: { readonly data: Payload }) => Promise<object>, options: object) => Closable;
+  readonly Worker: new (name: string, handler: (job: SdkJob) => Promise<unknown>, options: object) => Closable;
+  readonly FlowProducer: new (options: object) => Closable & { add(flow: object): Promise<unknown> };
 }
 
 async function fetchSdk(folder: string): Promise<void> {
@@ -67,9 +79,41 @@ export async function startBullmqQueues(folder: string, sync: Sync): Promise<Que
         },
       };
     },
+    lives: livesOf(sdk, connection, opened),
     cpuMicros: () => cpuMicros(redis),
     residentBytes: () => residentBytes(redis),
     stop: () => Promise.all(opened.map((one) => one.close())).then(() => stopProgram(redis)),
+  };
+}
+
+function livesOf(sdk: Sdk, connection: object, opened: Closable[]): Lives {
+  const queues: Partial<Record<Life, SdkQueue>> = {};
+  const open = <T extends Closable>(one: T): T => opened[opened.push(one) - 1] as T;
+  return {
+    async add(life, data) {
+      const queue = (queues[life] ??= open(new sdk.Queue(life, { connection })));
+      const { id } = await queue.add('j', data, {
+        ...(life === 'options' && { jobId: `id-${data.id}`, attempts: 5, priority: 1 + (data.id % 3), removeOnComplete: { age: 3_600 } }),
+        ...(life === 'retried' && { attempts: 3, backoff: 50 }),
+      });
+      return async () => (await queue.getJob(id))?.getState();
+    },
+    work(life, concurrency, handler) {
+      const run = (job: SdkJob): Promise<Payload> =>
+        handler(job.data, { log: (line) => job.log(line), progress: (percent) => job.updateProgress(percent) });
+      const worker = new sdk.Worker(life, run, { connection, concurrency });
+      return () => worker.close();
+    },
+    async sumOfChildren(life, payloads) {
+      const queueName = `${life}-parent`;
+      let worker: Closable | undefined;
+      const results = new Promise<Record<string, Payload>>((resolve) => {
+        worker = new sdk.Worker(queueName, async (job) => resolve(await job.getChildrenValues()), { connection });
+      });
+      const children = payloads.map((data) => ({ name: 'j', queueName: life, data }));
+      await open(new sdk.FlowProducer({ connection })).add({ name: 'all', queueName, children });
+      return Object.values(await results.finally(() => worker?.close())).reduce((sum, { id }) => sum + id, 0);
+    },
   };
 }
 
