@@ -4,12 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Client, RunEvent } from '@millrace/client';
 import { silentLogger, worker } from '@millrace/worker';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { runCommand } from '../../broker/src/cli/run-command.ts';
 import { clusterOfKey } from '../../broker/src/core/protocol/key.ts';
 import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
 import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
+import { RunHistory } from '../../broker/src/shell/gateway/service/runs/run-history.ts';
 import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 import { type Cluster, startCluster } from '../cluster/cluster.ts';
@@ -219,6 +220,53 @@ describe('one broker', () => {
     onTestFinished(() => reader?.cancel());
     let text = '';
     await until(async () => (text += Buffer.from((await reader?.read())?.value ?? []).toString()).includes(`"key":"${delayed.key}"`));
+  });
+
+  test('watches that share their questions each get the ends of their own filter, of single runs and of a burst', async () => {
+    const client = open();
+    const job = ['left', 'right'];
+    const filters = [{ job: 'left' }, { job, tags: ['a', 'b'] }, { job, queue: 'slow' }, { job, state: 'canceled' }] as const;
+    const seen = filters.map((filter) => collect((signal) => client.runs.watch(filter, { signal })));
+    const ends = () => seen.map((runs) => runs.flatMap(({ key, state }) => (state === 'canceled' ? key : [])).sort());
+    const expected: string[][] = filters.map(() => []);
+    const rounds = [
+      { count: 1, job: 'left', watches: [0, 3] },
+      { count: 1, job: 'right', tags: ['b', 'a', 'c'], watches: [1, 3] },
+      { count: 1, job: 'right', tags: ['a'], queue: 'slow', watches: [2, 3] },
+      { count: 200, job: 'right', watches: [3] },
+      { count: 1, job: 'left', tags: ['a', 'b'], queue: 'slow', watches: [0, 1, 2, 3] },
+    ];
+    for (const { count, watches, ...item } of rounds) {
+      const keys = (await client.enqueueAll(Array.from({ length: count }, () => item))).map((run) => (run as { key: string }).key);
+      // A watch has begun when it has got the first open run.
+      await until(() => watches.every((index) => index === 3 || seen[index]?.some(({ key }) => key === keys[0])));
+      await Promise.all(keys.map((key) => client.runs.cancel(key)));
+      for (const index of watches) expected[index] = [...(expected[index] ?? []), ...keys].sort();
+      await until(() => ends().flat().length >= expected.flat().length);
+      expect(ends()).toEqual(expected);
+    }
+  });
+
+  test('a watch asks the history nothing while only other runs change', async () => {
+    const client = open();
+    await client.enqueue('still');
+    const watch = (job: string) => collect((signal) => client.runs.watch({ job }, { signal }));
+    const [idle, busy] = [Array.from({ length: 20 }, () => watch('still')), watch('busy')];
+    await until(() => idle.every((runs) => runs.length > 0));
+    const change = async (ids: string) => {
+      for (const id of ids) {
+        const { key } = await client.enqueue('busy', {}, { id });
+        await until(() => busy.at(-1)?.key === key);
+      }
+    };
+    // The watches look again until their run is no longer the last change of its partition. Ids spread the runs.
+    await change('abcdefghij');
+    const asked = vi.spyOn(RunHistory.prototype, 'searchIn');
+    onTestFinished(() => asked.mockRestore());
+    await change('klm');
+    const about = (job: string) => asked.mock.calls.filter(([, { filter }]) => JSON.stringify(filter).includes(job)).length;
+    expect(about('busy')).toBeGreaterThan(0);
+    expect(about('still')).toBe(0);
   });
 });
 

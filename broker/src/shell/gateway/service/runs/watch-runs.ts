@@ -11,7 +11,7 @@ import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { Reader } from '../response-stream.ts';
 import type { Requester } from '../submit.ts';
-import { historyChanges, type LastChanges } from './history-changes.ts';
+import { historyChanges, type LastChanges, type News } from './history-changes.ts';
 import { filterOf, listedItem } from './many-runs.ts';
 import { readEachOnce } from './moving-runs.ts';
 import { RunHistory } from './run-history.ts';
@@ -42,8 +42,8 @@ export async function watchRuns(
   const watch = new Watch(filter, reader, context, requester);
   const first = await watch.begin(after, beganMs);
   if (isProblem<Refusal>(first)) return first;
-  for await (const last of historyChanges(first, context, requester, reader.signal)) {
-    const refusal = isProblem<Refusal>(last) ? last : await watch.catchUp(last);
+  for await (const news of historyChanges({ first, filter }, context, requester, reader.signal)) {
+    const refusal = isProblem<Refusal>(news) ? news : await watch.catchUp(news);
     if (refusal !== undefined) return refusal;
   }
   return undefined;
@@ -90,7 +90,12 @@ class Watch {
     return refusal ?? last;
   }
 
-  async catchUp(last: LastChanges): Promise<Refusal | undefined> {
+  async catchUp({ last, quiet }: News): Promise<Refusal | undefined> {
+    for (const { partition, position, timeMs } of quiet?.values() ?? []) {
+      if (position <= (this.#positions.get(partition) ?? -1)) continue;
+      this.#fromMs.set(partition, Math.max(timeMs, this.#fromMs.get(partition) ?? 0));
+      this.#positions.set(partition, position);
+    }
     for (const { partition, position, timeMs } of last.values()) {
       if (position <= (this.#positions.get(partition) ?? -1)) continue;
       const refusal = await this.#sendChanges(partition, timeMs);
