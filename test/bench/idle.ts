@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util';
 import { type Client, createClient, MillraceError } from '@millrace/client';
 import { worker } from '@millrace/worker';
 import { type BrokerProcess, startBrokerProcess } from '../broker-process.ts';
+import { untilAtRest } from './load/at-rest.ts';
 import { printFigures } from './load/bench-broker.ts';
 
 /** Schedules that are set at the same time. */
@@ -21,11 +22,6 @@ const SETTING_MAX = 256;
 /** Jobs of one call, and jobs that the worker holds. */
 const GROUP = 1_000;
 const POLL_MS = 10;
-/** A broker that uses less processor time in so many milliseconds has nothing left to do. After 15 s, new instances leave the memory. */
-const REST_MS = 16_000;
-const REST_CPU_MICROS = 500_000;
-/** A broker that is not at rest after so many of those times is measured as it is. */
-const REST_ROUNDS_MAX = 40;
 
 const { values: flags } = parseArgs({
   options: {
@@ -98,14 +94,6 @@ async function fill(load: Load): Promise<Filled> {
   const seconds = (broker.cpuMicros() - before + user + system) / 1e6;
   console.error(`${load.schedules} schedules and ${load.sleeping} sleeping jobs took ${seconds.toFixed(1)} s of processor time`);
   return { ...load, dataDir, firstKey, broker };
-}
-
-async function untilAtRest(broker: BrokerProcess): Promise<void> {
-  for (let rounds = 0, used = REST_CPU_MICROS; used >= REST_CPU_MICROS && rounds < REST_ROUNDS_MAX; rounds++) {
-    const before = broker.cpuMicros();
-    await wait(REST_MS);
-    used = broker.cpuMicros() - before;
-  }
 }
 
 /** Measures all brokers in the same seconds. The first one is the base of the others. */

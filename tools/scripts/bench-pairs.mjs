@@ -7,14 +7,23 @@ import { resolve } from 'node:path';
 import { quietFigures } from './bench-figures.mjs';
 import { buildCommit, commitId, programIn } from './built-commit.mjs';
 
-/** The other engines, and the benchmark whose work they can do. test/bench/peer.ts starts all but Celery. */
-const peers = { bullmq: 'end-to-end', celery: 'django', dbos: 'end-to-end', operaton: 'one-task', temporal: 'one-task' };
+/** The other engines, and the benchmarks whose work they can do. */
+const peers = {
+  bullmq: ['end-to-end'],
+  celery: ['django'],
+  dbos: ['end-to-end', 'output'],
+  operaton: ['one-task'],
+  temporal: ['one-task'],
+};
+/** For these, test/bench/peer.ts starts the engine. The others do it themselves. */
+const RUN_BY_PEER = ['end-to-end', 'one-task'];
 
 /** Returns what runs in turn with a benchmark: its command and its environment. */
 async function opponentOf(name, against, commandOf) {
   if (!Object.hasOwn(peers, against)) return { command: commandOf(name), env: { OTHER_BUILD: programIn(await builtFolderOf(against)) } };
-  if (name !== peers[against]) throw new Error(`Expected the benchmark ${peers[against]} for --against ${against}, but got '${name}'`);
-  return { command: [...commandOf(against === 'celery' ? name : 'peer'), '--engine', against], env: {} };
+  if (!peers[against].includes(name))
+    throw new Error(`Expected the benchmark ${peers[against].join(' or ')} for --against ${against}, but got '${name}'`);
+  return { command: [...commandOf(RUN_BY_PEER.includes(name) ? 'peer' : name), '--engine', against], env: {} };
 }
 
 /** Returns the folder of a checkout or commit, which it builds if need be. `engines`: what else the error offers. */

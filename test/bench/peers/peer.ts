@@ -19,6 +19,14 @@ export interface Peer {
 /** Starts an engine and its database, with all files that they write in a folder. */
 export type StartPeer = (folder: string, loop: ClosedLoop) => Promise<Peer>;
 
+/** The body of a step that emits. */
+export type Produce = (emit: (token: object) => Promise<void>) => Promise<object>;
+
+/** A run with such a step, and its reader. */
+export interface Stream extends Pick<Peer, 'cpuMicros' | 'stop'> {
+  readonly tokens: AsyncIterable<object>;
+}
+
 /** PostgreSQL for much work. It writes to the disk before it answers, as by default. */
 export const databaseSettings = { shared_buffers: '512MB', max_wal_size: '8GB', max_connections: '200' };
 
