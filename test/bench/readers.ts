@@ -104,7 +104,7 @@ async function measureIdle(kind: string, broker: BrokerProcess, client: Client, 
   printFigures({ readers: kind, idleCpuPercent, flowCpuPercent, residentMb: broker.residentBytes() / 2 ** 20 });
   await Promise.all(own.map(({ key }) => client.runs.cancel(key)));
   if ((await next).some(({ done }) => done)) throw new Error(`Expected each reader of ${kind} to get a cancellation, but one has ended`);
-  await Promise.all(streams.map((stream) => stream.return?.()));
+  for (const stream of streams) await stream.return?.();
 }
 
 /** Opens readers that take their first item and no other, and returns what closes them. */
