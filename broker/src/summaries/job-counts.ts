@@ -8,6 +8,7 @@ export interface JobGroup {
   readonly leased?: number;
   readonly leasedSuspended?: number;
   readonly backingOff?: number;
+  readonly backingOffSuspended?: number;
   readonly parked?: number;
 }
 

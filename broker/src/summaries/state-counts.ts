@@ -24,7 +24,7 @@ export interface StateCounts {
   readonly counts: Readonly<Record<CountedState, number>>;
   /** The states that may have more than were counted. */
   readonly capped: readonly CountedState[];
-  /** Those of the waiting ones that a suspension holds. */
+  /** Those of the waiting and the retrying ones that a suspension holds. */
   readonly suspended: number;
 }
 
@@ -39,13 +39,13 @@ export function countByState(groups: readonly ProcessJobs[], runs: readonly Runs
   const phases = groups.map(jobsByPhase);
   const ofProcesses = groups.filter((group) => !runs.some((own) => isOfRuns(group, own))).map(jobsByPhase);
   const suspended = sum(phases, 'suspended');
+  const heldBackoffs = groups.reduce((total, { backingOffSuspended = 0 }) => total + backingOffSuspended, 0);
   const counts = {
     DELAYED: sum(runs, 'delayed'),
-    WAITING: sum(phases, 'waiting') + suspended + sum(runs, 'inLine') + sum(runs, 'lackingWorker'),
+    WAITING: sum(phases, 'waiting') + suspended - heldBackoffs + sum(runs, 'inLine') + sum(runs, 'lackingWorker'),
     RUNNING: sum(phases, 'running'),
     SLEEPING: sum(ofProcesses, 'sleeping') + sum(runs, 'sleeping'),
-    // A suspension hides a backoff.
-    RETRYING: Math.max(0, sum(phases, 'backingOff') - sum(runs, 'lackingWorker')) + sum(runs, 'retryingStep'),
+    RETRYING: Math.max(0, sum(phases, 'backingOff') + heldBackoffs - sum(runs, 'lackingWorker')) + sum(runs, 'retryingStep'),
     FAILED: sum(phases, 'stopped') + sum(runs, 'failed'),
   };
   const isCapped = runs.some(({ hasMoreParked }) => hasMoreParked);

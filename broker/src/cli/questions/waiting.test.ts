@@ -83,6 +83,13 @@ test('commands, the backlog and metrics tell jobs that wait, run, sleep and back
   for (const [state, number] of Object.entries(await client.runs.count({ job: 'export' })))
     if (state !== 'completed' && state !== 'canceled') expect(text).toContain(`millrace_runs{type="export",state="${state}"} ${number}\n`);
 
+  const states = { delayed: 1, waiting: 0, running: 1, sleeping: 0, retrying: 1, failed: 0 };
+  await client.suspend({ jobType: 'export' });
+  await expect
+    .poll(async () => JSON.parse(await millrace('jobs', 'export', '--json')), { timeout: 20_000 })
+    .toMatchObject({ suspended: 2, states });
+  expect(await client.runs.count({ job: 'export' })).toMatchObject(states);
+
   await client.enqueue('lost', {}, { onExhausted: 'fail' });
   for await (const { key } of client.activateJobs({ type: 'lost', lease: '1h', max: 1 })) await client.failJob({ jobKey: key, retries: 0 });
   expect(await client.runs.count({ job: 'lost' })).toMatchObject({ failed: 1 });

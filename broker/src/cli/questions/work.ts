@@ -2,7 +2,7 @@
 
 import { type Client, type JobState, MillraceError, type StatisticsAnswer } from '@millrace/client';
 import { jobProcessId } from '../../core/protocol/job-definition.ts';
-import { type CountedState, countByState, isOfRuns, type RunsOfType } from '../../summaries/state-counts.ts';
+import { type CountedState, countByState, isOfRuns, type RunsOfType, type StateCounts } from '../../summaries/state-counts.ts';
 import { positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { print, printResult, printTable } from '../output.ts';
@@ -90,15 +90,23 @@ async function runTypesOf(client: Client, type: string | undefined): Promise<rea
 async function printJobs({ client, positional, json }: CommandCall): Promise<boolean> {
   const [type] = positional;
   const answer = await client.statistics('jobs', { ...(type !== undefined && { type }), withLeases: true });
-  const runTypes = json ? [] : await runTypesOf(client, type);
+  const runTypes = await runTypesOf(client, type);
   const onlyFailed = runTypes
-    .filter((runs) => runs.failed > 0 && !answer.items.some((group) => isOfRuns(group, runs)))
+    .filter((runs) => !json && runs.failed > 0 && !answer.items.some((group) => isOfRuns(group, runs)))
     .map(({ type: own, tenantId }) => ({ ...NO_JOBS, type: own, tenantId, processDefinitionId: jobProcessId(own) }));
   const groups = await Promise.all(
     [...answer.items, ...onlyFailed].map(async (group) => ({ ...group, workers: await workersOf(client, group.type) })),
   );
+  const countOf = (group: (typeof groups)[number]): StateCounts =>
+    countByState(
+      [group],
+      runTypes.filter((runs) => isOfRuns(group, runs)),
+    );
   if (json) {
-    for (const group of groups) printResult(group, true);
+    for (const group of groups) {
+      const states = Object.entries(countOf(group).counts).map(([state, number]) => [state.toLowerCase(), number] as const);
+      printResult({ ...group, states: Object.fromEntries(states) }, true);
+    }
     return true;
   }
   if (groups.length === 0) {
@@ -106,10 +114,7 @@ async function printJobs({ client, positional, json }: CommandCall): Promise<boo
     return true;
   }
   const counted = groups.map((group) => {
-    const { counts, suspended } = countByState(
-      [group],
-      runTypes.filter((runs) => isOfRuns(group, runs)),
-    );
+    const { counts, suspended } = countOf(group);
     return { ...group, ...counts, SUSPENDED: suspended, 'FAILED BEFORE': group.retrying };
   });
   const total = (name: CountedState | 'SUSPENDED' | 'FAILED BEFORE' | 'failed'): number =>

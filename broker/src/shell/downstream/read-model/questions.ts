@@ -331,6 +331,8 @@ export interface Statistics {
       readonly retrying: number;
       /** Those of `waiting` that back off. Absent: none. */
       readonly backingOff?: number;
+      /** Those of `suspended` that back off. Absent: none. */
+      readonly backingOffSuspended?: number;
       /** The error of a job that has failed three times and will be retried, if no job of its task has completed since. */
       readonly repeatedError?: string;
       /** Jobs that have failed three times and have not gone on since, whatever others do, and the error of a new one. Absent: none. */

@@ -266,6 +266,7 @@ function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['job
   // MATERIALIZED: otherwise each count is made again wherever it is named.
   const sql = `${kinds}, stopped AS MATERIALIZED (${STOPPED}), g AS MATERIALIZED (${groups})
     SELECT g.type, x.process, x.tenant, sum(${free}) AS waiting, sum(CASE WHEN is_backing_off THEN ${free} ELSE 0 END) AS backing_off,
+    sum(CASE WHEN is_backing_off THEN jobs - halted - ${free} ELSE 0 END) AS backing_off_held,
     sum(CASE WHEN is_retrying THEN ${free} ELSE 0 END) AS retrying, sum(CASE WHEN is_failed THEN jobs ELSE halted END) AS failed,
     sum(CASE WHEN is_parked THEN jobs ELSE 0 END) AS parked, sum(jobs) AS jobs, min(CASE WHEN NOT is_failed AND NOT ${isStopped} THEN oldest END) AS oldest,
     sum(CASE WHEN is_failed OR ${isStopped} THEN 0 ELSE leased END) AS leased, sum(CASE WHEN is_failed THEN 0 ELSE leased + leased_held END) AS leases,
@@ -283,6 +284,7 @@ function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['job
     suspended: Number(row['jobs']) - Number(row['failed']) - Number(row['waiting']) - Number(row['parked']),
     ...(Number(row['parked']) > 0 && { parked: Number(row['parked']) }),
     ...(Number(row['backing_off']) > 0 && { backingOff: Number(row['backing_off']) }),
+    ...(Number(row['backing_off_held']) > 0 && { backingOffSuspended: Number(row['backing_off_held']) }),
     ...(row['repeated_error'] !== null && { repeatedError: textOf(row['repeated_error']) }),
     ...failingOf(row),
     oldestCreationTime: dateOf(row['oldest']),
