@@ -9,7 +9,7 @@ export function withoutDispensable(command: AnyCommand): AnyCommand | undefined 
     return { ...command, value: { ...command.value, isFromDate: false, isToDate: false } };
   // Such a cluster keeps no failed runs in its state, so it has no limit for them. Only the gateway links a retry there.
   if (command.valueType === 'PROCESS_INSTANCE_CREATION' && (command.value.enqueued.edition !== 0 || command.value.enqueued.retryOf >= 0n))
-    return { ...command, value: { ...command.value, enqueued: { ...command.value.enqueued, edition: 0, retryOf: -1n } } };
+    return { ...command, value: { ...command.value, output: [], enqueued: { ...command.value.enqueued, edition: 0, retryOf: -1n } } };
   if (command.valueType === 'JOB' && command.value.stackTrace !== '') return { ...command, value: { ...command.value, stackTrace: '' } };
   if (command.valueType === 'JOURNAL' && command.value.stayMs > 0) return { ...command, value: { ...command.value, stayMs: 0 } };
   if (command.valueType !== 'INSTANCE_MOVE') return undefined;

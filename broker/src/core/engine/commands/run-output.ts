@@ -1,11 +1,10 @@
 /** Processors of RUN_OUTPUT. A suspension holds none of them. */
 import { wireKey } from '../../protocol/key.ts';
 import { rejection } from '../../protocol/record.ts';
-import { RUN_KEEP_MS_MIN } from '../../protocol/values/job-options.ts';
 import { outputHead } from '../../protocol/values/run-output.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
-import { KEEP_MS_DEFAULT } from '../enqueue/failed-runs.ts';
 import { presentWriters, writerOf } from '../events/run-output.ts';
+import { addOutput } from '../output/add-output.ts';
 import { answerOf, follow } from '../output/followers.ts';
 import type { Processors } from '../processing.ts';
 import { outputBytes } from '../state/outputs.ts';
@@ -23,8 +22,7 @@ export const runOutputCommands: Processors<'RUN_OUTPUT'> = {
       const reason = job === undefined ? 'no such job was found' : 'the attempt of this lease token has ended: drop it';
       return rejection('NOT_FOUND', `Expected to add output of job with key '${wireKey(p.config.partition, key)}', but ${reason}`);
     }
-    const { processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId, run } = job;
-    const head = p.state.outputs.get(processInstanceKey)?.head ?? outputHead.initial;
+    const head = p.state.outputs.get(job.processInstanceKey)?.head ?? outputHead.initial;
     const writer = writerOf(head, key, value);
     if (writer === undefined && presentWriters(p.state, head).length >= WRITERS_MAX)
       return rejection(
@@ -32,21 +30,7 @@ export const runOutputCommands: Processors<'RUN_OUTPUT'> = {
         `Expected at most ${WRITERS_MAX} jobs of one process instance to emit at a time, but there are more: emit from fewer of them`,
       );
     const repeated = Math.max(0, (writer?.count ?? 0) - offset);
-    const { failedRunKeepMs: longestMs = KEEP_MS_DEFAULT } = p.config;
-    const kept = (keepMs: number): number => Math.max(RUN_KEEP_MS_MIN, keepMs < 0 ? longestMs : Math.min(keepMs, longestMs));
-    if (repeated < items.length)
-      p.emit('RUN_OUTPUT', 'EMITTED', key, {
-        leaseToken,
-        offset: offset + repeated,
-        items: items.slice(repeated),
-        processInstanceKey,
-        processDefinitionKey,
-        bpmnProcessId,
-        tenantId,
-        origin: wireKey(p.config.partition, processInstanceKey),
-        keepCompletedMs: kept(run.keepCompletedMs),
-        keepFailedMs: kept(run.keepFailedMs),
-      });
+    if (repeated < items.length) addOutput(p, key, job, { leaseToken, offset: offset + repeated, items: items.slice(repeated) });
     p.answer(p.compose('RUN_OUTPUT', 'ANSWERED', key, {}));
     return undefined;
   },

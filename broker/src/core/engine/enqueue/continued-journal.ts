@@ -1,23 +1,28 @@
-/** Gives the job of a retry the steps, the marks, the messages and the checkpoint of the run that it continues. */
+/** Gives the job of a retry the steps, the marks, the messages, the checkpoint and the output of the run that it continues. */
 import type { Value } from '../../protocol/value-types.ts';
 import { journalEntry, RETRIED } from '../../protocol/values/journal.ts';
+import type { OutputItem } from '../../protocol/values/run-output.ts';
 import { unpackOutcomes } from '../lifecycle/fan-out.ts';
 import { addMark } from '../lifecycle/journal-marks.ts';
 import { storeMessage } from '../lifecycle/mailbox.ts';
 import { setLocal } from '../lifecycle/variables.ts';
+import { addOutput } from '../output/add-output.ts';
 import type { Processing } from '../processing.ts';
 import { openRun } from './open-run.ts';
 
-export type Continued = Pick<Value<'PROCESS_INSTANCE_CREATION'>, 'journal' | 'checkpoint'>;
+export type Continued = Pick<Value<'PROCESS_INSTANCE_CREATION'>, 'journal' | 'checkpoint'> & { readonly output?: readonly OutputItem[] };
 
 const MARKS: ReadonlySet<string> = new Set(['EDITION', 'KEPT_CHILD']);
 
-export function continueJournal(p: Processing, processInstanceKey: number, { journal, checkpoint }: Continued): void {
+export function continueJournal(p: Processing, processInstanceKey: number, { journal, checkpoint, output = [] }: Continued): void {
   const run = openRun(p, processInstanceKey);
   if (run?.job === undefined) return;
   const { elementInstanceKey, tenantId } = run.job.value;
   if (checkpoint !== '') setLocal(p, run.instance, elementInstanceKey, checkpoint);
   if (journal.some(({ form }) => form === 'CUT_OFF')) p.emit('JOB', 'UPDATED', run.jobKey, { ...run.job.value, wasCutOff: true });
+  // The executions of a lease count from 0.
+  const items = output.map((item) => ({ ...item, execution: item.execution - 1 }));
+  if (items.length > 0) addOutput(p, run.jobKey, run.job.value, { leaseToken: '', offset: 0, items });
   const place = { jobKey: run.jobKey, processInstanceKey, elementInstanceKey, tenantId, startTime: p.nowMs };
   for (const mark of journal) if (MARKS.has(mark.form)) addMark(p, run.jobKey, { ...mark, kind: 'STEP', occurrence: 1 });
   const { edition } = p.state.journals.of(run.jobKey);

@@ -136,7 +136,7 @@ function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, 
   // Behind a run that is being undone, it waits whatever its rule was.
   if (isBlocked) created.enqueued = { ...created.enqueued, ifExists: 'AFTER' };
   const continues = value.jobId !== '' || value.journal.length > 0;
-  if (continues) Object.assign(created, { journal: [], checkpoint: '' });
+  if (continues) Object.assign(created, { journal: [], checkpoint: '', output: [] });
   const event = p[plain ? 'composeWhole' : 'emitWhole']('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), created);
   if (holdsId) holdId(p, created);
   else if (created.enqueued.runKey >= 0n && isAway(p, value))

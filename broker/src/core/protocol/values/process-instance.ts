@@ -5,6 +5,7 @@ import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
 import { jobOptions } from './job-options.ts';
 import { keptEntry } from './journal.ts';
+import { outputItem } from './run-output.ts';
 
 /** BPMN element types as records name them. */
 export const ELEMENT_TYPES = [
@@ -141,6 +142,8 @@ export const processInstanceCreation = valueType({
     isStopped: since(4, flag()),
     /** Of an ENQUEUE whose request id is a lasting one: the digest by which LASTING_REQUEST knows it. */
     lastingDigest: since(5, text()),
+    /** Of the ENQUEUE of a retry: the output that its run begins with. Finished steps do not emit again. */
+    output: since(5, list(outputItem)),
   },
 });
 

@@ -13,7 +13,7 @@ import { NO_TOKEN } from './attempt-commands.ts';
 
 const CALL = { outputsMax: 1_000, bytesMax: 1024 * 1024 };
 const DATA_BYTES_MAX = 64 * 1024;
-/** In UTF-16 units. */
+/** In code points. */
 const NAME_LENGTH_MAX = 100;
 const STEP_LENGTH_MAX = 1_000;
 /** Executions must stay within the 31 bits of the contract over many leases. */
@@ -42,15 +42,18 @@ export const emitOutput: CommandRpc<EmitOutputRequest, EmitOutputResponse> = {
 };
 
 function itemOf({ name, data: given, step, repetition }: EmittedOutput): OutputItem | Refusal {
-  if (name === '' || name.length > NAME_LENGTH_MAX)
-    return invalid(`a name of 1 to ${NAME_LENGTH_MAX} characters, but it has ${name.length}`);
-  if (step.length > STEP_LENGTH_MAX) return invalid(`a step of at most ${STEP_LENGTH_MAX} characters, but it has ${step.length}`);
+  if (name === '' || isLonger(name, NAME_LENGTH_MAX)) return invalid(`a name of 1 to ${NAME_LENGTH_MAX} characters`);
+  if (isLonger(step, STEP_LENGTH_MAX)) return invalid(`a step of at most ${STEP_LENGTH_MAX} characters`);
   if (repetition > REPETITION_MAX) return invalid(`a repetition of at most ${REPETITION_MAX}, but it is ${repetition}`);
   const bytes = Buffer.byteLength(given);
   if (bytes > DATA_BYTES_MAX)
     return invalid(`at most ${DATA_BYTES_MAX} bytes in the output '${name}', but it has ${bytes}: emit it in parts`);
   const data = checkedVariables(given);
   return isProblem(data) ? data : { name, data, step, execution: repetition };
+}
+
+function isLonger(text: string, max: number): boolean {
+  return text.length > max && (text.length > 2 * max || Array.from(text).length > max);
 }
 
 function invalid(expected: string): Refusal {

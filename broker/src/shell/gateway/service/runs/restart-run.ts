@@ -11,6 +11,7 @@ import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import { JOB_ID_HEADER } from '../../../../core/protocol/values/job.ts';
 import { type JobOptions, jobOptions } from '../../../../core/protocol/values/job-options.ts';
 import type { RunView } from '../../../../core/protocol/values/run.ts';
+import type { OutputItem } from '../../../../core/protocol/values/run-output.ts';
 import { scheduleText } from '../../../../core/protocol/values/schedule.ts';
 import { RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -30,9 +31,12 @@ import { entriesOfKept, journalOf, keptEntryOf, wasUndone } from './kept-journal
 import { askEngine, type Target } from './run-commands.ts';
 import type { RunHistory, RunVariables } from './run-history.ts';
 import { idInSequenceOf } from './run-messages.ts';
+import { newestOutput } from './run-output.ts';
 
 const NO_JOB = EnqueueJobRequest.create();
 const SEAL_NAME_BYTES = 8;
+/** A retry takes output along until its request has this size. A command has at most 4 MiB. */
+const REQUEST_BYTES_MAX = 3 * 1024 * 1024;
 /** After these, a command may still take effect. */
 const IN_DOUBT: ReadonlySet<number> = new Set([
   status.UNAVAILABLE,
@@ -48,7 +52,7 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
   codec: commandCodec(RunToRestart, EnqueueJobResponse),
   textOf: ({ job = NO_JOB }) => textOf(job),
   allowanceOf: () => 'continues',
-  prepare({ job = NO_JOB, journal, checkpoint, jobId, formerKey = -1n }, context) {
+  prepare({ job = NO_JOB, journal, checkpoint, jobId, formerKey = -1n, output }, context) {
     const command = enqueueCommand(job, context);
     if (isProblem(command)) return command;
     const entries = journal.map(keptEntryOf);
@@ -60,7 +64,8 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
       retryOf: formerKey,
       ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER',
     } as const;
-    return { ...command, value: { ...command.value, enqueued, journal: entries, checkpoint, jobId } };
+    const items = JSON.parse(output || '[]') as OutputItem[];
+    return { ...command, value: { ...command.value, enqueued, journal: entries, checkpoint, jobId, output: items } };
   },
   respond(record, partition) {
     const response = responseOf(record, partition, []);
@@ -102,14 +107,14 @@ async function start(source: Source, change: Change, context: ServiceContext, re
     keepIdMs: BigInt(options.keepIdMs),
     requestId: `millrace:retry:${key}`,
   };
+  const request = { job, journal, checkpoint, jobId, formerKey: BigInt(key), output: '' };
+  if (journal.length > 0 && jobId !== '') {
+    const output = await newestOutput(BigInt(key), REQUEST_BYTES_MAX - RunToRestart.encode(request).finish().length, context);
+    if (isProblem<Refusal>(output)) return { ...output, isUnwritten: true };
+    request.output = output;
+  }
   const send = (): Promise<EnqueueJobResponse | Refusal> =>
-    submitJob(
-      [restartRun, restartByKey],
-      { job, journal, checkpoint, jobId, formerKey: BigInt(key) },
-      { ...job, ifExists: IfExists.IF_EXISTS_AFTER },
-      context,
-      requester,
-    );
+    submitJob([restartRun, restartByKey], request, { ...job, ifExists: IfExists.IF_EXISTS_AFTER }, context, requester);
   const started = await withJobDefinition(context, job, send);
   if (isProblem(started) || run.idInSequence === '') return started;
   // The new run takes the id at the owner of the sequence. A former owner may still keep it for the old one.

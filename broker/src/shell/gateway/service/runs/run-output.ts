@@ -93,3 +93,18 @@ export async function lastOutputs(key: bigint, context: ServiceContext, requeste
   if (isProblem<Refusal>(page)) return KEEPS_NONE.has(page.code) ? undefined : page;
   return page.items.length === 0 ? undefined : { items: page.items.map(({ name, data }) => ({ name, data })) };
 }
+
+/** The newest output of an ended run that fits into `bytesMax`, as a JSON list; empty without any. It checks no permission. */
+export async function newestOutput(key: bigint, bytesMax: number, context: ServiceContext): Promise<string | Refusal> {
+  if (runsLevelProblem(context, FOLLOWING) !== undefined) return '';
+  const texts: string[] = [];
+  for (let [after, last] = [0, 1]; after < last; ) {
+    const page = await readOutput(key, after, context, {});
+    if (isProblem<Refusal>(page)) return KEEPS_NONE.has(page.code) ? '' : page;
+    texts.push(...page.items.map((item) => JSON.stringify(item)));
+    [after, last] = [page.first - 1 + page.items.length, page.last];
+  }
+  let bytes = 0;
+  const dropped = texts.findLastIndex((text) => (bytes += Buffer.byteLength(text) + 1) > bytesMax);
+  return dropped === texts.length - 1 ? '' : `[${texts.slice(dropped + 1).join()}]`;
+}
