@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Client, RunEvent } from '@millrace/client';
-import { silentLogger, worker } from '@millrace/worker';
+import { NonRetryable, silentLogger, worker } from '@millrace/worker';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { runCommand } from '../../broker/src/cli/run-command.ts';
@@ -141,6 +141,58 @@ describe('one broker', () => {
     const numbers = (await all(client.runs.events(key))).flatMap(({ kind, data }) => (kind === 'output' ? data['n'] : []));
     expect(numbers).toEqual(Array.from({ length: 5_000 }, (_, n) => n));
     expect(await client.result(key)).toEqual({ error: expect.stringContaining('emit it in parts') });
+  });
+
+  test('output that the broker refuses after its emit has returned stops the run with an incident', async () => {
+    const client = open({ edition: 2027 });
+    serve(
+      workerOf(client).task('refused', async (_job, ctx) => {
+        await ctx.emit('😀'.repeat(100));
+        await ctx.step('write', () => ctx.emit('huge', { n: 2n ** 70n }));
+      }),
+    );
+    const { key } = await client.enqueue('refused');
+    await expect(client.result(key)).rejects.toThrow('Output of the handler was not stored');
+    expect(await client.runs.get(key)).toMatchObject({ hasIncident: true, outputs: { ['😀'.repeat(100)]: {} } });
+  });
+
+  test('a retry of an ended run keeps the output of its finished steps', async () => {
+    const client = open({ edition: 2027 });
+    const fixed = new Set<number>();
+    serve(
+      workerOf(client).task<{ n: number }>('pages', async ({ variables: { n } }, ctx) => {
+        await ctx.step('one', async () => {
+          for (let page = 0; page < 3; page++) await ctx.emit('page', { text: 'x'.repeat(30_000) });
+        });
+        await ctx.step('two', async () => {
+          await ctx.emit('page');
+          if (!fixed.has(n)) throw new NonRetryable('no paper');
+        });
+      }),
+    );
+    // Some retries begin in another partition.
+    for (let n = 0; n < 6; n++) {
+      const { key } = await client.enqueue('pages', { n });
+      await all(client.runs.events(key));
+      fixed.add(n);
+      await client.runs.retry(key);
+      expect(told(await all(client.runs.events(key)))).toEqual(['page one 1', 'page one 1', 'page one 1', 'page two 1', 'page two 2']);
+    }
+  });
+
+  test('with sealed texts, output has the sealed name of its step, and bytes stay bytes', async () => {
+    const [plain, client] = [open(), open({ codec: temporaryCodec(400, true).codec })];
+    serve(
+      workerOf(client).task('mail', async (_job, ctx) => {
+        for (const key of ['ada@example.com', 'bob@example.com'])
+          await ctx.step('send', () => ctx.emit('sent', { id: Buffer.from('hi') }), { key });
+      }),
+    );
+    const { key } = await client.enqueue('mail', { customerId: 'c-18' });
+    const outputs = (await all(client.runs.events(key))).filter(({ kind }) => kind === 'output');
+    expect(outputs.map(({ data }) => data)).toEqual([{ id: Buffer.from('hi') }, { id: Buffer.from('hi') }]);
+    expect(new Set(outputs.map(({ step }) => step)).size).toBe(2);
+    expect(JSON.stringify(await all(plain.runs.events(key)))).not.toContain('example.com');
   });
 
   test('a reader that does not read slows nothing, and is told when it has lost output', async () => {

@@ -72,10 +72,14 @@ func (j *Job) Emit(ctx context.Context, name string, data any) error {
 	}
 	item := &millracepb.EmittedOutput{Name: name, Data: text}
 	if try != nil {
-		item.Step = try.name
+		marks := marksOf([]entryKey{{stepKind, try.name, 0}}, nil)
+		if err := h.hideMarks(ctx, marks); err != nil {
+			return err
+		}
+		item.Step = marks.Started[0].Name
 	}
 	if h.codec != nil {
-		item.Name, item.Step = h.codec.Redact(item.Name), h.codec.Redact(item.Step)
+		item.Name = h.codec.Redact(item.Name)
 		if item.Data, err = h.codec.Encode(ctx, data); err != nil {
 			return err
 		}
@@ -207,6 +211,25 @@ func (o *output) send(request *millracepb.EmitOutputRequest) error {
 			err = errNoOutput
 		}
 		s.log.Warn("output not stored", "code", "worker-output-refused", "jobKey", request.JobKey, "error", err)
+		if request.Offset > 0 {
+			o.stopJob(err)
+		}
 		return Permanent(err)
 	}
+}
+
+// stopJob raises an incident: Emit has returned for what is lost, so the job must not go on.
+func (o *output) stopJob(cause error) {
+	h, s := o.held, o.held.session
+	ctx, cancel := context.WithTimeout(s.commands, attemptTimeout)
+	defer cancel()
+	delivery := h.delivery()
+	// Without an answer, the job runs again after its lease.
+	_, _ = s.gateway.FailJob(ctx, &gatewaypb.FailJobRequest{
+		JobKey: delivery.Key, JobLeaseToken: delivery.JobLeaseToken, Retries: incidentRetries,
+		ErrorMessage: "output of the handler was not stored: " + cause.Error(),
+	})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	h.abort(ErrGone)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/big"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -81,4 +82,12 @@ func testOutput(r *rig) {
 		r.equal(fmt.Sprint(got.Total, event.Step, *event.Execution > *outputs[1].Execution), fmt.Sprint(n, "write:all", true))
 	}
 	r.equal(read(outputs[tokens+1].Cursor)[0].Name, "end")
+}
+
+func testRefusedOutput(r *rig) {
+	key := r.start(func(ctx context.Context, job *worker.Job) (any, error) {
+		r.must(job.Emit(ctx, strings.Repeat("😀", 100), nil))
+		return nil, job.Emit(ctx, "huge", map[string]*big.Int{"n": new(big.Int).Lsh(big.NewInt(1), 70)})
+	})
+	r.expectIncident(key, "was not stored")
 }

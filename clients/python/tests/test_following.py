@@ -99,3 +99,17 @@ async def test_a_watch_has_the_open_runs_and_their_changes(broker: TestBroker) -
             break
         await broker.client.runs.cancel(run)
     assert states == ["waiting", "canceled"]
+
+
+async def test_output_that_is_refused_later_raises_an_incident(broker: TestBroker) -> None:
+    worker = Worker(broker.client)
+
+    @worker.task("refused")
+    async def refused(job: Job[Any]) -> None:
+        await job.emit("😀" * 100)
+        await job.emit("huge", {"n": 2**70})
+
+    async with worker:
+        run = await broker.client.enqueue("refused")
+        with pytest.raises(MillraceError, match="was not stored"):
+            await run.result()

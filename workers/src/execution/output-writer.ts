@@ -4,6 +4,7 @@ import { classifyError } from '../connection/error-class.ts';
 import { asGatewayError, type JobGateway, type RawJob } from '../connection/gateway.ts';
 import { codecFailure, messageOf, NonRetryable } from '../job/errors.ts';
 import type { StepTry } from '../steps/inside-step.ts';
+import { encodeMarks } from '../steps/write-parts.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { backoffMs } from '../time/backoff.ts';
 import { pause, type Timing } from '../time/timing.ts';
@@ -20,6 +21,9 @@ const REPETITION_MAX = 10_000;
 /** Longest time of a call, in milliseconds. */
 const CALL_MS_MAX = 10_000;
 
+/** As the retries of a failure, it asks for an incident, and undoes nothing. */
+const ALWAYS_INCIDENT = -1;
+
 const NO_OUTPUT = "Expected a Millrace broker at feature level 5 for ctx.emit. Upgrade the brokers, and run 'millrace admin finalize'";
 
 export interface Output {
@@ -33,7 +37,7 @@ type Queued = Output & Pick<Api.EmittedOutput, 'step' | 'repetition'>;
 
 interface Parts {
   readonly jobKey: RawJob['key'];
-  readonly gateway: Pick<JobGateway, 'emitOutput'>;
+  readonly gateway: Pick<JobGateway, 'emitOutput' | 'sendCommand'>;
   readonly lease: Pick<Lease, 'token' | 'lost' | 'deadline' | 'refused' | 'expire'>;
   readonly timing: Timing;
   readonly log: Logger;
@@ -43,7 +47,7 @@ interface Parts {
 }
 
 export function checkedOutput(name: string, data: object, codec: JobCodec | undefined): Output {
-  if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
+  if (typeof name !== 'string' || name === '' || Array.from(name).length > NAME_LENGTH_MAX)
     throw new NonRetryable(`Expected a name of 1 to ${NAME_LENGTH_MAX} characters before the data of ctx.emit`);
   const packed = codec ? (codec.pack(data) as object) : data;
   checkVariables(packed);
@@ -118,11 +122,25 @@ export class OutputWriter {
     this.#isSending = true;
     while (this.#queue.length > 0) {
       const batch = this.#takeBatch();
-      if (!this.#failure) await this.#send(batch);
+      if (!this.#failure) {
+        await this.#send(batch);
+        if (this.#offset > 0) await this.#stopIfFailed();
+      }
       this.#offset += batch.length;
       while ((this.#waiting[0]?.count ?? Number.POSITIVE_INFINITY) <= this.#offset) this.#waiting.shift()?.resolve();
     }
     this.#isSending = false;
+  }
+
+  /** `emit` has returned for what is lost, so the job must neither complete nor go on behind it. */
+  async #stopIfFailed(): Promise<void> {
+    if (!this.#failure) return;
+    const { jobKey, gateway, lease, stop } = this.#parts;
+    const [leaseToken, message] = [lease.token ?? '', `Output of the handler was not stored: ${this.#failure.message}`];
+    const command = { kind: 'fail', retries: ALWAYS_INCIDENT, message, backoffMs: 0, variables: undefined, leaseToken } as const;
+    // Without an answer, the job runs again after its lease.
+    await gateway.sendCommand(jobKey, command, { deadlineMs: CALL_MS_MAX, signal: stop }).catch(() => {});
+    lease.refused(leaseToken);
   }
 
   #takeBatch(): readonly Queued[] {
@@ -172,8 +190,16 @@ export class OutputWriter {
     try {
       for (const { name, text, step, repetition } of batch) {
         const data = parseJson(text) as object;
-        if (codec) outputs.push({ name: codec.redact(name), data: await codec.encode(data), step: step && codec.redact(step), repetition });
-        else outputs.push({ name, data, step, repetition });
+        if (!codec) outputs.push({ name, data, step, repetition });
+        else {
+          const marks = step ? await encodeMarks({ started: [{ kind: 'step', name: step, occurrence: 0 }] }, codec) : undefined;
+          outputs.push({
+            name: codec.redact(name),
+            data: await codec.encode(codec.unpack(data) as object),
+            step: marks?.started[0]?.name,
+            repetition,
+          });
+        }
       }
       return outputs;
     } catch (error) {

@@ -13,12 +13,13 @@ use tracing::warn;
 
 use super::health::backoff_after;
 use super::held::Claim;
-use super::job::{Job, JobError};
+use super::job::{ALWAYS_INCIDENT, Job, JobError};
 use super::session::Session;
 use super::signal::{StopReason, WeakSignal};
 use super::steps::is_refusal;
 use crate::api::rpcs;
 use crate::client::object_under;
+use crate::contract::gateway_protocol::latest::FailJobRequest;
 use crate::contract::millrace::v1::latest::{EmitOutputRequest, EmittedOutput};
 
 const NAME_MAX: usize = 100;
@@ -149,7 +150,7 @@ impl<T> Job<T> {
             (queue.attempt, queue.of_attempt) = (Some((self.signal.identity(), self.signal.downgrade())), queue.highest);
         }
         let repetition = REPETITION_MAX.min(queue.repetition_in(step.as_deref()) - 1);
-        let [name, step] = [name, step.as_deref().map_or("", Try::name)].map(|text| claim.coding.without_secrets(text));
+        let (name, step) = (claim.coding.without_secrets(name), step.as_deref().map_or("", Try::name).to_owned());
         (queue.bytes, queue.added) = (queue.bytes + data.len(), queue.added + 1);
         queue.unsent.push_back(EmittedOutput { name, data, step, repetition });
         if !std::mem::replace(&mut queue.is_sending, true) {
@@ -185,16 +186,37 @@ impl Session {
             let request = EmitOutputRequest { job_key: claim.key, lease_token: String::new(), offset, outputs };
             if !has_failed && let Err(error) = self.store_output(&claim, request).await {
                 warn!(code = "worker-output-refused", job_key = claim.key, error, "output not stored");
+                if offset > 0 {
+                    self.stop_without_output(&claim, &error).await;
+                }
                 output.lock().failure = Some(error);
             }
             output.offset.send_replace(offset + count);
         }
     }
 
+    /// Raises an incident: `emit` has returned for what is lost, so the job must not go on.
+    async fn stop_without_output(self: &Arc<Self>, claim: &Claim, reason: &str) {
+        let Ok(Some(token)) = self.token_to_write(claim) else { return };
+        let request = FailJobRequest {
+            job_key: claim.key,
+            retries: ALWAYS_INCIDENT,
+            error_message: format!("output of the handler was not stored: {reason}"),
+            job_lease_token: Some(token.clone()),
+            ..Default::default()
+        };
+        // Without an answer, the job runs again after its lease.
+        let _ = timeout(CALL_TIMEOUT, self.client.once(rpcs::FAIL_JOB, request)).await;
+        self.stop_holder(claim, &token, StopReason::Gone);
+    }
+
     /// Repeats a call while the lease lasts.
     async fn store_output(self: &Arc<Self>, claim: &Claim, mut request: EmitOutputRequest) -> Result<(), String> {
         for output in &mut request.outputs {
             output.data = claim.coding.encode(std::mem::take(&mut output.data)).await.map_err(|error| error.to_string())?;
+            if !output.step.is_empty() {
+                output.step = claim.name_in_journal(std::mem::take(&mut output.step)).await.map_err(|error| error.to_string())?;
+            }
         }
         let mut failures = 0;
         while let Ok(token) = self.token_to_write(claim) {

@@ -1,5 +1,6 @@
 //! What a handler emits, as a reader gets it.
 
+use std::collections::BTreeMap;
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::mpsc;
 use std::{io, thread};
@@ -63,7 +64,15 @@ async fn outputs(case: &Case, address: &str, after: &str) -> Vec<RunEvent> {
     all
 }
 
+/// The broker refuses the second output after its `emit` has returned.
+async fn refused(job: Job<()>) -> Outcome {
+    job.emit(&"😀".repeat(100), &json!({})).await?;
+    job.emit("huge", &BTreeMap::from([("n", 1_u128 << 70)])).await?;
+    Ok(json!({}))
+}
+
 pub async fn run(client: &Client, address: &str) {
+    Case::start(client, "refused-emitter", |job, _| refused(job)).await.expect_incident("was not stored").await;
     let case = Case::start(client, "emitter", |job, _| answer(job)).await;
     let all = outputs(&case, address, "").await;
     assert_eq!(all.len(), TOKENS + 2);

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import contextvars
 import logging
 from collections import deque
@@ -10,12 +11,14 @@ from typing import TYPE_CHECKING
 from weakref import WeakKeyDictionary
 
 from millrace._connection import Method
+from millrace._contract.millrace.v1 import journal_pb2
 from millrace._contract.millrace.v1 import progress_pb2 as pb
 from millrace._json import dump_variables, load_variables
 from millrace._standard_form import for_run
+from millrace._steps.refusal import INCIDENT
 from millrace._time import Backoff
 from millrace._worker.log import event
-from millrace._worker.outcome import is_refusal
+from millrace._worker.outcome import Failed, is_refusal
 from millrace.errors import MillraceError, NonRetryableError
 
 if TYPE_CHECKING:
@@ -132,7 +135,10 @@ class Output:
             if (codec := held.codec) is not None:
                 for one in batch:
                     one.data = dump_variables(await codec.encode_packed(load_variables(one.data)))
-                    one.name, one.step = map(codec.secrets.redact, (one.name, one.step))
+                    one.name = codec.secrets.redact(one.name)
+                    if one.step:  # It has the name that its entry will have.
+                        entry = journal_pb2.NewEntry(name=one.step, step=journal_pb2.StepEntry())
+                        one.step = (await codec.encode_entries([entry]))[-1].name
             await self._repeat(pb.EmitOutputRequest(job_key=held.wire.key, outputs=batch))
         except MillraceError as error:
             self._failure = _NO_OUTPUT if error.code == "UNIMPLEMENTED" else error.reason
@@ -140,6 +146,18 @@ class Output:
             event(
                 logging.WARNING, "worker-output-refused", "output not stored", error=None, **fields
             )
+            if self._offset > 0:
+                await self._stop_job()
+
+    async def _stop_job(self) -> None:
+        """Raise an incident: `emit` has returned for what is lost, so the job must not go on."""
+        held = self._held
+        failed = Failed(f"Output of the handler was not stored: {self._failure}", retries=INCIDENT)
+        method, request = failed.call(held.wire)
+        request.jobLeaseToken = held.wire.jobLeaseToken
+        with contextlib.suppress(MillraceError):  # Then the job runs again after its lease.
+            await held.runner._connection.call(method, request, deadline=_CALL_MAX)
+        held.runner.lose(held, "gone")
 
     async def _repeat(self, request: pb.EmitOutputRequest) -> None:
         held, runner, backoff = self._held, self._held.runner, Backoff()

@@ -222,8 +222,21 @@ impl Claim {
         self.journal.get_or_init(Arc::default)
     }
 
+    /// The announcement of an undo is never sealed, so it does not show whether the names of this journal are.
+    fn has_names(&self) -> bool {
+        self.has_journal && !matches!(&self.journal().lock().settled[..], [only] if only.name == UNDO)
+    }
+
+    /// The name that the entry of a step will have.
+    pub(in crate::worker) async fn name_in_journal(&self, step: String) -> Result<String, JobError> {
+        let mut steps = vec![new_step(entry_of((EntryKind::Step, step, 0)), 0)];
+        self.encode_entries(&mut steps, self.has_names()).await?;
+        Ok(steps.pop().map(|step| step.name).unwrap_or_default())
+    }
+
     /// A mark has the name that the entry of its step will have.
-    async fn encode_write(&self, write: &mut Write, has_names: bool) -> Result<(), JobError> {
+    async fn encode_write(&self, write: &mut Write) -> Result<(), JobError> {
+        let has_names = self.has_names();
         self.encode_entries(&mut write.entries, has_names).await?;
         let StepMarks { started, failed, aborted } = &mut write.marks;
         for marks in [started, failed, aborted].into_iter().filter(|marks| !marks.is_empty()) {
@@ -262,9 +275,7 @@ impl Session {
     /// Repeats a write until the lease ends. Returns whether the attempt goes on.
     async fn write_until_answered(self: &Arc<Self>, claim: &Arc<Claim>, replay: &Replay, mut write: Write) -> bool {
         let (began_at, park) = (Instant::now(), write.parks_after.is_some());
-        // The announcement of an undo is never sealed, so it does not show whether the names of this journal are.
-        let has_names = claim.has_journal && !matches!(&claim.journal().lock().settled[..], [only] if only.name == UNDO);
-        if let Err(error) = claim.encode_write(&mut write, has_names).await {
+        if let Err(error) = claim.encode_write(&mut write).await {
             claim.journal().lock().codec_failure = Some(error);
             return true;
         }

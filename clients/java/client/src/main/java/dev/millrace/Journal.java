@@ -280,12 +280,12 @@ final class Journal {
   /** A mark has the name that the entry of its step will have. */
   private List<StepRef> hiddenMarks(List<StepRef> marks) {
     return marks.stream()
-        .map(mark -> mark.toBuilder().setName(hiddenName(mark.getName())).build())
+        .map(mark -> mark.toBuilder().setName(hiddenName(texts, mark.getName())).build())
         .toList();
   }
 
-  private String hiddenName(String step) {
-    return hidden(List.of(Entries.step("").setName(step).build())).get(0).getName();
+  static String hiddenName(JobTexts texts, String step) {
+    return texts == null ? step : texts.hide(Entries.step("").setName(step).build()).get(0).getName();
   }
 
   private WriteJournalResponse writePart(WriteJournalRequest.Builder request)

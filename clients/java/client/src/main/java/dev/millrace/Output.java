@@ -1,5 +1,7 @@
 package dev.millrace;
 
+import dev.millrace.contract.gateway.FailJobRequest;
+import dev.millrace.contract.gateway.GatewayGrpc;
 import dev.millrace.contract.v1.EmitOutputRequest;
 import dev.millrace.contract.v1.EmittedOutput;
 import dev.millrace.contract.v1.ProgressGrpc;
@@ -87,7 +89,7 @@ final class Output {
 
   /** Throws for what the broker would refuse. */
   static EmittedOutput.Builder checked(Json json, String name, Object data) {
-    if (name.isEmpty() || name.length() > NAME_MAX) {
+    if (name.isEmpty() || name.codePointCount(0, name.length()) > NAME_MAX) {
       throw JobFailure.permanent("expected a name of 1 to " + NAME_MAX + " characters for emit");
     }
     var text = json.encode(data);
@@ -101,7 +103,8 @@ final class Output {
     if (isInStep()) {
       // The id of a step is that of the job, its name, and a count.
       var id = CURRENT.get().id;
-      output.setStep(json.redact(id.substring(id.indexOf(':') + 1, id.lastIndexOf(':'))));
+      var step = id.substring(id.indexOf(':') + 1, id.lastIndexOf(':'));
+      output.setStep(Journal.hiddenName(json.texts(), step));
     }
     return output;
   }
@@ -161,6 +164,9 @@ final class Output {
     while (hasMore) {
       var request = take();
       var refusal = send(request);
+      if (refusal != null && request.getOffset() > 0) {
+        stopJob(refusal);
+      }
       lock.lock();
       try {
         failure = refusal;
@@ -211,6 +217,23 @@ final class Output {
       }
     }
     return null;
+  }
+
+  /** Raises an incident: {@code emit} has returned for what is lost, so the job must not go on. */
+  private void stopJob(String reason) {
+    var wire = job.wire;
+    var request =
+        FailJobRequest.newBuilder()
+            .setJobKey(wire.getKey())
+            .setJobLeaseToken(wire.getJobLeaseToken())
+            .setRetries(JobFailure.STOPPED)
+            .setErrorMessage("output of the handler was not stored: " + reason);
+    try {
+      session.client.callOnce(GatewayGrpc.getFailJobMethod(), request.build(), TIMEOUT);
+    } catch (RuntimeException ignored) {
+      // The job runs again after its lease.
+    }
+    session.locked(() -> job.notFound(wire));
   }
 
   private boolean mayCall(int calls) {

@@ -10,6 +10,7 @@ import dev.millrace.MillraceClient;
 import dev.millrace.api.RunEvent;
 import dev.millrace.api.RunEventKind;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -81,6 +82,17 @@ class OutputTest {
       }
     }
     return all;
+  }
+
+  @Test
+  void outputThatIsRefusedLaterRaisesAnIncident() {
+    one.strict(
+        job -> {
+          job.emit("😀".repeat(100), null);
+          job.emit("huge", Map.of("n", BigInteger.TWO.pow(70)));
+          return null;
+        });
+    one.assertNoResult("was not stored");
   }
 
   @Test
