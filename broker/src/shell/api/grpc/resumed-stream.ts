@@ -4,7 +4,8 @@ import { status } from '../../../core/protocol/status.ts';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { refuse } from '../../gateway/service/refusal.ts';
 import { type Streamed, serveStream } from '../../gateway/service/response-stream.ts';
-import type { ServerStreamingCall } from '../wire/calls.ts';
+import { onExpiry } from '../access/stream-expiry.ts';
+import type { Credentials, ServerStreamingCall } from '../wire/calls.ts';
 import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 import { grpcError } from './grpc-error.ts';
 import { callerOf } from './guarded-services.ts';
@@ -17,6 +18,9 @@ export function resumedStream<Request extends { readonly after: string }, Respon
   return (context) => (call) => {
     const gone = new AbortController();
     call.on('cancelled', () => gone.abort());
+    const [caller, { credentials }] = [callerOf(call), call as { readonly credentials?: Credentials }];
+    const own = credentials?.onBehalfOf === undefined ? credentials?.authorization : undefined;
+    const cancelExpiry = onExpiry(caller, own, context.timers, (refusal) => void call.emit('error', grpcError(refusal)));
     let [cursor, isBlocked] = [call.request.after, false];
     const keepalive = new StreamKeepalive(context.timers, () => void (isBlocked || call.write(empty(cursor))));
     const send = async (response: Response, signal: AbortSignal): Promise<void> => {
@@ -26,10 +30,11 @@ export function resumedStream<Request extends { readonly after: string }, Respon
       if (isBlocked) await once(call, 'drain', { signal }).catch(() => undefined);
       isBlocked = false;
     };
-    void serveStream((reader) => run(call.request, reader, context, { caller: callerOf(call) }), { gone: gone.signal, send }, context)
+    void serveStream((reader) => run(call.request, reader, context, { caller }), { gone: gone.signal, send }, context)
       .catch((error: unknown) => refuse(status.INTERNAL, String(error)))
       .then((refusal) => {
         keepalive.stop();
+        cancelExpiry();
         if (refusal === undefined) call.end();
         else if (!gone.signal.aborted) call.emit('error', grpcError(refusal));
       });

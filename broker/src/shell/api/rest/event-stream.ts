@@ -1,7 +1,11 @@
 /** Carries a stream that its reader can resume as server-sent events. */
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
+import { status } from '../../../core/protocol/status.ts';
+import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import { PASSING, type Streamed, serveStream } from '../../gateway/service/response-stream.ts';
+import type { Access } from '../access/access.ts';
+import { onExpiry } from '../access/stream-expiry.ts';
 import { refusedRequest } from '../http/problem-document.ts';
 import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 import { type RestContext, type RestReply, type RestRequest, requesterOf, writeJson } from './operation.ts';
@@ -10,17 +14,22 @@ export const EVENT_STREAM = 'text/event-stream';
 /** How long a browser waits before it reconnects, ms. */
 const RECONNECT_MS = 500;
 
+const RIGHTS_CHANGED = refuse(status.UNAVAILABLE, 'the access rules of the caller have changed; open the stream again');
+
+type GuardedContext = RestContext & { readonly access?: Access | undefined };
+
 /** A browser that reconnects repeats its address, so the header comes first. */
 export function cursorOf(request: RestRequest): string {
   return request.header('last-event-id') || (request.query.get('after') ?? '');
 }
 
 /** `itemsOf` returns what becomes an event each. A stream that ends without any is answered with 204, which stops a browser. */
-export function eventStream<Request, Response>(
+export function eventStream<Request, Response extends { readonly cursor: string }>(
   { run, asked, itemsOf }: { run: Streamed<Request, Response>; asked: Request; itemsOf(response: Response): readonly { cursor: string }[] },
   request: RestRequest,
-  { gateway }: RestContext,
+  context: GuardedContext,
 ): RestReply {
+  const { gateway } = context;
   const stream = async (out: ServerResponse): Promise<void> => {
     const keepalive = new StreamKeepalive(gateway.timers, () => void (out.headersSent && !out.writableNeedDrain && out.write(':\n\n')));
     const begin = (): void => {
@@ -32,11 +41,15 @@ export function eventStream<Request, Response>(
       keepalive.sent();
       if (out.req.method === 'HEAD') return void (await once(out.end(), 'close'));
       // JSON has line breaks only between its tokens.
-      const events = itemsOf(response).map((item) => `id: ${item.cursor}\ndata: ${writeJson(item).replace(/[\r\n]/g, ' ')}\n\n`);
+      const items = itemsOf(response);
+      const events = items.map((item) => `id: ${item.cursor}\ndata: ${writeJson(item).replace(/[\r\n]/g, ' ')}\n\n`);
+      // An id without data is no event, but a browser resumes behind it, and so misses nothing after a quiet beginning.
+      if (items.at(-1)?.cursor !== response.cursor) events.push(`id: ${response.cursor}\n\n`);
       if (events.length > 0 && !out.write(events.join(''))) await once(out, 'drain', { signal }).catch(() => undefined);
     };
-    const serving = serveStream((reader) => run(asked, reader, gateway, requesterOf(request)), { gone: request.signal, send }, gateway);
-    const refusal = await serving.finally(() => keepalive.stop());
+    const serve = (gone: AbortSignal) =>
+      serveStream((reader) => run(asked, reader, gateway, requesterOf(request)), { gone, send }, gateway);
+    const refusal = await whileAuthorized(serve, request, context).finally(() => keepalive.stop());
     if (out.writableEnded) return;
     if (refusal === undefined) return void (out.headersSent ? out : out.writeHead(204)).end();
     // A browser reconnects after the end of a stream, but never after another status than 200.
@@ -45,4 +58,26 @@ export function eventStream<Request, Response>(
     out.end(`: ${refusal.problem.replace(/\s+/g, ' ')}\n\n`);
   };
   return { stream };
+}
+
+/** Ends a stream when its caller must be checked again. */
+async function whileAuthorized(
+  serve: (gone: AbortSignal) => Promise<Refusal | undefined>,
+  request: RestRequest,
+  { gateway, access }: GuardedContext,
+): Promise<Refusal | undefined> {
+  const { caller } = request;
+  if (caller === undefined || access === undefined) return await serve(request.signal);
+  // The rules may have been replaced while the request arrived.
+  if (!caller.rules.every((rule) => access.settings.rules.includes(rule))) return RIGHTS_CHANGED;
+  const lapse = new AbortController();
+  const cancelWatch = access.watch(caller, () => lapse.abort(RIGHTS_CHANGED));
+  const cancelExpiry = onExpiry(caller, request.header('authorization'), gateway.timers, (refusal) => lapse.abort(refusal));
+  try {
+    const refusal = await serve(AbortSignal.any([request.signal, lapse.signal]));
+    return (lapse.signal.reason as Refusal | undefined) ?? refusal;
+  } finally {
+    cancelWatch();
+    cancelExpiry();
+  }
 }

@@ -1,9 +1,11 @@
 /** Tells the watches of a gateway when a run has changed that may concern them. They share the questions, so an idle watch asks none. */
+import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Filter, Statistics } from '../../../downstream/read-model/questions.ts';
 import { sleep } from '../../../platform/timers.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
+import { positionOf } from '../queries.ts';
 import type { Refusal } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
 import { RunHistory } from './run-history.ts';
@@ -12,6 +14,8 @@ import { RunHistory } from './run-history.ts';
 const UNTOLD_MS = 500;
 /** Least time between two questions, ms. */
 const PAUSE_MS = 25;
+/** A history that is cut off from its cluster looks quiet. So after this many looks without a change, a leader must answer. */
+const QUIET_LOOKS_MAX = 30;
 /** Changed runs of a partition that are read to spare the watches their own questions. Of more, those questions cost less. */
 const SHARED_RUNS = { perWatch: 10, max: 5_000 };
 /** The fields by which a filter is ruled out. */
@@ -83,20 +87,32 @@ export async function* historyChanges(
 
 /** Ends with the last listener, or with a refusal. */
 async function keepAsking(probe: Probe, first: LastChanges, context: ServiceContext, onEnd: () => void): Promise<void> {
-  for (let before = first; probe.listeners.size > 0; ) {
+  for (let before = first, looks = 1; probe.listeners.size > 0; looks++) {
     const notice = nextNotice(context);
     await sleep(context.timers, PAUSE_MS);
-    const found = await probe.history.lastChanges(false);
+    const silence = looks % QUIET_LOOKS_MAX === 0 ? await silenceOfLeaders(context) : undefined;
+    const found = silence ?? (await probe.history.lastChanges(false));
     if (isProblem<Refusal>(found)) {
       tell(probe, found, undefined);
       break;
     }
     if (isBeyond(found, before)) {
       tell(probe, found, await changedTraits(probe, before, found));
-      before = found;
+      [before, looks] = [found, 0];
     } else await notice;
   }
   onEnd();
+}
+
+/** Undefined as soon as one answers: the outage of some partitions must not hide the changes of the others. */
+async function silenceOfLeaders(context: ServiceContext): Promise<Refusal | undefined> {
+  let silence: Refusal | undefined;
+  for (const number of context.repairs.partitionNumbers()) {
+    const position = await positionOf(wireKey(number, 0), context);
+    if (!isProblem<Refusal>(position)) return undefined;
+    silence = position;
+  }
+  return silence;
 }
 
 /** `changed`: undefined if any run may have changed. */

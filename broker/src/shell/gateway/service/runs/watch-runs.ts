@@ -1,6 +1,5 @@
 /** Streams the runs of a filter as they change. A cursor has, for each partition, the time from which its changes are still to come. */
 import type { Run, RunChange, WatchRunsRequest, WatchRunsResponse } from '@millrace/proto/v1/runs';
-import { TIME_MS_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -28,6 +27,8 @@ const PAUSE = { perLookTime: 2, maxMs: 5_000 };
 
 /** Its first letter says whether the open runs are still to come. */
 const CURSOR = /^[oc](_\d{1,4}\.\d{1,15})*$/;
+/** Such a watch would be silent until the clock has reached its cursor. */
+const AHEAD = refuse(status.OUT_OF_RANGE, "Expected a cursor of this history, but it lies in the future: watch again without 'after'");
 
 export async function watchRuns(
   { filter: given, after }: WatchRunsRequest,
@@ -81,8 +82,11 @@ class Watch {
     if (isProblem<Refusal>(last)) return last;
     const [phase, ...places] = after.split('_');
     const given = new Map(places.map((place) => place.split('.').map(Number) as [number, number]));
-    for (const { partition, timeMs } of last.values())
-      this.#fromMs.set(partition, Math.min(TIME_MS_MAX, after === '' ? Math.min(beganMs, timeMs) : (given.get(partition) ?? 0)));
+    for (const { partition, timeMs } of last.values()) {
+      const fromMs = after === '' ? Math.min(beganMs, timeMs) : (given.get(partition) ?? 0);
+      if (fromMs > Math.max(beganMs, timeMs)) return AHEAD;
+      this.#fromMs.set(partition, fromMs);
+    }
     this.#listsOpen = phase !== 'c';
     const refusal = (after === '' ? await this.#skipEnded() : undefined) ?? (this.#listsOpen ? await this.#sendOpen() : undefined);
     this.#listsOpen = false;
