@@ -91,3 +91,27 @@ func testRefusedOutput(r *rig) {
 	})
 	r.expectIncident(key, "was not stored")
 }
+
+func testWatch(r *rig) {
+	request := api.WatchRunsRequest{Filter: api.RunFilter{Types: []string{r.Name()}}}
+	first := r.enqueue(r.Name(), 1)
+	for change, err := range r.client.API().WatchRuns(r.ctx, request) {
+		r.must(err)
+		r.equal(change.Run.Key, first)
+		if request.After = change.Cursor; change.Run.State == api.RunStateCanceled {
+			break
+		}
+		r.cancelRun(first)
+	}
+	// Only a cursor leads to a run that has ended before the watch begins.
+	missed := r.enqueue(r.Name(), 1)
+	r.cancelRun(missed)
+	var last api.Run
+	for change, err := range r.client.API().WatchRuns(r.ctx, request) {
+		r.must(err)
+		if last = change.Run; last.Key == missed {
+			break
+		}
+	}
+	r.equal(fmt.Sprint(last.Key, last.State), fmt.Sprint(missed, api.RunStateCanceled))
+}

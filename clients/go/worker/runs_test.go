@@ -19,7 +19,7 @@ var runTests = map[string]func(*rig){
 	"mailbox": testMailbox, "undo": testUndo, "children": testChildren, "check-replay": testCheckReplay,
 	"test-kit": testReplayAfterEachStep, "staying": testStaying, "undo-closure": testUndoClosure, "removed-patch": testRemovedPatch,
 	"check-left-over": testCheckLeftOver, "stay-lends-slot": testStayLendsSlot, "stay-without-slot": testStayWithoutSlot,
-	"edition": testEdition, "output": testOutput, "refused-output": testRefusedOutput,
+	"edition": testEdition, "output": testOutput, "refused-output": testRefusedOutput, "watch": testWatch,
 }
 
 func testMailbox(r *rig) {

@@ -113,3 +113,23 @@ async def test_output_that_is_refused_later_raises_an_incident(broker: TestBroke
         run = await broker.client.enqueue("refused")
         with pytest.raises(MillraceError, match="was not stored"):
             await run.result()
+
+
+async def test_a_blocking_watch_sees_a_change_and_resumes(broker: TestBroker) -> None:
+    def watch() -> None:
+        with SyncClient(broker.address) as client:
+            first, changes = client.enqueue("resumed"), client.runs.watch("resumed")
+            listed = next(changes)
+            client.runs.cancel(first)
+            changed = next(changes)
+            assert [one.run and one.run.state for one in (listed, changed)] == [
+                "waiting",
+                "canceled",
+            ]
+            # Only a cursor leads to a run that has ended before the watch begins.
+            missed = client.enqueue("resumed")
+            client.runs.cancel(missed)
+            runs = (one.run for one in client.runs.watch("resumed", after=changed.cursor))
+            assert next(run for run in runs if run and run.key == missed.key).state == "canceled"
+
+    await asyncio.to_thread(watch)

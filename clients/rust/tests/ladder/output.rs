@@ -5,11 +5,12 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::mpsc;
 use std::{io, thread};
 
-use millrace::api::{FollowRunRequest, RunEvent, RunEventKind, RunRef};
-use millrace::{Auth, Client, Job, Wait};
+use millrace::api::{CancelRunRequest, FollowRunRequest, RunEvent, RunEventKind, RunFilter, RunRef, RunState, WatchRunsRequest};
+use millrace::{Auth, Client, Job, NewJob, Wait};
 use serde_json::{Value, json};
 
 use super::{Case, Outcome};
+use crate::common::WAIT_MAX;
 
 const TOKENS: usize = 1_200;
 
@@ -71,7 +72,24 @@ async fn refused(job: Job<()>) -> Outcome {
     Ok(json!({}))
 }
 
+async fn a_watch_sees_a_change_and_resumes(client: &Client) {
+    let enqueue = async || client.enqueue(NewJob::of("watched")).await.unwrap().key;
+    let cancel = async |key: i64| client.api().cancel_run(CancelRunRequest::new(RunRef::new().key(key))).await.unwrap();
+    let watch = |after: &str| client.api().watch_runs(WatchRunsRequest::new().filter(RunFilter::new().types(["watched"])).after(after));
+    let (first, mut changes) = (enqueue().await, watch(""));
+    assert_eq!(changes.try_next().await.unwrap().unwrap().run.state, RunState::Waiting);
+    cancel(first).await;
+    let changed = changes.try_next().await.unwrap().unwrap();
+    assert_eq!((changed.run.key, changed.run.state), (first, RunState::Canceled));
+    // Only a cursor leads to a run that has ended before the watch begins.
+    let missed = enqueue().await;
+    cancel(missed).await;
+    let mut changes = watch(&changed.cursor);
+    while changes.try_next().await.unwrap().unwrap().run.key != missed {}
+}
+
 pub async fn run(client: &Client, address: &str) {
+    tokio::time::timeout(WAIT_MAX, a_watch_sees_a_change_and_resumes(client)).await.unwrap();
     Case::start(client, "refused-emitter", |job, _| refused(job)).await.expect_incident("was not stored").await;
     let case = Case::start(client, "emitter", |job, _| answer(job)).await;
     let all = outputs(&case, address, "").await;

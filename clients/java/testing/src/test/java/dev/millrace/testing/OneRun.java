@@ -84,7 +84,9 @@ final class OneRun implements AfterEachCallback {
 
   @Override
   public void afterEach(ExtensionContext context) {
-    worker.close();
+    if (worker != null) {
+      worker.close();
+    }
     pool.shutdownNow();
   }
 }

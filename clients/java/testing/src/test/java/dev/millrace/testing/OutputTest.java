@@ -7,8 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.millrace.Authentication;
 import dev.millrace.JobFailure;
 import dev.millrace.MillraceClient;
+import dev.millrace.NewJob;
 import dev.millrace.api.RunEvent;
 import dev.millrace.api.RunEventKind;
+import dev.millrace.api.RunState;
+import dev.millrace.api.WatchRunsRequest;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -120,5 +123,27 @@ class OutputTest {
     var rest = outputs(tokens.get(TOKENS - 1).cursor());
     assertEquals(List.of("end"), rest.stream().map(RunEvent::name).toList());
     assertTrue(rest.get(0).execution().orElseThrow() > all.get(0).execution().orElseThrow());
+  }
+
+  @Test
+  void watchSeesChangesAndResumes() {
+    var client = BROKER.client();
+    var request = new WatchRunsRequest().filter(it -> it.types("watched"));
+    var first = client.enqueue(NewJob.of("watched", null)).key();
+    try (var stream = client.api().watchRuns(request)) {
+      var changes = stream.iterator();
+      assertEquals(RunState.WAITING, changes.next().run().state());
+      client.api().cancelRun(it -> it.ref(ref -> ref.key(first)));
+      var changed = changes.next();
+      assertEquals(RunState.CANCELED, changed.run().state());
+      request.after(changed.cursor());
+    }
+    // Only a cursor leads to a run that has ended before the watch begins.
+    var missed = client.enqueue(NewJob.of("watched", null)).key();
+    client.api().cancelRun(it -> it.ref(ref -> ref.key(missed)));
+    try (var changes = client.api().watchRuns(request)) {
+      var found = changes.filter(change -> change.run().key() == missed).findFirst();
+      assertEquals(RunState.CANCELED, found.orElseThrow().run().state());
+    }
   }
 }
