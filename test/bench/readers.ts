@@ -3,7 +3,8 @@
  *
  * - `idle`: the broker's processor time with each kind of reader and without, beside `--runs 1000000` waiting runs. It is measured for
  *   `--seconds 60` at rest, and again while 20 jobs of another type flow in a second. `--readers 1000`, `--kinds none,events,...`.
- * - `stalled`: its memory while `--megabytes 600` of output and `--jobs 60000` flow, without and with 100 readers that never read.
+ * - `stalled`: its memory while `--megabytes 600` of output and `--jobs 60000` flow, with `--stalled 0,1,25` sets of readers that
+ *   never read. A set has four: events and a watch, over gRPC and over REST.
  *
  * Further flags: `--only idle,stalled`, `--profile DIR` (CPU profiles of the brokers).
  */
@@ -22,8 +23,6 @@ import { defaultsWith, startBrokers } from './load/brokers.ts';
 /** Jobs of one call. */
 const GROUP = 1_000;
 const FLOW_PAUSE_MS = 50;
-/** For each of the two calls, over gRPC and over REST. */
-const STALLED_READERS = 25;
 const OUTPUT_BYTES = 16 * 1024;
 /** The memory is read after each. */
 const PARTS = 6;
@@ -47,6 +46,7 @@ const { values: flags } = parseArgs({
     seconds: { type: 'string', default: '60' },
     megabytes: { type: 'string', default: '600' },
     jobs: { type: 'string', default: '60000' },
+    stalled: { type: 'string', default: '0,1,25' },
     profile: { type: 'string' },
   },
 });
@@ -98,6 +98,8 @@ async function measureIdle(kind: string, broker: BrokerProcess, client: Client, 
   const streams = own.flatMap((run) => open?.(readers, run, kind)[Symbol.asyncIterator]() ?? []);
   for (const stream of streams) await stream.next();
   const next = Promise.all(streams.map((stream) => stream.next()));
+  // It is awaited below. After an error before that, it would hide the cause.
+  next.catch(() => undefined);
   await untilAtRest(broker);
   const idleCpuPercent = await cpuPercent(broker);
   const flowCpuPercent = await cpuPercent(broker, () => client.enqueue('flow'));
@@ -156,4 +158,5 @@ if (only.includes('idle'))
     if (waiting !== Number(flags.runs)) throw new Error(`Expected ${flags.runs} runs in the history, but it has ${waiting}`);
     for (const kind of flags.kinds.split(',')) await measureIdle(kind, broker, client, readers);
   });
-if (only.includes('stalled')) for (const count of [0, STALLED_READERS]) await withBroker((...parts) => measureStalled(count, ...parts));
+if (only.includes('stalled'))
+  for (const count of flags.stalled.split(',').map(Number)) await withBroker((...parts) => measureStalled(count, ...parts));
