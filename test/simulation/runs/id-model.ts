@@ -33,6 +33,8 @@ export interface ModelRun {
   isDebounced: boolean;
   /** A debounce has taken its id from a completed run. */
   hasKeptId: boolean;
+  /** It has been the holder of its id. */
+  tookId: boolean;
   /** It had ended when the next run of its id was deleted, so the id no longer names it. */
   hasLostId: boolean;
   /** It has ended, and a later run goes on in its place. */
@@ -225,12 +227,14 @@ export class IdModel {
       ...marks,
       ...kind,
       hasKeptId: false,
+      tookId: false,
       hasLostId: false,
     };
     const takesId = call !== 'debounce' || this.#holder === undefined || (this.#holder === this.open.at(-1) && this.#holder.isDebounced);
     if (takesId && run.isDebounced && this.#holder !== undefined) run.hasKeptId = !isOpen(this.#holder) || this.#holder.hasKeptId;
     this.#all.push(run);
-    if (takesId && run.hasId) this.#holder = run;
+    run.tookId = takesId && run.hasId;
+    if (run.tookId) this.#holder = run;
     return run;
   }
 
@@ -260,7 +264,8 @@ export class IdModel {
   }
 
   #free(run: ModelRun): void {
-    if (this.#holder === run) this.#holder = undefined;
+    const earlier = this.#all.slice(0, this.#all.indexOf(run));
+    if (this.#holder === run) this.#holder = earlier.findLast((other) => other.tookId && isOpen(other));
   }
 
   #passTurn(): void {

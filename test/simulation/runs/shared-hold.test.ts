@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
 import { PartitionAdder } from '../world/partition-adder.ts';
+import type { Client } from './client.ts';
 import { IdModel, type ModelRun } from './id-model.ts';
 import { createCluster, runCluster } from './stages.ts';
 import { WalkCaller } from './walk-caller.ts';
@@ -36,47 +37,81 @@ test.each(['after', 'after + debounce'] as const)(
   },
 );
 
-test.each(['is canceled', 'completes'] as const)('keep after a successor that %s', { timeout: 600_000 }, async (end) => {
+type Walk = ReturnType<typeof walkOf>;
+
+function walkOf(client: Client, id: string) {
+  const [walk, model] = [new WalkClient(client, id, id), new IdModel(false)];
+  return { client, walk, model, caller: new WalkCaller(walk, model), worker: new WalkWorker(walk, model, undefined) };
+}
+
+async function withAddedPartitions(before: (walk: Walk) => Promise<void>, after: (walk: Walk) => Promise<void>): Promise<void> {
   const stage = createCluster(createSeededRandom(1), { ...ONE_CALM_BROKER, partitions: 1 });
   const { world } = stage;
   const { client, history } = withHistory(stage);
   const adder = world.add(new PartitionAdder(world));
-  const walks = Array.from({ length: IDS }, (_, index) => {
-    const [walk, model] = [new WalkClient(client, `walk-${index}`, `walk-${index}`), new IdModel(false)];
-    return { walk, model, caller: new WalkCaller(walk, model), worker: new WalkWorker(walk, model, undefined) };
-  });
-
-  const before = async (): Promise<void> => {
-    for (const { caller, worker } of walks) {
-      await caller.call('after', undefined, { isDelayed: false });
-      await worker.take();
-    }
+  const walks = Array.from({ length: IDS }, (_, index) => walkOf(client, `walk-${index}`));
+  const each = async (work: (walk: Walk) => Promise<void>): Promise<void> => {
+    for (const walk of walks) await work(walk);
   };
-  const after = async (): Promise<void> => {
-    await client.pause(5_000);
-    for (const { walk, model, caller, worker } of walks) {
-      await caller.call('after', undefined, { isDelayed: false });
-      const [first, second] = model.runs as [ModelRun, ModelRun];
-      if (end === 'is canceled') await caller.call('cancel', second);
-      else {
-        await worker.end(first, 'complete');
-        await worker.take();
-        await worker.end(second, 'complete');
-      }
-      await client.pause(100);
-      for (const call of ['keep', 'fail', 'keep'] as const) await caller.call(call);
-      await walk.check(model, 'keep');
-    }
-  };
-
   const outcome = await closing(
     [history],
     runCluster(stage, async () => {
-      await world.settled(before(), 'the first runs do not begin');
+      await world.settled(each(before), 'the first runs do not begin');
       adder.plan(4);
       stage.replicas.partitions = await adder.finish();
-      await world.settled(after(), 'the calls do not end');
+      await world.settled(
+        client.pause(5_000).then(() => each(after)),
+        'the calls do not end',
+      );
     }),
   );
   expect(outcome.failure).toBe('');
-});
+}
+
+test.each(['is canceled', 'is canceled before the first completes', 'completes'] as const)(
+  'keep after a successor that %s',
+  { timeout: 600_000 },
+  async (end) => {
+    await withAddedPartitions(
+      async ({ caller, worker }) => {
+        await caller.call('after', undefined, { isDelayed: false });
+        await worker.take();
+      },
+      async ({ client, walk, model, caller, worker }) => {
+        await caller.call('after', undefined, { isDelayed: false });
+        const [first, second] = model.runs as [ModelRun, ModelRun];
+        if (end !== 'completes') await caller.call('cancel', second);
+        if (end !== 'is canceled') await worker.end(first, 'complete');
+        if (end === 'completes') {
+          await worker.take();
+          await worker.end(second, 'complete');
+        }
+        await client.pause(100);
+        for (const call of ['keep', 'fail', 'keep'] as const) await caller.call(call);
+        await walk.check(model, 'keep');
+      },
+    );
+  },
+);
+
+test.each([
+  ['before', 'after + debounce'],
+  ['after', 'after + debounce'],
+  ['after', 'keep'],
+] as const)(
+  'a successor from before partitions were added is canceled %s that, and %s finds the first run',
+  { timeout: 600_000 },
+  async (time, call) => {
+    await withAddedPartitions(
+      async ({ caller, model }) => {
+        for (let count = 0; count < 2; count++) await caller.call('after', undefined, { isDelayed: false });
+        if (time === 'before') await caller.call('cancel', model.runs[1]);
+      },
+      async ({ caller, model, client }) => {
+        if (time === 'after') await caller.call('cancel', model.runs[1]);
+        await client.pause(100);
+        expect(await caller.call(call)).toEqual([{ call, state: 'waiting' }]);
+      },
+    );
+  },
+);

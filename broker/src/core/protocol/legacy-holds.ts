@@ -55,8 +55,8 @@ export function deliveryOfHold(hold: Hold, isMoved: boolean): Partial<Delivery> 
   const sent = { tenantId, name, correlationKey, messageId, timeToLive, variables, processIds, isMoved };
   const { runKey, latestKey } = hold;
   if (latestKey === runKey) return sent;
-  // A cluster below level 5 reads no shared hold. Without the key, the change means nothing there.
-  return { ...sent, variables: isMoved ? variables : '{}', sharedHold: { runKey, latestKey } };
+  // A cluster below level 5 reads no shared hold. Without the key, the news of a run that joins means nothing there.
+  return { ...sent, variables: isMoved || timeToLive > 0 ? variables : '{}', sharedHold: { runKey, latestKey } };
 }
 
 /** Undefined for any other delivery. */

@@ -1,5 +1,6 @@
 /** When runs take, share, keep and free their ids and sequences. */
-import { counterOfKey } from '../../protocol/key.ts';
+import { LINES_LEVEL } from '../../protocol/job-definition.ts';
+import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { jobOptions } from '../../protocol/values/job-options.ts';
@@ -10,7 +11,7 @@ import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import { type BusinessId, isInSequence } from '../state/creations.ts';
 import { notesRequest, REQUEST_KEPT_MS } from '../state/requests.ts';
-import { changeHold, moveHold, sendToHold, sendToOwner, writeHold } from './holds.ts';
+import { changeHold, handBack, moveHold, precedes, sendToHold, sendToOwner, writeHold } from './holds.ts';
 import { isUndoing, openRun } from './open-run.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
@@ -77,11 +78,29 @@ export function keepId(p: Processing, processInstanceKey: number, isFreed = fals
   if (row.value.enqueued.runKey < 0n || isInSequence(row.value)) return;
   if (isShared(p, row.value, processInstanceKey)) return;
   const { debounceMs, keepIdMs, latestWins, keptUntilMs } = row.value.enqueued;
-  if (isFreed || (debounceMs > 0 && keptUntilMs <= p.nowMs)) return freeId(p, row.value);
+  if (isFreed || (debounceMs > 0 && keptUntilMs <= p.nowMs)) return giveIdUp(p, row.value);
   const timeToLive = debounceMs > 0 ? keptUntilMs - p.nowMs : keepIdMs;
   // A later call may have shortened the time for which the id was to note the request of the first.
   if ((latestWins || debounceMs > 0) && timeToLive < REQUEST_KEPT_MS) keepOwnRequest(p, row.value);
-  sendToHold(p, holdOf(row.value, timeToLive));
+  const [hold, ownKey] = [holdOf(row.value, timeToLive), wireKey(p.config.partition, processInstanceKey)];
+  sendToHold(p, timeToLive > 0 && precedes(hold.runKey, ownKey) ? { ...hold, latestKey: ownKey } : hold);
+}
+
+/** An earlier run that is still open gets its id back. Without a hold, a new owner of the id would not find it. */
+function giveIdUp(p: Processing, creation: Creation): void {
+  const { creations, partition } = p.state;
+  const holdKeyOf = (key: number): bigint => creations.get(key)?.value.enqueued.runKey ?? -1n;
+  const earlier = (partition.level < LINES_LEVEL ? [] : creations.runningWith(creation)).findLast(
+    (key) => holdKeyOf(key) >= 0n && precedes(holdKeyOf(key), creation.enqueued.runKey) && needsId(p, key),
+  );
+  if (earlier === undefined) return freeId(p, creation);
+  keepOwnRequest(p, creation);
+  handBack(p, holdOf(creation, 0), holdKeyOf(earlier));
+}
+
+function needsId(p: Processing, key: number): boolean {
+  const run = openRun(p, key);
+  return run !== undefined && !isUndoing(p, run);
 }
 
 /** Whether a run of this partition, other than `exceptKey`, still needs the hold in `runKey`. */
@@ -89,10 +108,7 @@ export function isShared(p: Processing, creation: Creation, exceptKey = -1): boo
   const { creations } = p.state;
   const shares = (key: number): boolean => key !== exceptKey && creations.get(key)?.value.enqueued.runKey === creation.enqueued.runKey;
   if (isInSequence(creation)) return shares(creations.firstOfSequence(creation) ?? -1);
-  return creations.runningWith(creation).some((key) => {
-    const run = shares(key) ? openRun(p, key) : undefined;
-    return run !== undefined && !isUndoing(p, run);
-  });
+  return creations.runningWith(creation).some((key) => shares(key) && needsId(p, key));
 }
 
 /** Frees the id of a creation, wherever it is held, unless another run than that of its `runKey` has it. */

@@ -34,7 +34,20 @@ export function sendToOwner(p: Processing, hold: Hold, isMoved: boolean, message
   dispatchMessage(p, { ...deliveryOfHold(hold, isMoved), messageKey, era, asked: clusters.map(({ id }) => id) });
 }
 
-/** Gives a hold the latest run of `change`, or else its time to live, unless another run has the id. Returns false if it is not held here. */
+/** Gives the hold of a run back to an earlier run that is still open. Below level 5, the short time to live frees the id. */
+export function handBack(p: Processing, hold: Hold, earlierKey: bigint): void {
+  sendToHold(p, { ...hold, latestKey: earlierKey, timeToLive: 1 });
+}
+
+/** Whether both keys are of one partition, and the first is the older one. */
+export function precedes(key: bigint, other: bigint): boolean {
+  return key < other && partitionOfKey(key) === partitionOfKey(other);
+}
+
+/**
+ * Changes a hold, unless another run has the id. Returns false if it is not held here. With a time to live, `latestKey` is the run that has
+ * ended last. Without one, it is a run that joins; or it is `runKey`, and the id is freed. See also {@link handBack}.
+ */
 export function changeHold(p: Processing, change: Hold): boolean {
   const key = p.state.runIds.keyOf(change);
   const held = p.state.runIds.get(key);
@@ -42,17 +55,18 @@ export function changeHold(p: Processing, change: Hold): boolean {
   const { runKey, latestKey, timeToLive } = change;
   if (held.runKey !== runKey) return true;
   // It keeps its key, because the search for held texts looks at each key once.
-  if (latestKey !== runKey) {
-    const isOvertaken = latestKey < held.latestKey && partitionOfKey(latestKey) === partitionOfKey(held.latestKey);
-    if (!isOvertaken) writeHold(p, 'HELD', key, { ...held, latestKey });
-  } else if (timeToLive > 0) writeHold(p, 'HELD', key, { ...held, deadline: p.nowMs + timeToLive });
-  else writeHold(p, 'RELEASED', key, held);
+  if (timeToLive > 0 && precedes(latestKey, runKey)) writeHold(p, 'HELD', key, { ...held, runKey: latestKey, latestKey, requestId: '' });
+  else if (timeToLive > 0) {
+    const last = precedes(latestKey, held.latestKey) || latestKey !== runKey ? latestKey : held.latestKey;
+    writeHold(p, 'HELD', key, { ...held, latestKey: last, deadline: p.nowMs + timeToLive });
+  } else if (latestKey === runKey) writeHold(p, 'RELEASED', key, held);
+  else if (!precedes(latestKey, held.latestKey)) writeHold(p, 'HELD', key, { ...held, latestKey });
   return true;
 }
 
 /** Takes what has reached the owner: a hold that `isMoved`, or a change that has found none on its way. */
 export function receiveHold(p: Processing, sent: Hold, isMoved: boolean): void {
-  if (isMoved ? isHeldAlready(p, sent) : sent.latestKey !== sent.runKey) return;
+  if (isMoved ? isHeldAlready(p, sent) : sent.latestKey !== sent.runKey && sent.timeToLive <= 0) return;
   const [key, hold] = [p.nextKey(), { ...sent, deadline: Math.min(Number.MAX_SAFE_INTEGER, p.nowMs + sent.timeToLive) }];
   writeHold(p, 'HELD', key, hold);
   if (hold.timeToLive <= 0) writeHold(p, 'RELEASED', key, hold);
