@@ -4,8 +4,12 @@ import { signal } from '@preact/signals';
 /** How far the broker's clock is ahead of the browser's, ms. */
 const aheadMs = signal(0);
 
+/** Counts up to draw again what shows an age. */
+export const ticks = signal(0);
+
 /** Milliseconds since 1970. Until the first answer, it is the time of the browser. */
 export function brokerNowMs(): number {
+  void ticks.value;
   return Date.now() + aheadMs.value;
 }
 

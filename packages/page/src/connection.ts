@@ -2,7 +2,7 @@
 
 import { signal } from '@preact/signals';
 import type { Freshness } from '../../../broker/src/shell/downstream/read-model/questions.ts';
-import { brokerNowMs } from './broker-clock.ts';
+import { brokerNowMs, ticks } from './broker-clock.ts';
 import { noteMissing, noteUnreached } from './fleet.ts';
 
 /** Counts up when answers can have changed. */
@@ -23,7 +23,14 @@ interface Connection {
 export const connection = signal<Connection>({ behindMs: 0, answeredAtMs: Date.now(), isLost: false, completeSince: null });
 
 /** Answers are asked again at least this often, ms, also without an event: ages and lags grow by themselves. */
-const REFRESH_MS = 5_000;
+export const REFRESH_MS = 5_000;
+/** The same for a view at rest, in multiples of that. A broker tells only of the changes of its own partitions. */
+const REFRESHES_AT_REST = 12;
+
+/** The view has a connection of its own, for the events of a run. */
+export const followsRun = signal(false);
+/** The view is up to date, and an event will tell it when that ends. */
+export const isAtRest = signal(false);
 
 export function noteAnswer({ behindMs, completeSince, missingClusters }: Freshness): void {
   noteMissing(missingClusters);
@@ -36,11 +43,15 @@ export function noteLost(): void {
 
 let events: EventSource | undefined;
 
-/** A browser opens at most six connections to one server, so hidden pages give theirs back. */
+/** A browser opens at most six connections to one server. So hidden pages keep none, and only the page with the focus keeps two. */
+function mayListen(): boolean {
+  return !document.hidden && (!followsRun.peek() || document.hasFocus());
+}
+
 function listen(): void {
   events?.close();
   events = undefined;
-  if (document.hidden) return;
+  if (!mayListen()) return;
   changes.value++;
   events = new EventSource('/millrace/v1/changes');
   events.addEventListener('change', (event: MessageEvent<string>) => {
@@ -57,12 +68,18 @@ function listen(): void {
 
 /** Begins to follow the changes of the broker. */
 export function follow(): void {
-  listen();
-  document.addEventListener('visibilitychange', listen);
+  const adjust = (): void => {
+    if (mayListen() !== (events !== undefined)) listen();
+  };
+  followsRun.subscribe(adjust);
+  document.addEventListener('visibilitychange', adjust);
+  for (const name of ['focus', 'blur']) addEventListener(name, adjust);
   setInterval(() => {
     if (document.hidden) return;
+    const isDue = ++ticks.value % REFRESHES_AT_REST === 0;
+    const isTold = isAtRest.peek() && events?.readyState === EventSource.OPEN && !connection.peek().isLost;
     if (events?.readyState === EventSource.CLOSED) listen();
-    else changes.value++;
+    else if (isDue || !isTold) changes.value++;
   }, REFRESH_MS);
 }
 

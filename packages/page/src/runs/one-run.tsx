@@ -1,4 +1,4 @@
-/** One run: its state, its timeline, its input and its result. */
+/** One run: its state, its output, its timeline, its input and its result. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { namesOfRun } from '../../../../broker/src/core/protocol/job-definition.ts';
@@ -15,11 +15,14 @@ import { terminalCommand } from '../terminal.ts';
 import type { Details } from '../views/instance-data.ts';
 import { JobCards } from '../views/instance-job.tsx';
 import { Records } from '../views/instance-records.tsx';
+import { Progress } from '../views/instance-row-details.tsx';
 import { Timeline } from '../views/instance-timeline.tsx';
 import { WhyItWaits } from '../views/why-it-waits.tsx';
 import { clock, count, duration, t } from '../words.ts';
 import { ActionsOnOne } from './actions.tsx';
 import { Failure } from './errors.tsx';
+import { type LiveRun, useLiveRun } from './live-run.ts';
+import { RunOutput } from './run-output.tsx';
 import { RunTable, Tags } from './run-table.tsx';
 import { attemptOf, nameOfRun, type Run, runsAddress, STATE_WORDS } from './selection.ts';
 
@@ -28,7 +31,8 @@ interface Props {
   readonly details: Details;
 }
 
-function Facts({ run, details: { callers } }: Props): JSX.Element {
+function Facts({ run, details: { callers }, live }: Props & { readonly live: LiveRun }): JSX.Element {
+  const progress = (live.state && live.progress.value) ?? { done: run.done, of: run.of, message: run.progressMessage };
   const { tenantId, type, startDate, endDate, processInstanceKey } = run;
   const [{ sequence }, caller] = [namesOfRun(run.businessId ?? ''), callers.at(-1)];
   const facts: Partial<Record<Text, ComponentChildren>> = {
@@ -41,6 +45,7 @@ function Facts({ run, details: { callers } }: Props): JSX.Element {
     Sequence: sequence && <a href={runsAddress({ tenantId, find: sequence })}>{sequence}</a>,
     Tags: run.tags.length > 0 && <Tags run={run} />,
     Key: nameOfRun(run) !== processInstanceKey && <code>{processInstanceKey}</code>,
+    Progress: (live.state ?? run.state) === 'RUNNING' && progress.done !== null && <Progress progress={progress} />,
   };
   return (
     <dl class="instance-facts">
@@ -70,6 +75,7 @@ function Reason({ run, details }: Props): JSX.Element {
 
 export function OneRun({ run, details, onReadMore }: Props & { readonly onReadMore: (() => void) | undefined }): JSX.Element {
   const [showsRecords, setShowsRecords] = useState(false);
+  const live = useLiveRun(run);
   const { processInstanceKey, nextKey } = run;
   const { instance, calledRuns } = details;
   return (
@@ -77,7 +83,7 @@ export function OneRun({ run, details, onReadMore }: Props & { readonly onReadMo
       <div>
         <div class="lead">
           <h1>{nameOfRun(run)}</h1>
-          <StateWord state={instance.movedToKey ? 'moved' : STATE_WORDS[run.state]} />
+          <StateWord state={instance.movedToKey ? 'moved' : STATE_WORDS[live.state ?? run.state]} />
           <TraceLink variables={details.variables} />
           <span class="right">
             <ActionsOnOne run={run} />
@@ -90,7 +96,7 @@ export function OneRun({ run, details, onReadMore }: Props & { readonly onReadMo
             )}
           </span>
         </div>
-        <Facts run={run} details={details} />
+        <Facts run={run} details={details} live={live} />
       </div>
       <MoveLinks instance={instance} />
       {nextKey !== null && !instance.movedToKey && (
@@ -99,6 +105,7 @@ export function OneRun({ run, details, onReadMore }: Props & { readonly onReadMo
         </p>
       )}
       <Reason run={run} details={details} />
+      <RunOutput live={live} />
       <Timeline details={details} isJob onReadMore={onReadMore} />
       <JobCards details={details} />
       {calledRuns.length > 0 && (

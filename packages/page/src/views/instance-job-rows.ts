@@ -133,7 +133,7 @@ function entryNote({ state, kind, value, dueDate, target, correlationKey }: Entr
 }
 
 /** The sleeps between the tries of a step. Such a one has the step's name, and follows its failure. */
-function backoffsIn(entries: readonly Entry[]): ReadonlySet<Entry> {
+export function backoffsIn(entries: readonly Entry[]): ReadonlySet<Entry> {
   const latest = new Map<string, Entry>();
   const backoffs = new Set<Entry>();
   for (const entry of entries) {
@@ -187,7 +187,7 @@ export function jobRows({ job, phases, entries, isCut, showsAttempt }: JobFacts)
   const lastFailure = grouped.findLastIndex((some) => some.some(({ outcome }) => outcome === 'FAILED'));
   const attempts = grouped.map((some, index) => attemptRow(job, some, index, index === lastFailure));
   const backoffs = backoffsIn(entries);
-  const steps = entries.map((entry) => entryRow(entry, backoffs.has(entry)));
+  const steps = entries.filter((entry) => !hasForm(entry, 'EDITION')).map((entry) => entryRow(entry, backoffs.has(entry)));
   const isPlain = attempts.length <= 1 && attempts[0]?.state !== 'failed';
   if (attempts.length === 0 || (isPlain && (steps.length > 0 || !showsAttempt))) return { segments, children: steps };
   // A step is recorded at its end, and the others at their beginning.

@@ -28,7 +28,9 @@ function exactTime(date: number | string): string {
   return new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString().replace('T', ' ').slice(0, -1);
 }
 
-export function Progress({ progress: { done, of, message } }: { readonly progress: Item<'jobProgress'> }): JSX.Element | null {
+export type Reported = Pick<Item<'jobProgress'>, 'done' | 'of' | 'message'>;
+
+export function Progress({ progress: { done, of, message } }: { readonly progress: Reported }): JSX.Element | null {
   if (done === null) return null;
   return (
     <span class="more job-progress">

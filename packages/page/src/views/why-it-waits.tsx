@@ -1,6 +1,7 @@
 /** Says in one sentence why an instance does not go on, with the one action that helps. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { hasForm } from '../../../../broker/src/core/protocol/entry-values.ts';
 import { NEW_TRIES, publish, retry } from '../actions.ts';
 import { link } from '../address.ts';
 import { type Item, search } from '../api.ts';
@@ -15,6 +16,7 @@ import { headOf } from '../trace-in-message.ts';
 import { useAnswer } from '../use-answer.ts';
 import { age, clock, t } from '../words.ts';
 import type { Details } from './instance-data.ts';
+import { backoffsIn } from './instance-job-rows.ts';
 
 type ElementInstance = Item<'elementInstances'>;
 
@@ -60,21 +62,22 @@ function JobAt({
   const { jobKey, phase, phaseStartTime } = job;
   if (!phaseStartTime || phase === 'WAITING' || phase === 'STOPPED')
     return <WaitsAt {...element} startDate={phaseStartTime ?? element.startDate} />;
-  const open = details.entries.filter((one) => one.jobKey === jobKey && one.state === 'OPEN');
+  const own = details.entries.filter((one) => one.jobKey === jobKey);
+  const open = own.filter(({ state }) => state === 'OPEN');
   // Of parallel sleeps, the first one wakes the job.
   const [entry] = open.toSorted((left, right) => dueMs(left) - dueMs(right));
   const facts = { element: element.elementName, time: clock(phaseStartTime), age: age(phaseStartTime) };
   if (phase === 'RUNNING') return <b>{t('Runs at {element} since {time} ({age}).', facts)}</b>;
   const isAsleep = phase === 'SLEEPING';
+  const isBackoff = !isAsleep || (entry !== undefined && backoffsIn(own).has(entry));
+  const at = { ...facts, element: (isAsleep && entry?.name) || facts.element };
+  const receives = open.filter((one) => isAsleep && hasForm(one, 'RECEIVE')).map(({ target }) => target);
   const delay = details.timers.find(({ timerKey }) => timerKey === jobKey);
   const due = isAsleep ? (entry ?? delay)?.dueDate : details.phases.findLast((one) => one.jobKey === jobKey)?.retryTime;
   return (
     <>
-      <b>
-        {isAsleep
-          ? t('Sleeps at {element} since {time} ({age}).', { ...facts, element: entry?.name ?? facts.element })
-          : t('Backs off at {element} since {time} ({age}).', facts)}
-      </b>{' '}
+      <b>{t(isBackoff ? 'Backs off at {element} since {time} ({age}).' : 'Sleeps at {element} since {time} ({age}).', at)}</b>{' '}
+      {receives.length > 0 && `${t('It waits for a message in its mailbox: {names}.', { names: receives.join(t(', ')) })} `}
       {due && (entry?.kind ?? 'SLEEP') === 'SLEEP' && t('It continues at {time}.', { time: clock(due) })}
     </>
   );

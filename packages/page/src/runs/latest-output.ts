@@ -1,0 +1,44 @@
+/** Which output of a run the page keeps. */
+
+/** Most outputs, and most of their characters. */
+const PIECES_MAX = 2_000;
+const CHARACTERS_MAX = 200_000;
+
+export interface Piece {
+  readonly name: string;
+  readonly step: string | undefined;
+  readonly execution: number;
+  /** The member `text` of an output that has no other, as the tokens of an agent do. Otherwise JSON. */
+  readonly text: string;
+  readonly isText: boolean;
+}
+
+export interface Output {
+  readonly pieces: readonly Piece[];
+  /** Earlier pieces were dropped for the limits. */
+  readonly isCut: boolean;
+}
+
+export const NO_OUTPUT: Output = { pieces: [], isCut: false };
+
+/** Adds the pieces. Of each step, only the highest execution stays. */
+export function withPieces({ pieces, isCut }: Output, added: readonly Piece[]): Output {
+  const all = [...pieces, ...added];
+  const highest = new Map<Piece['step'], number>();
+  for (const { step, execution } of all) highest.set(step, Math.max(execution, highest.get(step) ?? 0));
+  const valid = all.filter(({ step, execution }) => execution === highest.get(step));
+  let characters = 0;
+  const dropped = valid.findLastIndex(({ text }, at) => valid.length - at > PIECES_MAX || (characters += text.length) > CHARACTERS_MAX);
+  return { pieces: valid.slice(dropped + 1), isCut: isCut || dropped >= 0 };
+}
+
+/** Joins the neighbours of one step and name: texts as they are, and JSON line by line. */
+export function joined(pieces: readonly Piece[]): readonly Piece[] {
+  const blocks: Piece[] = [];
+  for (const piece of pieces) {
+    const last = blocks.at(-1);
+    if (last?.name !== piece.name || last.step !== piece.step || last.isText !== piece.isText) blocks.push(piece);
+    else blocks[blocks.length - 1] = { ...last, text: last.text + (piece.isText ? '' : '\n') + piece.text };
+  }
+  return blocks;
+}
