@@ -1,6 +1,8 @@
 /** The route of the example, with the real engine in this process. */
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
+import { type Client, MillraceError } from '@millrace/client';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
 import { storyServer, tellStories } from './server.mjs';
@@ -23,3 +25,16 @@ test('a page gets all words, also after a reload, and the rest after a lost conn
   for (const all of [live, reloaded]) expect(all.map(({ word }) => word).join('')).toMatch(/^The broker keeps .* you like. $/);
   expect((await words({ 'last-event-id': live.at(-3)?.id })).map(({ word }) => word)).toEqual(['you ', 'like. ']);
 }, 60_000);
+
+test.each([
+  ['UNAVAILABLE', true, 200],
+  ['NOT_FOUND', false, 502],
+] as const)('a page reconnects only after an error that passes: %s', async (code, retryable, status) => {
+  const events = (): never => {
+    throw new MillraceError(code, 'no events', { retryable });
+  };
+  const server = storyServer({ runs: { events } } as unknown as Client);
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  expect((await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/${randomUUID()}/events`)).status).toBe(status);
+});

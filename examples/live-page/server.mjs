@@ -22,7 +22,7 @@ new EventSource(location.pathname + '/events').onmessage = (message) => {
   if (kind !== 'output') return;
   // The job has begun again, for example on another worker.
   if (execution > shown) [shown, text.textContent] = [execution, ''];
-  text.append(data.text);
+  if (execution === shown) text.append(data.text);
 };
 </script>`;
 
@@ -59,7 +59,11 @@ export function storyServer(client) {
     return response.end();
   }
   return createServer((request, response) => {
-    answer(request, response).catch(() => (response.headersSent ? response : response.writeHead(502)).end());
+    answer(request, response).catch((error) => {
+      // A browser reconnects after the end of a stream, but never after another status than 200.
+      const mayReconnect = response.headersSent || (response.hasHeader('content-type') && error.retryable);
+      (mayReconnect ? response : response.writeHead(502)).end();
+    });
   });
 }
 
