@@ -131,23 +131,21 @@ test('only the latest output is kept', async () => {
   await output(page).toEqual([texts.slice(100).join('')]);
   await page.getByText('Earlier output is not shown.').waitFor();
   for (const letter of 'abcd') await emit({ text: letter.repeat(60_000) });
-  await output(page).toEqual([[...'bcd'].map((letter) => letter.repeat(60_000)).join('')]);
+  await output(page).toEqual([['b', 'c', 'd'].map((letter) => letter.repeat(60_000)).join('')]);
 });
 
 test('while a run waits, its page asks nothing, and ages still grow', async () => {
   const page = await open((await ownClient().enqueue('idle')).key);
-  await page.clock.install();
-  await page.addInitScript('{ const send = fetch; globalThis.asked = 0; fetch = (...all) => (asked++, send(...all)); }');
-  await page.reload();
   await page.getByText('No worker has taken').waitFor();
-  const look = async () => ({ asked: await page.evaluate('asked'), reason: await page.locator('.why').innerText() });
-  const over20Seconds = async () => {
-    const before = await look();
-    for (let count = 0; count < 4; count++) await page.clock.fastForward(5_000);
-    const after = await look();
-    return { hasAsked: after.asked !== before.asked, hasAged: after.reason !== before.reason };
+  let asked = 0;
+  page.on('request', () => asked++);
+  // Longer than the pause of a view that polls.
+  const overSixSeconds = async () => {
+    const before = { asked, reason: await page.locator('.why').innerText() };
+    await page.waitForTimeout(6_000);
+    return { hasAged: (await page.locator('.why').innerText()) !== before.reason, hasAsked: asked !== before.asked };
   };
-  await expect.poll(over20Seconds, WAIT).toEqual({ hasAsked: false, hasAged: true });
+  await expect.poll(overSixSeconds, { timeout: 60_000 }).toEqual({ hasAged: true, hasAsked: false });
 });
 
 test('a hidden page keeps no connection, one without the focus keeps one, and both miss nothing', async () => {
@@ -185,6 +183,10 @@ test('a run says why it waits', async () => {
   await says(await enqueue('later', { delay: '1d' }), /^It is delayed until \d/);
   await says(await enqueue('turn', { sequence: 'one' }), /^Waits at turn since .* No worker has taken the job turn yet\./);
   await says(await enqueue('turn', { sequence: 'one' }), /^It waits for the run before it\.$/);
+  await client.setQueueLimit({ queue: 'narrow', concurrency: 1 });
+  await says(await enqueue('queued', { queue: 'narrow' }), /Its queue has a limit\./);
+  await client.suspend({ jobType: 'paused' });
+  await says(await enqueue('paused'), /Its job type is suspended\./);
   const held = await enqueue('held');
   const { lease } = await take(client, 'held');
   await says(held, /^Runs at held since .* has the job held until \d/);

@@ -2,6 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { hasForm } from '../../../../broker/src/core/protocol/entry-values.ts';
+import { QUEUE_PREFIX } from '../../../../broker/src/core/protocol/run-queue.ts';
 import { NEW_TRIES, publish, retry } from '../actions.ts';
 import { link } from '../address.ts';
 import { type Item, search } from '../api.ts';
@@ -201,13 +202,16 @@ function jobStateText({ state, type, deadline, retries, worker, errorMessage, is
 }
 
 /** Links to the suspension or the limit that may keep a waiting job from its workers. */
-function TypeControl({ type, tenantId }: Item<'jobs'>): JSX.Element | null {
+function TypeControl({ type, tenantId, queue }: Item<'jobs'> & { readonly queue: string | null | undefined }): JSX.Element | null {
   const { value } = useAnswer(`${tenantId} ${type}`, async () => {
     const filter = { kind: 'JOB_TYPE', name: type, tenantId, endDate: { $exists: false } } as const;
     if ((await search('suspensions', { filter })).items.length > 0) return 'suspended';
-    return (await cappedTypes()).includes(type) ? 'limited' : undefined;
+    const capped = await cappedTypes();
+    if (queue && capped.includes(QUEUE_PREFIX + queue)) return 'queued';
+    return capped.includes(type) ? 'limited' : undefined;
   });
   if (value === 'suspended') return <a href={link('/jobs', { type })}>{t('Its job type is suspended.')}</a>;
+  if (value === 'queued') return <a href="/limits">{t('Its queue has a limit.')}</a>;
   return value === 'limited' ? <a href={link('/limits', { type })}>{t('Its job type has a limit.')}</a> : null;
 }
 
@@ -240,7 +244,7 @@ function ElementReason({
       <p>
         {job === undefined ? <WaitsAt {...element} /> : <JobAt job={job} element={element} details={details} />}{' '}
         {job !== undefined && jobText(job)}{' '}
-        {job?.deadline === null && job.phase !== 'BACKING_OFF' && !job.isParked && <TypeControl {...job} />}
+        {job?.deadline === null && job.phase !== 'BACKING_OFF' && !job.isParked && <TypeControl {...job} queue={details.run?.queue} />}
         {job === undefined && timer !== undefined && t('It continues at {time}.', { time: clock(timer.dueDate) })}
         {child !== undefined && <a href={link(`/instances/${child.processInstanceKey}`)}>{t('It waits for what it called.')}</a>}
       </p>
