@@ -1,11 +1,12 @@
 /** Says in one sentence why an instance does not go on, with the one action that helps. */
 import type { ComponentChildren, JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { hasForm } from '../../../../broker/src/core/protocol/entry-values.ts';
 import { QUEUE_PREFIX } from '../../../../broker/src/core/protocol/run-queue.ts';
 import { NEW_TRIES, publish, retry } from '../actions.ts';
 import { link } from '../address.ts';
 import { type Item, search } from '../api.ts';
+import { brokerNowMs } from '../broker-clock.ts';
 import { cappedTypes } from '../limits.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask } from '../parts/dialog.tsx';
@@ -201,12 +202,17 @@ function jobStateText({ state, type, deadline, retries, worker, errorMessage, is
   return t('No worker has taken the job {type} yet.', { type });
 }
 
+/** Reading the limits writes a record. A view that read them after each change would never come to rest, ms. */
+const LIMITS_AGE_MS_MAX = 60_000;
+
 /** Links to the suspension or the limit that may keep a waiting job from its workers. */
 function TypeControl({ type, tenantId, queue }: Item<'jobs'> & { readonly queue: string | null | undefined }): JSX.Element | null {
-  const { value } = useAnswer(`${tenantId} ${type}`, async () => {
+  const period = Math.floor(brokerNowMs() / LIMITS_AGE_MS_MAX);
+  const limited = useMemo(cappedTypes, [period]);
+  const { value } = useAnswer(`${tenantId} ${type} ${period}`, async () => {
     const filter = { kind: 'JOB_TYPE', name: type, tenantId, endDate: { $exists: false } } as const;
     if ((await search('suspensions', { filter })).items.length > 0) return 'suspended';
-    const capped = await cappedTypes();
+    const capped = await limited;
     if (queue && capped.includes(QUEUE_PREFIX + queue)) return 'queued';
     return capped.includes(type) ? 'limited' : undefined;
   });
