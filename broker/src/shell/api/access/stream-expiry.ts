@@ -10,6 +10,8 @@ const STREAM_MS_MIN = 30_000;
 /** Only a request renews a session, or finds that it has ended. Milliseconds. */
 const SESSION_STREAM_MS = 5 * 60_000;
 
+/** Ends a stream. Clients open it again, and are then checked by the new rules. */
+export const RIGHTS_CHANGED = refuse(status.UNAVAILABLE, 'the access rules of the caller have changed; open the stream again');
 /** UNAUTHENTICATED would make a client discard the token that it has renewed meanwhile. */
 const EXPIRED = refuse(status.UNAVAILABLE, 'the token or the session of the caller must be checked again; open the stream again');
 

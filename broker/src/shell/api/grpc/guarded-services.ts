@@ -11,12 +11,10 @@ import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Access } from '../access/access.ts';
 import type { AccessSettings } from '../access/access-file.ts';
+import { RIGHTS_CHANGED } from '../access/stream-expiry.ts';
 import { callerBehindProxy } from '../access/task-rules.ts';
 import type { Credentials, Failure, ResponseStream, ServiceHost } from '../wire/calls.ts';
 import { grpcError } from './grpc-error.ts';
-
-/** Ends a stream. Clients open it again, and are then checked by the new rules. */
-const RIGHTS_CHANGED = refuse(status.UNAVAILABLE, 'the access rules of the caller have changed; open the stream again');
 
 /** A proxy would pass the name on with its own credentials, which the clusters trust. */
 const UNPROVEN_NAME = refuse(

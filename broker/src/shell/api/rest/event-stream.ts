@@ -1,11 +1,10 @@
 /** Carries a stream that its reader can resume as server-sent events. */
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
-import { status } from '../../../core/protocol/status.ts';
-import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import type { Refusal } from '../../gateway/service/refusal.ts';
 import { PASSING, type Streamed, serveStream } from '../../gateway/service/response-stream.ts';
 import type { Access } from '../access/access.ts';
-import { onExpiry } from '../access/stream-expiry.ts';
+import { onExpiry, RIGHTS_CHANGED } from '../access/stream-expiry.ts';
 import { refusedRequest } from '../http/problem-document.ts';
 import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 import { type RestContext, type RestReply, type RestRequest, requesterOf, writeJson } from './operation.ts';
@@ -13,8 +12,6 @@ import { type RestContext, type RestReply, type RestRequest, requesterOf, writeJ
 export const EVENT_STREAM = 'text/event-stream';
 /** How long a browser waits before it reconnects, ms. */
 const RECONNECT_MS = 500;
-
-const RIGHTS_CHANGED = refuse(status.UNAVAILABLE, 'the access rules of the caller have changed; open the stream again');
 
 type GuardedContext = RestContext & { readonly access?: Access | undefined };
 
