@@ -106,6 +106,9 @@ class Watch {
       if (refusal !== undefined) return refusal;
       this.#positions.set(partition, position);
     }
+    // The next change of such a run is news in any case.
+    for (const [key, { atMs }] of this.#sent)
+      if (atMs < (this.#fromMs.get(partitionOfKey(key)) ?? 0) - REMEMBERED.ms) this.#sent.delete(key);
     await sleep(this.#context.timers, Math.min(PAUSE.maxMs, PAUSE.perLookTime * this.#lookMs));
     this.#lookMs = 0;
     return undefined;
