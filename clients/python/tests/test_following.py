@@ -112,7 +112,7 @@ async def test_output_that_is_refused_later_raises_an_incident(broker: TestBroke
     async with worker:
         run = await broker.client.enqueue("refused")
         with pytest.raises(MillraceError, match="was not stored"):
-            await run.result()
+            await broker.client.result(run.key)
 
 
 async def test_a_blocking_watch_sees_a_change_and_resumes(broker: TestBroker) -> None:
