@@ -122,6 +122,7 @@ export class ClusterConnection {
       clusterId,
       refusalOf: (command) => featureLevel.refusalOf(command),
       knowsLevel: () => featureLevel.isKnown,
+      learnLevel: (level) => featureLevel.learn(level),
       levelMaxOf: (member) => this.builds.of(member)?.levelMax ?? featureLevel.level,
     });
     replicas.observe({

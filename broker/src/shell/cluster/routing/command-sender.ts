@@ -61,6 +61,8 @@ export interface ProxyParts {
   readonly refusalOf?: ((command: AnyCommand) => AnyRecord | undefined) | undefined;
   /** Whether that rejection is final. Default: it is. */
   readonly knowsLevel?: (() => boolean) | undefined;
+  /** Takes the feature level that a leader has named. */
+  readonly learnLevel?: ((level: number) => void) | undefined;
   /** The highest feature level that the build of another member supports. Default: 0. */
   readonly levelMaxOf?: ((member: string) => number) | undefined;
 }

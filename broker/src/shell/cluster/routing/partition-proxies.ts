@@ -35,7 +35,7 @@ export interface LocalReplica {
   activationsAnswered(): Promise<void>;
 }
 
-export interface PartitionProxiesOptions extends Pick<ProxyParts, 'refusalOf' | 'knowsLevel' | 'levelMaxOf' | 'requests'> {
+export interface PartitionProxiesOptions extends Pick<ProxyParts, 'refusalOf' | 'knowsLevel' | 'learnLevel' | 'levelMaxOf' | 'requests'> {
   readonly peers: Peers;
   readonly leaders: Leaders;
   readonly platform: Pick<Platform, 'clock' | 'timers' | 'random'>;
@@ -61,8 +61,18 @@ export class PartitionProxies {
 
   constructor(options: PartitionProxiesOptions) {
     this.#options = options;
-    const { peers, requests, leaders, platform, refusalOf, knowsLevel, levelMaxOf } = options;
-    this.#parts = { peers, requests, leaders, platform, refusalOf, knowsLevel, levelMaxOf, nextRequestId: requestNumbers(platform.random) };
+    const { peers, requests, leaders, platform, refusalOf, knowsLevel, learnLevel, levelMaxOf } = options;
+    this.#parts = {
+      peers,
+      requests,
+      leaders,
+      platform,
+      refusalOf,
+      knowsLevel,
+      learnLevel,
+      levelMaxOf,
+      nextRequestId: requestNumbers(platform.random),
+    };
     this.#answerMembers();
     this.#removeListeners = [
       leaders.onChange((partitionId) => this.#leaderChanged(partitionId)),

@@ -1,10 +1,10 @@
 /** Commands and jobs follow the leader of a partition: none is lost, and none is applied twice. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { ActivatedJob, Answer, JobDemand } from '../../partition/replica/partition.ts';
 import { completeJob, createInstance, SimCluster, type SimMember } from '../testing/sim-cluster.suite.ts';
-import { REPEAT_MS_MAX, REPEAT_RESULT_MS_MAX } from './command-sender.ts';
+import { CommandSender, REPEAT_MS_MAX, REPEAT_RESULT_MS_MAX } from './command-sender.ts';
 import { PartitionProxy } from './partition-proxy.ts';
 import { CLAIM_MS } from './unclaimed-jobs.ts';
 
@@ -37,14 +37,25 @@ function intent(answer: Answer): string {
   return answer.kind === 'record' ? `${answer.record.recordType} ${answer.record.intent}` : answer.kind;
 }
 
-it('refuses a command above the stored feature level for good only when it knows a leader', async () => {
+it('refuses a command above the known feature level for good only when the leader has no higher one', async () => {
   const { gateway } = await openCluster();
   const command = { valueType: 'RUN', intent: 'GET', key: 1 } as AnyCommand;
-  const submit = (leader?: string): Promise<Answer> => {
-    const parts = { platform: gateway.platform, leaders: { leaderOf: () => leader }, refusalOf: () => command, knowsLevel: () => true };
-    return new PartitionProxy(1, 0, parts as never).submit(command);
+  const sent = vi.spyOn(CommandSender.prototype, 'submit').mockResolvedValue({ kind: 'exhausted', reason: 'sent' });
+  onTestFinished(() => sent.mockRestore());
+  const submit = (leader?: string, ofLeader?: number): Promise<Answer> => {
+    let known = 3;
+    const proxy = new PartitionProxy(1, 0, {
+      platform: gateway.platform,
+      leaders: { leaderOf: () => leader },
+      refusalOf: () => (known < 4 ? command : undefined),
+      learnLevel: (level: number) => (known = level),
+    } as never);
+    proxy.leaderStatus = () => (ofLeader ? Promise.resolve({ ...proxy.status(), level: ofLeader }) : Promise.reject(new Error('silent')));
+    return proxy.submit(command);
   };
-  expect([await submit(), await submit('0')]).toMatchObject([{ kind: 'unavailable', written: 'no' }, { kind: 'record' }]);
+  const unavailable = { kind: 'unavailable', written: 'no' };
+  const answers = [await submit(), await submit('0'), await submit('0', 3), await submit('0', 4)];
+  expect(answers).toMatchObject([unavailable, unavailable, { kind: 'record' }, { reason: 'sent' }]);
 });
 
 /** A worker that completes each job after a while. It does not give up before it has an answer. */

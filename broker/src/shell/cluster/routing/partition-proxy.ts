@@ -18,6 +18,12 @@ import { RemoteRecords } from './remote-records.ts';
 /** Longest wait for a leader to tell which jobs wait, in milliseconds. */
 const NEXT_JOBS_TIMEOUT_MS = 1_000;
 
+const UNKNOWN_LEVEL: Answer = {
+  kind: 'unavailable',
+  reason: 'the cluster is starting or has no leader, and its feature level is not known yet: repeat the call',
+  written: 'no',
+};
+
 export class PartitionProxy implements Partition {
   readonly id: number;
   readonly number: number;
@@ -58,19 +64,23 @@ export class PartitionProxy implements Partition {
     const refusal = this.#parts.refusalOf?.(command);
     const plain = refusal && withoutDispensable(command);
     if (plain !== undefined) return this.submit(plain, options);
-    // A member that has just started may have stored an earlier level than the leader has.
-    if (refusal !== undefined && (this.#parts.knowsLevel?.() === false || this.#parts.leaders.leaderOf(this.id) === undefined))
-      return {
-        kind: 'unavailable',
-        reason: 'the cluster is starting or has no leader, and its feature level is not known yet: repeat the call',
-        written: 'no',
-      };
-    if (refusal !== undefined) return { kind: 'record', record: refusal, position: 0 };
+    if (refusal !== undefined) return this.#submitAboveLevel(command, options);
     if (command.valueType !== 'JOB' && command.valueType !== 'JOURNAL') return this.#sender.submit(command, options);
     const deadlineMs = this.held.deadlineOf(command.key);
     const answer = await this.#sender.submit(command, options);
     this.held.answered(command, answer, deadlineMs);
     return answer;
+  }
+
+  /** A member that has just started, or is cut off, may know an earlier level than the leader has. So that decides. */
+  async #submitAboveLevel(command: AnyCommand, options: SubmitOptions | undefined): Promise<Answer> {
+    const { knowsLevel, leaders, learnLevel, refusalOf } = this.#parts;
+    if (knowsLevel?.() === false || leaders.leaderOf(this.id) === undefined) return UNKNOWN_LEVEL;
+    const status = await this.leaderStatus().catch(() => undefined);
+    if (status === undefined) return UNKNOWN_LEVEL;
+    learnLevel?.(status.level ?? 0);
+    const refusal = refusalOf?.(command);
+    return refusal === undefined ? this.submit(command, options) : { kind: 'record', record: refusal, position: 0 };
   }
 
   openJobDemand: Partition['openJobDemand'] = (subscription) => this.demands.open(subscription);

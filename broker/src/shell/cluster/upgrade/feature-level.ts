@@ -38,7 +38,7 @@ export class FeatureLevel {
   member = '';
   others: () => readonly MemberBuild[] = () => [];
   readonly #parts: FeatureLevelParts;
-  /** The highest level that an answer of the deployment partition has named. Gossip takes a moment longer. */
+  /** The highest level that an answer of a partition has named. Gossip takes a moment longer. */
   #answered = 0;
   #cancelLook: Cancel | undefined;
 
@@ -88,7 +88,7 @@ export class FeatureLevel {
     return levels.above(levels.min, command) && levelRejection(levels, this.level, command);
   }
 
-  /** The deployment partition has answered with this level. */
+  /** A partition has answered with this level. */
   learn(level: number): void {
     this.#answered = Math.max(this.#answered, level);
   }

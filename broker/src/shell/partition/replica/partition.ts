@@ -237,6 +237,8 @@ export interface PartitionStatus {
   readonly isPaused?: boolean;
   /** Its data is damaged, and other replicas can give it a new copy. A restart does not help. */
   readonly needsCopy?: boolean;
+  /** The feature level in its state. Absent from a broker of 0.5.0 or earlier. */
+  readonly level?: number;
   /** Which build may answer before events are committed. Absent for a broker without a cluster. */
   readonly pin?: PinStatus;
   /** Of the deployment partition: the ids of those that have not acknowledged all that it has sent them. Default: none. */

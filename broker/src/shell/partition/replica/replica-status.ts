@@ -45,6 +45,7 @@ export function replicaStatus(
     processedPosition: (loop ?? machine).donePosition(committedPosition),
     exportedPosition,
     snapshotPosition: store.durablePosition,
+    level: machine.engine.state.partition.level,
     ...(pinStatus && { pin: pinStatus }),
     inbox: { commands: loop?.inbox.commands ?? 0, bytes: loop?.inbox.bytes ?? 0 },
   };
