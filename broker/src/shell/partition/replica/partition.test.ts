@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { LEVELS } from '../../../core/protocol/levels.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
@@ -167,6 +168,13 @@ test('another time zone is written in front of the next command, and only then',
     expect.stringMatching('CONFIGURE Asia/Tokyo'),
     expect.stringMatching('CONFIGURED Asia/Tokyo'),
   ]);
+});
+
+test('the status names the feature level, which a gateway asks for before it refuses a command', async () => {
+  const { partition, close } = await open(newFolder());
+  await partition.submit(deploy);
+  expect(partition.status().level).toBe(LEVELS.max);
+  await close();
 });
 
 test('a partition without work has processed everything that is committed', async () => {
