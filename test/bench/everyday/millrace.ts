@@ -61,9 +61,12 @@ function livesOf(client: ReturnType<typeof createClient>, addresses: readonly st
           return { id: ends.reduce((sum, end) => sum + (end.status === 'fulfilled' ? end.value.id : Number.NaN), 0) };
         })
         .run();
-      const { key } = await client.enqueue(`${life}-parent`, {});
-      const { id } = (await client.result(key, { timeout: '4m' }).finally(() => running.drain())) as Payload;
-      return id;
+      try {
+        const { key } = await client.enqueue(`${life}-parent`, {});
+        return ((await client.result(key, { timeout: '4m' })) as Payload).id;
+      } finally {
+        await running.drain();
+      }
     },
   };
 }

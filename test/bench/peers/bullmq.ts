@@ -112,7 +112,9 @@ function livesOf(sdk: Sdk, connection: object, opened: Closable[]): Lives {
       });
       const children = payloads.map((data) => ({ name: 'j', queueName: life, data }));
       await open(new sdk.FlowProducer({ connection })).add({ name: 'all', queueName, children });
-      return Object.values(await results.finally(() => worker?.close())).reduce((sum, { id }) => sum + id, 0);
+      const values = Object.values(await results);
+      await worker?.close();
+      return values.reduce((sum, { id }) => sum + id, 0);
     },
   };
 }
