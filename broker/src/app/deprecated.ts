@@ -128,6 +128,7 @@ type LaterFieldOf<T> =
   | (T extends { readonly retries: number } ? 'attempt' : never)
   | (T extends { readonly outcome: unknown; readonly scopes: unknown } ? keyof T : never)
   | (T extends { readonly ifExists: unknown } ? 'atMs' : never)
+  | (T extends { readonly lastingDigest: unknown } ? 'output' : never)
   | (T extends { readonly pausesOnFailure: unknown } ? 'tags' : never)
   | (T extends { readonly messageNames: unknown } ? 'tags' | 'timeoutMs' | 'offset' | 'inputs' : never);
 

@@ -44,7 +44,7 @@ export interface ReplayReport {
  * const { departures } = await checkReplay(client, 'charge-card', chargeCard);
  */
 export async function checkReplay<V = Variables, C extends object = DurableContext & Branches & Emits>(
-  { runs, edition }: { readonly runs: Omit<Runs, 'delete' | 'deleteAll'>; readonly edition?: Edition | undefined },
+  { runs, edition }: { readonly runs: Omit<Runs, 'delete' | 'deleteAll' | 'events'>; readonly edition?: Edition | undefined },
   job: string | JobDefinition<V, unknown, unknown>,
   handler: AcceptedHandler<V, object, C>,
   { use = [], codec, timeout = '1m' }: CheckReplayOptions = {},
