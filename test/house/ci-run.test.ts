@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 
 const FAKE_NPM = `#!/bin/sh
 case "$*" in
-  *"$FAILING"*) echo 'the cause'; exit 1 ;;
+  *"$FAILING"*) echo '  FAILED a_test - the cause'; exit 1 ;;
   test | *test:long) echo '2 passed, 0 failed' ;;
   *affected*) printf 'faults\\ntest:integration\\ta.test.ts\\tb.test.ts\\n' ;;
   *'test:integration -- a.test.ts b.test.ts') printf '   9.0 CPU s  a.test.ts\\n  10.0 CPU s  b.test.ts\\n' ;;
@@ -51,7 +51,7 @@ test
   ])('it is red if %s fails', (gate) => {
   const { status, stdout } = runCi(gate);
   expect(status).toBe(1);
-  expect(stdout).toContain('the cause');
+  expect(stdout).toMatch(/a_test - the cause\n\d+ passed, 0 failed\n$/);
   expect(stdout.match(/^.*: FAILED$/gm)).toEqual([expect.stringContaining(gate)]);
 });
 
