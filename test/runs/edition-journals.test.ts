@@ -145,6 +145,34 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
     expect(run.view()?.state).toBe(state);
   });
 
+  test.each([
+    ['a bad release', [], 'a bad release'],
+    ['another step', named('pay'), "lost for 'hold'."],
+  ])('that fails for %s after the outcome of its only step with an undo was lost, has an incident', (_, failedSteps, error) => {
+    const run = new RunEngines(mode, { failsWhenExhausted: true });
+    const job = run.attempt();
+    run.write(job, [UNDO], { startedSteps: named('hold') });
+    run.write(job, [], { failedSteps });
+    run.end(job, 'FAIL', { errorMessage: 'a bad release' });
+    run.move();
+    for (const undoing of run.offered()) run.write(undoing, [UNDONE]);
+    expect(run.view()).toMatchObject({ state: 'FAILED', error: expect.stringContaining(error) });
+  });
+
+  test.each([
+    ['is not undone under the edition', ruled, false],
+    ['is undone without the edition', (entry: NewEntry) => entry, true],
+  ])('that keeps crashing its workers %s', (_, rules, isUndone) => {
+    const run = new RunEngines(mode, { failsWhenExhausted: true });
+    const [job] = run.offered('work', { lostLeasesMax: 1, timeout: 500 });
+    run.write(job as Attempt, [rules(UNDO), rules(undoable('book'))]);
+    run.pass(1);
+    run.move();
+    expect(run.view()?.state).toBe(isUndone ? 'WAITING' : 'FAILED');
+    if (!isUndone) run.toRun('RETRY');
+    expect(run.attempt().seen.includes('millrace:undoing')).toBe(isUndone);
+  });
+
   const failAndRetry = (entries: readonly NewEntry[], cause: string): readonly [RunEngines, string | undefined] => {
     const run = new RunEngines(mode);
     const job = run.attempt();

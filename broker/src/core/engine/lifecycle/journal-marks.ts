@@ -32,6 +32,15 @@ export function needsUndo({ state: { jobs, journals } }: Processing, jobKey: num
   return hasSteps || journal.undoing !== undefined || jobs.get(jobKey)?.state === 'ACTIVATED';
 }
 
+/**
+ * Whether a step without an outcome is all that there is to undo, and no step has failed. An undo could only ask a person to take it
+ * back, while a retry repeats it with its idempotency key.
+ */
+export function lacksOnlyOutcomes({ state: { journals } }: Processing, jobKey: number): boolean {
+  const journal = journals.of(jobKey);
+  return journal.undoableCount === 0 && journal.marks('STARTED').length > 0 && journal.marks('FAILED').length === 0;
+}
+
 /** The code of the step's or call's failure that has ended the handler. Only under an edition does its mark name an entry. */
 export function failureCodeOf({ state: { journals } }: Processing, jobKey: number): string {
   const journal = journals.of(jobKey);

@@ -12,7 +12,9 @@ import type { JobRow } from '../state/jobs.ts';
 import { nextAttempt } from './attempt-numbers.ts';
 import { contextOf, failure } from './element-context.ts';
 import { keepsComingBack } from './given-back.ts';
+import { raiseIncident } from './incident.ts';
 import { announceJob, NO_RETRIES } from './jobs.ts';
+import { needsUndo } from './journal-marks.ts';
 import { tokenAfterAttempt } from './lease-tokens.ts';
 import { exhaustJob } from './run-end.ts';
 
@@ -46,7 +48,9 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
   const problem =
     `${LOST_ITS_LEASE} ${lostLeases === 1 ? 'once' : `${lostLeases} times in a row`}: its worker stopped or stood still without an outcome. ` +
     `The job may crash its worker, or need a longer lease. Check the worker's log and memory, remove the cause, then run '${retry}'.`;
-  exhaustJob(context, failure(NO_RETRIES[job.jobKind], problem), key);
+  // Under the edition, a release that crashes its workers must not undo healthy runs.
+  const stop = p.state.journals.of(key).edition > 0 && needsUndo(p, key) ? raiseIncident : exhaustJob;
+  stop(context, failure(NO_RETRIES[job.jobKind], problem), key);
   return event;
 }
 

@@ -14,7 +14,7 @@ import type { Entry } from '../state/journals.ts';
 import { contextOf, type ElementContext, type Failure } from './element-context.ts';
 import { raiseIncident } from './incident.ts';
 import { settleCall } from './journal-calls.ts';
-import { failureCodeOf } from './journal-marks.ts';
+import { failureCodeOf, lacksOnlyOutcomes } from './journal-marks.ts';
 import { loseRaces } from './mailbox.ts';
 import { endStepCheckpoints } from './step-checkpoints.ts';
 import { terminateElement } from './termination.ts';
@@ -43,7 +43,7 @@ export function exhaustJob(context: ElementContext, failure: Failure, jobKey: nu
   const ends = p.state.jobs.get(jobKey)?.value.run.failsWhenExhausted === true && p.state.journals.of(jobKey).undoing === undefined;
   const root = p.state.elements.get(processInstanceKey);
   // A migration may have made it the task of a deployed process.
-  if (!ends || root?.state !== 'ACTIVATED' || !isJobDefinition(p.models.process(processDefinitionKey)))
+  if (!ends || lacksOnlyOutcomes(p, jobKey) || root?.state !== 'ACTIVATED' || !isJobDefinition(p.models.process(processDefinitionKey)))
     return raiseIncident(context, failure, jobKey, elementId);
   if (!beginUndo(p, processInstanceKey, { failureType: 'Failed', failureMessage: failure.problem }))
     failRun(p, root, jobKey, failure.problem);
