@@ -2,7 +2,7 @@
 import { NonRetryable } from '../../../workers/src/job/errors.ts';
 import type { Branches, DurableContext, RunningStep } from '../../../workers/src/steps/steps.ts';
 import { pause, realTiming } from '../../../workers/src/time/timing.ts';
-import { BAD_RELEASE, JOB_ATTEMPTS, type OrderLedger } from './order-ledger.ts';
+import { JOB_ATTEMPTS, type OrderLedger } from './order-ledger.ts';
 import {
   type Calls,
   type Operands,
@@ -21,6 +21,8 @@ export type OrderContext = DurableContext & Branches;
 export type Release = 'old' | 'new' | 'bad';
 /** An order has the empty scope. */
 export type OrderInput = { readonly order: number; readonly scope: string; readonly given: number };
+
+const BAD_RELEASE = 'a bad release';
 
 export const JOB_OPTIONS = { attempts: JOB_ATTEMPTS, backoff: { from: 200 }, onExhausted: 'fail' } as const;
 
@@ -66,7 +68,7 @@ export class OrderHandler implements Calls {
     }
     if (!isBad) return { value };
     const isAhead = [...this.#ledger.confirmed].some((name) => !name.includes('/') && !this.#read.has(name));
-    this.#ledger.noteThrow({ cause: 'bad release', isAhead });
+    this.#ledger.noteThrow({ cause: 'bad release', isAhead, message: BAD_RELEASE });
     throw new TypeError(BAD_RELEASE);
   }
 

@@ -5,13 +5,13 @@ import type { Step } from './order-program.ts';
 /** Those of each job, and so of each step that has none of its own. */
 export const JOB_ATTEMPTS = 3;
 
-export const BAD_RELEASE = 'a bad release';
-
 /** How the handler of an order has thrown. A release whose timeout is too short counts as a bad one. */
 export interface Throw {
   readonly cause: 'failure' | 'wrapped failure' | 'bad release';
   /** It began an operation after the failure, or it has left results unread. */
   readonly isAhead: boolean;
+  /** That of a bad release's error. */
+  readonly message?: string;
 }
 
 export interface Witness {
@@ -50,11 +50,16 @@ export class OrderLedger implements Facts {
     this.#witness = witness;
   }
 
-  /** A handler runs from its top. Only a job that was undone may start afresh. */
+  /** Whether the order has a reason to take its steps back. */
+  get mayUndo(): boolean {
+    return this.isCanceled || this.#hasFailed;
+  }
+
+  /** A handler runs from its top. Only a job that was undone, by a worker or by hand, may start afresh. */
   enter(scope: string, jobId: string): void {
     const isNew = (this.#jobIds.get(scope) ?? jobId) !== jobId;
     this.#jobIds.set(scope, jobId);
-    if (!isNew || !this.#effectsIn(scope).some(({ undoKey }) => undoKey !== undefined)) return;
+    if (!isNew || !this.#effectsIn(scope).some(({ name, undoKey }) => undoKey !== undefined || this.inDoubt.has(name))) return;
     for (const [deed, { key }] of this.effects) if (deed.startsWith(scope)) this.#spentKeys.add(key);
     this.#witness.mark(scope === '' ? 'fresh starts' : 'fresh starts of children');
     this.forget(scope);
@@ -66,6 +71,7 @@ export class OrderLedger implements Facts {
       for (const deed of book.keys()) if (deed.startsWith(scope)) book.delete(deed);
     if (scope !== '') return;
     this.#hasFailed = false;
+    this.inDoubt.clear();
     this.throws.length = 0;
   }
 
@@ -106,7 +112,7 @@ export class OrderLedger implements Facts {
 
   /** The run has ended with this error. A bad release also throws in the replay for an undo, which ends nothing. */
   noteEnd(error: string): void {
-    const isBlamed = error.includes(BAD_RELEASE) || error.includes('to end within');
+    const isBlamed = this.throws.some(({ message }) => message !== undefined && error.includes(message));
     const last = this.throws.findLastIndex(({ cause }) => cause !== 'bad release');
     if (!isBlamed && last >= 0) this.throws.length = last + 1;
   }
@@ -117,7 +123,7 @@ export class OrderLedger implements Facts {
     const deed = scope + step.name;
     const effect = this.effects.get(deed);
     this.#checkKey(`${deed} (undo)`, key);
-    if (scope === '' && !this.isCanceled && !this.#hasFailed) fail(`${deed} is undone, but no step has failed and nobody has canceled`);
+    if (scope === '' && !this.mayUndo) fail(`${deed} is undone, but no step has failed and nobody has canceled`);
     if (effect === undefined || result !== resultOfStep(deed, effect.given)) fail(`the undo of ${deed} gets the result ${result}`);
     const order = [...this.confirmed];
     const later = this.#dueIn(scope).find(({ name }) => order.includes(deed) && order.indexOf(scope + name) > order.indexOf(deed));

@@ -1,6 +1,6 @@
 /** Looks after one order: enqueues it, sends its messages, cancels and retries it, and judges it whenever it has come to rest. */
 import type { Client, MillraceError } from '@millrace/client';
-import { wireKey } from '../../../broker/src/core/protocol/key.ts';
+import { counterOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { JOB_OPTIONS, type OrderInput } from './order-handler.ts';
@@ -43,6 +43,7 @@ export class OrderOperator {
   #progressAtRetry = 0;
   #hasReopened = false;
   #wasInterrupted = false;
+  #hasBrokerCrashed = false;
   /** When the broker confirmed the cancellation. */
   canceledAtMs = Infinity;
   isDone = false;
@@ -65,6 +66,11 @@ export class OrderOperator {
     this.ledger.interruptions += 1;
   }
 
+  noteBrokerCrash(): void {
+    this.#hasBrokerCrashed = true;
+    this.noteInterruption();
+  }
+
   /** The messages come within `spanMs`. */
   enqueue(delayMs: number, spanMs: number): void {
     const { program, random } = this.#desk;
@@ -80,7 +86,7 @@ export class OrderOperator {
       if (this.#key === '' || this.ledger.isCanceled || this.#runs.get(this.#key)?.state !== 'open') return;
       this.ledger.isCanceled = true;
       this.#desk.tell('is canceled');
-      await client.runs.cancel(this.#key);
+      await this.#cancelRun(client, this.#key);
       this.canceledAtMs = this.#desk.nowMs();
     });
   }
@@ -157,6 +163,8 @@ export class OrderOperator {
   #onLostOutcome(run: Run): void {
     const names = this.#doubtsOf(run);
     if (names.length === 0) return this.#desk.fail(`somebody has to retry a child: ${run.incident}`);
+    if (run.key === this.#key && !this.ledger.mayUndo)
+      return this.#desk.fail('a step must be taken back by hand, but no step has failed and nobody has canceled');
     for (const name of names) this.ledger.inDoubt.add(name);
     this.#desk.mark('lost outcomes');
     this.#call(0, (client) => this.#retryRun(client, run.key));
@@ -201,9 +209,23 @@ export class OrderOperator {
   /** No client repeats a retry, which is not idempotent. So after a crash of the broker, the operator looks whether it has arrived. */
   #retryRun(client: Client, key: string, options: { readonly fromStep?: string } = {}): Promise<{ readonly key: string }> {
     return client.runs.retry(key, options).catch(async (error: MillraceError) => {
-      if (error.code !== 'UNAVAILABLE' || !this.#wasInterrupted) throw error;
+      if (error.code !== 'UNAVAILABLE' || !this.#hasBrokerCrashed) throw error;
       const run = await client.runs.get(key);
       return run === undefined || run.state === 'failed' ? client.runs.retry(key, options) : run;
+    });
+  }
+
+  /** Nor does a client repeat a cancellation, since a second one skips the undo. */
+  async #cancelRun(client: Client, key: string): Promise<void> {
+    const from = this.#desk.records.length;
+    await client.runs.cancel(key).catch(async (error: MillraceError) => {
+      if (error.code !== 'UNAVAILABLE' || !this.#hasBrokerCrashed) throw error;
+      // The answer comes only when the broker has processed its whole log.
+      await client.runs.get(key);
+      const hasArrived = this.#desk.records
+        .slice(from)
+        .some((record) => record.valueType === 'RUN' && record.intent === 'CANCEL' && record.key === counterOfKey(BigInt(key)));
+      if (!hasArrived) await client.runs.cancel(key);
     });
   }
 

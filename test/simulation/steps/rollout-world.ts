@@ -193,12 +193,12 @@ class Rollout {
     const moments: Moment[] = [];
     if (isOwn) order.patches.executions.push({ ...deed(), moments });
     ofAttempt.addEventListener('abort', () => {
-      const { why } = ofAttempt.reason as { readonly why?: string };
+      const { why, message } = ofAttempt.reason as Error & { readonly why?: string };
       if (why !== 'timeout' && why !== 'closing') return;
       this.#tell(`${job.worker}: ends order ${job.variables.order} ${job.variables.scope} for ${why}`);
       this.#mark(why === 'timeout' ? 'timeouts' : 'drain deadlines');
       order.noteInterruption();
-      if (why === 'timeout') order.ledger.noteThrow({ cause: 'bad release', isAhead: false });
+      if (why === 'timeout') order.ledger.noteThrow({ cause: 'bad release', isAhead: false, message });
     });
     return {
       note: (moment) => void moments.push(moment),
@@ -235,7 +235,7 @@ class Rollout {
       this.#tell('the broker crashes');
       broker?.kill();
       broker?.start();
-      for (const order of this.#orders) order.noteInterruption();
+      for (const order of this.#orders) order.noteBrokerCrash();
     });
   }
 
