@@ -53,7 +53,7 @@ export const differenceGroups: readonly DifferenceGroup[] = [
       ['A job stream gets only new jobs', 'It gets waiting jobs first, the oldest one first'],
       [
         'A job that is lost on its way to a worker is locked until its timeout',
-        'It becomes free at once, with all its retries. If nobody can know whether it arrived, it [waits for its lease](reference/limits.md)',
+        'It becomes free at once, with all its retries. If nobody can know whether it arrived, it [waits for its lease](reference/failure-modes.md#workers-brokers-and-disks)',
       ],
       [
         'Each instance of a multi-instance activity writes the output collection',
