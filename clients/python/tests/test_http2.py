@@ -51,7 +51,9 @@ def replying(reply: bytes, first: bytes = SETTINGS) -> Callable[[socket.socket],
         peer.sendall(first)
         peer.recv(65_536)
         peer.sendall(reply)
-        peer.shutdown(socket.SHUT_WR)
+        # A client that closes with unread bytes resets the connection, and then this is ENOTCONN.
+        with contextlib.suppress(OSError):
+            peer.shutdown(socket.SHUT_WR)
         while peer.recv(65_536):
             pass
 
