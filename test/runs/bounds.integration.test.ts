@@ -11,10 +11,11 @@ import { inProcess } from '../cluster/in-process.ts';
 import { all, codeOf, offered } from './calls.ts';
 
 type Kind = 'jobType' | 'id' | 'sequence' | 'queue' | 'tag' | 'messageName';
+type OfOutput = 'outputNameLengthMax' | 'outputBytesMax' | 'outputsPerCallMax' | 'outputRepetitionMax';
 type Entrance = (client: Client, text: string) => Promise<unknown>;
 
 const { texts: bounds, numbers } = JSON.parse(readFileSync(new URL('../../proto/bounds.json', import.meta.url), 'utf8')) as {
-  readonly numbers: Readonly<Record<'inputBytesMax' | 'timeMsMin' | 'timeMsMax', { readonly value: number }>>;
+  readonly numbers: Readonly<Record<'inputBytesMax' | 'timeMsMin' | 'timeMsMax' | OfOutput, { readonly value: number }>>;
   readonly texts: Readonly<Record<Kind, { readonly lengthMax: number; readonly countsCodePoints?: boolean }>>;
 };
 const LONG_INPUT = numbers.inputBytesMax.value;
@@ -134,6 +135,20 @@ test('a run and a filter have at most 10 tags, and a filter 1,000 job types', as
       ].map(codeOf),
     );
   expect([await codes(0), await codes(1)]).toEqual([Array(3).fill('OK'), Array(3).fill('INVALID_ARGUMENT')]);
+});
+
+test.each([
+  ['outputNameLengthMax', (length: number) => [{ name: '😀'.repeat(length), data: {} }]],
+  ['outputBytesMax', (bytes: number) => [{ name: 'n', data: { text: 'x'.repeat(bytes - '{"text":""}'.length) } }]],
+  ['outputsPerCallMax', (length: number) => Array.from({ length }, () => ({ name: 'n', data: {} }))],
+  ['outputRepetitionMax', (repetition: number) => [{ name: 'n', data: {}, repetition }]],
+] as const)('output may reach %s, and not exceed it', async (bound, outputsOf) => {
+  const client = open();
+  await client.enqueue(bound);
+  const [{ key: jobKey = 0n, leaseToken = '' } = {}] = await offered(client, bound);
+  const emit = (more: number) =>
+    codeOf(client.api.emitOutput({ jobKey, leaseToken, offset: 0, outputs: outputsOf(numbers[bound].value + more) }));
+  expect([await emit(1), await emit(0)]).toEqual(['INVALID_ARGUMENT', 'OK']);
 });
 
 test('an input of 4,000 KiB reaches a worker with the longest names', async () => {

@@ -1,4 +1,4 @@
-/** Makes constants of proto/bounds.json for the broker, and for the outboxes and the Django app, which check a job before a commit. */
+/** Makes constants of proto/bounds.json for the broker, for workers, and for the outboxes and the Django app, which check a job before a commit. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './run.mjs';
@@ -7,6 +7,7 @@ const SOURCE = 'proto/bounds.json';
 const MARK = `Code generated from ${SOURCE}. DO NOT EDIT.`;
 const OF_ROWS = ['jobTypeLengthMax', 'idLengthMax', 'sequenceLengthMax', 'queueLengthMax', 'tagLengthMax', 'tagsMax', 'timeMsMax'];
 const OF_DJANGO = ['inputBytesMax', 'integerMax', 'requestIdLengthMax'];
+const OF_WORKERS = ['outputNameLengthMax', 'outputBytesMax', 'outputsPerCallMax', 'outputRepetitionMax'];
 
 /**
  * @typedef {object} Bounds
@@ -24,26 +25,41 @@ export function boundCopies() {
     ...(countMax === undefined ? [] : [{ name: `${name}sMax`, value: countMax }]),
   ]);
   const all = [...ofTexts, ...Object.entries(numbers).map(([name, { value }]) => ({ name, value }))];
-  const ofRows = all.filter(({ name }) => OF_ROWS.includes(name));
+  const [ofRows = [], ofDjango = [], ofWorkers = []] = [OF_ROWS, OF_DJANGO, OF_WORKERS].map((names) =>
+    all.filter(({ name }) => names.includes(name)),
+  );
   const rows = conflicts.map((conflict) => `    ${JSON.stringify(conflict)},`);
   const typeScript = (/** @type {typeof all} */ some) => [
     `// ${MARK}`,
     ...some.map(({ name, value }) => `export const ${upper(name)} = ${JSON.stringify(value)};`),
   ];
+  const go = (/** @type {string} */ folder, /** @type {typeof all} */ some) => [
+    `// ${MARK}\n\npackage ${folder}\n`,
+    ...some.map(({ name, value }) => `const ${name} = ${value}`),
+  ];
   const files = {
     'broker/src/core/protocol/gen/bounds.ts': [...typeScript(all), 'export const CONFLICTS = [', ...rows, '] as const;'],
     'packages/outbox/src/gen/bounds.ts': typeScript(ofRows),
+    'workers/src/gen/bounds.ts': typeScript(ofWorkers),
     'clients/python/src/millrace/_bounds.py': [
       `# ${MARK}\n# ruff: noqa\n# fmt: off\nfrom typing import Any\n`,
-      ...[...ofRows, ...all.filter(({ name }) => OF_DJANGO.includes(name))].map(({ name, value }) => `${upper(name)} = ${value}`),
+      ...[...ofRows, ...ofDjango, ...ofWorkers].map(({ name, value }) => `${upper(name)} = ${value}`),
       'CONFLICTS: list[dict[str, Any]] = [',
       ...rows,
       ']',
     ],
-    'clients/go/outbox/bounds.gen.go': [`// ${MARK}\n\npackage outbox\n`, ...ofRows.map(({ name, value }) => `const ${name} = ${value}`)],
+    'clients/go/outbox/bounds.gen.go': go('outbox', ofRows),
+    'clients/go/worker/bounds.gen.go': go('worker', ofWorkers),
+    'clients/rust/src/worker/bounds.rs': [
+      `// ${MARK}`,
+      ...ofWorkers.map(
+        ({ name, value }) =>
+          `pub(super) const ${upper(name)}: ${name === 'outputRepetitionMax' ? 'u32' : 'usize'} = ${Number(value).toLocaleString('en').replaceAll(',', '_')};`,
+      ),
+    ],
     'clients/java/client/src/main/java/dev/millrace/Bounds.java': [
       `// ${MARK}\npackage dev.millrace;\n\nfinal class Bounds {`,
-      ...ofRows.map(({ name, value }) =>
+      ...[...ofRows, ...ofWorkers].map(({ name, value }) =>
         value === (Number(value) | 0) ? `  static final int ${upper(name)} = ${value};` : `  static final long ${upper(name)} = ${value}L;`,
       ),
       '\n  private Bounds() {}\n}',

@@ -18,13 +18,8 @@ import (
 	"millrace.dev/clients/go/millracepb"
 )
 
-const (
-	outputNameMax  = 100
-	outputBytesMax = 64 * 1024
-	// The limits of one call. With so much queued, Emit waits.
-	batchOutputsMax, batchBytesMax = 1_000, 256 * 1024
-	repetitionMax                  = 10_000
-)
+// batchBytesMax limits one call. With a full call queued, Emit waits.
+const batchBytesMax = 256 * 1024
 
 var errNoOutput = errors.New("expected a Millrace broker at feature level 5 for Emit. Upgrade the brokers, and run 'millrace admin finalize'")
 
@@ -58,8 +53,8 @@ func (j *Job) Emit(ctx context.Context, name string, data any) error {
 	switch {
 	case err != nil:
 		return Permanent(err)
-	case name == "" || len([]rune(name)) > outputNameMax:
-		return Permanent(fmt.Errorf("expected a name of 1 to %d characters for Emit, but got %q", outputNameMax, name))
+	case name == "" || len([]rune(name)) > outputNameLengthMax:
+		return Permanent(fmt.Errorf("expected a name of 1 to %d characters for Emit, but got %q", outputNameLengthMax, name))
 	case len(text) > outputBytesMax:
 		return Permanent(fmt.Errorf("expected at most %d bytes in the output %q, but it has %d: emit it in parts", outputBytesMax, name, len(text)))
 	case h.delivery().GetJobLeaseToken() == "":
@@ -115,12 +110,12 @@ func (o *output) add(item *millracepb.EmittedOutput, a *attempt, try *stepTry) e
 	if o.failure != nil {
 		return o.failure
 	}
-	item.Repetition = min(repetitionMax, o.repetitionOf(a, try)-1)
+	item.Repetition = min(outputRepetitionMax, o.repetitionOf(a, try)-1)
 	if o.added == o.offset {
 		go o.sendAll()
 	}
 	o.queue, o.bytes, o.added = append(o.queue, item), o.bytes+len(item.Data), o.added+1
-	if o.offset == 0 || len(o.queue) >= batchOutputsMax || o.bytes >= batchBytesMax {
+	if o.offset == 0 || len(o.queue) >= outputsPerCallMax || o.bytes >= batchBytesMax {
 		o.awaitAdded()
 	}
 	return o.failure
@@ -159,7 +154,7 @@ func (o *output) sendAll() {
 	defer o.mu.Unlock()
 	for len(o.queue) > 0 {
 		count, bytes := 0, 0
-		for ; count < min(len(o.queue), batchOutputsMax) && bytes < batchBytesMax; count++ {
+		for ; count < min(len(o.queue), outputsPerCallMax) && bytes < batchBytesMax; count++ {
 			bytes += len(o.queue[count].Data)
 		}
 		request := &millracepb.EmitOutputRequest{Offset: o.offset, Outputs: slices.Clone(o.queue[:count])}

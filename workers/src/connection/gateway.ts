@@ -108,6 +108,9 @@ export interface PushStream {
   cancel(): void;
 }
 
+/** As the retries of a failure, it asks for an incident, and undoes nothing. */
+export const ALWAYS_INCIDENT = -1;
+
 /** A command that settles a job. `variables` are JSON-ready objects. `leaseToken` is that of the job, if it has one. */
 export type JobCommand =
   | {

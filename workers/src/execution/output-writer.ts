@@ -1,7 +1,8 @@
 /** Sends what the handler of one job emits: docs/reference/worker-protocol.md, "Output". One call is under way at a time. */
 import { type Api, checkVariables, encodeVariables, type JobCodec, parseJson } from '@millrace/client';
 import { classifyError } from '../connection/error-class.ts';
-import { asGatewayError, type JobGateway, type RawJob } from '../connection/gateway.ts';
+import { ALWAYS_INCIDENT, asGatewayError, type JobGateway, type RawJob } from '../connection/gateway.ts';
+import { OUTPUT_BYTES_MAX, OUTPUT_NAME_LENGTH_MAX, OUTPUT_REPETITION_MAX, OUTPUTS_PER_CALL_MAX } from '../gen/bounds.ts';
 import { codecFailure, messageOf, NonRetryable } from '../job/errors.ts';
 import type { StepTry } from '../steps/inside-step.ts';
 import { encodeMarks } from '../steps/write-parts.ts';
@@ -10,19 +11,12 @@ import { backoffMs } from '../time/backoff.ts';
 import { pause, type Timing } from '../time/timing.ts';
 import type { Lease } from './lease.ts';
 
-const NAME_LENGTH_MAX = 100;
-const DATA_BYTES_MAX = 64 * 1024;
 /** One call. It leaves the broker's limit room for what a codec adds. With so much queued, `emit` waits. */
-const BATCH = { outputsMax: 1_000, bytesMax: 256 * 1024 };
+const BATCH = { outputsMax: OUTPUTS_PER_CALL_MAX, bytesMax: 256 * 1024 };
 /** With so much queued, `emit` rejects: its caller does not wait for it. */
 const QUEUED = { outputsMax: 100_000, bytesMax: 16 * 1024 * 1024 };
-/** The broker takes no higher one. */
-const REPETITION_MAX = 10_000;
 /** Longest time of a call, in milliseconds. */
 const CALL_MS_MAX = 10_000;
-
-/** As the retries of a failure, it asks for an incident, and undoes nothing. */
-const ALWAYS_INCIDENT = -1;
 
 const NO_OUTPUT = "Expected a Millrace broker at feature level 5 for ctx.emit. Upgrade the brokers, and run 'millrace admin finalize'";
 
@@ -47,14 +41,14 @@ interface Parts {
 }
 
 export function checkedOutput(name: string, data: object, codec: JobCodec | undefined): Output {
-  if (typeof name !== 'string' || name === '' || Array.from(name).length > NAME_LENGTH_MAX)
-    throw new NonRetryable(`Expected a name of 1 to ${NAME_LENGTH_MAX} characters before the data of ctx.emit`);
+  if (typeof name !== 'string' || name === '' || Array.from(name).length > OUTPUT_NAME_LENGTH_MAX)
+    throw new NonRetryable(`Expected a name of 1 to ${OUTPUT_NAME_LENGTH_MAX} characters before the data of ctx.emit`);
   const packed = codec ? (codec.pack(data) as object) : data;
   checkVariables(packed);
   const text = encodeVariables(packed) || '{}';
   const bytes = Buffer.byteLength(text);
-  if (bytes <= DATA_BYTES_MAX) return { name, text, bytes };
-  throw new NonRetryable(`Expected at most ${DATA_BYTES_MAX} bytes in the output '${name}', but it has ${bytes}: emit it in parts`);
+  if (bytes <= OUTPUT_BYTES_MAX) return { name, text, bytes };
+  throw new NonRetryable(`Expected at most ${OUTPUT_BYTES_MAX} bytes in the output '${name}', but it has ${bytes}: emit it in parts`);
 }
 
 export class OutputWriter {
@@ -90,7 +84,7 @@ export class OutputWriter {
     this.#throwIfFailed();
     if (this.#queue.length >= QUEUED.outputsMax || this.#queuedBytes >= QUEUED.bytesMax)
       throw new NonRetryable(`Expected at most ${QUEUED.outputsMax} unsent outputs with ${QUEUED.bytesMax} bytes: await ctx.emit`);
-    this.#queue.push({ ...output, step: step?.name, repetition: Math.min(REPETITION_MAX, this.#repetitionOf(run, step)) });
+    this.#queue.push({ ...output, step: step?.name, repetition: Math.min(OUTPUT_REPETITION_MAX, this.#repetitionOf(run, step)) });
     this.#queuedBytes += output.bytes;
     this.#added += 1;
     if (!this.#isSending) void this.#sendAll();

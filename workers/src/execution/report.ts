@@ -7,7 +7,7 @@ import { failureBackoff } from '@millrace/client';
 import type { Cluster } from '../connection/cluster.ts';
 import { UNREACHED_MS_MAX } from '../connection/cluster-health.ts';
 import { classifyError } from '../connection/error-class.ts';
-import { asGatewayError, isUnreached, type JobCommand, statusOf } from '../connection/gateway.ts';
+import { ALWAYS_INCIDENT, asGatewayError, isUnreached, type JobCommand, statusOf } from '../connection/gateway.ts';
 import type { Waiter } from '../connection/result-wait.ts';
 import { messageOf, shortened } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
@@ -206,7 +206,7 @@ function commandOf(job: ReportedJob, outcome: Exclude<Outcome, { kind: 'later' }
       const retries = Math.max(0, outcome.retries ?? job.retries - 1);
       return {
         kind: 'fail',
-        retries: retries === 0 && isDeparture(outcome) ? -1 : retries,
+        retries: retries === 0 && isDeparture(outcome) ? ALWAYS_INCIDENT : retries,
         message: shortened(outcome.message),
         stackTrace: stackTraceOf(outcome.cause),
         backoffMs: failBackoffMs(job, outcome.backoff, retries, failure),

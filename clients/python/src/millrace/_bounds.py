@@ -13,6 +13,10 @@ TIME_MS_MAX = 253402300799999
 INPUT_BYTES_MAX = 4096000
 INTEGER_MAX = 18446744073709551615
 REQUEST_ID_LENGTH_MAX = 128
+OUTPUT_NAME_LENGTH_MAX = 100
+OUTPUT_BYTES_MAX = 65536
+OUTPUTS_PER_CALL_MAX = 1000
+OUTPUT_REPETITION_MAX = 10000
 CONFLICTS: list[dict[str, Any]] = [
     {"with":[["debounce"]],"without":["id"],"problem":"Expected an id that says which calls the debounce joins, but there is none"},
     {"with":[["maxDebounce"]],"without":["debounce"],"problem":"Expected a 'debounce' that 'maxDebounce' limits, but there is none: set both, or neither"},

@@ -3,6 +3,7 @@
 #[cfg(feature = "testing")]
 mod activity;
 mod attempt;
+mod bounds;
 mod circuit_breaker;
 mod circuit_triage;
 mod coded;

@@ -11,6 +11,7 @@ use tokio::time::{sleep, timeout};
 use tonic::Code;
 use tracing::warn;
 
+use super::bounds::{OUTPUT_BYTES_MAX, OUTPUT_NAME_LENGTH_MAX, OUTPUT_REPETITION_MAX, OUTPUTS_PER_CALL_MAX};
 use super::health::backoff_after;
 use super::held::Claim;
 use super::job::{ALWAYS_INCIDENT, Job, JobError};
@@ -22,12 +23,8 @@ use crate::client::object_under;
 use crate::contract::gateway_protocol::latest::FailJobRequest;
 use crate::contract::millrace::v1::latest::{EmitOutputRequest, EmittedOutput};
 
-const NAME_MAX: usize = 100;
-const DATA_BYTES_MAX: usize = 64 * 1024;
-/// The limits of one call. With so much queued, `emit` waits.
-const BATCH_MAX: usize = 1_000;
+/// Limits one call. With a full call queued, `emit` waits.
 const BATCH_BYTES_MAX: usize = 256 * 1024;
-const REPETITION_MAX: u32 = 10_000;
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 const NO_OUTPUT: &str = "expected a Millrace broker at feature level 5 for emit. Upgrade the brokers, and run 'millrace admin finalize'";
 
@@ -90,7 +87,7 @@ impl Queue {
 
     fn take_batch(&mut self) -> Vec<EmittedOutput> {
         let (mut batch, mut bytes) = (Vec::new(), 0);
-        while batch.len() < BATCH_MAX
+        while batch.len() < OUTPUTS_PER_CALL_MAX
             && bytes < BATCH_BYTES_MAX
             && let Some(output) = self.unsent.pop_front()
         {
@@ -127,11 +124,11 @@ impl<T> Job<T> {
     /// Returns the claim if the handler must wait.
     fn queue_output(&self, name: &str, data: Result<String, String>) -> Result<Option<Arc<Claim>>, JobError> {
         let data = data.map_err(JobError::permanent)?;
-        if name.is_empty() || name.chars().count() > NAME_MAX {
-            return Err(JobError::permanent(format!("expected a name of 1 to {NAME_MAX} characters for emit")));
+        if name.is_empty() || name.chars().count() > OUTPUT_NAME_LENGTH_MAX {
+            return Err(JobError::permanent(format!("expected a name of 1 to {OUTPUT_NAME_LENGTH_MAX} characters for emit")));
         }
-        if data.len() > DATA_BYTES_MAX {
-            let problem = format!("expected at most {DATA_BYTES_MAX} bytes in the output '{name}', but it has {}", data.len());
+        if data.len() > OUTPUT_BYTES_MAX {
+            let problem = format!("expected at most {OUTPUT_BYTES_MAX} bytes in the output '{name}', but it has {}", data.len());
             return Err(JobError::permanent(format!("{problem}: emit it in parts")));
         }
         let step = CURRENT_TRY.try_with(Arc::clone).ok();
@@ -149,14 +146,14 @@ impl<T> Job<T> {
             queue.highest += 1;
             (queue.attempt, queue.of_attempt) = (Some((self.signal.identity(), self.signal.downgrade())), queue.highest);
         }
-        let repetition = REPETITION_MAX.min(queue.repetition_in(step.as_deref()) - 1);
+        let repetition = OUTPUT_REPETITION_MAX.min(queue.repetition_in(step.as_deref()) - 1);
         let (name, step) = (claim.coding.without_secrets(name), step.as_deref().map_or("", Try::name).to_owned());
         (queue.bytes, queue.added) = (queue.bytes + data.len(), queue.added + 1);
         queue.unsent.push_back(EmittedOutput { name, data, step, repetition });
         if !std::mem::replace(&mut queue.is_sending, true) {
             session.runtime.spawn(session.clone().send_output(claim.clone()));
         }
-        let must_wait = *output.offset.borrow() == 0 || queue.unsent.len() >= BATCH_MAX || queue.bytes >= BATCH_BYTES_MAX;
+        let must_wait = *output.offset.borrow() == 0 || queue.unsent.len() >= OUTPUTS_PER_CALL_MAX || queue.bytes >= BATCH_BYTES_MAX;
         Ok(must_wait.then(|| claim.clone()))
     }
 }

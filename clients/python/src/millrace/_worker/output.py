@@ -10,6 +10,12 @@ from collections import deque
 from typing import TYPE_CHECKING
 from weakref import WeakKeyDictionary
 
+from millrace._bounds import (
+    OUTPUT_BYTES_MAX,
+    OUTPUT_NAME_LENGTH_MAX,
+    OUTPUT_REPETITION_MAX,
+    OUTPUTS_PER_CALL_MAX,
+)
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import journal_pb2
 from millrace._contract.millrace.v1 import progress_pb2 as pb
@@ -27,11 +33,8 @@ if TYPE_CHECKING:
 
 _EMIT = Method(pb, "Progress", "EmitOutput", pb.EmitOutputRequest, pb.EmitOutputResponse)
 
-_NAME_MAX = 100
-_DATA_BYTES_MAX = 64 * 1024
-_BATCH_MAX, _BATCH_BYTES_MAX = 1_000, 256 * 1024
-"""One call. With so much queued, `emit` waits."""
-_REPETITION_MAX = 10_000
+_BATCH_BYTES_MAX = 256 * 1024
+"""Limits one call. With a full call queued, `emit` waits."""
 _CALL_MAX = 10.0
 """Longest time of a call, in seconds."""
 _NO_OUTPUT = (
@@ -47,13 +50,15 @@ current_try: contextvars.ContextVar[RunningStep | None] = contextvars.ContextVar
 
 def checked_output(name: str, data: object, held: HeldJob) -> pb.EmittedOutput:
     """Copy the data. Raise NonRetryableError for what the broker would refuse."""
-    if not isinstance(name, str) or not 0 < len(name) <= _NAME_MAX:
-        raise NonRetryableError(f"Expected a name of 1 to {_NAME_MAX} characters for job.emit")
+    if not isinstance(name, str) or not 0 < len(name) <= OUTPUT_NAME_LENGTH_MAX:
+        raise NonRetryableError(
+            f"Expected a name of 1 to {OUTPUT_NAME_LENGTH_MAX} characters for job.emit"
+        )
     plain = for_run({} if data is None else data, held)
     text = dump_variables(plain if held.codec is None else held.codec.pack(plain))
-    if (size := len(text.encode())) > _DATA_BYTES_MAX:
+    if (size := len(text.encode())) > OUTPUT_BYTES_MAX:
         raise NonRetryableError(
-            f"Expected at most {_DATA_BYTES_MAX} bytes in the output {name!r}, but it has {size}: "
+            f"Expected at most {OUTPUT_BYTES_MAX} bytes in the output {name!r}, but it has {size}: "
             "emit it in parts"
         )
     return pb.EmittedOutput(name=name, data=text or "{}")
@@ -80,12 +85,14 @@ class Output:
             if (step := current_try.get()) is not None:
                 # Its id is that of the job, its name, and a count.
                 output.step = step.id.removesuffix(":undo").partition(":")[2].rpartition(":")[0]
-            output.repetition = min(_REPETITION_MAX, self._repetition_of(attempt, step))
+            output.repetition = min(OUTPUT_REPETITION_MAX, self._repetition_of(attempt, step))
             self._queue.append(output)
             self._queued_bytes += output.ByteSize()
             self._added += 1
             self._sending = self._sending or self._held.runner.spawn(self._send_all())
-            is_full = len(self._queue) >= _BATCH_MAX or self._queued_bytes >= _BATCH_BYTES_MAX
+            is_full = (
+                len(self._queue) >= OUTPUTS_PER_CALL_MAX or self._queued_bytes >= _BATCH_BYTES_MAX
+            )
             # The sender needs a turn of the loop, also beside a handler that awaits nothing else.
             await (self.stored() if is_full or self._offset == 0 else asyncio.sleep(0))
         if self._failure is not None:
@@ -113,7 +120,7 @@ class Output:
         try:
             while self._queue:
                 batch, size = list[pb.EmittedOutput](), 0
-                while self._queue and len(batch) < _BATCH_MAX and size < _BATCH_BYTES_MAX:
+                while self._queue and len(batch) < OUTPUTS_PER_CALL_MAX and size < _BATCH_BYTES_MAX:
                     batch.append(self._queue.popleft())
                     size += batch[-1].ByteSize()
                 self._queued_bytes -= size

@@ -1,5 +1,11 @@
 /** The command with which a worker adds output. */
 import { EmitOutputRequest, EmitOutputResponse, type EmittedOutput } from '@millrace/proto/v1/progress';
+import {
+  OUTPUT_BYTES_MAX,
+  OUTPUT_NAME_LENGTH_MAX,
+  OUTPUT_REPETITION_MAX,
+  OUTPUTS_PER_CALL_MAX,
+} from '../../../../core/protocol/gen/bounds.ts';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -11,13 +17,9 @@ import { type Refusal, refuse } from '../refusal.ts';
 import { checkedVariables } from '../request-fields.ts';
 import { NO_TOKEN } from './attempt-commands.ts';
 
-const CALL = { outputsMax: 1_000, bytesMax: 1024 * 1024 };
-const DATA_BYTES_MAX = 64 * 1024;
+const CALL_BYTES_MAX = 1024 * 1024;
 /** In code points. */
-const NAME_LENGTH_MAX = 100;
 const STEP_LENGTH_MAX = 1_000;
-/** Executions must stay within the 31 bits of the contract over many leases. */
-const REPETITION_MAX = 10_000;
 
 export const emitOutput: CommandRpc<EmitOutputRequest, EmitOutputResponse> = {
   name: 'EmitOutput',
@@ -28,9 +30,9 @@ export const emitOutput: CommandRpc<EmitOutputRequest, EmitOutputResponse> = {
     if (leaseToken === '') return NO_TOKEN;
     if (offset < 0) return invalid(`an offset from 0, but it is ${offset}`);
     const bytes = outputs.reduce((sum, { data }) => sum + Buffer.byteLength(data), 0);
-    if (outputs.length > CALL.outputsMax || bytes > CALL.bytesMax)
+    if (outputs.length > OUTPUTS_PER_CALL_MAX || bytes > CALL_BYTES_MAX)
       return invalid(
-        `at most ${CALL.outputsMax} outputs with ${CALL.bytesMax} bytes, but got ${outputs.length} with ${bytes}: send several calls`,
+        `at most ${OUTPUTS_PER_CALL_MAX} outputs with ${CALL_BYTES_MAX} bytes, but got ${outputs.length} with ${bytes}: send several calls`,
       );
     const items = outputs.map(itemOf);
     const refusal = items.find((item) => isProblem<Refusal>(item));
@@ -42,12 +44,12 @@ export const emitOutput: CommandRpc<EmitOutputRequest, EmitOutputResponse> = {
 };
 
 function itemOf({ name, data: given, step, repetition }: EmittedOutput): OutputItem | Refusal {
-  if (name === '' || isLonger(name, NAME_LENGTH_MAX)) return invalid(`a name of 1 to ${NAME_LENGTH_MAX} characters`);
+  if (name === '' || isLonger(name, OUTPUT_NAME_LENGTH_MAX)) return invalid(`a name of 1 to ${OUTPUT_NAME_LENGTH_MAX} characters`);
   if (isLonger(step, STEP_LENGTH_MAX)) return invalid(`a step of at most ${STEP_LENGTH_MAX} characters`);
-  if (repetition > REPETITION_MAX) return invalid(`a repetition of at most ${REPETITION_MAX}, but it is ${repetition}`);
+  if (repetition > OUTPUT_REPETITION_MAX) return invalid(`a repetition of at most ${OUTPUT_REPETITION_MAX}, but it is ${repetition}`);
   const bytes = Buffer.byteLength(given);
-  if (bytes > DATA_BYTES_MAX)
-    return invalid(`at most ${DATA_BYTES_MAX} bytes in the output '${name}', but it has ${bytes}: emit it in parts`);
+  if (bytes > OUTPUT_BYTES_MAX)
+    return invalid(`at most ${OUTPUT_BYTES_MAX} bytes in the output '${name}', but it has ${bytes}: emit it in parts`);
   const data = checkedVariables(given);
   return isProblem(data) ? data : { name, data, step, execution: repetition };
 }

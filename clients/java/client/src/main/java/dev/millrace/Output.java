@@ -17,14 +17,8 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /** Sends what the handler of one job emits: docs/reference/worker-protocol.md, "Output". */
 final class Output {
-  private static final int NAME_MAX = 100;
-  private static final int DATA_BYTES_MAX = 64 * 1024;
-
-  /** The limits of one call. With so much queued, {@link #add} waits. */
-  private static final int BATCH_MAX = 1_000;
-
+  /** Limits one call. With a full call queued, {@link #add} waits. */
   private static final int BATCH_BYTES_MAX = 256 * 1024;
-  private static final int REPETITION_MAX = 10_000;
 
   /** Calls for one batch while the worker stops. */
   private static final int CLOSING_CALLS_MAX = 3;
@@ -89,15 +83,16 @@ final class Output {
 
   /** Throws for what the broker would refuse. */
   static EmittedOutput.Builder checked(Json json, String name, Object data) {
-    if (name.isEmpty() || name.codePointCount(0, name.length()) > NAME_MAX) {
-      throw JobFailure.permanent("expected a name of 1 to " + NAME_MAX + " characters for emit");
+    if (name.isEmpty() || name.codePointCount(0, name.length()) > Bounds.OUTPUT_NAME_LENGTH_MAX) {
+      throw JobFailure.permanent(
+          "expected a name of 1 to " + Bounds.OUTPUT_NAME_LENGTH_MAX + " characters for emit");
     }
     var text = json.encode(data);
     var bytes = text.getBytes(StandardCharsets.UTF_8).length;
-    if (bytes > DATA_BYTES_MAX) {
+    if (bytes > Bounds.OUTPUT_BYTES_MAX) {
       throw JobFailure.permanent(
           "expected at most %d bytes in the output '%s', but it has %d: emit it in parts"
-              .formatted(DATA_BYTES_MAX, name, bytes));
+              .formatted(Bounds.OUTPUT_BYTES_MAX, name, bytes));
     }
     var output = EmittedOutput.newBuilder().setName(json.redact(name)).setData(text);
     if (isInStep()) {
@@ -113,13 +108,18 @@ final class Output {
     lock.lock();
     try {
       if (failure == null) {
-        queue.add(output.setRepetition(Math.min(REPETITION_MAX, repetitionOf(from))).build());
+        queue.add(
+            output
+                .setRepetition(Math.min(Bounds.OUTPUT_REPETITION_MAX, repetitionOf(from)))
+                .build());
         queuedBytes += queue.getLast().getSerializedSize();
         added++;
         if (added == offset + 1) {
           session.threads.execute(this::sendAll);
         }
-        if (offset == 0 || queue.size() >= BATCH_MAX || queuedBytes >= BATCH_BYTES_MAX) {
+        if (offset == 0
+            || queue.size() >= Bounds.OUTPUTS_PER_CALL_MAX
+            || queuedBytes >= BATCH_BYTES_MAX) {
           flush();
         }
       }
@@ -187,7 +187,9 @@ final class Output {
     try {
       var request = EmitOutputRequest.newBuilder().setOffset(offset);
       var left = queuedBytes - BATCH_BYTES_MAX;
-      while (!queue.isEmpty() && request.getOutputsCount() < BATCH_MAX && queuedBytes > left) {
+      while (!queue.isEmpty()
+          && request.getOutputsCount() < Bounds.OUTPUTS_PER_CALL_MAX
+          && queuedBytes > left) {
         queuedBytes -= queue.getFirst().getSerializedSize();
         request.addOutputs(queue.remove());
       }
