@@ -71,7 +71,7 @@ async def test_a_replay_repeats_nothing(
         async for event in client.runs.events(run):
             events.append(event)
             if event.name in {"sleeping", "retrying"}:
-                await broker.advance(3_600)
+                await broker.run_for(3_600, within=120)
     begin, cut, *tokens, end = outputs(events)
     assert [(one.name, one.step) for one in (begin, cut, end)] == [
         ("begin", None),
