@@ -2,6 +2,7 @@
  * Benchmark of what users get: brokers with default settings, and our client and worker in one program.
  * `npm run bench end-to-end [-- flags]`. A new instance starts when the last job of another one has reached its handler.
  * `--against bullmq` runs the shape `job` in turn with BullMQ on Redis, and `--against dbos` the shape `steps` with DBOS on PostgreSQL.
+ * `--against rabbitmq` runs the shape `enqueue` with as many nodes of RabbitMQ as there are brokers.
  *
  * Flags: `--shape job,enqueue,tasks,steps,repair` (default `job`), `--brokers 1,3` (default 1), `--in-flight 1,256` (default 256),
  * `--seconds 10`, `--warm-up 10`, `--partitions N` (default: one for each broker; with 1, all counts are told apart for leader and

@@ -13,6 +13,7 @@ const peers = {
   celery: ['django'],
   dbos: ['end-to-end', 'output'],
   operaton: ['one-task'],
+  rabbitmq: ['end-to-end'],
   temporal: ['one-task'],
 };
 /** For these, test/bench/peer.ts starts the engine. The others do it themselves. */

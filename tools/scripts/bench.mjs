@@ -4,7 +4,7 @@
  *
  * - `--against COMMIT [--pairs 5]`: runs it in turn with the broker of that commit, and prints the ratios. The folder
  *   of a built checkout does, too
- * - `--against temporal|operaton`: the same with another engine, for `one-task`; `--against bullmq|dbos` for `end-to-end`;
+ * - `--against temporal|operaton`: the same with another engine, for `one-task`; `--against bullmq|dbos|rabbitmq` for `end-to-end`;
  *   `--against celery` for `django`; `--against dbos` for `output`
  * - `--against bullmq,bullmq-everysec,graphile,graphile-batched,COMMIT`: any of these at once, for `everyday`
  * - `--svg FILE [--figure brokerCpuMicros]`: also draws one of them

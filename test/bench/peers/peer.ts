@@ -16,8 +16,8 @@ export interface Peer {
   stop(): Promise<void>;
 }
 
-/** Starts an engine and its database, with all files that they write in a folder. */
-export type StartPeer = (folder: string, loop: ClosedLoop) => Promise<Peer>;
+/** Starts an engine and its database, with all files that they write in a folder. Only RabbitMQ has more than one node. */
+export type StartPeer = (folder: string, loop: ClosedLoop, nodes: number) => Promise<Peer>;
 
 /** The body of a step that emits. */
 export type Produce = (emit: (token: object) => Promise<void>) => Promise<object>;
@@ -31,10 +31,10 @@ export interface Stream extends Pick<Peer, 'cpuMicros' | 'stop'> {
 export const databaseSettings = { shared_buffers: '512MB', max_wal_size: '8GB', max_connections: '200' };
 
 /** Starts the program of an engine, which writes its log to a folder. If it ends by itself, so does the benchmark. */
-export async function startEngine(folder: string, command: string, flags: readonly string[]): Promise<ChildProcess> {
+export async function startEngine(folder: string, command: string, flags: readonly string[], env = process.env): Promise<ChildProcess> {
   const path = join(folder, 'engine.log');
-  const log = openSync(path, 'w');
-  const engine = await startProgram(command, flags, { stdio: ['ignore', log, log] });
+  const log = openSync(path, 'a');
+  const engine = await startProgram(command, flags, { stdio: ['ignore', log, log], env });
   closeSync(log);
   engine.once('exit', (code) => {
     if (code !== null) throw new Error(`Expected ${command} to run until it is killed, but it ended with code ${code}. Its log is ${path}`);
