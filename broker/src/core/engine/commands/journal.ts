@@ -65,9 +65,13 @@ function write(p: Processing, command: Command): Rejection | undefined {
 function handBack(p: Processing, { key, value: request }: Command): Answer {
   const { state, value } = p.state.jobs.get(key) as JobRow;
   if (state !== 'ACTIVATED') return PARKED;
-  const wasCutOff = value.wasCutOff || request.wasCutOff;
   if (isInterrupted(p, key, value)) offerUndo(p, key);
-  else awaitFittingWorker(p, key, p.emit('JOB', 'YIELDED', key, { ...value, deadline: -1, wasCutOff }).value, request.handBack);
+  else {
+    const job = { ...value, deadline: -1, wasCutOff: value.wasCutOff || request.wasCutOff };
+    // The end of the lease has the new count, so that the dispatch gives other workers their turn even if they are busier.
+    p.emit('JOB', 'YIELDED', key, { ...job, handBacks: job.handBacks + 1 });
+    awaitFittingWorker(p, key, job, request.handBack);
+  }
   return PARKED;
 }
 

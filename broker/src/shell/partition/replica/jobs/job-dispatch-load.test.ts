@@ -45,6 +45,10 @@ function openPartition(holders = new LeaseHolders(), partitionId = 1) {
     },
     completeLast: () => table.delete(lastKey),
     failLast: () => table.put(lastKey, { ...(table.get(lastKey) as JobRow), state: 'FAILED' }),
+    handBackLast() {
+      const { value } = table.get(lastKey) as JobRow;
+      table.put(lastKey, { state: 'ACTIVATABLE', value: { ...value, handBacks: 1 } });
+    },
   };
 }
 
@@ -85,13 +89,13 @@ test('the partitions of different brokers begin with different workers', async (
   expect(served.size).toBe(3);
 });
 
-test('a worker that fails every job at once gets only its turn', async () => {
-  const { ask, add, failLast } = openPartition();
+test.each(['failLast', 'handBackLast'] as const)('a worker that ends every job at once by %s gets only its turn', async (end) => {
+  const { ask, add, [end]: endLast } = openPartition();
   ask('abc', 8);
   let served = '';
   for (let count = 0; count < 9; count++) {
     served += (await add(1)).charAt(0);
-    if (served.endsWith('a')) failLast();
+    if (served.endsWith('a')) endLast();
   }
   expect(served).toBe('abcabcabc');
 });

@@ -14,7 +14,7 @@ const KEPT_CHARACTERS_MIN = 100_000;
 export interface LeaseHolder extends WorkerLoad {
   /** Open subscriptions. */
   waiters: number;
-  /** Its last job has failed, timed out or was given back. */
+  /** Its last job has failed, timed out, or was given or handed back. */
   isFailing: boolean;
 }
 
@@ -68,6 +68,9 @@ export class LeaseHolders {
 /** A job that a gateway returns says nothing about its worker. */
 function isSetback(before: JobRow, after: JobRow): boolean {
   return (
-    after.state === 'FAILED' || after.value.attempt > before.value.attempt || (after.givenBack?.count ?? 0) > (before.givenBack?.count ?? 0)
+    after.state === 'FAILED' ||
+    after.value.attempt > before.value.attempt ||
+    after.value.handBacks > before.value.handBacks ||
+    (after.givenBack?.count ?? 0) > (before.givenBack?.count ?? 0)
   );
 }
