@@ -157,7 +157,7 @@ class Worker:
             tenant_ids: tenants whose jobs are wanted. Default: `MILLRACE_WORKER_TENANT_IDS`, else
                 the tenant of the client.
             max_lost_leases: a job whose lease ends this often in a row without an outcome, as when
-                it kills its worker, gets an incident. 0: never.
+                it kills its worker, fails for good. 0: never.
             exact_numbers: as in `Client`. Default: that of the client.
             send_logs: whether the lines of `job.log` go to the broker.
             codec: as in `Client`. Default: that of the client.
