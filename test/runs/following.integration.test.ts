@@ -311,7 +311,7 @@ describe('one broker', () => {
         await until(() => busy.at(-1)?.key === key);
       }
     };
-    // The watches look again until their run is no longer the last change of its partition. Ids spread the runs.
+    // The watches have the questions of their start behind them after these. Ids spread the runs.
     await change('abcdefghij');
     const asked = vi.spyOn(RunHistory.prototype, 'searchIn');
     onTestFinished(() => asked.mockRestore());

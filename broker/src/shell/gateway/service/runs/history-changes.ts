@@ -5,37 +5,44 @@ import type { Filter, Statistics } from '../../../downstream/read-model/question
 import { sleep } from '../../../platform/timers.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
-import { positionOf } from '../queries.ts';
+import { positionOf, scopeOf } from '../queries.ts';
 import type { Refusal } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
 import { RunHistory } from './run-history.ts';
+import { cursorBehind } from './run-pages.ts';
+import { type Demands, demandsOf, traitsOf, WatchIndex } from './watch-index.ts';
 
 /** Only a history on this broker says when it has changed. The others are asked after this time, ms. */
 const UNTOLD_MS = 500;
-/** Least time between two questions, ms. */
-const PAUSE_MS = 25;
+/** Least time between two looks, ms. It is longer after changes that concerned no watch, because more of those are likely. */
+const PAUSE_MS = { usual: 25, unconcerned: 250 };
 /** A history that is cut off from its cluster looks quiet. So after this many looks without a change, a leader must answer. */
 const QUIET_LOOKS_MAX = 30;
 /** Changed runs of a partition that are read to spare the watches their own questions. Of more, those questions cost less. */
-const SHARED_RUNS = { perWatch: 10, max: 5_000 };
-/** The fields by which a filter is ruled out. */
-const FIELDS = ['tenantId', 'processDefinitionId', 'state', 'queue', 'tags'] as const;
+const SHARED_RUNS = { perWatch: 100, perPage: 2_000, max: 50_000 };
 
 /** By partition. */
 export type LastChanges = ReadonlyMap<number, Statistics['lastRunChange']['item']>;
 
 export interface News {
+  /** The watches that get news at the same time get the same object. */
   readonly last: LastChanges;
-  /** Between the previous news and this point, no run of the filter has changed. */
-  readonly quiet: LastChanges | undefined;
+  /** By partition: since the previous news, no run of the filter has changed before this time, ms. Absent: none at all has. */
+  readonly sinceMs: ReadonlyMap<number, number>;
 }
 
 interface Listener {
-  /** A run of its filter has one trait of each list. */
-  readonly traits: readonly (readonly string[])[];
-  isDue: boolean;
-  quiet?: LastChanges;
+  readonly demands: Demands;
+  /** See {@link News}. Empty while it has none. */
+  sinceMs: Map<number, number>;
   wake?: () => void;
+}
+
+/** Without traits, any run may have changed. */
+interface Change {
+  readonly partition: number;
+  readonly atMs: number;
+  readonly traits?: readonly string[];
 }
 
 interface Probe {
@@ -43,11 +50,18 @@ interface Probe {
   found: LastChanges | Refusal;
   /** That of the newest watch. */
   history: RunHistory;
-  readonly listeners: Set<Listener>;
+  readonly listeners: WatchIndex<Listener>;
+  /** By partition: the runs of its last millisecond with a change. That may get more, so each look reads them again, but they are no news. */
+  readonly told: Map<number, ReadonlySet<string>>;
 }
 
-/** By caller, because a proxy must ask in somebody's name, and callers see different runs. */
+/** By {@link askerOf}. */
 const probes = new WeakMap<ServiceContext, Map<string, Probe>>();
+
+/** A proxy must ask in its caller's name, because each cluster applies its own rules. A broker needs no name. */
+export function askerOf(context: ServiceContext, { caller }: Requester): string {
+  return 'router' in context ? '' : JSON.stringify([caller?.name, caller?.groups, caller?.proof]);
+}
 
 /** Yields `first`, and then whenever a run of the filter may have changed. It ends when the signal aborts. */
 export async function* historyChanges(
@@ -56,27 +70,30 @@ export async function* historyChanges(
   requester: Requester,
   signal: AbortSignal,
 ): AsyncGenerator<News | Refusal> {
-  const [byCaller, { caller }] = [probes.get(context) ?? new Map<string, Probe>(), requester];
-  const [name, history] = [
-    JSON.stringify([caller?.name, caller?.groups, caller?.proof]),
-    new RunHistory(context, operations.watchRuns, requester),
-  ];
-  const probe = byCaller.get(name) ?? { found: first, history, listeners: new Set() };
-  const listener: Listener = { traits: traitsOfFilter(filter), isDue: isProblem<Refusal>(probe.found) || isBeyond(probe.found, first) };
+  const [byAsker, asker] = [probes.get(context) ?? new Map<string, Probe>(), askerOf(context, requester)];
+  // What a probe reads only wakes watches. Each reads its runs with its caller's rights.
+  const history = new RunHistory(context, operations.watchRuns, asker === '' ? {} : requester);
+  const probe = byAsker.get(asker) ?? { found: first, history, listeners: new WatchIndex(), told: new Map() };
+  const listener: Listener = {
+    demands: demandsOf(filter, scopeOf(operations.watchRuns, requester.caller).visible),
+    sinceMs: !isProblem<Refusal>(probe.found) && isBeyond(probe.found, first) ? sinceEver(probe.found) : new Map(),
+  };
   probe.history = history;
   probe.listeners.add(listener);
-  if (!byCaller.has(name)) {
-    probes.set(context, byCaller.set(name, probe));
-    void keepAsking(probe, first, context, () => byCaller.delete(name));
+  if (!byAsker.has(asker)) {
+    probes.set(context, byAsker.set(asker, probe));
+    void keepAsking(probe, first, context, () => byAsker.delete(asker));
   }
   const wake = (): void => listener.wake?.();
   signal.addEventListener('abort', wake);
   try {
-    yield { last: first, quiet: undefined };
+    yield { last: first, sinceMs: sinceEver(first) };
     while (!signal.aborted) {
-      if (listener.isDue) {
-        listener.isDue = false;
-        yield isProblem<Refusal>(probe.found) ? probe.found : { last: probe.found, quiet: listener.quiet };
+      const [{ found }, { sinceMs }] = [probe, listener];
+      if (isProblem<Refusal>(found)) return yield found;
+      if (sinceMs.size > 0) {
+        listener.sinceMs = new Map();
+        yield { last: found, sinceMs };
       } else await new Promise<void>((resolve) => Object.assign(listener, { wake: resolve }));
     }
   } finally {
@@ -85,21 +102,32 @@ export async function* historyChanges(
   }
 }
 
+function sinceEver(last: LastChanges): Map<number, number> {
+  return new Map(Array.from(last.keys(), (partition) => [partition, 0]));
+}
+
 /** Ends with the last listener, or with a refusal. */
 async function keepAsking(probe: Probe, first: LastChanges, context: ServiceContext, onEnd: () => void): Promise<void> {
-  for (let before = first, looks = 1; probe.listeners.size > 0; looks++) {
+  // Otherwise the next change of any run would wake all watches of the runs that have changed last, however long ago.
+  for (const { partition, timeMs } of first.values())
+    tell(probe, new Map(first), await changesIn(probe, partition, timeMs, timeMs, SHARED_RUNS.perPage));
+  for (let before = first, looks = 1, pauseMs = PAUSE_MS.usual; probe.listeners.all.size > 0; looks++) {
     const notice = nextNotice(context);
-    await sleep(context.timers, PAUSE_MS);
+    await sleep(context.timers, pauseMs);
     const silence = looks % QUIET_LOOKS_MAX === 0 ? await silenceOfLeaders(context) : undefined;
     const found = silence ?? (await probe.history.lastChanges(false));
     if (isProblem<Refusal>(found)) {
-      tell(probe, found, undefined);
+      probe.found = found;
+      for (const listener of probe.listeners.all) listener.wake?.();
       break;
     }
     if (isBeyond(found, before)) {
-      tell(probe, found, await changedTraits(probe, before, found));
-      [before, looks] = [found, 0];
-    } else await notice;
+      const isConcerned = tell(probe, found, await changesBetween(probe, before, found));
+      [before, looks, pauseMs] = [found, 0, isConcerned ? PAUSE_MS.usual : PAUSE_MS.unconcerned];
+    } else {
+      pauseMs = PAUSE_MS.usual;
+      await notice;
+    }
   }
   onEnd();
 }
@@ -115,40 +143,49 @@ async function silenceOfLeaders(context: ServiceContext): Promise<Refusal | unde
   return silence;
 }
 
-/** `changed`: undefined if any run may have changed. */
-function tell(probe: Probe, found: LastChanges | Refusal, changed: ReadonlySet<string> | undefined): void {
+/** Returns whether a listener was concerned. `found` must be a new object: see {@link News}. */
+function tell(probe: Probe, found: LastChanges, changes: readonly Change[]): boolean {
+  const { listeners } = probe;
   probe.found = found;
-  for (const listener of probe.listeners) {
-    listener.isDue ||= changed === undefined || listener.traits.every((some) => some.some((trait) => changed.has(trait)));
-    if (listener.isDue) listener.wake?.();
-    else if (!isProblem<Refusal>(found)) listener.quiet = found;
-  }
+  let isTold = false;
+  for (const { partition, atMs, traits } of changes)
+    for (const { sinceMs, wake } of traits === undefined ? listeners.all : listeners.concernedBy(traits)) {
+      sinceMs.set(partition, Math.min(atMs, sinceMs.get(partition) ?? atMs));
+      wake?.();
+      isTold = true;
+    }
+  return isTold;
 }
 
-/** The traits of all runs that have changed since `before`. Undefined if they are not worth reading, or cannot be read. */
-async function changedTraits({ history, listeners }: Probe, before: LastChanges, found: LastChanges): Promise<Set<string> | undefined> {
-  const spared = [...listeners].filter(({ isDue }) => !isDue).length;
-  if (spared < 2) return undefined;
-  const [traits, limit] = [new Set<string>(), Math.min(SHARED_RUNS.max, spared * SHARED_RUNS.perWatch)];
-  for (const { partition, position } of found.values()) {
+async function changesBetween(probe: Probe, before: LastChanges, found: LastChanges): Promise<readonly Change[]> {
+  const runsMax = Math.min(SHARED_RUNS.max, probe.listeners.all.size * SHARED_RUNS.perWatch);
+  const changes: (readonly Change[])[] = [];
+  for (const { partition, position, timeMs } of found.values()) {
     const known = before.get(partition);
-    if (known === undefined) return undefined;
-    if (position <= known.position) continue;
-    const filter = { changeDate: { $gte: new Date(known.timeMs).toISOString() } };
-    const page = await history.searchIn(partition, { filter, page: { limit }, skipsTotal: true });
-    if (isProblem<Refusal>(page) || page.isShortened || page.items.length === limit) return undefined;
-    for (const run of page.items) for (const field of FIELDS) for (const value of [run[field]].flat()) traits.add(`${field} ${value}`);
+    if (known === undefined) changes.push([{ partition, atMs: 0 }]);
+    // The time goes back if the last run that has changed is deleted.
+    else if (position > known.position) changes.push(await changesIn(probe, partition, Math.min(known.timeMs, timeMs), timeMs, runsMax));
   }
-  return traits;
+  return changes.flat();
 }
 
-/** Other conditions than a value, `$in` and tags rule nothing out. */
-function traitsOfFilter(filter: Filter<'runs'>): Listener['traits'] {
-  return FIELDS.flatMap((field) => {
-    const condition: unknown = filter[field];
-    const lists = [condition ?? []].flat().map((one) => (typeof one === 'string' ? [one] : ((one as { $in?: string[] }).$in ?? [])));
-    return lists.filter((some) => some.length > 0).map((some) => some.map((value) => `${field} ${value}`));
-  });
+/** One change without traits if the runs are too many, or cannot be read. */
+async function changesIn({ history, told }: Probe, partition: number, fromMs: number, untilMs: number, runsMax: number): Promise<Change[]> {
+  const filter = { changeDate: { $gte: new Date(fromMs).toISOString(), $lte: new Date(untilMs).toISOString() } };
+  const [changes, last, limit] = [[] as Change[], new Set<string>(), Math.min(runsMax, SHARED_RUNS.perPage)];
+  for (let after: string | undefined, count = 0; after !== ''; ) {
+    const page = count < runsMax ? await history.searchIn(partition, { filter, page: { limit, after }, skipsTotal: true }) : undefined;
+    if (page === undefined || isProblem<Refusal>(page)) return [{ partition, atMs: fromMs }];
+    for (const run of page.items) {
+      const atMs = Date.parse(run.changeDate);
+      const version = [run.processInstanceKey, atMs, run.state, run.attempt, run.done, run.of, run.progressMessage].join(' ');
+      if (atMs === untilMs) last.add(version);
+      if (!told.get(partition)?.has(version)) changes.push({ partition, atMs, traits: traitsOf(run) });
+    }
+    [after, count] = [cursorBehind(page, limit), count + page.items.length];
+  }
+  told.set(partition, last);
+  return changes;
 }
 
 function isBeyond(found: LastChanges, known: LastChanges): boolean {

@@ -3,14 +3,16 @@ import type { Run, RunChange, WatchRunsRequest, WatchRunsResponse } from '@millr
 import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { Filter } from '../../../downstream/read-model/questions.ts';
+import type { Filter, Page } from '../../../downstream/read-model/questions.ts';
 import { sleep } from '../../../platform/timers.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
+import { scopeOf } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { Reader } from '../response-stream.ts';
+import { SharedWaits } from '../shared-waits.ts';
 import type { Requester } from '../submit.ts';
-import { historyChanges, type LastChanges, type News } from './history-changes.ts';
+import { askerOf, historyChanges, type LastChanges, type News } from './history-changes.ts';
 import { filterOf, listedItem } from './many-runs.ts';
 import { readEachOnce } from './moving-runs.ts';
 import { RunHistory } from './run-history.ts';
@@ -29,6 +31,9 @@ const PAUSE = { perLookTime: 2, maxMs: 5_000 };
 const CURSOR = /^[oc](_\d{1,4}\.\d{1,15})*$/;
 /** Such a watch would be silent until the clock has reached its cursor. */
 const AHEAD = refuse(status.OUT_OF_RANGE, "Expected a cursor of this history, but it lies in the future: watch again without 'after'");
+
+/** Watches share equal questions about the same news. One that was asked before the news might lack its changes. */
+const questions = new SharedWaits<Page<'runs'> | Refusal>();
 
 export async function watchRuns(
   { filter: given, after }: WatchRunsRequest,
@@ -56,11 +61,14 @@ class Watch {
   readonly #context: ServiceContext;
   readonly #requester: Requester;
   readonly #history: RunHistory;
-  /** By partition: the cursor, and the position of the history that the last look began with. */
+  /** Equal for the watches that see the same runs. */
+  readonly #viewer: string;
+  /** By partition: the cursor. */
   readonly #fromMs = new Map<number, number>();
-  readonly #positions = new Map<number, number>();
   /** What the reader has got lately, the oldest first. */
   readonly #sent = new Map<bigint, { readonly version: string; readonly atMs: number }>();
+  /** Of the latest news. */
+  #last: LastChanges = new Map();
   #listsOpen = false;
   #lookMs = 0;
 
@@ -70,6 +78,7 @@ class Watch {
     this.#context = context;
     this.#requester = requester;
     this.#history = new RunHistory(context, operations.watchRuns, requester);
+    this.#viewer = JSON.stringify([askerOf(context, requester), scopeOf(operations.watchRuns, requester.caller).visible]);
   }
 
   get #cursor(): string {
@@ -94,17 +103,12 @@ class Watch {
     return refusal ?? last;
   }
 
-  async catchUp({ last, quiet }: News): Promise<Refusal | undefined> {
-    for (const { partition, position, timeMs } of quiet?.values() ?? []) {
-      if (position <= (this.#positions.get(partition) ?? -1)) continue;
-      this.#fromMs.set(partition, Math.max(timeMs, this.#fromMs.get(partition) ?? 0));
-      this.#positions.set(partition, position);
-    }
-    for (const { partition, position, timeMs } of last.values()) {
-      if (position <= (this.#positions.get(partition) ?? -1)) continue;
-      const refusal = await this.#sendChanges(partition, timeMs);
+  async catchUp({ last, sinceMs }: News): Promise<Refusal | undefined> {
+    this.#last = last;
+    for (const { partition, timeMs } of last.values()) {
+      this.#fromMs.set(partition, Math.max(sinceMs.get(partition) ?? timeMs, this.#fromMs.get(partition) ?? 0));
+      const refusal = sinceMs.has(partition) ? await this.#sendChanges(partition, timeMs) : undefined;
       if (refusal !== undefined) return refusal;
-      this.#positions.set(partition, position);
     }
     // The next change of such a run is news in any case.
     for (const [key, { atMs }] of this.#sent)
@@ -173,7 +177,10 @@ class Watch {
     let pages = 0;
     for (let after: string | undefined; after !== '' && !this.#reader.signal.aborted; pages++) {
       const askedMs = clock.monotonicMs();
-      const page = await this.#history.searchIn(partition, { filter, sort: [{ field: 'changeDate' }], page: { limit: PAGE_SIZE, after } });
+      const search = { filter, sort: [{ field: 'changeDate' }], page: { limit: PAGE_SIZE, after } } as const;
+      const name = JSON.stringify([this.#viewer, partition, search]);
+      const page = await questions.join(this.#last, name, () => this.#history.searchIn(partition, search), this.#reader.signal);
+      if (page === undefined) break;
       if (isProblem<Refusal>(page)) return page;
       this.#lookMs += clock.monotonicMs() - askedMs;
       await take(page.items.map(listedItem));

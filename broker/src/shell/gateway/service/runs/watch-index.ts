@@ -1,0 +1,57 @@
+/** Finds the watches that a run may concern, without looking at the others. */
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import type { Filter, QuestionOptions } from '../../../downstream/read-model/questions.ts';
+
+/** The fields by which a filter is ruled out. Those that tell most runs apart come first. */
+const FIELDS = ['tags', 'processDefinitionId', 'queue', 'state', 'tenantId'] as const;
+/** Every run has it. */
+const ANY = '';
+
+/** A run has one trait of each list. */
+export type Demands = readonly (readonly string[])[];
+
+export function traitsOf(run: Pick<Item<'runs'>, (typeof FIELDS)[number]>): readonly string[] {
+  return [ANY, ...FIELDS.flatMap((field) => [run[field]].flat().map((value) => `${field} ${value}`))];
+}
+
+/** Other conditions than a value, `$in` and tags rule nothing out. */
+export function demandsOf(filter: Filter<'runs'>, visible: QuestionOptions['visible']): Demands {
+  const processes = visible?.every(({ processIds }) => processIds !== undefined)
+    ? visible.flatMap(({ processIds = [] }) => processIds)
+    : [];
+  return FIELDS.flatMap((field) => {
+    const condition: unknown = filter[field];
+    const lists = [condition ?? []].flat().map((one) => (typeof one === 'string' ? [one] : ((one as { $in?: string[] }).$in ?? [])));
+    if (field === 'processDefinitionId') lists.push(processes);
+    return lists.filter((some) => some.length > 0).map((some) => some.map((value) => `${field} ${value}`));
+  });
+}
+
+export class WatchIndex<Watch extends { readonly demands: Demands }> {
+  readonly #all = new Set<Watch>();
+  /** By each trait of their first demand. */
+  readonly #byTrait = new Map<string, Set<Watch>>();
+
+  get all(): ReadonlySet<Watch> {
+    return this.#all;
+  }
+
+  add(watch: Watch): void {
+    this.#all.add(watch);
+    for (const trait of watch.demands[0] ?? [ANY]) this.#byTrait.set(trait, (this.#byTrait.get(trait) ?? new Set()).add(watch));
+  }
+
+  delete(watch: Watch): void {
+    this.#all.delete(watch);
+    for (const trait of watch.demands[0] ?? [ANY]) {
+      const watches = this.#byTrait.get(trait);
+      if (watches?.delete(watch) && watches.size === 0) this.#byTrait.delete(trait);
+    }
+  }
+
+  *concernedBy(traits: readonly string[]): Generator<Watch> {
+    for (const trait of traits)
+      for (const watch of this.#byTrait.get(trait) ?? [])
+        if (watch.demands.every((some) => some.some((one) => traits.includes(one)))) yield watch;
+  }
+}
