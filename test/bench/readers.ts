@@ -26,6 +26,7 @@ const FLOW_PAUSE_MS = 50;
 const OUTPUT_BYTES = 16 * 1024;
 /** The memory is read after each. */
 const PARTS = 6;
+const PROFILED_REST_MS = 20_000;
 
 /** `own` is the reader's run. Only the first reader's has the type `first`, because a broker has at most 1,000 types. */
 type Open = (client: Client, own: { readonly key: string; readonly tag: string }, first: string) => AsyncIterable<unknown>;
@@ -52,6 +53,9 @@ const { values: flags } = parseArgs({
 });
 if (!flags.kinds.split(',').every((kind) => Object.hasOwn(kinds, kind)))
   throw new Error(`Expected --kinds with some of ${Object.keys(kinds).join(', ')}, but got '${flags.kinds}'`);
+
+/** The profiler alone takes more processor time than a broker at rest may. */
+const rest = flags.profile === undefined ? untilAtRest : () => wait(PROFILED_REST_MS);
 
 /** `readers` has a connection of its own. */
 async function withBroker(use: (broker: BrokerProcess, client: Client, readers: Client) => Promise<void>): Promise<void> {
@@ -100,7 +104,7 @@ async function measureIdle(kind: string, broker: BrokerProcess, client: Client, 
   const next = Promise.all(streams.map((stream) => stream.next()));
   // It is awaited below. After an error before that, it would hide the cause.
   next.catch(() => undefined);
-  await untilAtRest(broker);
+  await rest(broker);
   const idleCpuPercent = await cpuPercent(broker);
   const flowCpuPercent = await cpuPercent(broker, () => client.enqueue('flow'));
   printFigures({ readers: kind, idleCpuPercent, flowCpuPercent, residentMb: broker.residentBytes() / 2 ** 20 });
@@ -136,7 +140,7 @@ async function measureStalled(count: number, broker: BrokerProcess, client: Clie
         for (let bytes = 0; bytes < (Number(flags.megabytes) * 2 ** 20) / PARTS; bytes += OUTPUT_BYTES)
           await ctx.emit('token', { text: randomBytes(OUTPUT_BYTES / 2).toString('hex') });
         await fill(client, 'flow', Number(flags.jobs) / PARTS);
-        await untilAtRest(broker);
+        await rest(broker);
         residentMb.push(broker.residentBytes() / 2 ** 20);
       }
     })
@@ -153,7 +157,7 @@ if (only.includes('idle'))
     await fill(client, 'backlog', Number(flags.runs));
     // So the first kind does not pay for compiling the code of a job.
     await fill(client, 'flow', 5 * GROUP);
-    await untilAtRest(broker);
+    await rest(broker);
     const { waiting } = await client.runs.count({ job: 'backlog' });
     if (waiting !== Number(flags.runs)) throw new Error(`Expected ${flags.runs} runs in the history, but it has ${waiting}`);
     for (const kind of flags.kinds.split(',')) await measureIdle(kind, broker, client, readers);
