@@ -48,10 +48,12 @@ test.each([
 test.each([
   [3, []],
   [4, ['STARTED', 'COMPLETED']],
-])('at feature level %i, a run that is awaited, leased and completed has the plain events %j', (level, intents) => {
+])('at feature level %i, a run that is awaited, fails once and is completed has the plain events %j', (level, intents) => {
   const story = new Story(1, undefined, level);
   const started = story.ask('PROCESS_INSTANCE_CREATION', 'ENQUEUE', -1, { bpmnProcessId: 'job.work', variables: '{"a":1}' });
   story.ask('INSTANCE_WATCH', 'WATCH', started?.valueType === 'PROCESS_INSTANCE_CREATION' ? started.value.processInstanceKey : -1);
+  story.ask('JOB', 'FAIL', story.take('work'), { retries: 2 });
+  story.pass(60);
   story.ask('JOB', 'COMPLETE', story.take('work'), { variables: '{"b":2}' });
   expect(story.twins[0]?.intents).toEqual(intents);
 });

@@ -23,6 +23,11 @@ function unsized<T extends object>(holder: T): T {
   return typeof value === 'object' && value !== null && 'instanceKeys' in value ? { ...holder, value: { ...value, bytes: 0 } } : holder;
 }
 
+/** For an ordinary instance, the gateway takes them from the history. `whole-run.test.ts` compares both. */
+function withoutReports(record: AnyRecord): object {
+  return record.valueType === 'RUN' ? { ...record, value: { ...record.value, reports: undefined } } : record;
+}
+
 function comparable({ records, followUps, answers, effects: all }: Step): object {
   const effects = all
     .filter(({ kind }) => kind !== 'jobsAvailable')
@@ -32,7 +37,7 @@ function comparable({ records, followUps, answers, effects: all }: Step): object
     events: events.filter((event) => !isBeside(event)),
     beside: events.filter(isBeside),
     followUps,
-    answers: answers.map((one) => ({ ...one, record: unsized(one.record) })),
+    answers: answers.map((one) => ({ ...one, record: withoutReports(unsized(one.record)) })),
     effects,
   };
 }

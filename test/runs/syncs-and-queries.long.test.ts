@@ -10,7 +10,7 @@ import { resolveConfig } from '../../broker/src/app/config/config.ts';
 import { MergedReadModel } from '../../broker/src/shell/downstream/read-model/merged-read-model.ts';
 import { type Platform, systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 import { connect } from '../cluster/connect.ts';
-import { offered } from './calls.ts';
+import { codeOf, offered } from './calls.ts';
 
 const dataDir = mkdtempSync(join(tmpdir(), 'millrace-syncs-'));
 let broker: Broker;
@@ -52,6 +52,39 @@ test('a result needs no query and no sync, the next query shows its run, and a d
   expect(await client.instances.get(key)).toMatchObject({ state: 'COMPLETED' });
   expect((await fetch(`http://${broker.restAddress}/v2/process-instances/${key}/deletion`, { method: 'POST' })).ok).toBe(true);
   await expect(client.result(key)).rejects.toMatchObject({ code: 'NOT_FOUND' });
+});
+
+test('a read of an open run needs no query, also after a failure', async () => {
+  const client = connect(broker);
+  const { key } = await client.enqueue('read', { n: 1 });
+  const get = vi.spyOn(MergedReadModel.prototype, 'get');
+  onTestFinished(() => get.mockRestore());
+  expect(await client.runs.get(key)).toMatchObject({ state: 'waiting', input: { n: 1 } });
+  const [{ key: jobKey = '', leaseToken = '' } = {}] = await offered(client, 'read');
+  await client.reportProgress({ jobKey, leaseToken, progress: { done: 1, of: 2 } });
+  await client.failJob({ jobKey, leaseToken, retries: 2, backoff: '1h' });
+  const run = await client.runs.get(key);
+  expect(run).toMatchObject({ state: 'retrying', progress: { done: 1, of: 2 }, times: { startedAt: expect.any(String) } });
+  expect(get.mock.calls.filter(([collection]) => collection === 'runs')).toEqual([]);
+});
+
+test('a run that exceeds the limit of a client fails no other read on its stream', async () => {
+  const client = connect(broker, { messageBytesMax: 5 * 1024 * 1024 });
+  const text = 'x'.repeat(3 * 1024 * 1024);
+  const [large, small] = [await client.enqueue('large', { text }), await client.enqueue('small')];
+  const [job] = await offered(client, 'large');
+  await client.completeJob({ jobKey: job?.key ?? '', variables: { text } });
+  const read = (key: typeof small.key) => codeOf(client.runs.get(key, { retry: false }));
+  const burst = () => Array.from({ length: 30 }, () => read(small.key));
+  for (let round = 0; round < 3; round++) {
+    await Promise.all(burst());
+    const code = read(large.key);
+    for (let isAnswered = false; !isAnswered; ) {
+      expect(new Set(await Promise.all(burst()))).toEqual(new Set(['OK']));
+      isAnswered = (await Promise.race([code, undefined])) !== undefined;
+    }
+    expect(await code).toBe('RESOURCE_EXHAUSTED');
+  }
 });
 
 test('a worker with one slot needs one sync for each job', async () => {

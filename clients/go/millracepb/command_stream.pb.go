@@ -49,6 +49,11 @@ const (
 	StreamedMethod_STREAMED_METHOD_V1_ENQUEUE_JOBS StreamedMethod = 11
 	// millrace.v1.Journal/WriteJournal.
 	StreamedMethod_STREAMED_METHOD_WRITE_JOURNAL StreamedMethod = 20
+	// millrace.v1.Progress/ReportProgress. After UNIMPLEMENTED, call the method by itself: the gateway may be older.
+	StreamedMethod_STREAMED_METHOD_REPORT_PROGRESS StreamedMethod = 21
+	// millrace.v1.Runs/GetRun. After UNIMPLEMENTED, call the method by itself: the gateway may be older, or the
+	// answer has more than 512 KiB.
+	StreamedMethod_STREAMED_METHOD_GET_RUN StreamedMethod = 30
 )
 
 // Enum value maps for StreamedMethod.
@@ -64,6 +69,8 @@ var (
 		10: "STREAMED_METHOD_V1_ENQUEUE_JOB",
 		11: "STREAMED_METHOD_V1_ENQUEUE_JOBS",
 		20: "STREAMED_METHOD_WRITE_JOURNAL",
+		21: "STREAMED_METHOD_REPORT_PROGRESS",
+		30: "STREAMED_METHOD_GET_RUN",
 	}
 	StreamedMethod_value = map[string]int32{
 		"STREAMED_METHOD_UNSPECIFIED":                 0,
@@ -76,6 +83,8 @@ var (
 		"STREAMED_METHOD_V1_ENQUEUE_JOB":              10,
 		"STREAMED_METHOD_V1_ENQUEUE_JOBS":             11,
 		"STREAMED_METHOD_WRITE_JOURNAL":               20,
+		"STREAMED_METHOD_REPORT_PROGRESS":             21,
+		"STREAMED_METHOD_GET_RUN":                     30,
 	}
 )
 
@@ -394,7 +403,7 @@ const file_millrace_v1_command_stream_proto_rawDesc = "" +
 	"\ftrailer_name\x18\x05 \x01(\tR\vtrailerName\x12#\n" +
 	"\rtrailer_value\x18\x06 \x01(\tR\ftrailerValue\x12*\n" +
 	"\x0estatus_details\x18\a \x01(\fH\x00R\rstatusDetails\x88\x01\x01B\x11\n" +
-	"\x0f_status_details*\x9a\x03\n" +
+	"\x0f_status_details*\xdc\x03\n" +
 	"\x0eStreamedMethod\x12\x1f\n" +
 	"\x1bSTREAMED_METHOD_UNSPECIFIED\x10\x00\x12+\n" +
 	"'STREAMED_METHOD_CREATE_PROCESS_INSTANCE\x10\x01\x12#\n" +
@@ -406,7 +415,9 @@ const file_millrace_v1_command_stream_proto_rawDesc = "" +
 	"\x1eSTREAMED_METHOD_V1_ENQUEUE_JOB\x10\n" +
 	"\x12#\n" +
 	"\x1fSTREAMED_METHOD_V1_ENQUEUE_JOBS\x10\v\x12!\n" +
-	"\x1dSTREAMED_METHOD_WRITE_JOURNAL\x10\x142n\n" +
+	"\x1dSTREAMED_METHOD_WRITE_JOURNAL\x10\x14\x12#\n" +
+	"\x1fSTREAMED_METHOD_REPORT_PROGRESS\x10\x15\x12\x1b\n" +
+	"\x17STREAMED_METHOD_GET_RUN\x10\x1e2n\n" +
 	"\rCommandStream\x12]\n" +
 	"\x0eStreamCommands\x12\".millrace.v1.StreamCommandsRequest\x1a#.millrace.v1.StreamCommandsResponse(\x010\x01B\x96\x01\n" +
 	"\x0fcom.millrace.v1B\x12CommandStreamProtoP\x01Z\"millrace.dev/clients/go/millracepb\xa2\x02\x03MXX\xaa\x02\vMillrace.V1\xca\x02\vMillrace\\V1\xe2\x02\x17Millrace\\V1\\GPBMetadata\xea\x02\fMillrace::V1b\x06proto3"

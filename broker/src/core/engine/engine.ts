@@ -81,7 +81,7 @@ export class Engine {
       releaseObjects(p);
       this.state.partition.commitKeys();
       this.state.undoLog.commit();
-      p.recentResults.note(p.records, this.state, p.nowMs);
+      p.recentResults.note(p);
       return { records: p.records, followUps, answers: p.answers, effects: p.effects, missing: undefined };
     } catch (fault) {
       this.#undo();

@@ -1,4 +1,5 @@
 /** One step of the engine: the object through which processors read the state and write records. */
+
 import { EVALUATION_STEPS_MAX } from '../feel/limits.ts';
 import { Budget } from '../feel/run.ts';
 import type { CommandIntent, EventIntent } from '../protocol/command-intents.ts';
@@ -7,6 +8,7 @@ import { type FeatureLevels, LEVELS, levelProblem } from '../protocol/levels.ts'
 import { REASONS_LEVEL } from '../protocol/reasons.ts';
 import type { AnyCommand, AnyRecord, CommandCaller, RecordOf, Rejection } from '../protocol/record.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../protocol/value-types.ts';
+import type { CompletedRun } from './enqueue/recent-results.ts';
 import { applyEvent } from './events/index.ts';
 import type { Models } from './models.ts';
 import { randomNumbersOf } from './random-numbers.ts';
@@ -125,6 +127,9 @@ export class Processing {
   readonly watches: Watches;
   readonly followers: Watches;
   readonly recentResults: Callers['recentResults'];
+  /** These two are for {@link recentResults}: the keys of the jobs, and the run. */
+  firstLeases: readonly number[] | undefined;
+  completedRun: CompletedRun | undefined;
   readonly stays: Awaited<Stay>;
   #random: (() => number) | undefined;
   /** That of the current command. A follow-up has none. */

@@ -26,11 +26,12 @@ const METHODS: ReadonlyMap<string, StreamedMethod> = new Map<string, StreamedMet
   [CommandsService.createProcessInstance.path, StreamedMethod.STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE],
   [CommandsService.createProcessInstances.path, StreamedMethod.STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES],
   [CommandsService.publishMessage.path, StreamedMethod.STREAMED_METHOD_V1_PUBLISH_MESSAGE],
-  // The code of this service is loaded only by programs that use it.
+  // The code of these services is loaded only by programs that use them.
   ['/millrace.v1.Jobs/EnqueueJob', StreamedMethod.STREAMED_METHOD_V1_ENQUEUE_JOB],
   ['/millrace.v1.Jobs/EnqueueJobs', StreamedMethod.STREAMED_METHOD_V1_ENQUEUE_JOBS],
-  // The code of this service is loaded only by workers with steps.
   ['/millrace.v1.Journal/WriteJournal', StreamedMethod.STREAMED_METHOD_WRITE_JOURNAL],
+  ['/millrace.v1.Progress/ReportProgress', StreamedMethod.STREAMED_METHOD_REPORT_PROGRESS],
+  ['/millrace.v1.Runs/GetRun', StreamedMethod.STREAMED_METHOD_GET_RUN],
 ]);
 
 export class CommandSender {
@@ -55,7 +56,7 @@ export class CommandSender {
     this.#lastMs = nowMs;
     if (this.#wantsStream(nowMs)) this.#open(client, call, identity);
     const current = this.#current;
-    if (current?.identity === identity && current.stream.takesCommands && (current.followsProven || current.stream.isProven))
+    if (current?.identity === identity && current.stream.takes(method) && (current.followsProven || current.stream.isProven))
       return current.stream.send(method, call, done);
     return startUnaryCall(client, call, (failure, answer, trailer) => {
       this.#isMillrace ||= failure === undefined && (call.path.startsWith('/millrace.') || trailer.get(POSITION_FIELD).length > 0);

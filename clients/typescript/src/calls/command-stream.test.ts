@@ -113,6 +113,15 @@ test('a refusal on the stream is the error of its command', async () => {
   expect(await streamed('special')).toMatchObject({ code: 'ALREADY_EXISTS', details: { reason: 'published before' } });
 });
 
+test('a command that the stream does not carry becomes a call', async () => {
+  let refusals = 0;
+  const { burst, publish } = await start((call, id) => {
+    refusals++;
+    call.write({ answers: [StreamedAnswer.create({ id, code: 12 })], closing: false });
+  });
+  while (refusals === 0) expect(await burst().then(() => publish('special'))).toMatchObject({ messageKey: BY_CALL });
+});
+
 test('the outcome of a command is unknown when its stream ends, whatever the status', async () => {
   const { streamed } = await start((call) => call.emit('error', fault('RESOURCE_EXHAUSTED')));
   expect(await streamed('special')).toMatchObject({ code: 'UNAVAILABLE', retryable: false });

@@ -48,6 +48,8 @@ export class CommandStream {
   readonly #onEnd: (hasWorked: boolean) => void;
   readonly #timer = setInterval(() => this.#tick(), TICK_MS).unref();
   readonly #open = new Map<number, OpenCommand>();
+  /** Methods that an older gateway may serve only as calls of their own. */
+  readonly #refused = new Set<StreamedMethod>();
   #unsent: OpenCommand[] = [];
   #bytes = 0;
   #lastId = 0;
@@ -77,8 +79,8 @@ export class CommandStream {
     return this.#hasWorked && !this.#isGatewayClosing;
   }
 
-  get takesCommands(): boolean {
-    return !this.isSpent && this.#open.size < OPEN_MAX;
+  takes(method: StreamedMethod): boolean {
+    return !this.isSpent && this.#open.size < OPEN_MAX && !this.#refused.has(method);
   }
 
   /** Whether it will never take commands again. */
@@ -145,11 +147,26 @@ export class CommandStream {
 
   #settle({ id, code, message, statusDetails, response, trailerName, trailerValue }: StreamedAnswer): void {
     const command = this.#open.get(id);
+    if (command !== undefined && code === status.UNIMPLEMENTED) {
+      this.#refused.add(command.method);
+      if (this.#sendAlone(command)) return;
+    }
     this.#open.delete(id);
     const trailer = {
       get: (name: string) => (name === trailerName ? [trailerValue] : name === STATUS_DETAILS && statusDetails ? [statusDetails] : []),
     };
     command?.done(code === status.OK ? undefined : failureOf(code, message, trailer), response, trailer);
+  }
+
+  /** Returns false if the channel is closed. */
+  #sendAlone(command: OpenCommand): boolean {
+    try {
+      command.cancel = startUnaryCall(this.#client, command.call, command.done);
+    } catch {
+      return false;
+    }
+    this.#open.delete(command.id);
+    return true;
   }
 
   #giveUp(command: OpenCommand, code: number, details: string): void {
@@ -177,14 +194,7 @@ export class CommandStream {
     this.#state = 'ended';
     clearInterval(this.#timer);
     this.#onEnd(this.#hasWorked);
-    for (const command of this.#unsent.splice(0)) {
-      try {
-        command.cancel = startUnaryCall(this.#client, command.call, command.done);
-        this.#open.delete(command.id);
-      } catch {
-        // The channel is closed.
-      }
-    }
+    for (const command of this.#unsent.splice(0)) this.#sendAlone(command);
     const reason = `Expected an answer, but the stream of commands ended: ${details}`;
     for (const command of this.#open.values()) this.#giveUp(command, status.UNAVAILABLE, reason);
   }

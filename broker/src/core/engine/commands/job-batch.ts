@@ -4,6 +4,7 @@ import { documentEntries, documentMembers, documentOf, documentOfVariables } fro
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { leasedJob, leaseTokenOf } from '../../protocol/values/job.ts';
+import { isUntouched } from '../enqueue/whole-run.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
 import { awaitChildren } from '../lifecycle/ending-children.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
@@ -48,6 +49,7 @@ function activateJobs(p: Processing, command: Command): Rejection | undefined {
   }
   const collected = collectPastSuspended(p, () => collect(p, command));
   const { truncated, jobs, jobKeys, unfitCount } = collected;
+  p.firstLeases = jobKeys.filter((key) => isUntouched(p, p.state.jobs.get(key)));
   const event = p.emit('JOB_BATCH', 'ACTIVATED', p.nextKey(), {
     ...command.value,
     jobKeys,

@@ -167,14 +167,17 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
     handBacks: 0,
   };
   p.answer(p.emit('JOB', 'FAILED', command.key, failed));
-  const context = contextOf(p, row.value.elementInstanceKey);
-  if (context === undefined) return undefined;
-  setLocal(p, context.instance, context.key, variables);
-  if (retries <= 0) {
+  // A plain run would not stay so if its element were asked for.
+  if (row.input === undefined || variables !== '{}' || retries <= 0) {
+    const context = contextOf(p, row.value.elementInstanceKey);
+    if (context === undefined) return undefined;
+    setLocal(p, context.instance, context.key, variables);
     // Below 0, the worker blames its code and not the run, so the run must outlast a deployment.
     const stop = asked < 0 ? raiseIncident : exhaustJob;
-    stop(context, failure(NO_RETRIES[row.value.jobKind], message === '' ? 'No more retries left.' : message), command.key);
-  } else if (!backsOff) offerGivenBack(p, command.key, { ...failed, stackTrace: '' }, giveBacks);
+    if (retries <= 0)
+      stop(context, failure(NO_RETRIES[row.value.jobKind], message === '' ? 'No more retries left.' : message), command.key);
+  }
+  if (retries > 0 && !backsOff) offerGivenBack(p, command.key, { ...failed, stackTrace: '' }, giveBacks);
   return undefined;
 }
 

@@ -7,7 +7,7 @@ import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import type { RunView } from '../../protocol/values/run.ts';
+import { type RunView, runReports } from '../../protocol/values/run.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
 import { dropFailedRun, linkRun, sealFailedRun, unsealFailedRun } from '../enqueue/failed-runs.ts';
 import { creationWith, freeId, holderOf, isShared, markOver } from '../enqueue/held-ids.ts';
@@ -18,6 +18,7 @@ import { endReferral, hasStayed, refer, referralOf } from '../enqueue/referrals.
 import { refuseRetry } from '../enqueue/retry-conditions.ts';
 import { enqueueAndSend, failedRecipient, failingRecipient, recipientAmong, sendTo, sendToFailed } from '../enqueue/send.ts';
 import { setInput } from '../enqueue/set-input.ts';
+import { answerCompleted, reportsOfOpen } from '../enqueue/whole-run.ts';
 import { ownsText, refuseEra } from '../lifecycle/claims.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
@@ -38,8 +39,10 @@ type Asked = Command['value'];
 
 const NO_RUN = rejection('NOT_FOUND', 'Expected a run that has not ended, but there is none');
 
+const getOpen = withRuns((p, asked, newest) => answer(p, newest, viewFor(p, asked, newest), reportsOfOpen(p, newest)));
+
 export const runCommands: Processors<'RUN'> = {
-  GET: withRuns((p, asked, newest) => answer(p, newest, viewFor(p, asked, newest))),
+  GET: (p, command) => (answerCompleted(p, command.key, command.value) ? undefined : getOpen(p, command)),
   CANCEL: withRuns(cancel),
   RETRY: withRuns((p, asked, newest, runs) => retry(p, asked, runs.findLast((run) => !waitsForTurn(run)) ?? newest)),
   SEND: send,
@@ -186,9 +189,9 @@ function viewFor(p: Processing, { readScopes, states }: Asked, run: OpenRun): Ru
   return viewOfRun(p, run, states.length === 0 && isAllowed(readScopes, run.instance.tenantId, run.instance.bpmnProcessId));
 }
 
-function answer(p: Processing, { instance }: OpenRun, view: RunView): undefined {
+function answer(p: Processing, { instance }: OpenRun, view: RunView, reports = runReports.initial): undefined {
   const retryOf = p.state.creations.get(instance.key)?.value.enqueued.retryOf ?? -1n;
-  p.answer(p.compose('RUN', 'ANSWERED', instance.key, { view, retryOf }));
+  p.answer(p.compose('RUN', 'ANSWERED', instance.key, { view, retryOf, reports }));
 }
 
 function cancel(p: Processing, asked: Asked, newest: OpenRun, runs: readonly OpenRun[]): Rejection | undefined {

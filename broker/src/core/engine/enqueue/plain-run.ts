@@ -12,6 +12,7 @@ import type { JobRow } from '../state/jobs.ts';
 import { keepId } from './held-ids.ts';
 import { passTurn } from './lines.ts';
 import { membersOf, planOf, type RunStart } from './start-job.ts';
+import { completedRunOf } from './whole-run.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 export type PlainInput = Pick<Value<'PLAIN_RUN'>, 'input' | 'inputCount'>;
@@ -64,6 +65,7 @@ export function completePlainRun(p: Processing, command: RecordOf<'JOB'>, { valu
   job.variables = variables;
   job.result = result;
   const resultKey = variables === '{}' ? -1 : p.nextKey();
+  p.completedRun = completedRunOf(p, command.key, value, input);
   keepId(p, value.processInstanceKey);
   passTurn(p, value.processInstanceKey);
   p.emit('PLAIN_RUN', 'COMPLETED', command.key, { job, resultKey });

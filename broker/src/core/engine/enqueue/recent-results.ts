@@ -1,23 +1,52 @@
-/** The results of runs that have just completed. Only the leader has them; whatever it has forgotten is in the history. */
+/**
+ * The results of runs that have just completed, and what the state lacks to answer a read of a plain run. Only the leader has them;
+ * whatever it has forgotten is in the history.
+ */
 import { isJobDefinition } from '../../protocol/job-definition.ts';
 import type { AnyRecord } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import type { LastProgress } from '../../protocol/values/run-output.ts';
+import { PagedMap } from '../state/paged-map.ts';
 import type { State } from '../state/state.ts';
 
 /** A generation takes results for so long, and is forgotten after twice that. Milliseconds. */
 export const GENERATION_MS = 1_000;
 const GENERATION_RESULTS_MAX = 2_000;
-/** Of all its results together, in UTF-16 units. */
+/** Of all its results together, and of all its inputs, in UTF-16 units. */
 export const GENERATION_LENGTH_MAX = 1024 * 1024;
+/** Past it, all are forgotten: no event here says that a job has moved away. */
+const FIRST_LEASES_MAX = 100_000;
 
 type Job = Value<'JOB'>;
-type Result = Pick<Job, 'tenantId' | 'bpmnProcessId' | 'variables'>;
+
+/** A plain run that has completed behind a lease of this leader, and has no output. Times are milliseconds since 1970. */
+export interface CompletedRun extends Pick<Job, 'type' | 'attempt' | 'tags' | 'enqueuedAt' | 'run'> {
+  readonly businessId: string;
+  readonly input: string;
+  readonly progress: LastProgress | undefined;
+  readonly startedAt: number;
+  readonly endedAt: number;
+}
+
+interface Result extends Pick<Job, 'tenantId' | 'bpmnProcessId' | 'variables'> {
+  whole: CompletedRun | undefined;
+}
+
+/** A step, with what its records do not say. */
+interface NotedStep {
+  readonly records: readonly AnyRecord[];
+  readonly state: State;
+  readonly nowMs: number;
+  readonly firstLeases: readonly number[] | undefined;
+  readonly completedRun: CompletedRun | undefined;
+}
 
 class Generation {
   /** By the key of the instance. */
   readonly results = new Map<number, Result>();
   readonly sinceMs: number;
   length = 0;
+  inputLength = 0;
 
   constructor(sinceMs: number) {
     this.sinceMs = sinceMs;
@@ -28,20 +57,36 @@ class Generation {
 export class RecentResults {
   #young: Generation | undefined;
   #old: Generation | undefined;
+  #firstLeases = new PagedMap<number, number>();
+
+  /** When a worker first got the job of a plain run, in milliseconds since 1970. */
+  firstLeaseOf(jobKey: number): number | undefined {
+    return this.#firstLeases.get(jobKey);
+  }
 
   get(processInstanceKey: number, nowMs: number): Result | undefined {
     this.#expire(nowMs);
     return this.#young?.results.get(processInstanceKey) ?? this.#old?.results.get(processInstanceKey);
   }
 
-  /** Must be called with the records of each step, once that cannot be undone. */
-  note(records: readonly AnyRecord[], { definitions }: State, nowMs: number): void {
+  /** Must be called with each step, once that cannot be undone. */
+  note({ records, state: { definitions }, nowMs, firstLeases, completedRun }: NotedStep): void {
     this.#expire(nowMs);
+    if (firstLeases !== undefined) {
+      if (this.#firstLeases.size >= FIRST_LEASES_MAX) this.#firstLeases = new PagedMap();
+      for (const jobKey of firstLeases) this.#firstLeases.set(jobKey, nowMs);
+    }
     let job: Job | undefined;
     for (const record of records) {
       if (record.intent === 'COMPLETED') {
-        if (record.valueType === 'PLAIN_RUN') this.#add(record.value.job, nowMs);
+        if (record.valueType === 'PLAIN_RUN') this.#add(record.value.job, nowMs, completedRun);
         else if (record.valueType === 'JOB') job = record.value;
+        this.#firstLeases.delete(record.key);
+      } else if (record.intent === 'CANCELED') this.#firstLeases.delete(record.key);
+      else if (record.intent === 'LINKED') {
+        // A read follows the key to the retry.
+        const retried = this.get(record.key, nowMs);
+        if (retried !== undefined) retried.whole = undefined;
       } else if (record.key === job?.processInstanceKey && record.intent === 'ELEMENT_COMPLETED') {
         const definition = definitions.get(job.processDefinitionKey);
         if (definition !== undefined && isJobDefinition(definition.value)) this.#add(job, nowMs);
@@ -52,7 +97,7 @@ export class RecentResults {
     }
   }
 
-  #add({ processInstanceKey, tenantId, bpmnProcessId, variables }: Job, nowMs: number): void {
+  #add({ processInstanceKey, tenantId, bpmnProcessId, variables }: Job, nowMs: number, run?: CompletedRun): void {
     if (variables.length > GENERATION_LENGTH_MAX) return;
     let young = this.#young;
     if (
@@ -64,7 +109,9 @@ export class RecentResults {
       this.#old = young;
       this.#young = young = new Generation(nowMs);
     }
-    young.results.set(processInstanceKey, { tenantId, bpmnProcessId, variables });
+    const whole = run !== undefined && young.inputLength + run.input.length <= GENERATION_LENGTH_MAX ? run : undefined;
+    young.results.set(processInstanceKey, { tenantId, bpmnProcessId, variables, whole });
+    young.inputLength += whole?.input.length ?? 0;
     young.length += variables.length;
   }
 

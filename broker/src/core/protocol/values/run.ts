@@ -51,6 +51,22 @@ const view = shape({
 export interface RunView extends FieldValue<typeof view> {}
 export const runView: Field<RunView> & ShapeValues<RunView> = view;
 
+/** What the history tells of a run beside its view. */
+const reports = shape({
+  /** The leader knows all of this, and the run has no output. */
+  areKnown: flag(),
+  startedAt: int(-1),
+  /** -1 without a report. `total` is 0 if it is unknown. */
+  done: int(-1),
+  total: int(),
+  message: text(),
+  /** The following are of a run that has just completed. */
+  endedAt: int(-1),
+  result: longText(),
+});
+export interface RunReports extends FieldValue<typeof reports> {}
+export const runReports: Field<RunReports> & ShapeValues<RunReports> = reports;
+
 /**
  * RUN: GET, CANCEL and RETRY name a run by their key or by its id, and get ANSWERED, which is not written. FREE frees an id if the run
  * `otherKey` holds it. LINK and LINKED say that a run which has ended goes on as `otherKey`. ADVANCE lets the next run of a line begin.
@@ -134,5 +150,7 @@ export const run = valueType({
     processDefinitionKey: since(5, definitionKey()),
     /** Of an answer: the run whose retry this one is. */
     retryOf: since(5, remoteKey()),
+    /** Of the answer to GET. */
+    reports: since(5, runReports),
   },
 });

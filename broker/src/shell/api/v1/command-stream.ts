@@ -14,6 +14,8 @@ import {
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { JobsService } from '@millrace/proto/v1/jobs';
 import { JournalService } from '@millrace/proto/v1/journal';
+import { ProgressService } from '@millrace/proto/v1/progress';
+import { RunsService } from '@millrace/proto/v1/runs';
 import { status } from '../../../core/protocol/status.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Credentials, DuplexCall, Failure, HandlersOf, ServiceHost, Trailer, UnaryHandler } from '../wire/calls.ts';
@@ -23,6 +25,11 @@ const COMMANDS_MAX = 1000;
 /** A message with so many bytes of answers gets no more. */
 const MESSAGE_BYTES = 512 * 1024;
 const NO_BYTES = Buffer.alloc(0);
+/** A message beyond the client's limit would end the stream, and leave the outcome of its other commands unknown. */
+const RUN_TOO_LARGE: Failure = {
+  code: status.UNIMPLEMENTED,
+  details: `the stream carries no run of more than ${MESSAGE_BYTES} bytes: call the method by itself`,
+};
 
 const NUMBERS: ReadonlyMap<string, StreamedMethod> = new Map<string, StreamedMethod>([
   [GatewayService.createProcessInstance.path, StreamedMethod.STREAMED_METHOD_CREATE_PROCESS_INSTANCE],
@@ -34,6 +41,8 @@ const NUMBERS: ReadonlyMap<string, StreamedMethod> = new Map<string, StreamedMet
   [JobsService.enqueueJob.path, StreamedMethod.STREAMED_METHOD_V1_ENQUEUE_JOB],
   [JobsService.enqueueJobs.path, StreamedMethod.STREAMED_METHOD_V1_ENQUEUE_JOBS],
   [JournalService.writeJournal.path, StreamedMethod.STREAMED_METHOD_WRITE_JOURNAL],
+  [ProgressService.reportProgress.path, StreamedMethod.STREAMED_METHOD_REPORT_PROGRESS],
+  [RunsService.getRun.path, StreamedMethod.STREAMED_METHOD_GET_RUN],
 ]);
 
 const service = {
@@ -150,9 +159,11 @@ class CommandSession {
     }
     const call = { request, requestBytes, credentials: this.#credentials, sendHeaders };
     try {
-      handle(call, (failure, response, trailer) =>
-        this.#answer(id, failure, failure === null ? definition.responseSerialize(response) : NO_BYTES, trailer),
-      );
+      handle(call, (failure, response, trailer) => {
+        const bytes = failure === null ? definition.responseSerialize(response) : NO_BYTES;
+        const isTooLarge = bytes.length > MESSAGE_BYTES && number === StreamedMethod.STREAMED_METHOD_GET_RUN;
+        this.#answer(id, isTooLarge ? RUN_TOO_LARGE : failure, isTooLarge ? NO_BYTES : bytes, trailer);
+      });
     } catch (error) {
       this.#parts.log?.error({ error: error instanceof Error ? error.stack : String(error) }, 'a call has failed with an internal error');
       return { code: status.UNKNOWN, details: 'internal error: the call could not be handled' };

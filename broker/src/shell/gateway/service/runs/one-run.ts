@@ -3,12 +3,13 @@
 import * as wire from '@millrace/proto/v1/runs';
 import { refuseRetry } from '../../../../core/engine/enqueue/retry-conditions.ts';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
-import { jobTypeProblem, namesOfRun } from '../../../../core/protocol/job-definition.ts';
+import { jobProcessId, jobTypeProblem, namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { isBelowAllKeys } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
+import { refusalOfScope } from '../authorization/command-limits.ts';
 import { checkedInput } from '../enqueue/enqueue-command.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { type Operation, operations } from '../operations.ts';
@@ -37,6 +38,8 @@ const NO_RUN_TO_RETRY = refuse(
 
 const OPERATIONS = {
   GET: operations.getRun,
+  /** A GET that is content with `whole`. */
+  READ: operations.getRun,
   CANCEL: operations.cancelRun,
   RETRY: operations.retryRun,
   RETRY_WITH: operations.retryRunWith,
@@ -44,6 +47,8 @@ const OPERATIONS = {
 
 /** It has no member if there is no such run. */
 interface Reached {
+  /** The leader knows all of it, whether it is open or has just completed. */
+  readonly whole?: wire.Run;
   /** The engine has it, and has run the command. */
   readonly open?: wire.Run;
   readonly ended?: Item<'runs'>;
@@ -52,22 +57,23 @@ interface Reached {
 }
 
 export async function getRun(
-  request: wire.GetRunRequest,
+  { ref }: wire.GetRunRequest,
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.GetRunResponse | Refusal> {
-  const answer = await withoutOutputs(request, context, requester);
+  const reached = await reach('READ', targetOf(ref, context), context, requester);
+  if (!isProblem(reached) && reached.whole !== undefined) return { run: reached.whole };
+  const answer = await withoutOutputs(reached, context, requester);
   if (isProblem(answer) || answer.run === undefined) return answer;
   const outputs = await lastOutputs(answer.run.key, context, requester);
   return isProblem<Refusal>(outputs) ? outputs : outputs === undefined ? answer : { run: { ...answer.run, outputs } };
 }
 
 async function withoutOutputs(
-  { ref }: wire.GetRunRequest,
+  reached: Reached | Refusal,
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.GetRunResponse | Refusal> {
-  const reached = await reach('GET', targetOf(ref, context), context, requester);
   if (isProblem(reached)) return reached;
   const { open, ended, kept } = reached;
   if (kept !== undefined) return { run: runOfKept(kept) };
@@ -150,7 +156,7 @@ async function restartedRun(key: bigint, old: wire.Run, context: ServiceContext,
   const mayRead = requester.caller?.grant(operations.getRun).refusal === undefined;
   const now =
     mayRead && !isProblem(held) && held.run === undefined
-      ? await withoutOutputs({ ref: wire.RunRef.create({ key }) }, context, requester)
+      ? await withoutOutputs(await reach('GET', { processInstanceKey: key }, context, requester), context, requester)
       : held;
   const { type, id, tenantId, tags, sequence, queue } = old;
   const begun = { key, type, id, tenantId, tags, sequence, queue, state: wire.RunState.RUN_STATE_WAITING, attempt: 1, hasIncident: false };
@@ -208,8 +214,12 @@ export async function reach(
   const history = new RunHistory(context, operation, requester);
   let target = first;
   for (let keys = 0; keys < KEYS_MAX; keys++) {
-    const answer = await askEngine(intent, target, context, requester);
+    const answer = await askEngine(intent === 'READ' ? 'GET' : intent, target, context, requester);
     if (isProblem(answer)) return answer;
+    const { whole } = answer;
+    // A command takes only the cluster's rules along, and those of a proxy may be narrower.
+    if (intent === 'READ' && whole && !refusalOfScope(operation, requester.caller, whole.tenantId, jobProcessId(whole.type)))
+      return { whole };
     const unfreed = intent === 'CANCEL' ? await freeHolder(target, answer, context, requester) : undefined;
     if (unfreed !== undefined) return unfreed;
     if (answer.run !== undefined) return { open: answer.run };

@@ -16,7 +16,7 @@ import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
-import { runOfView, stateWords } from './run-messages.ts';
+import { runOfView, stateWords, withReports } from './run-messages.ts';
 
 const INTENTS = ['GET', 'CANCEL', 'RETRY', 'RETRY_WITH', 'FREE', 'LINK', 'REFER', 'DELETE', 'SEAL', 'UNSEAL', 'SUPERSEDE'] as const;
 
@@ -56,14 +56,19 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
     // An empty list would allow everything.
     return { ...command, value: { ...command.value, readScopes: scopesOf([...limits, { tenantIds: [] }]) } };
   },
-  respond(record, partition) {
+  respond(record, partition, context, _request, position) {
     const answer = expectRecord(record, 'RUN');
     if (isProblem(answer)) return answer;
     const { key, value } = answer;
-    const { view } = value;
+    const { view, reports } = value;
     const end = view.state === 'CANCELED' && !view.isUndoing && { endedAtMs: BigInt(answer.timestampMs) };
+    // A cluster without a history tells neither the progress nor the end.
+    const history = reports.areKnown && view.input !== '' ? context.readModel?.() : undefined;
+    // Programs read a run and then search for it, and a run has no position that they could pass on.
+    history?.revealed?.({ partitionId: partition.number, position: BigInt(position) });
     return {
-      run: view.type === '' ? undefined : { ...runOfView(partition.number, key, view), ...end },
+      run: view.type === '' || view.state === 'COMPLETED' ? undefined : Object.assign(runOfView(partition.number, key, view), end),
+      whole: history && withReports(runOfView(partition.number, key, view), reports),
       holderKey: value.otherKey < 0n ? undefined : value.otherKey,
       retryOf: value.retryOf < 0n ? undefined : value.retryOf,
     };
@@ -117,7 +122,7 @@ export async function askEngine(
   requester: Requester,
 ): Promise<RunAnswer | Refusal> {
   const answer = await submitCommand(target.id ? runById : runByKey, RunCommand.fromPartial({ ...target, intent }), context, requester);
-  if (isProblem(answer)) return answer.code === status.NOT_FOUND ? { run: undefined } : answer;
+  if (isProblem(answer)) return answer.code === status.NOT_FOUND ? { run: undefined, whole: undefined } : answer;
   const { holderKey } = answer;
   const heldId = target.id || target.heldId;
   if (!heldId || holderKey === undefined) return answer;

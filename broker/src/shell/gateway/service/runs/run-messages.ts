@@ -3,7 +3,7 @@ import { type Run, type RunProgress, RunState } from '@millrace/proto/v1/runs';
 import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { RUN_STATES, type RunView } from '../../../../core/protocol/values/run.ts';
+import { RUN_STATES, type RunReports, type RunView } from '../../../../core/protocol/values/run.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
 import { type Refusal, refuse } from '../refusal.ts';
@@ -48,6 +48,13 @@ export function runOfView(partition: number, key: number, view: RunView): Run {
     dueAtMs: state === 'DELAYED' || state === 'RETRYING' ? BigInt(view.dueAt) : undefined,
     callerKey: callerKey < 0 ? undefined : wireKey(partition, callerKey),
   };
+}
+
+/** Adds what {@link reportsOf} and the end of a run would. */
+export function withReports(run: Run, { startedAt, done, total, message, endedAt, result }: RunReports): Run {
+  if (done >= 0) run.progress = { done: BigInt(done), of: total === 0 ? undefined : BigInt(total), message: message || undefined };
+  if (startedAt >= 0) run.startedAtMs = BigInt(startedAt);
+  return endedAt < 0 ? run : Object.assign(run, { endedAtMs: BigInt(endedAt), result });
 }
 
 /** Empty for a run that is in no sequence, or has no id. */

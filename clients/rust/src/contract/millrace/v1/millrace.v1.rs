@@ -3491,6 +3491,11 @@ pub enum StreamedMethod {
     V1EnqueueJobs = 11,
     /// millrace.v1.Journal/WriteJournal.
     WriteJournal = 20,
+    /// millrace.v1.Progress/ReportProgress. After UNIMPLEMENTED, call the method by itself: the gateway may be older.
+    ReportProgress = 21,
+    /// millrace.v1.Runs/GetRun. After UNIMPLEMENTED, call the method by itself: the gateway may be older, or the
+    /// answer has more than 512 KiB.
+    GetRun = 30,
 }
 impl StreamedMethod {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -3509,6 +3514,8 @@ impl StreamedMethod {
             Self::V1EnqueueJob => "STREAMED_METHOD_V1_ENQUEUE_JOB",
             Self::V1EnqueueJobs => "STREAMED_METHOD_V1_ENQUEUE_JOBS",
             Self::WriteJournal => "STREAMED_METHOD_WRITE_JOURNAL",
+            Self::ReportProgress => "STREAMED_METHOD_REPORT_PROGRESS",
+            Self::GetRun => "STREAMED_METHOD_GET_RUN",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -3524,6 +3531,8 @@ impl StreamedMethod {
             "STREAMED_METHOD_V1_ENQUEUE_JOB" => Some(Self::V1EnqueueJob),
             "STREAMED_METHOD_V1_ENQUEUE_JOBS" => Some(Self::V1EnqueueJobs),
             "STREAMED_METHOD_WRITE_JOURNAL" => Some(Self::WriteJournal),
+            "STREAMED_METHOD_REPORT_PROGRESS" => Some(Self::ReportProgress),
+            "STREAMED_METHOD_GET_RUN" => Some(Self::GetRun),
             _ => None,
         }
     }

@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n millrace/v1/command_stream.proto\x12\x0bmillrace.v1\"Q\n\x15StreamCommandsRequest\x12\x38\n\x08\x63ommands\x18\x01 \x03(\x0b\x32\x1c.millrace.v1.StreamedCommandR\x08\x63ommands\"i\n\x16StreamCommandsResponse\x12\x35\n\x07\x61nswers\x18\x01 \x03(\x0b\x32\x1b.millrace.v1.StreamedAnswerR\x07\x61nswers\x12\x18\n\x07\x63losing\x18\x02 \x01(\x08R\x07\x63losing\"p\n\x0fStreamedCommand\x12\x0e\n\x02id\x18\x01 \x01(\rR\x02id\x12\x33\n\x06method\x18\x02 \x01(\x0e\x32\x1b.millrace.v1.StreamedMethodR\x06method\x12\x18\n\x07request\x18\x03 \x01(\x0cR\x07request\"\xf1\x01\n\x0eStreamedAnswer\x12\x0e\n\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n\x04\x63ode\x18\x02 \x01(\x05R\x04\x63ode\x12\x18\n\x07message\x18\x03 \x01(\tR\x07message\x12\x1a\n\x08response\x18\x04 \x01(\x0cR\x08response\x12!\n\x0ctrailer_name\x18\x05 \x01(\tR\x0btrailerName\x12#\n\rtrailer_value\x18\x06 \x01(\tR\x0ctrailerValue\x12*\n\x0estatus_details\x18\x07 \x01(\x0cH\x00R\rstatusDetails\x88\x01\x01\x42\x11\n\x0f_status_details*\x9a\x03\n\x0eStreamedMethod\x12\x1f\n\x1bSTREAMED_METHOD_UNSPECIFIED\x10\x00\x12+\n\'STREAMED_METHOD_CREATE_PROCESS_INSTANCE\x10\x01\x12#\n\x1fSTREAMED_METHOD_PUBLISH_MESSAGE\x10\x02\x12 \n\x1cSTREAMED_METHOD_COMPLETE_JOB\x10\x03\x12.\n*STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE\x10\x04\x12/\n+STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES\x10\x05\x12&\n\"STREAMED_METHOD_V1_PUBLISH_MESSAGE\x10\x06\x12\"\n\x1eSTREAMED_METHOD_V1_ENQUEUE_JOB\x10\n\x12#\n\x1fSTREAMED_METHOD_V1_ENQUEUE_JOBS\x10\x0b\x12!\n\x1dSTREAMED_METHOD_WRITE_JOURNAL\x10\x14\x32n\n\rCommandStream\x12]\n\x0eStreamCommands\x12\".millrace.v1.StreamCommandsRequest\x1a#.millrace.v1.StreamCommandsResponse(\x01\x30\x01\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n millrace/v1/command_stream.proto\x12\x0bmillrace.v1\"Q\n\x15StreamCommandsRequest\x12\x38\n\x08\x63ommands\x18\x01 \x03(\x0b\x32\x1c.millrace.v1.StreamedCommandR\x08\x63ommands\"i\n\x16StreamCommandsResponse\x12\x35\n\x07\x61nswers\x18\x01 \x03(\x0b\x32\x1b.millrace.v1.StreamedAnswerR\x07\x61nswers\x12\x18\n\x07\x63losing\x18\x02 \x01(\x08R\x07\x63losing\"p\n\x0fStreamedCommand\x12\x0e\n\x02id\x18\x01 \x01(\rR\x02id\x12\x33\n\x06method\x18\x02 \x01(\x0e\x32\x1b.millrace.v1.StreamedMethodR\x06method\x12\x18\n\x07request\x18\x03 \x01(\x0cR\x07request\"\xf1\x01\n\x0eStreamedAnswer\x12\x0e\n\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n\x04\x63ode\x18\x02 \x01(\x05R\x04\x63ode\x12\x18\n\x07message\x18\x03 \x01(\tR\x07message\x12\x1a\n\x08response\x18\x04 \x01(\x0cR\x08response\x12!\n\x0ctrailer_name\x18\x05 \x01(\tR\x0btrailerName\x12#\n\rtrailer_value\x18\x06 \x01(\tR\x0ctrailerValue\x12*\n\x0estatus_details\x18\x07 \x01(\x0cH\x00R\rstatusDetails\x88\x01\x01\x42\x11\n\x0f_status_details*\xdc\x03\n\x0eStreamedMethod\x12\x1f\n\x1bSTREAMED_METHOD_UNSPECIFIED\x10\x00\x12+\n\'STREAMED_METHOD_CREATE_PROCESS_INSTANCE\x10\x01\x12#\n\x1fSTREAMED_METHOD_PUBLISH_MESSAGE\x10\x02\x12 \n\x1cSTREAMED_METHOD_COMPLETE_JOB\x10\x03\x12.\n*STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE\x10\x04\x12/\n+STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES\x10\x05\x12&\n\"STREAMED_METHOD_V1_PUBLISH_MESSAGE\x10\x06\x12\"\n\x1eSTREAMED_METHOD_V1_ENQUEUE_JOB\x10\n\x12#\n\x1fSTREAMED_METHOD_V1_ENQUEUE_JOBS\x10\x0b\x12!\n\x1dSTREAMED_METHOD_WRITE_JOURNAL\x10\x14\x12#\n\x1fSTREAMED_METHOD_REPORT_PROGRESS\x10\x15\x12\x1b\n\x17STREAMED_METHOD_GET_RUN\x10\x1e\x32n\n\rCommandStream\x12]\n\x0eStreamCommands\x12\".millrace.v1.StreamCommandsRequest\x1a#.millrace.v1.StreamCommandsResponse(\x01\x30\x01\x62\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -32,7 +32,7 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'millrace.v1.command_stream_
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
   _globals['_STREAMEDMETHOD']._serialized_start=598
-  _globals['_STREAMEDMETHOD']._serialized_end=1008
+  _globals['_STREAMEDMETHOD']._serialized_end=1074
   _globals['_STREAMCOMMANDSREQUEST']._serialized_start=49
   _globals['_STREAMCOMMANDSREQUEST']._serialized_end=130
   _globals['_STREAMCOMMANDSRESPONSE']._serialized_start=132
@@ -41,6 +41,6 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_STREAMEDCOMMAND']._serialized_end=351
   _globals['_STREAMEDANSWER']._serialized_start=354
   _globals['_STREAMEDANSWER']._serialized_end=595
-  _globals['_COMMANDSTREAM']._serialized_start=1010
-  _globals['_COMMANDSTREAM']._serialized_end=1120
+  _globals['_COMMANDSTREAM']._serialized_start=1076
+  _globals['_COMMANDSTREAM']._serialized_end=1186
 # @@protoc_insertion_point(module_scope)

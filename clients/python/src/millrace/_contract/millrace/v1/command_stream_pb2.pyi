@@ -18,6 +18,8 @@ class StreamedMethod(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     STREAMED_METHOD_V1_ENQUEUE_JOB: _ClassVar[StreamedMethod]
     STREAMED_METHOD_V1_ENQUEUE_JOBS: _ClassVar[StreamedMethod]
     STREAMED_METHOD_WRITE_JOURNAL: _ClassVar[StreamedMethod]
+    STREAMED_METHOD_REPORT_PROGRESS: _ClassVar[StreamedMethod]
+    STREAMED_METHOD_GET_RUN: _ClassVar[StreamedMethod]
 STREAMED_METHOD_UNSPECIFIED: StreamedMethod
 STREAMED_METHOD_CREATE_PROCESS_INSTANCE: StreamedMethod
 STREAMED_METHOD_PUBLISH_MESSAGE: StreamedMethod
@@ -28,6 +30,8 @@ STREAMED_METHOD_V1_PUBLISH_MESSAGE: StreamedMethod
 STREAMED_METHOD_V1_ENQUEUE_JOB: StreamedMethod
 STREAMED_METHOD_V1_ENQUEUE_JOBS: StreamedMethod
 STREAMED_METHOD_WRITE_JOURNAL: StreamedMethod
+STREAMED_METHOD_REPORT_PROGRESS: StreamedMethod
+STREAMED_METHOD_GET_RUN: StreamedMethod
 
 class StreamCommandsRequest(_message.Message):
     __slots__ = ("commands",)
