@@ -44,7 +44,7 @@ function work(lives: RandomLives): void {
   if (leased.length === 0) return;
   const [key, { value }] = pick(...leased);
   const { leaseToken, processInstanceKey } = value;
-  const progress = { hasProgress: pick(true, true, false), done: pick(0, 3), total: pick(0, 8), message: pick('', 'half') };
+  const progress = { hasProgress: pick(true, true, false), done: pick(0, 3), total: pick(0, 8), message: pick('', 'half', 'a\0') };
   if (lives.random() < 0.4) lives.ask('JOB_PROGRESS', 'REPORT', key, { leaseToken, ...progress });
   if (lives.random() < 0.1) lives.ask('RUN_OUTPUT', 'EMIT', key, { leaseToken, items: [outputItem.complete({ name: 'a', data: '{}' })] });
   if (lives.random() < 0.3) lives.ask('JOB', 'FAIL', key, { leaseToken, retries: 3, errorMessage: 'busy' });

@@ -48,8 +48,8 @@ export function* remembered(locking = ''): Statements<ReadonlyMap<string, string
 
 /** Returns a remembered number; undefined if there is none. */
 export function* readNumber(name: string): Statements<number | undefined> {
-  const value = (yield* remembered()).get(name);
-  return value === undefined ? undefined : Number(value);
+  const [row] = yield query('SELECT value FROM meta WHERE name = ?', [name]);
+  return row === undefined ? undefined : Number(row['value']);
 }
 
 /** Returns the statement that remembers a value. */

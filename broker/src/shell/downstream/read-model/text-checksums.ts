@@ -6,8 +6,8 @@ import { damageError } from './sqlite-texts.ts';
 import { readableText, type SqlRow, type SqlValue } from './statements.ts';
 
 /**
- * By table: the columns that have a checksum. A statement that writes one must come from {@link withChecksums}, or be followed
- * by `Tables.addChecksum`. A further column needs a further upgrade of the schema.
+ * By table: the columns that have a checksum. A statement that writes one must write its checksum, as those of {@link withChecksums}
+ * do, or be followed by `Tables.addChecksum`. A further column needs a further upgrade of the schema.
  */
 export const CHECKED_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   instance: ['business', 'tags'],

@@ -13,7 +13,7 @@ export function both<C extends CollectionName>(given: Filter<C> | undefined, fix
 }
 
 /** `isWanted` tests what no filter can. */
-type WholeSearch<C extends CollectionName> = Pick<Search<C>, 'filter' | 'sort' | 'fullValues'> & {
+type WholeSearch<C extends CollectionName> = Pick<Search<C>, 'filter' | 'sort' | 'fullValues' | 'skipsTotal'> & {
   readonly isWanted?: (item: Item<C>) => boolean;
 };
 

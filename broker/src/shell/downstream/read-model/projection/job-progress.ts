@@ -4,17 +4,22 @@ import { LOG_LEVELS } from '../../../../core/protocol/values/job-progress.ts';
 import { JOB_LOG_LINES_MAX } from '../collections.ts';
 import { HAS_JOB_PROGRESS } from '../meta.ts';
 import { change, type Statement } from '../statements.ts';
+import { checksumColumn, textChecksum } from '../text-checksums.ts';
 import type { Projection } from './projection.ts';
 import { type Tables, textOrNull } from './tables.ts';
 
-const ADD_LINE = `INSERT INTO job_log (key, instance, definition, job, attempt, level, message, at)
-  VALUES ((SELECT coalesce(max(key), 0) + 1 FROM job_log), ?, ?, ?, ?, ?, ?, ?)`;
+const addLine = (column: string, value: string): string =>
+  `INSERT INTO job_log (key, instance, definition, job, attempt, level, message, at${column})
+  VALUES ((SELECT coalesce(max(key), 0) + 1 FROM job_log), ?, ?, ?, ?, ?, ?, ?${value})`;
+const ADD_LINE = addLine('', '');
+const ADD_CHECKED_LINE = addLine(`, ${checksumColumn('message')}`, ', ?');
 
 const DELETE_OLDEST = `DELETE FROM job_log WHERE job = ?1
   AND key <= (SELECT key FROM job_log WHERE job = ?1 ORDER BY key DESC LIMIT 1 OFFSET ${JOB_LOG_LINES_MAX})`;
 
-const COUNT_LINES = `UPDATE job SET logged_lines = coalesce(logged_lines, 0) + ?2, dropped_lines = coalesce(dropped_lines, 0) + ?3,
-  reported = ?4 WHERE key = ?1`;
+const COUNTS = 'logged_lines = coalesce(logged_lines, 0) + ?2, dropped_lines = coalesce(dropped_lines, 0) + ?3, reported = ?4';
+const COUNT_LINES = `UPDATE job SET ${COUNTS} WHERE key = ?1`;
+const COUNT_WITH_PROGRESS = `UPDATE job SET ${COUNTS}, done = ?5, total = ?6, progress_message = ?7 WHERE key = ?1`;
 
 export function noteAttempt(tables: Tables, { key, value: { attempt } }: RecordOf<'JOB'>): void {
   if (attempt > 1) note(tables, change('UPDATE job SET attempt = ?2 WHERE key = ?1', [key, attempt]));
@@ -23,19 +28,17 @@ export function noteAttempt(tables: Tables, { key, value: { attempt } }: RecordO
 export const jobProgress: Projection<'JOB_PROGRESS'> = {
   REPORTED(tables, { key, value, timestampMs }) {
     const { processInstanceKey, processDefinitionKey, attempt, lines } = value;
-    note(tables, change(COUNT_LINES, [key, lines.length, value.droppedLines, timestampMs]));
-    if (value.hasProgress) {
-      const progress = [value.done, value.total === 0 ? null : value.total, textOrNull(value.message)];
-      note(tables, change('UPDATE job SET done = ?2, total = ?3, progress_message = ?4 WHERE key = ?1', [key, ...progress]));
-    }
+    const counts = [key, lines.length, value.droppedLines, timestampMs];
+    const progress = [value.done, value.total === 0 ? null : value.total, textOrNull(value.message)];
+    note(tables, value.hasProgress ? change(COUNT_WITH_PROGRESS, [...counts, ...progress]) : change(COUNT_LINES, counts));
     for (const { level, message } of lines) {
-      note(
-        tables,
-        change(ADD_LINE, [processInstanceKey, processDefinitionKey, key, attempt, LOG_LEVELS.indexOf(level), message, timestampMs]),
-      );
-      tables.addChecksum('job_log', 'message', null, message);
+      const row = [processInstanceKey, processDefinitionKey, key, attempt, LOG_LEVELS.indexOf(level), message, timestampMs];
+      // An upgrade in this transaction may add the column.
+      tables.addFor(() => [
+        tables.variables.hasChecksums ? change(ADD_CHECKED_LINE, [...row, textChecksum(message)]) : change(ADD_LINE, row),
+      ]);
     }
-    if (lines.length > 0) note(tables, change(DELETE_OLDEST, [key]));
+    if (lines.length > 0) tables.add(change(DELETE_OLDEST, [key]));
   },
 };
 

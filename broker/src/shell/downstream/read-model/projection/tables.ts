@@ -268,9 +268,9 @@ export class Tables {
     this.#added.push(statements);
   }
 
-  /** Must follow an added statement that writes one of the `CHECKED_COLUMNS`. `key`: of its row; null for the highest. */
-  addChecksum(table: string, column: string, key: number | null, value: SqlValue): void {
-    const text = `UPDATE ${table} SET ${checksumColumn(column)} = ? WHERE key = coalesce(?, (SELECT max(key) FROM ${table}))`;
+  /** Must follow an added statement that writes one of the `CHECKED_COLUMNS`. */
+  addChecksum(table: string, column: string, key: number, value: SqlValue): void {
+    const text = `UPDATE ${table} SET ${checksumColumn(column)} = ? WHERE key = ?`;
     this.addFor(() => (this.variables.hasChecksums ? [change(text, [textChecksum(value), key])] : []));
   }
 

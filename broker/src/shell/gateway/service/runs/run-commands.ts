@@ -16,7 +16,7 @@ import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
-import { runOfView, stateWords, withReports } from './run-messages.ts';
+import { runOfView, stateWords, wholeRun } from './run-messages.ts';
 
 const INTENTS = ['GET', 'CANCEL', 'RETRY', 'RETRY_WITH', 'FREE', 'LINK', 'REFER', 'DELETE', 'SEAL', 'UNSEAL', 'SUPERSEDE'] as const;
 
@@ -68,7 +68,7 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
     history?.revealed?.({ partitionId: partition.number, position: BigInt(position) });
     return {
       run: view.type === '' || view.state === 'COMPLETED' ? undefined : Object.assign(runOfView(partition.number, key, view), end),
-      whole: history && withReports(runOfView(partition.number, key, view), reports),
+      whole: history && wholeRun(partition.number, key, view, reports),
       holderKey: value.otherKey < 0n ? undefined : value.otherKey,
       retryOf: value.retryOf < 0n ? undefined : value.retryOf,
     };

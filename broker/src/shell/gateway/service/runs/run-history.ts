@@ -178,7 +178,7 @@ export class RunHistory {
   partsOf<C extends Part>(collection: C, { processInstanceKey }: Item<'runs'>): Promise<readonly Item<C>[] | Refusal> {
     const known = this.#readAhead.get(`${collection} ${processInstanceKey}`);
     if (known !== undefined) return Promise.resolve(known as readonly Item<C>[]);
-    const search = { filter: { processInstanceKey } as Filter<C>, fullValues: true };
+    const search = { filter: { processInstanceKey } as Filter<C>, fullValues: true, skipsTotal: true };
     return this.#ask({ partitions: [partitionOfKey(BigInt(processInstanceKey))] }, (model, options) =>
       allItems(model, collection, search, PARTS_MAX, options),
     );

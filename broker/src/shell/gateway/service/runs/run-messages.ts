@@ -6,6 +6,7 @@ import { status } from '../../../../core/protocol/status.ts';
 import { RUN_STATES, type RunReports, type RunView } from '../../../../core/protocol/values/run.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
+import { readableText } from '../../../downstream/read-model/statements.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 
 const NO_FITTING_WORKER = 'no fitting worker';
@@ -50,9 +51,12 @@ export function runOfView(partition: number, key: number, view: RunView): Run {
   };
 }
 
-/** Adds what {@link reportsOf} and the end of a run would. */
-export function withReports(run: Run, { startedAt, done, total, message, endedAt, result }: RunReports): Run {
-  if (done >= 0) run.progress = { done: BigInt(done), of: total === 0 ? undefined : BigInt(total), message: message || undefined };
+/** What {@link runOfView} and {@link reportsOf} give together, or {@link runOfItem} with the data. Texts are as the history keeps them. */
+export function wholeRun(partition: number, key: number, view: RunView, reports: RunReports): Run {
+  const { startedAt, done, total, message, endedAt, result } = reports;
+  const run = runOfView(partition, key, endedAt < 0 ? view : { ...view, businessId: readableText(view.businessId) });
+  if (done >= 0)
+    run.progress = { done: BigInt(done), of: total === 0 ? undefined : BigInt(total), message: readableText(message) || undefined };
   if (startedAt >= 0) run.startedAtMs = BigInt(startedAt);
   return endedAt < 0 ? run : Object.assign(run, { endedAtMs: BigInt(endedAt), result });
 }
