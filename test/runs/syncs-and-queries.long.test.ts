@@ -60,7 +60,8 @@ test('a read of an open run needs no query, also after a failure', async () => {
   const get = vi.spyOn(MergedReadModel.prototype, 'get');
   onTestFinished(() => get.mockRestore());
   expect(await client.runs.get(key)).toMatchObject({ state: 'waiting', input: { n: 1 } });
-  const [{ key: jobKey = '', leaseToken = '' } = {}] = await offered(client, 'read');
+  const [job] = await offered(client, 'read');
+  const [jobKey, leaseToken] = [job?.key ?? '', job?.leaseToken ?? ''];
   await client.reportProgress({ jobKey, leaseToken, progress: { done: 1, of: 2 } });
   await client.failJob({ jobKey, leaseToken, retries: 2, backoff: '1h' });
   const run = await client.runs.get(key);
@@ -81,7 +82,7 @@ test('a run that exceeds the limit of a client fails no other read on its stream
     const code = read(large.key);
     for (let isAnswered = false; !isAnswered; ) {
       expect(new Set(await Promise.all(burst()))).toEqual(new Set(['OK']));
-      isAnswered = (await Promise.race([code, undefined])) !== undefined;
+      isAnswered = (await Promise.race([code, Promise.resolve()])) !== undefined;
     }
     expect(await code).toBe('RESOURCE_EXHAUSTED');
   }

@@ -29,7 +29,7 @@ function gatewayOf(lives: RandomLives, { readModel }: SummedHistory, onWhole: ()
     if (record?.recordType !== 'EVENT') return caller.answer(refuse(status.NOT_FOUND, 'none'), undefined, undefined);
     const response = rpc.respond(record, { number: 1 } as never, context as never, request, 0);
     const isHidden = (response as { whole?: object }).whole !== undefined && !onWhole();
-    caller.answer(isHidden ? { ...response, whole: undefined } : response, undefined, undefined);
+    caller.answer(isHidden ? Object.assign({}, response, { whole: undefined }) : response, undefined, undefined);
   };
   const repairs = { processedPosition: async () => ({ partitionId: 1, position: 0n }) };
   const context = { submit, repairs, readModel: () => readModel, cluster: {}, settings: {} } as unknown as ServiceContext;

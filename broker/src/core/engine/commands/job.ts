@@ -167,18 +167,23 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
     handBacks: 0,
   };
   p.answer(p.emit('JOB', 'FAILED', command.key, failed));
-  // A plain run would not stay so if its element were asked for.
-  if (row.input === undefined || variables !== '{}' || retries <= 0) {
-    const context = contextOf(p, row.value.elementInstanceKey);
-    if (context === undefined) return undefined;
-    setLocal(p, context.instance, context.key, variables);
-    // Below 0, the worker blames its code and not the run, so the run must outlast a deployment.
-    const stop = asked < 0 ? raiseIncident : exhaustJob;
-    if (retries <= 0)
-      stop(context, failure(NO_RETRIES[row.value.jobKind], message === '' ? 'No more retries left.' : message), command.key);
-  }
+  if (!applyFailure(p, command, row, failed)) return undefined;
   if (retries > 0 && !backsOff) offerGivenBack(p, command.key, { ...failed, stackTrace: '' }, giveBacks);
   return undefined;
+}
+
+/** Gives the element the variables of a failure, and stops it after the last one. Returns false if it has ended before. */
+function applyFailure(p: Processing, { key, value: asked }: Command, row: JobRow, failed: Command['value']): boolean {
+  const { retries, variables, errorMessage, jobKind, elementInstanceKey } = failed;
+  // A plain run would not stay so if its element were asked for.
+  if (row.input !== undefined && variables === '{}' && retries > 0) return true;
+  const context = contextOf(p, elementInstanceKey);
+  if (context === undefined) return false;
+  setLocal(p, context.instance, context.key, variables);
+  // Below 0, the worker blames its code and not the run, so the run must outlast a deployment.
+  const stop = asked.retries < 0 ? raiseIncident : exhaustJob;
+  if (retries <= 0) stop(context, failure(NO_RETRIES[jobKind], errorMessage === '' ? 'No more retries left.' : errorMessage), key);
+  return true;
 }
 
 /** An outcome that comes after its lease has ended belongs to an attempt that is counted already. */
