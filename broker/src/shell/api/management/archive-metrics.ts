@@ -24,7 +24,7 @@ export function addArchiveMetrics(registry: Registry, view: ManagementView): voi
     });
   new Counter({
     name: 'millrace_archive_gaps_total',
-    help: 'Times that log was deleted before it was archived, or that the archive has lost objects',
+    help: 'Gaps in the archive, because records were deleted before they were archived or the store lost objects',
     labelNames: ['partition'],
     registers: [registry],
     collect() {

@@ -21,7 +21,7 @@ const gauges: Readonly<Record<string, GroupGauge>> = {
     samples: ({ groups }) => [[{}, (groups?.clockOffsetMs() ?? Number.NaN) / 1000]],
   },
   feature_level: {
-    help: 'The feature level in force, as this member knows it',
+    help: 'The current feature level of the cluster, as seen by this member',
     labelNames: [],
     samples: ({ cluster }) => [[{}, cluster.upgrade?.level ?? 0]],
   },
@@ -41,15 +41,15 @@ const gauges: Readonly<Record<string, GroupGauge>> = {
     samples: ({ groups }) => [...(groups?.leaders() ?? [])].map(([partition, isLed]) => [{ partition }, Number(isLed)]),
   },
   partition_voters: ofLocalPartitions(
-    'Members of the partition that have a vote, also dead ones',
+    'Voting replicas of the partition, including those that are down',
     (members) => members.filter(hasVote).length,
   ),
   partition_working_voters: ofLocalPartitions(
-    'Members with a vote that are alive and follow the leader, or are the leader',
+    'Voting replicas that are up and follow the leader, including the leader',
     (members) => members.filter(works).length,
   ),
   partition_missing_replicas: ofLocalPartitions(
-    'Working voters that the partition lacks, compared with the number that was asked for',
+    'How many working voting replicas the partition is short of its replication factor',
     (members, wanted) => Math.max(0, wanted - members.filter(works).length),
   ),
   partition_critical_zones: ofLocalPartitions(

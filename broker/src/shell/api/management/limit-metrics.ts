@@ -8,14 +8,14 @@ import type { ManagementView } from './page-request.ts';
 type Read = (use: LimitUse, isLender: boolean) => number | undefined;
 
 const gauges: Readonly<Record<string, readonly [help: string, read: Read]>> = {
-  running_jobs: ['Activated jobs of a type with a limit', ({ running }) => running],
-  waiting_jobs: ['Jobs of a type with a limit that wait for it, or for a worker', ({ waiting }) => waiting],
+  running_jobs: ['Running jobs of a job type that has a limit', ({ running }) => running],
+  waiting_jobs: ['Jobs of a limited job type that are held back by the limit or wait for a worker', ({ waiting }) => waiting],
   concurrency: [
-    'The concurrency of a limit, for the type or for each key; only partition 1 has it',
+    'The concurrency of a limit, for the type or for each key; reported for partition 1 only',
     ({ concurrency }, isLender) => (isLender && concurrency > 0 ? concurrency : undefined),
   ],
   rate_per_second: [
-    'The rate of a limit, for the type or for each key; only partition 1 has it',
+    'The rate of a limit, for the type or for each key; reported for partition 1 only',
     ({ rateCount, ratePeriodMs }, isLender) => (isLender && rateCount > 0 ? (rateCount * 1000) / ratePeriodMs : undefined),
   ],
 };

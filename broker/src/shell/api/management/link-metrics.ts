@@ -3,15 +3,15 @@ import { Counter, Gauge, type Registry } from 'prom-client';
 import type { ManagementView } from './page-request.ts';
 
 const counters = {
-  sent: ['commands_sent', 'Commands that another cluster has taken from this broker'],
-  dropped: ['commands_dropped', 'Commands for another cluster that were dropped, and that their partitions repeat'],
+  sent: ['commands_sent', 'Commands that this broker has delivered to another cluster'],
+  dropped: ['commands_dropped', 'Commands for another cluster that were dropped; their partitions send them again'],
   failures: ['failures', 'Calls with commands for another cluster that have failed'],
 } as const;
 
 const gauges = {
   queuedBytes: ['queued_bytes', 'Bytes of the commands that wait for another cluster'],
-  up: ['up', '1 while another cluster answers and is the one that the list means; only the leader of partition 1 has it'],
-  behind: ['behind', '1 while another cluster lacks deployments; only the leader of partition 1 of the home has it'],
+  up: ['up', '1 while another cluster responds with its registered identity; reported by the leader of partition 1'],
+  behind: ['behind', '1 while another cluster lacks deployments; reported by the leader of partition 1 in the home cluster'],
 } as const;
 
 export function addLinkMetrics(registry: Registry, view: ManagementView): void {

@@ -114,9 +114,12 @@ const statusGauges = {
     'Records committed and not yet processed',
     ({ committedPosition, processedPosition }) => committedPosition - processedPosition,
   ],
-  inbox_commands: ['Commands that wait to be appended', ({ inbox }) => inbox.commands],
-  inbox_bytes: ['Bytes of the commands that wait to be appended', ({ inbox }) => inbox.bytes],
-  banned_instances: ['Banned process instances: a fault of the broker stopped them', ({ bannedInstances }) => bannedInstances.length],
+  inbox_commands: ['Commands waiting to be appended to the log', ({ inbox }) => inbox.commands],
+  inbox_bytes: ['Bytes of the commands waiting to be appended to the log', ({ inbox }) => inbox.bytes],
+  banned_instances: [
+    'Process instances that were stopped (banned) after an internal error of the broker',
+    ({ bannedInstances }) => bannedInstances.length,
+  ],
   paused: ['1 while the partition waits for `millrace admin resume` after a restore', ({ isPaused }) => (isPaused === true ? 1 : 0)],
   healthy: ['1 when the partition is healthy', ({ health }) => (health === 'healthy' ? 1 : 0)],
   leader: ['1 when this broker leads the partition', ({ role }) => (role === 'leader' ? 1 : 0)],
@@ -155,20 +158,20 @@ const totals: Readonly<Record<string, Total>> = {
   syncMilliseconds: { name: 'sync_seconds', help: 'Time that syncs of the log have taken', divisor: 1000 },
   subscriptionWaitsExpired: {
     name: 'subscription_waits_expired',
-    help: 'Commands whose answers have waited in vain for another partition to confirm their message subscriptions',
+    help: 'Commands that timed out waiting for another partition to confirm their message subscriptions before the response',
     isCounterOnly: true,
   },
 };
 
 /** Descriptions of the other numbers of a partition. */
 const gaugeHelp: Readonly<Record<string, string>> = {
-  creates: 'Creates that this broker has processed as the leader since its start, rejected ones included',
+  creates: 'Commands to create an instance, even rejected ones, that this broker has processed as the leader since its start',
   diskFull: '1 while the disk is nearly full and new work is refused',
-  diskRoomBytes: 'Free bytes of the disk that are left for new work, beside the reserve; the same for all partitions of a broker',
+  diskRoomBytes: 'Free disk space for new work, not counting the reserve; the same for all partitions of a broker',
   memoryBytes: "Estimated bytes of the partition's state in memory",
   memoryBudgetBytes: 'Bytes that the states of all partitions of this process may take together',
   replicationStopped: "1 while a follower's disk is full, so that it does not count as a replica",
-  logTimeAheadSeconds: 'How far the time of the log is ahead of the clocks',
+  logTimeAheadSeconds: 'How far the timestamps in the log are ahead of the clock of the leader',
 };
 
 /** Adds counters of partitions that are new. While a broker starts, and is asked already, there are none. */

@@ -3,12 +3,12 @@ import { Gauge, type Registry } from 'prom-client';
 import type { ManagementView } from './page-request.ts';
 
 const gauges = {
-  active: ['active', 'Schedules that have a next time'],
+  active: ['active', 'Schedules that have a next occurrence'],
   paused: ['paused', 'Paused schedules'],
-  ended: ['ended', 'Schedules that are past their end'],
+  ended: ['ended', 'Schedules that are past their end time'],
   failing: ['failing', 'Schedules that a failure has paused, or whose last run has failed, is being retried or could not start'],
-  waiting_times: ['waiting', 'Times of schedules that wait for the end of a run'],
-  skipped_times: ['skipped', 'Times that schedules have skipped since their last runs began'],
+  waiting_times: ['waiting', 'Occurrences of schedules that are queued until an earlier run ends'],
+  skipped_times: ['skipped', 'Occurrences that schedules have skipped since their last runs began'],
   overdue_seconds: ['overdueSeconds', 'For how long a schedule has been due without starting, as on a full broker or after a restore'],
 } as const;
 

@@ -5,7 +5,7 @@ import type { ProcessView } from './page-request.ts';
 
 const certificateGauges = {
   expiry_timestamp_seconds: ['When the certificate in use expires, in seconds since 1970', ({ untilMs }) => untilMs],
-  lifetime_seconds: ['Time from the start to the end of its validity', ({ fromMs, untilMs }) => untilMs - fromMs],
+  lifetime_seconds: ['Length of the validity period of the certificate in use', ({ fromMs, untilMs }) => untilMs - fromMs],
 } as const satisfies Record<string, readonly [string, (validity: Validity) => number]>;
 
 export function addSecurityMetrics(registry: Registry, view: ProcessView): void {

@@ -46,7 +46,7 @@ export function addBacklogMetrics(registry: Registry, view: ManagementView): voi
 export function addRunMetrics(registry: Registry, view: ManagementView): void {
   new Gauge({
     name: 'millrace_runs',
-    help: 'Runs by type and state, as runs.count has them: delayed, waiting, running, sleeping, retrying or failed',
+    help: 'Runs by type and state, as in runs.count: delayed, waiting, running, sleeping, retrying or failed',
     labelNames: ['type', 'state'],
     registers: [registry],
     async collect() {
@@ -75,7 +75,7 @@ export function addRunMetrics(registry: Registry, view: ManagementView): void {
   });
   new Counter({
     name: 'millrace_jobs_no_fitting_worker_total',
-    help: 'Times that a job was put off because a worker could not continue its journal, by type',
+    help: 'How often a job was postponed because a worker could not continue its journal, by type',
     labelNames: ['type'],
     registers: [registry],
     collect() {
@@ -85,7 +85,7 @@ export function addRunMetrics(registry: Registry, view: ManagementView): void {
   });
   new Gauge({
     name: 'millrace_failed_runs_used_ratio',
-    help: 'Share of their limit that the failed runs in the state use; reported by the leader',
+    help: 'Size of the failed runs that the partition keeps, as a fraction of their limit; reported by the leader',
     labelNames: ['partition'],
     registers: [registry],
     collect() {
