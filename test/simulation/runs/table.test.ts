@@ -26,10 +26,25 @@ const PAGE = new URL('../../../docs/reference/jobs.md', import.meta.url).pathnam
 const BEGIN = '<!-- Generated from test/simulation/runs/table.ts: npx vitest run test/simulation/runs/table.test.ts -u -->';
 const END = '<!-- End of the generated tables -->';
 
+/** What the page calls the effects whose names do not speak for themselves. */
+const LABELS: Partial<Record<Effect, string>> = {
+  refuses: 'ALREADY_EXISTS',
+  misses: 'NOT_FOUND',
+  declines: 'FAILED_PRECONDITION',
+  follows: 'starts next',
+  joins: 'appends',
+  recalls: 'same response',
+  ignores: 'no effect',
+  offers: 'runs now',
+  repeats: 'starts over',
+};
+
+const labelOf = (effect: Effect): string => LABELS[effect] ?? effect;
+
 function markdownOf(head: string, { calls, rows }: { calls: readonly string[]; rows: Record<State, readonly Effect[]> }): string {
   return table(
     [head, ...calls.map((call) => code([call]))],
-    Object.entries(STATES).map(([state, title]) => [title, ...rows[state as State]]),
+    Object.entries(STATES).map(([state, title]) => [title, ...rows[state as State].map(labelOf)]),
   );
 }
 
@@ -78,12 +93,15 @@ test.each(['brief', 'default'] as const)('runs that have ended in any way stay f
 test('the page on jobs shows the table', async () => {
   const page = readFileSync(PAGE, 'utf8');
   const tables = [
-    markdownOf('`enqueue` meets', ENQUEUES),
-    markdownOf('`enqueue` meets', SEQUENCES),
-    markdownOf('`client.runs` meets', RUN_CALLS),
-    markdownOf('A message meets', SENDS),
-    markdownOf('`client.runs` meets', REPAIRS),
-    table(['Effect', 'Meaning'], Object.entries(EFFECTS)),
+    markdownOf('`enqueue`, by existing run', ENQUEUES),
+    markdownOf('`enqueue` in a sequence, by existing run', SEQUENCES),
+    markdownOf('`client.runs`, by state', RUN_CALLS),
+    markdownOf('`runs.send`, by state', SENDS),
+    markdownOf('`client.runs`, by state', REPAIRS),
+    table(
+      ['Effect', 'Meaning'],
+      Object.entries(EFFECTS).map(([effect, meaning]) => [labelOf(effect as Effect), meaning]),
+    ),
   ];
   await expect([page.slice(0, page.indexOf(BEGIN)) + BEGIN, ...tables, page.slice(page.indexOf(END))].join('\n\n')).toMatchFileSnapshot(
     PAGE,
