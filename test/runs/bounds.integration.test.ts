@@ -145,9 +145,9 @@ test.each([
 ] as const)('output may reach %s, and not exceed it', async (bound, outputsOf) => {
   const client = open();
   await client.enqueue(bound);
-  const [{ key: jobKey = 0n, leaseToken = '' } = {}] = await offered(client, bound);
-  const emit = (more: number) =>
-    codeOf(client.api.emitOutput({ jobKey, leaseToken, offset: 0, outputs: outputsOf(numbers[bound].value + more) }));
+  const [job] = await offered(client, bound);
+  const attempt = { jobKey: job?.key ?? 0n, leaseToken: job?.leaseToken ?? '' };
+  const emit = (more: number) => codeOf(client.api.emitOutput({ ...attempt, offset: 0, outputs: outputsOf(numbers[bound].value + more) }));
   expect([await emit(1), await emit(0)]).toEqual(['INVALID_ARGUMENT', 'OK']);
 });
 
