@@ -19,14 +19,9 @@ export class LastingRequests {
 
   constructor(undoLog: UndoLog, residency: Residency) {
     this.table = new Table('lasting-requests', undoLog);
-    this.paged = new PagedRows(this.table, residency, { dateOf: deadlineOf });
+    this.paged = new PagedRows(this.table, residency, { dateOf: deadlineOf, tenants: { use: this.use, of: ({ tenantId }) => tenantId } });
     this.byDigest = new PagedIndex(this.paged, ({ digest }) => [digest]);
     this.deadlines = new DueIndex(this.table, deadlineOf, this.paged.dates);
-    this.table.watch((_key, before, after) => {
-      if (this.paged.isMoving) return;
-      if (before !== undefined) this.use.add(before.tenantId, -1);
-      if (after !== undefined) this.use.add(after.tenantId, 1);
-    });
   }
 
   find(digest: string): FirstAnswer | undefined {

@@ -2,6 +2,7 @@
  * Pages out the rows that belong to no page of a process instance. The store has them in their table anyway, so nothing is written
  * for it. Memory keeps the key of each, with its date and the hashes of the names by which it is found.
  */
+import type { TenantUse } from '../../protocol/shared-limit.ts';
 import { pieceOfCounter } from './counter-pieces.ts';
 import { GroupIndex } from './group-index.ts';
 import { RankedKeys } from './ranked-keys.ts';
@@ -24,6 +25,8 @@ interface Paging<K, R> {
   stays?(row: R, key: K): boolean;
   /** For a table whose other rows are in pages: the heap of those that need not stay. */
   pageableBytes?(): number;
+  /** Counts the rows of each tenant, in memory or not. */
+  readonly tenants?: { readonly use: TenantUse; of(row: R): string };
 }
 
 /** Paged-out keys by the hashes of their groups. Groups with equal hashes cost a needless read, and nothing else. */
@@ -56,6 +59,13 @@ export class PagedRows<K extends Key = Key, R extends object = object> implement
     this.#residency = residency;
     this.#paging = paging;
     table.pageWith(this);
+    const { tenants } = paging;
+    if (tenants === undefined) return;
+    table.watch((_key, before, after) => {
+      if (this.#isMoving) return;
+      if (after !== undefined) tenants.use.add(tenants.of(after), 1);
+      if (before !== undefined) tenants.use.add(tenants.of(before), -1);
+    });
   }
 
   get size(): number {
@@ -80,6 +90,31 @@ export class PagedRows<K extends Key = Key, R extends object = object> implement
   /** No paged-out row is larger. */
   get rowBytesMax(): number {
     return this.#rowBytesMax;
+  }
+
+  /** All that stays of the paged-out rows: first their keys, then their dates, then each index. */
+  get sets(): readonly RankedKeys<K>[] {
+    return [this.#keys, this.dates, ...this.#indexes.map(({ hashes }) => hashes)];
+  }
+
+  /** Tells what a row leaves when it is paged out: its ranks, each with the number of one of the {@link sets}, and the tenant that counts it. */
+  describe(key: K, row: R, tell: (setOrTenant: number | string, rank: number) => void): void {
+    const { dateOf, tenants } = this.#paging;
+    tell(0, rankOf(key));
+    const date = dateOf?.(row);
+    if (date !== undefined) tell(1, date);
+    let set = 2;
+    for (const index of this.#indexes) {
+      for (const group of index.groupsOf(row)) tell(set, hashOf(group));
+      set++;
+    }
+    if (tenants !== undefined) tell(tenants.of(row), 0);
+  }
+
+  /** The {@link sets} were filled with rows that have not been in memory. */
+  filled(rowBytesMax: number, rowsByTenant: ReadonlyMap<string, number>): void {
+    this.#rowBytesMax = rowBytesMax;
+    for (const [tenantId, count] of rowsByTenant) this.#paging.tenants?.use.add(tenantId, count);
   }
 
   /** Returns a set that gets the key of each row that leaves the memory, until {@link endNote}. */

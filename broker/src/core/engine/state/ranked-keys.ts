@@ -11,7 +11,10 @@ interface Column<T> {
 }
 
 /** The kind of array that can hold every rank of a set. */
-type RankArray = new (length: number) => Column<number>;
+interface RankArray {
+  readonly BYTES_PER_ELEMENT: number;
+  new (length: number): Column<number> & { set(ranks: ArrayLike<number>): void };
+}
 
 interface Leaf<K> {
   length: number;
@@ -45,6 +48,10 @@ export class RankedKeys<K extends Key> {
     const last = this.#leaves.at(-1);
     const entryBytes = (last?.ranks.BYTES_PER_ELEMENT ?? 0) + (last?.keys.BYTES_PER_ELEMENT ?? POINTER_BYTES);
     return entryBytes * Math.min(2 * this.#size, this.#leaves.length * LEAF_ENTRIES);
+  }
+
+  get rankBytes(): number {
+    return this.#Ranks.BYTES_PER_ELEMENT;
   }
 
   /** Infinite for an empty set. */
@@ -84,6 +91,18 @@ export class RankedKeys<K extends Key> {
     setEntry(leaf, at, rank, key);
     leaf.length++;
     this.#size++;
+  }
+
+  /** Gives an empty set its entries, much faster than {@link add}. They must be in order, and none may come twice. */
+  fill(this: RankedKeys<number>, ranks: Float64Array, keys: Float64Array): void {
+    for (let start = 0; start < keys.length; start += LEAF_ENTRIES) {
+      const own = keys.subarray(start, start + LEAF_ENTRIES);
+      const leaf = { length: own.length, ranks: new this.#Ranks(LEAF_ENTRIES), keys: new (arrayFor(own))(LEAF_ENTRIES) };
+      leaf.ranks.set(ranks.subarray(start, start + LEAF_ENTRIES));
+      leaf.keys.set(own);
+      this.#leaves.push(leaf);
+    }
+    this.#size = keys.length;
   }
 
   delete(rank: number, key: K): void {
@@ -135,6 +154,12 @@ export class RankedKeys<K extends Key> {
     const keys: Column<Key> = typeof key === 'number' ? new Uint32Array(LEAF_ENTRIES) : [];
     return { length: 0, ranks: new this.#Ranks(LEAF_ENTRIES), keys: keys as Column<K> };
   }
+}
+
+/** The smallest kind of array that holds these counters. */
+function arrayFor(keys: Float64Array): RankArray {
+  for (let at = 0; at < keys.length; at++) if ((keys[at] as number) >= 2 ** 32) return Float64Array;
+  return Uint32Array;
 }
 
 function isBefore<K extends Key>({ ranks, keys }: Leaf<K>, at: number, rank: number, key: K | undefined): boolean {

@@ -32,16 +32,15 @@ export class RunIds {
   constructor(undoLog: UndoLog, residency: Residency, messages: Messages, partition: PartitionState) {
     const deadlineOf = ({ value }: HoldRow): number => value.deadline;
     this.table = new Table('run-ids', undoLog);
-    this.paged = new PagedRows(this.table, residency, { dateOf: deadlineOf });
+    this.use = messages.heldIds;
+    this.paged = new PagedRows(this.table, residency, {
+      dateOf: deadlineOf,
+      tenants: { use: this.use, of: ({ value }) => value.tenantId },
+    });
     this.deadlines = new DueIndex(this.table, deadlineOf, this.paged.dates);
     this.migration = { next: () => (this.#legacyKeys.size > 0 && partition.level >= RUN_IDS_LEVEL ? 0 : undefined) };
     this.#byName = new PagedIndex(this.paged, ({ value }) => [nameOf(value)]);
     this.#messages = messages;
-    this.use = messages.heldIds;
-    this.table.watch((_key, before, after) => {
-      const hold = (after ?? before)?.value;
-      if (hold !== undefined && !(before && after) && !this.paged.isMoving) this.use.add(hold.tenantId, after ? 1 : -1);
-    });
     messages.table.watch((key, before, after) => {
       const value = (after ?? before)?.value;
       if (value === undefined || (before && after) || messages.paged.isMoving || !isHold(value)) return;

@@ -141,6 +141,16 @@ export class State {
     this.messageSubscriptions.paged,
     this.processMessageSubscriptions.paged,
   ] as unknown as readonly PagedRows[];
+  /**
+   * Those that a start need not read. Each of their rows must work while it is paged out, and leave only what `PagedRows.describe`
+   * tells. So no watcher may count them.
+   */
+  readonly summarizedTables = [
+    ...[this.creations, this.runIds, this.lastingRequests, this.failedRuns].map(({ paged }) => paged),
+    this.outputs.heads,
+    this.outputs.chunks,
+    this.jobs.pagedDelays,
+  ] as unknown as readonly PagedRows<number>[];
   /** The requests to other partitions that are repeated at a time. */
   readonly repeatIndexes: readonly Pick<ResendIndex<object>, 'next' | 'commands'>[] = [
     this.messageSubscriptions.offers,

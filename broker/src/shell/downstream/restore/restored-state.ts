@@ -127,14 +127,15 @@ export class RestoredState {
   }
 
   async #commit(position: number, lastOldKey: number): Promise<void> {
-    const { pages } = this.#machine;
+    const { pages, summaries } = this.#machine;
     this.#lastOldKey = this.state.partition.lastKey;
     do {
       const taken = pages.take(PAGES_PER_COMMIT, lastOldKey);
       const rows: RowChange[] = [];
       for (const table of this.state.tables.values()) table.takeDirty(rows);
       const { level } = this.state.partition;
-      orThrow(await this.#store.commit({ position, level, changes: rows.concat(await pages.changesOf(taken, level)) }));
+      const changes = rows.concat(await pages.changesOf(taken, level));
+      orThrow(await this.#store.commit(await summaries.addTo({ position, level, changes })));
       await pages.stored(taken);
     } while (this.state.pages.hasMore);
   }

@@ -121,6 +121,7 @@ export interface OpenPartitionOptions {
   /**
    * Process instances that stay in memory although they wait. Further ones are read from the store when
    * they go on. Default 10,000, and 64 MiB of plain runs. While they are new, three times as many more stay in memory.
+   * A start reads a table of ids, or another one with summaries, only if it has no more rows than this.
    */
   readonly waitingInMemoryMax?: number;
   /** What the replicas of a process share. Default: memory has no limit in bytes, and the disk only a fixed reserve. */

@@ -223,7 +223,9 @@ export class SnapshotWriter {
     if (this.#refused !== undefined) return this.#write(this.#refused.batch, this.#refused.pages);
     if (changes === undefined) return;
     const { position, rows, pages, level, erasedPosition } = changes;
-    await this.#write({ position, level, changes: rows.concat(await this.#parts.machine.pages.changesOf(pages, level)) }, pages);
+    const { machine } = this.#parts;
+    const batch = { position, level, changes: rows.concat(await machine.pages.changesOf(pages, level)) };
+    await this.#write(await machine.summaries.addTo(batch), pages);
     if (this.#refused !== undefined) return;
     this.#parts.purge.look(erasedPosition);
     if (this.#phase !== 'stopped') await this.#shrinker.look(rows.length + pages.length === 0);

@@ -9,7 +9,8 @@ import { shareMembers } from './shared-members.ts';
 /** The budget is asked whenever this share of it has been loaded. */
 const ASKED_EVERY = 1 / 64;
 
-export function loadTables(state: State, store: StateStore, options: MemoryOptions | undefined): Promise<Problem | undefined> {
+/** A table whose rows are paged out already is left out. */
+export async function loadTables(state: State, store: StateStore, options: MemoryOptions | undefined): Promise<Problem | undefined> {
   const pagedTables = new Map(state.pagedTables.map((paged) => [paged.table.id, paged]));
   let previous: object = {};
   let unaskedBytes = 0;
@@ -29,5 +30,12 @@ export function loadTables(state: State, store: StateStore, options: MemoryOptio
     options.budgets.memory.note(options.id, state);
     isFull = options.budgets.memory.excessRowBytes > 0;
   };
-  return store.load(visit, 0, STATE_TABLE_MAX);
+  const leftOut = state.pagedTables.filter(({ size }) => size > 0).map(({ table }) => table.id);
+  let first = 0;
+  for (const end of [...leftOut.sort((one, other) => one - other), STATE_TABLE_MAX + 1]) {
+    const problem = first < end ? await store.load(visit, first, end - 1) : undefined;
+    if (problem !== undefined) return problem;
+    first = end + 1;
+  }
+  return undefined;
 }

@@ -19,7 +19,7 @@ import type { MemoryAccount } from '../budgets/memory-account.ts';
 import { RowStore } from './row-store.ts';
 import { addDigests, digestOfRows, NO_ROWS } from './state-digest.ts';
 
-/** The highest table of the state. Behind it are those of the pages. */
+/** The highest table of the state. Behind it are those of the pages and the summaries. */
 export const STATE_TABLE_MAX = 999;
 /** From the key of an element instance or a job to its process instance. */
 const PAGE_KEYS = 1_001;
@@ -29,7 +29,7 @@ const PAGE_JOBS = 1_002;
 const PAGE_TOTALS = 1_003;
 
 /** See {@link OpenPartitionOptions.waitingInMemoryMax}. Those that are stored later leave the memory. */
-const WAITING_IN_MEMORY_MAX = 10_000;
+export const WAITING_IN_MEMORY_MAX = 10_000;
 /** Plain runs of so many bytes stay beside that default: paging one out and in costs about a third of its whole work. */
 const PLAIN_RUNS_BYTES_MAX = 64 * 1024 * 1024;
 /**

@@ -21,7 +21,8 @@ import type { StateStore } from '../../store/state-store.ts';
 import { MemoryAccount, type MemoryOptions } from '../budgets/memory-account.ts';
 import { CompleteBatches } from '../raft/complete-batches.ts';
 import { loadTables } from './load-tables.ts';
-import { PageStore, RECORDS_AHEAD } from './page-store.ts';
+import { PageStore, RECORDS_AHEAD, WAITING_IN_MEMORY_MAX } from './page-store.ts';
+import { SummaryStore } from './summary-store.ts';
 
 /**
  * Records that are decoded or applied between two looks at the clock: below 1 ms, and some milliseconds until V8 has
@@ -49,6 +50,7 @@ export class StateMachine {
   readonly engine: Engine;
   /** The process instances that wait. */
   readonly pages: PageStore;
+  readonly summaries: SummaryStore;
   /** The state began with this position: it has the effects of all commands up to here. */
   #from: number;
   #batches = new CompleteBatches<Entry>();
@@ -60,9 +62,10 @@ export class StateMachine {
   /** It goes on across entries, because small ones may follow each other without a turn. */
   #recordsSinceLook = 0;
 
-  private constructor(engine: Engine, pages: PageStore, position: number) {
+  private constructor(engine: Engine, pages: PageStore, summaries: SummaryStore, position: number) {
     this.engine = engine;
     this.pages = pages;
+    this.summaries = summaries;
     this.#from = position;
     this.#processedPosition = position;
     this.#appliedPosition = position;
@@ -70,7 +73,7 @@ export class StateMachine {
 
   /**
    * Loads the state that the store has. Process instances that wait are loaded when they are needed.
-   * `waitingInMemoryMax`: see {@link OpenPartitionOptions}.
+   * `waitingInMemoryMax`: see {@link OpenPartitionOptions}. Without `options`, all other rows are in memory.
    */
   static async load(
     config: EngineConfig,
@@ -80,7 +83,11 @@ export class StateMachine {
   ): Promise<StateMachine | Problem> {
     const budget = options?.budgets?.memory;
     const engine = new Engine(config, budget && (() => (MODELS_SHARE * budget.bytes) / budget.replicas));
-    const problem = await loadTables(engine.state, store, options);
+    const summaries = await SummaryStore.open(engine.state, store);
+    if (isProblem(summaries)) return summaries;
+    const problem =
+      (options && (await summaries.pageOutAbove(waitingInMemoryMax ?? WAITING_IN_MEMORY_MAX))) ??
+      (await loadTables(engine.state, store, options));
     if (problem !== undefined) return problem;
     const { level } = engine.state.partition;
     const { levels = LEVELS, partitionId } = config;
@@ -90,7 +97,7 @@ export class StateMachine {
       };
     const memory = options?.budgets && new MemoryAccount(options.budgets.memory, engine.state, options);
     const pages = await PageStore.open(engine.state, store, { waitingInMemoryMax, memory });
-    return isProblem(pages) ? pages : new StateMachine(engine, pages, store.committedPosition);
+    return isProblem(pages) ? pages : new StateMachine(engine, pages, summaries, store.committedPosition);
   }
 
   get processedPosition(): number {
