@@ -29,3 +29,11 @@ export function joinValues(values: readonly string[]): string {
 export function splitValues(joined: string): string[] {
   return joined.slice(1, -1).split(',\n');
 }
+
+/** One item of {@link splitValues}. It must exist. */
+export function valueAt(joined: string, index: number): string {
+  let before = 0;
+  for (let count = 0; count < index; count++) before = joined.indexOf('\n', before + 1);
+  const after = joined.indexOf('\n', before + 1);
+  return joined.slice(before + 1, after < 0 ? -1 : after - 1);
+}

@@ -1,6 +1,6 @@
 /** Takes the inputs of a fan-out, starts its children, and reads their outcomes. */
 
-import { joinValues, splitValues } from '../../protocol/entry-values.ts';
+import { joinValues, valueAt } from '../../protocol/entry-values.ts';
 import { jobTypeOfProcess } from '../../protocol/job-definition.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -125,7 +125,8 @@ function startChild(p: Processing, entry: Entry, rows: FanOutRows): void {
   const called = jobDefinitionWithId(p, entry.tenantId, entry.target);
   if (isProblem(called))
     return settleChild(p, p.nextKey(), child, { isFailed: true, failureType: 'Failed', failureMessage: called.problem });
-  startCalled(p, child, called, { ...entry.fanOut, value, jobType: jobTypeOfProcess(entry.target) }, kept);
+  const { jobOptions, tags } = entry.fanOut;
+  startCalled(p, child, called, { jobOptions, tags, value, jobType: jobTypeOfProcess(entry.target) }, kept);
   if (hasRoom(entry, rows)) queueNextChild(p, entry);
 }
 
@@ -135,7 +136,7 @@ function takeInput(p: Processing, { inputs, children }: FanOutRows): string {
   const key = inputs.get(first) ?? -1;
   const row = p.state.journals.entries.get(key)?.value as Entry;
   if (children.size === first + row.fanOut.total - 1) drop(p, key, row);
-  return splitValues(row.value)[children.size - first] as string;
+  return valueAt(row.value, children.size - first);
 }
 
 /** Processes JOURNAL READ. */

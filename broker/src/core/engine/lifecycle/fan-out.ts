@@ -17,7 +17,9 @@ export function outcomesFull(p: Processing, jobKey: number): Settlement | undefi
 
 /** The members of the row of the child with this index. */
 export function childOf(p: Processing, fanOut: Entry, index: number): Partial<Entry> {
-  return { ...entryOfJob(p, fanOut.jobKey, fanOut), kind: 'CALL', form: 'CHILD', fanOutNumber: fanOut.fanOutNumber, occurrence: index };
+  const members = { kind: 'CALL', form: 'CHILD', fanOutNumber: fanOut.fanOutNumber, occurrence: index } as const;
+  // Members behind a spread would give each child a hidden class of its own.
+  return Object.assign(entryOfJob(p, fanOut.jobKey, fanOut), members);
 }
 
 export function settleChild(p: Processing, key: number, child: Entry, settlement: Settlement): void {
