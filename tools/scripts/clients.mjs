@@ -22,7 +22,6 @@ const { values, positionals } = parseArgs({
     'calls-only': { type: 'boolean' },
     check: { type: 'boolean' },
     strict: { type: 'boolean' },
-    accept: { type: 'boolean' },
     parallel: { type: 'string', default: '2' },
     'minutes-max': { type: 'string' },
   },
@@ -35,7 +34,7 @@ if (unknown.length > 0) {
   process.exit(2);
 }
 const languages = wanted.length > 0 ? wanted : all;
-const tasks = { test, lint, servers, api: values.accept ? acceptApi : compareApi, generate: values.check ? findOutdated : generate };
+const tasks = { test, lint, servers, api: compareApi, generate: values.check ? findOutdated : generate };
 const minutesMax = values['minutes-max'] === undefined ? undefined : Number(values['minutes-max']);
 const parallel = Number(values.parallel);
 if (!Object.hasOwn(tasks, task) || !(minutesMax === undefined || minutesMax > 0) || !(parallel >= 1)) {
@@ -153,14 +152,6 @@ async function checkOut(commit, language) {
   renameSync(join(partial, 'clients', language), folder);
   rmSync(partial, { recursive: true });
   return folder;
-}
-
-/** Accepts the API of the last commit, as at a release. */
-async function acceptApi() {
-  const { code, output } = await run(['git', 'rev-parse', 'HEAD']);
-  if (code !== 0) throw new Error(output);
-  writeFileSync(acceptedFile, output);
-  return [];
 }
 
 function stampOf(language) {
