@@ -78,7 +78,7 @@ const JOB_NAMES = {
   keep: true,
   queue: true,
   tenantId: true,
-};
+} satisfies Record<keyof WebhookJob, true>;
 /** A signature with the default tolerance is valid for so long. */
 const KEEP_MS_MIN = 600_000;
 const RETRY_AFTER_SECONDS = 5;
