@@ -22,7 +22,11 @@ export function resumedStream<Request extends { readonly after: string }, Respon
     const own = credentials?.onBehalfOf === undefined ? credentials?.authorization : undefined;
     const cancelExpiry = onExpiry(caller, own, context.timers, (refusal) => void call.emit('error', grpcError(refusal)));
     let [cursor, isBlocked] = [call.request.after, false];
-    const keepalive = new StreamKeepalive(context.timers, () => void (isBlocked || call.write(empty(cursor))));
+    const keepalive = new StreamKeepalive(context.timers, () => {
+      // These are most of the cost of an idle reader, so they come as seldom as they may.
+      keepalive.sent();
+      if (!isBlocked) call.write(empty(cursor));
+    });
     const send = async (response: Response, signal: AbortSignal): Promise<void> => {
       cursor = response.cursor;
       keepalive.sent();

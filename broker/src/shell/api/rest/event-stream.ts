@@ -28,7 +28,10 @@ export function eventStream<Request, Response extends { readonly cursor: string 
 ): RestReply {
   const { gateway } = context;
   const stream = async (out: ServerResponse): Promise<void> => {
-    const keepalive = new StreamKeepalive(gateway.timers, () => void (out.headersSent && !out.writableNeedDrain && out.write(':\n\n')));
+    const keepalive = new StreamKeepalive(gateway.timers, () => {
+      keepalive.sent();
+      if (out.headersSent && !out.writableNeedDrain) out.write(':\n\n');
+    });
     const begin = (): void => {
       if (!out.headersSent)
         out.writeHead(200, { 'content-type': EVENT_STREAM, 'x-accel-buffering': 'no' }).write(`retry: ${RECONNECT_MS}\n\n`);
