@@ -69,6 +69,18 @@ test('a read of an open run needs no query, also after a failure', async () => {
   expect(get.mock.calls.filter(([collection]) => collection === 'runs')).toEqual([]);
 });
 
+test('concurrent reads of ended runs share their searches, and each gets its own input', async () => {
+  const client = connect(broker);
+  const inputs = Array.from({ length: 150 }, (_, n) => ({ n }));
+  const runs = await Promise.all(inputs.map((input) => client.enqueue('ended', input)));
+  await client.runs.cancelAll({ job: 'ended' });
+  await client.runs.count({});
+  const search = vi.spyOn(MergedReadModel.prototype, 'search');
+  onTestFinished(() => search.mockRestore());
+  expect(await Promise.all(runs.map(async ({ key }) => (await client.runs.get(key))?.input))).toEqual(inputs);
+  expect(search.mock.calls.length).toBeLessThan(2 * inputs.length);
+});
+
 test('a run that exceeds the limit of a client fails no other read on its stream', async () => {
   const client = connect(broker, { messageBytesMax: 5 * 1024 * 1024 });
   const text = 'x'.repeat(3 * 1024 * 1024);

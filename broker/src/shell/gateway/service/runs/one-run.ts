@@ -23,6 +23,7 @@ import { askEngine, freeHolder, journalByKey, type Target } from './run-commands
 import { RunHistory } from './run-history.ts';
 import { reportsOf, runOfItem, stateWords } from './run-messages.ts';
 import { lastOutputs } from './run-output.ts';
+import { withPartsRead } from './shared-parts.ts';
 
 /** Most moves and retries of one run that are followed. */
 export const KEYS_MAX = 1_000;
@@ -78,7 +79,10 @@ async function withoutOutputs(
   const { open, ended, kept } = reached;
   if (kept !== undefined) return { run: runOfKept(kept) };
   const history = new RunHistory(context, operations.getRun, requester);
-  if (ended !== undefined) return await withUnreadMessages(await withInputAndResult(ended, history), context, requester);
+  if (ended !== undefined) {
+    const answer = await withInputAndResult(ended, (await withPartsRead(ended, context, requester)) ?? history);
+    return await withUnreadMessages(answer, context, requester);
+  }
   // The engine also tells of a run that the caller may only operate.
   if (open?.input === undefined) return {};
   const item = open.state === wire.RunState.RUN_STATE_DELAYED ? undefined : await history.byKey(open.key, PROGRESS_WAIT_MS);
