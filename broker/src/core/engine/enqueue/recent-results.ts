@@ -16,6 +16,8 @@ const GENERATION_RESULTS_MAX = 2_000;
 export const GENERATION_LENGTH_MAX = 1024 * 1024;
 /** Past it, all are forgotten: no event here says that a job has moved away. */
 const FIRST_LEASES_MAX = 100_000;
+/** Whole runs are kept for so long after a read, because their inputs then outlive the young generation of the heap. Milliseconds. */
+const READ_FOR_MS = 60_000;
 
 type Job = Value<'JOB'>;
 
@@ -58,6 +60,15 @@ export class RecentResults {
   #young: Generation | undefined;
   #old: Generation | undefined;
   #firstLeases = new PagedMap<number, number>();
+  #readAtMs = Number.NEGATIVE_INFINITY;
+
+  noteRead(nowMs: number): void {
+    this.#readAtMs = nowMs;
+  }
+
+  hasReaders(nowMs: number): boolean {
+    return nowMs - this.#readAtMs < READ_FOR_MS;
+  }
 
   /** When a worker first got the job of a plain run, in milliseconds since 1970. */
   firstLeaseOf(jobKey: number): number | undefined {

@@ -28,6 +28,7 @@ export function reportsOfOpen(p: Processing, { instance, jobKey, job }: OpenRun)
 
 /** Must be called while the state has the run. */
 export function completedRunOf(p: Processing, jobKey: number, job: Value<'JOB'>, input: string): CompletedRun | undefined {
+  if (!p.recentResults.hasReaders(p.nowMs)) return undefined;
   const { processInstanceKey, type, attempt, tags, enqueuedAt, run } = job;
   const startedAt = p.recentResults.firstLeaseOf(jobKey);
   const head = p.state.outputs.get(processInstanceKey)?.head;
@@ -38,6 +39,7 @@ export function completedRunOf(p: Processing, jobKey: number, job: Value<'JOB'>,
 
 /** Answers GET by the key of a run that has just completed, and returns true, if the caller may read it. */
 export function answerCompleted(p: Processing, key: number, { businessId: id, states, scopes, readScopes }: Run): boolean {
+  p.recentResults.noteRead(p.nowMs);
   const completed = id === '' && states.length === 0 ? p.recentResults.get(key, p.nowMs) : undefined;
   if (completed?.whole === undefined) return false;
   const { tenantId, bpmnProcessId, variables } = completed;
