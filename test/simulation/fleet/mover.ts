@@ -66,9 +66,13 @@ export class Mover {
 export function rootsOf({ brokers }: Pick<SimCluster, 'brokers'>): readonly bigint[] {
   return brokers
     .flatMap(({ leaders }) => leaders)
-    .flatMap((leader) =>
-      [...leader.state().elements.table.entries()].flatMap(([key, { flowScopeKey, parentProcessInstanceKey }]) =>
-        flowScopeKey < 0 && parentProcessInstanceKey < 0 ? [wireKey(leader.partition.number, key)] : [],
-      ),
-    );
+    .flatMap((leader) => {
+      const { elements, jobs } = leader.state();
+      const roots = [...elements.table.entries()].flatMap(([key, row]) =>
+        row.flowScopeKey < 0 && row.parentProcessInstanceKey < 0 ? key : [],
+      );
+      // A plain run has only the row of its job.
+      const plain = [...jobs.table.entries()].flatMap(([, { input, value }]) => (input === undefined ? [] : value.processInstanceKey));
+      return [...roots, ...plain].map((key) => wireKey(leader.partition.number, key));
+    });
 }
