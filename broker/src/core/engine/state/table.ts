@@ -95,6 +95,11 @@ export class Table<K extends number | string, R extends object> implements Undoa
     return this.#cells.size + (this.#absent?.size ?? 0);
   }
 
+  /** Whether {@link bytes} lacks rows that only the store has. */
+  get hasAbsentRows(): boolean {
+    return (this.#absent?.size ?? 0) > 0;
+  }
+
   /** Number of keys that the next {@link takeDirty} hands over. */
   get dirtyCount(): number {
     return this.#changed.length + this.#deleted.size;

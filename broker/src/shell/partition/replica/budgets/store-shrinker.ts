@@ -13,6 +13,8 @@ const TABLE_BYTES_MIN = 4 * 1024 * 1024;
 const DELETED_SHARE = { idle: 1 / 2, full: 1 / 4, idleAndFull: 1 / 32 };
 /** The share by which the store may grow on a full disk. More could take the space that its compaction needs. */
 const GROWN_SHARE = 1 / 8;
+/** Text takes at most twice as much in UTF-8 as on the heap. */
+const STORED_PER_HEAP_BYTE_MAX = 2;
 
 type Disk = Pick<DiskMonitor, 'isFull' | 'freeBytes' | 'reserveBytes'>;
 
@@ -51,7 +53,14 @@ export class StoreShrinker {
     const ifFull = isIdle ? DELETED_SHARE.idleAndFull : DELETED_SHARE.full;
     // Nobody knows what was deleted before the start.
     const mayPay = (isFull && this.#compactedBytes === undefined) || freedBytes >= tableBytes * (isFull ? ifFull : DELETED_SHARE.idle);
-    if (mayPay && freeBytes >= compactionBytes(tableBytes - freedBytes)) void this.#compact(deletedBytes);
+    if (mayPay && freeBytes >= compactionBytes(Math.min(tableBytes - freedBytes, this.#liveBytesMax))) void this.#compact(deletedBytes);
+  }
+
+  /** Without this bound, a store whose rows were deleted before the start would need room for a copy of all of them. */
+  get #liveBytesMax(): number {
+    let bytes = 0;
+    for (const table of this.#state.tables.values()) bytes += table.hasAbsentRows ? Number.POSITIVE_INFINITY : table.bytes;
+    return STORED_PER_HEAP_BYTE_MAX * bytes;
   }
 
   get #tableBytes(): number {
