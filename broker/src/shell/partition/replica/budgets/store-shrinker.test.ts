@@ -12,7 +12,7 @@ test.each([
   ['rows that are paged out', { bytes: MIB, hasAbsentRows: true }, 0],
 ])('a store that is larger than the free space, with %s', async (_, table, compactions) => {
   const state = { tables: new Map([['jobs', { ...table, deletedBytes: 0 }]]) } as unknown as State;
-  const purge = vi.fn().mockResolvedValue(undefined);
+  const purge = vi.fn<() => Promise<undefined>>().mockResolvedValue(undefined);
   const store = { files: { tableBytes: 300 * MIB }, purge } as unknown as StateStore;
   await new StoreShrinker(state, store, { isFull: true, freeBytes: 170 * MIB, reserveBytes: 0 }).look(true);
   expect(purge).toHaveBeenCalledTimes(compactions);
