@@ -1,11 +1,13 @@
 /** Tests what a proxy answers to a key of a cluster that its list lacks. Another proxy may have handed that key out. */
 import { CompleteJobRequest } from '@millrace/proto/gateway';
+import { RetryRunsRequest } from '@millrace/proto/v1/runs';
 import { describe, expect, test } from 'vitest';
 import type { FleetEntry } from '../../../core/protocol/fleet-list.ts';
 import { partitionNumber, partitionOfKey, wireKey } from '../../../core/protocol/key.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { completeJob } from '../service/commands/complete-job.ts';
 import { allPositions } from '../service/queries.ts';
+import { cancelRuns, retryRuns } from '../service/runs/many-runs.ts';
 import { submitCommand } from '../service/submit.ts';
 import { ScriptedFleet } from './scripted-fleet.suite.ts';
 
@@ -68,6 +70,12 @@ test('queries and repairs with such a key can be repeated while a cluster is dea
     { code: status.UNAVAILABLE, problem: doubt },
     { gaps: [doubt] },
   ]);
+});
+
+test.each([retryRuns, cancelRuns])('a proxy that has no list yet does not say that $name has found no run', async (change) => {
+  const { context } = new ScriptedFleet([{}]);
+  const request = RetryRunsRequest.fromPartial({ filter: { types: ['work'] } });
+  expect(await change(request, context, {})).toMatchObject({ code: status.UNAVAILABLE, isUnwritten: true });
 });
 
 test('a read of all runs covers a cluster that has just been added', async () => {

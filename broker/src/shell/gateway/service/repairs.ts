@@ -45,6 +45,8 @@ export interface Repairs {
   partitionNumbers(): readonly number[];
   /** Of a proxy, whose list of clusters may be a second old. Afterwards {@link partitionNumbers} has all that were added before the call. */
   refreshPartitions?(): Promise<void>;
+  /** Of a proxy that has no list of clusters yet: a walk over its partitions would find nothing. */
+  refuseWithoutList?(): Refusal | undefined;
   /** Asks all clusters what has become of keys. */
   readonly locate: Locate;
   startBatch(head: BatchHead, plan: BatchPlan, items: ChosenItems, requester: Requester): Promise<WrittenBatch | Refusal>;

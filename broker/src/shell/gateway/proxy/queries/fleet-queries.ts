@@ -38,6 +38,7 @@ export function fleetQueries(clusters: Clusters, context: FollowContext): { read
         .filter(({ entry }) => isLinked(entry))
         .flatMap(({ id, entry }) => Array.from({ length: entry.partitionCount }, (_, index) => partitionNumber(id, index + 1))),
     refreshPartitions: () => clusters.refresh(({ entry }) => isLinked(entry)),
+    refuseWithoutList: () => (clusters.all.length === 0 ? clusters.noneAvailable() : undefined),
     locate(keys) {
       const askers = clusters.all
         .filter(({ entry }) => isLinked(entry))

@@ -383,6 +383,8 @@ export function filterOf(
   // An empty value is allowed, and matches no run.
   const problem = typesProblem(types) ?? queueProblem(queue || undefined) ?? runTagProblem(tags.map((tag) => tag || ' '));
   if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
+  const refusal = context.repairs.refuseWithoutList?.();
+  if (refusal !== undefined) return refusal;
   const hasEnded = words.length === 0 || words.some((word) => word === 'COMPLETED' || word === 'FAILED' || word === 'CANCELED');
   return {
     tenantId,
