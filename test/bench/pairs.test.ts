@@ -31,7 +31,7 @@ describe('pairs of runs', () => {
   it('are refused if nothing can run in turn with the benchmark', async () => {
     const commandOf = (): string[] => [];
     await expect(comparePairs('one-task', commandOf, 'no-such-commit', 1, false)).rejects.toThrow(
-      /a commit or one of bullmq, celery, dbos, operaton, temporal/,
+      /a commit or one of bullmq, celery, dbos, operaton, rabbitmq, temporal/,
     );
     await expect(comparePairs('latency', commandOf, 'temporal', 1, false)).rejects.toThrow(/the benchmark one-task/);
     await expect(comparePairs('one-task', commandOf, 'bullmq', 1, false)).rejects.toThrow(/the benchmark end-to-end/);
