@@ -79,7 +79,8 @@ export async function allPositions(context: ServiceContext): Promise<readonly Po
   const { repairs } = context;
   const ask = (number: number): Promise<PositionToken | Refusal> => positionOf(wireKey(number, 0), context);
   const asked = new Map(repairs.partitionNumbers().map((number) => [number, ask(number)]));
-  await Promise.all([repairs.refreshPartitions?.(), ...asked.values()]);
+  const [refusal] = await Promise.all([repairs.refreshPartitions?.(), ...asked.values()]);
+  if (isProblem<Refusal>(refusal)) return refusal;
   const positions = await Promise.all(repairs.partitionNumbers().map((number) => asked.get(number) ?? ask(number)));
   return positions.find((one) => isProblem<Refusal>(one)) ?? (positions as readonly PositionToken[]);
 }

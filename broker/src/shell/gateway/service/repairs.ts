@@ -43,8 +43,8 @@ export interface Repairs {
   processedPosition(key: bigint): Promise<PositionToken | Refusal>;
   /** The partitions that queries cover, by their numbers in keys. */
   partitionNumbers(): readonly number[];
-  /** Of a proxy, whose list of clusters may be a second old. Afterwards {@link partitionNumbers} has all that were added before the call. */
-  refreshPartitions?(): Promise<void>;
+  /** What a gateway knows may be a second old. Unless this refuses, {@link partitionNumbers} then has all that were added before the call. */
+  refreshPartitions?(): Promise<Refusal | void>;
   /** Of a proxy that has no list of clusters yet: a walk over its partitions would find nothing. */
   refuseWithoutList?(): Refusal | undefined;
   /** Asks all clusters what has become of keys. */
@@ -76,6 +76,16 @@ export function clusterRepairs(context: () => GatewayContext): Repairs {
       return isProblem(partition) ? partition : await latestPosition(partition);
     },
     partitionNumbers: () => context().router.all.map(({ number }) => number),
+    async refreshPartitions() {
+      const { router } = context();
+      const deployment = router.deployment();
+      // A leader that does not answer fails the question for its position.
+      const told = isProblem(deployment) ? undefined : await deployment.leaderStatus?.().catch(() => undefined);
+      if ((told?.partitionCount ?? 0) <= router.all.length) return undefined;
+      return refuse(status.UNAVAILABLE, `the gateway is not yet aware of all ${told?.partitionCount} partitions: repeat the call`, {
+        name: 'NOT_WRITTEN',
+      });
+    },
     async locate(keys) {
       const { router, timers, link, cluster } = context();
       const own: Locate = () => locateInCluster(router.all, timers, keys);

@@ -239,6 +239,8 @@ export interface PartitionStatus {
   readonly needsCopy?: boolean;
   /** The feature level in its state. Absent from a broker of 0.5.0 or earlier. */
   readonly level?: number;
+  /** Of the deployment partition: how many partitions take commands since their number has changed. Absent during a change. */
+  readonly partitionCount?: number;
   /** Which build may answer before events are committed. Absent for a broker without a cluster. */
   readonly pin?: PinStatus;
   /** Of the deployment partition: the ids of those that have not acknowledged all that it has sent them. Default: none. */

@@ -1,4 +1,5 @@
 /** The role and the positions of a replica, as its broker reports them. */
+import type { State } from '../../../core/engine/state/state.ts';
 import { membersOf } from '../../../core/raft/configuration.ts';
 import type { Leader } from './leader/leader.ts';
 import type { PartitionStatus } from './partition.ts';
@@ -46,9 +47,14 @@ export function replicaStatus(
     exportedPosition,
     snapshotPosition: store.durablePosition,
     level: machine.engine.state.partition.level,
+    ...changedCountOf(machine.engine.state),
     ...(pinStatus && { pin: pinStatus }),
     inbox: { commands: loop?.inbox.commands ?? 0, bytes: loop?.inbox.bytes ?? 0 },
   };
+}
+
+function changedCountOf({ partition: { addition }, removal }: State): Pick<PartitionStatus, 'partitionCount'> | undefined {
+  return addition?.isComplete === true && removal.open === undefined ? { partitionCount: addition.value.partitionCount } : undefined;
 }
 
 export function withCure(damage: string, { isAlone }: Pick<Consensus, 'isAlone'>): string {
