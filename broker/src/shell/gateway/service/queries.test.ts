@@ -1,4 +1,4 @@
-/** A read of all partitions at a gateway that has not heard of an added one. */
+/** A read of all partitions at a gateway that does not know an added one yet. */
 import { expect, test } from 'vitest';
 import { status } from '../../../core/protocol/status.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
