@@ -1,5 +1,6 @@
 /** A panel with buttons never goes on to another thing by itself: a second click would hit that one. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { until } from '../cluster/until.ts';
 import { findBarriers, type Operator, startOperator } from './operator.ts';
 
 let operator: Operator;
@@ -11,6 +12,8 @@ beforeAll(async () => {
     await operator.send('POST', '/process-instances', { processDefinitionId: 'order' });
     await operator.work('charge-card', error);
   }
+  // The page stays with the error that is most frequent when it opens, so the history must have them all by then.
+  await until(async () => ((await operator.send('POST', '/incidents/search', {})) as { readonly items: unknown[] }).items.length === 3);
 });
 afterAll(() => operator.close());
 
