@@ -47,6 +47,7 @@ export const runs = {
   done: nullable(integer),
   of: nullable(integer),
   progressMessage: nullable(text),
+  /** When it was enqueued. A sort places a moved run at its arrival, so that an index gives the order. */
   startDate: date,
   /** When a worker first got it. An older broker does not answer with it. */
   firstLeaseDate: nullable(date),

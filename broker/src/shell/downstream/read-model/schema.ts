@@ -303,6 +303,8 @@ CREATE INDEX run_queue ON run (queue) WHERE queue IS NOT NULL;
 CREATE INDEX job_changed ON job (updated) WHERE ${IS_UNFINISHED_JOB};
 CREATE INDEX job_reported ON job (reported) WHERE ${IS_UNFINISHED_JOB} AND reported IS NOT NULL;
 CREATE INDEX instance_called_ended ON instance (ended) WHERE root IS NOT NULL AND ended IS NOT NULL;
+ALTER TABLE instance ADD COLUMN enqueued INTEGER;
+CREATE INDEX instance_enqueued ON instance (enqueued, started) WHERE enqueued IS NOT NULL;
 INSERT INTO meta VALUES ('${HAS_RUN_STATES}', '1');
 `;
 

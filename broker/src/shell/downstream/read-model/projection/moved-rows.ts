@@ -25,6 +25,7 @@ const ENDS = [
 export class MovedRows {
   #left: RowChange[] = [];
   #arrived: RowChange[] = [];
+  #enqueued: RowChange[] = [];
 
   left(key: number, newKey: bigint, atMs: number): void {
     this.#left.push([key, { moved_to: String(newKey), state: TERMINATED, ended: atMs, incidents: 0 }]);
@@ -34,11 +35,16 @@ export class MovedRows {
     this.#arrived.push([key, { moved_from: String(formerKey) }]);
   }
 
+  /** The row of an arrived run begins with the arrival, so its enqueue time needs a column. That is there from feature level 5. */
+  enqueued(key: number, atMs: number): void {
+    this.#enqueued.push([key, { enqueued: atMs }]);
+  }
+
   /** Must run after the rows of the transaction were written, and before the counts are. */
   *write(dialect: Dialect, counts: ElementCounts, marks: ReadonlySet<string>): Statements<void> {
     if (this.#left.length + this.#arrived.length === 0) return;
     yield remember(HAS_MOVES, 1);
-    for (const changes of [this.#arrived, this.#left]) if (changes.length > 0) yield* dialect.update('instance', changes);
+    for (const changes of [this.#arrived, this.#enqueued, this.#left]) if (changes.length > 0) yield* dialect.update('instance', changes);
     if (this.#left.length > 0) yield* this.#endRows(dialect, counts, marks);
     this.clear();
   }
@@ -46,6 +52,7 @@ export class MovedRows {
   clear(): void {
     this.#left = [];
     this.#arrived = [];
+    this.#enqueued = [];
   }
 
   *#endRows(dialect: Dialect, counts: ElementCounts, marks: ReadonlySet<string>): Statements<void> {

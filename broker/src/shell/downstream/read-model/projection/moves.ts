@@ -1,6 +1,7 @@
 /** Projects moves. The history stays at the source, that of the target begins with the state, and each names the other key. */
 import { arrivedRecords } from '../../../../core/engine/state-records.ts';
 import type { AnyRecord, RecordOf } from '../../../../core/protocol/record.ts';
+import { HAS_RUN_STATES } from '../meta.ts';
 import type { Projection } from './projection.ts';
 import type { Tables } from './tables.ts';
 import { countArrival } from './time-events.ts';
@@ -22,6 +23,8 @@ export function instanceMoves(projectState: (tables: Tables, record: AnyRecord) 
         countArrival(tables, event);
       }
       for (const { key, otherKey } of instancesOf(record)) tables.moves.arrived(key, otherKey);
+      for (const { value } of tables.marks.has(HAS_RUN_STATES) ? record.value.rows.jobs : [])
+        if (value.enqueuedAt >= 0) tables.moves.enqueued(value.processInstanceKey, value.enqueuedAt);
     },
   };
 }

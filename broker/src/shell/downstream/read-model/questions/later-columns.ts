@@ -36,6 +36,7 @@ const PLACEHOLDERS = [
   [':hasConditions', HAS_CAUSES, 'FALSE', 'conditions IS NOT NULL'],
   [':movedTo', HAS_MOVES, NO_TEXT, 'x.moved_to'],
   [':movedFrom', HAS_MOVES, NO_TEXT, 'x.moved_from'],
+  [':enqueued', HAS_RUN_STATES, 'x.started', 'coalesce(x.enqueued, x.started)'],
   [':formerValues', HAS_FORMER_VALUES, NO_TEXT, 'x.former'],
   [':attempt', HAS_JOB_PROGRESS, 'CAST(1 AS BIGINT)', 'coalesce(x.attempt, 1)'],
   [

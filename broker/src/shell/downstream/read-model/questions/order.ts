@@ -69,6 +69,7 @@ export function orderOf<C extends CollectionName>(collection: C, sort: readonly 
 }
 
 function sortColumnOf(collection: CollectionName, field: string): string | undefined {
+  if (collection === 'runs' && field === 'startDate') return sources.runs.time;
   return columnOf(collection, field) ?? FILTER_COLUMNS[collection]?.[field];
 }
 

@@ -53,7 +53,9 @@ interface Candidates {
  */
 export function* withRunCandidates(dialect: Dialect, own: Sql, filter: LooseFilter = {}, isLaterPage = false): Statements<Sql> {
   const isOne = filter['processInstanceKey'] !== undefined;
-  const parts = isOne ? [] : [yield* ofChanges(filter), ofQueue(filter), yield* ofTags(dialect, filter), ofStates(filter)];
+  const parts = isOne
+    ? []
+    : [yield* ofChanges(filter), ofQueue(filter), yield* ofTags(dialect, filter), ofStates(filter), yield* ofStart(filter)];
   const { text, parameters } = joined('AND', [...parts.flatMap(({ row }) => row ?? []), own]);
   const selects = parts.flatMap(({ keys }) => keys ?? []);
   for (const select of selects) {
@@ -86,6 +88,14 @@ function* ofChanges({ changeDate }: LooseFilter): Statements<Candidates> {
   const [fromMs, untilMs] = ['$gte', '$lte'].map((name) => (isObject(changeDate) ? Date.parse(String(changeDate[name])) : Number.NaN));
   if (fromMs === undefined || Number.isNaN(fromMs) || (yield* readNumber(HAS_RUN_STATES)) === undefined) return {};
   return { keys: changedBetween(fromMs, untilMs || Number.MAX_SAFE_INTEGER) };
+}
+
+/** The row of a moved run begins later than the run. */
+function* ofStart({ startDate }: LooseFilter): Statements<Candidates> {
+  const beforeMs = isObject(startDate) ? Date.parse(String(startDate['$lt'])) : Number.NaN;
+  if (Number.isNaN(beforeMs) || (yield* readNumber(HAS_RUN_STATES)) === undefined) return {};
+  const [moved = {}] = yield query('SELECT max(started) AS last FROM instance WHERE enqueued < ?', [beforeMs]);
+  return { row: { text: 'x.started <= ?', parameters: [Math.max(beforeMs, Number(moved['last']))] } };
 }
 
 /** The rarest tag names the candidates. */

@@ -59,7 +59,7 @@ export const runSource = {
     done: ofReport('done'),
     of: ofReport('total'),
     progressMessage: ofReport('progress_message'),
-    startDate: 'x.started',
+    startDate: ':enqueued',
     firstLeaseDate: FIRST_LEASE,
     dueDate: '(SELECT t.due FROM timer t WHERE t.key = j.key)',
     endDate: 'x.ended',
