@@ -13,7 +13,7 @@ import { type JobOptions, jobOptions } from '../../../../core/protocol/values/jo
 import type { RunView } from '../../../../core/protocol/values/run.ts';
 import type { OutputItem } from '../../../../core/protocol/values/run-output.ts';
 import { scheduleText } from '../../../../core/protocol/values/schedule.ts';
-import { RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
+import { RunCommand, RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
 import { commandCodec } from '../command-codec.ts';
@@ -25,10 +25,10 @@ import { withJobDefinition } from '../enqueue/job-definitions.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
-import type { Requester } from '../submit.ts';
+import { type Requester, submitCommand } from '../submit.ts';
 import { FailedRuns, type KeptRun } from './failed-runs.ts';
 import { entriesOfKept, journalOf, keptEntryOf, wasUndone } from './kept-journal.ts';
-import { askEngine, type Target } from './run-commands.ts';
+import { askEngine, runById, type Target } from './run-commands.ts';
 import type { RunHistory, RunVariables } from './run-history.ts';
 import { idInSequenceOf } from './run-messages.ts';
 import { newestOutput } from './run-output.ts';
@@ -115,11 +115,29 @@ async function start(source: Source, change: Change, context: ServiceContext, re
   }
   const send = (): Promise<EnqueueJobResponse | Refusal> =>
     submitJob([restartRun, restartByKey], request, { ...job, ifExists: IfExists.IF_EXISTS_AFTER }, context, requester);
-  const started = await withJobDefinition(context, job, send);
-  if (isProblem(started) || run.idInSequence === '') return started;
-  // The new run takes the id at the owner of the sequence. A former owner may still keep it for the old one.
-  const kept = { type, tenantId, id: run.businessId, idInSequence: run.idInSequence, otherKey: BigInt(key) };
-  const freed = await askEngine('FREE', kept, context, requester);
+  const enqueue = (): Promise<EnqueueJobResponse | Refusal> => withJobDefinition(context, job, send);
+  return await (run.idInSequence === '' ? enqueue() : takeIdInSequence(source, enqueue, context, requester));
+}
+
+/** The new run takes the id at the owner of the sequence. A former owner may still keep it for the old one, under its first key. */
+async function takeIdInSequence(
+  { key, run: { type, tenantId, businessId, idInSequence } }: Source,
+  enqueue: () => Promise<EnqueueJobResponse | Refusal>,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<EnqueueJobResponse | Refusal> {
+  const id = { type, tenantId, id: businessId, idInSequence };
+  const before = await submitCommand(runById, RunCommand.fromPartial({ ...id, intent: 'REFER' }), context, requester);
+  if (isProblem(before) && before.code !== status.NOT_FOUND) return { ...before, isUnwritten: true };
+  const started = await enqueue();
+  if (isProblem(started)) return started;
+  const { processInstanceKey, repeated } = started;
+  const holderKey = isProblem(before) || before.holderKey === processInstanceKey ? undefined : before.holderKey;
+  // If an earlier call has started the run, and that has ended, a later one may rightly have the id.
+  const now = repeated && holderKey !== undefined ? await askEngine('GET', { processInstanceKey }, context, requester) : undefined;
+  if (isProblem<Refusal>(now)) return cutShort(now.problem);
+  const otherKey = (now === undefined || now.run !== undefined ? holderKey : undefined) ?? BigInt(key);
+  const freed = await askEngine('FREE', { ...id, otherKey }, context, requester);
   return isProblem<Refusal>(freed) ? cutShort(freed.problem) : started;
 }
 
