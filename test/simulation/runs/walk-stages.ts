@@ -1,5 +1,6 @@
 /** Where walks and chains go: brokers with a history, calm, short of room, or under the faults of the other stages. */
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
+import type { Actors } from '../fleet/actors.ts';
 import { startProcesses, workWithFaults } from '../fleet/world.ts';
 import type { Outcome } from '../simulation.ts';
 import { CALM } from '../world/faults.ts';
@@ -89,14 +90,18 @@ export function crashWalks(random: Random, add = addLoads): Promise<Outcome> {
   return closing([history], runCluster(cluster, script));
 }
 
-export function fleetWalks(random: Random, add = addLoads): Promise<Outcome> {
-  const actors = createFleet(random);
-  const { world, knobs, fleet } = actors;
-  const histories = fleet.clusters.map(({ brokers }) => {
+export function withHistories({ world, fleet }: Actors): readonly SimHistory[] {
+  return fleet.clusters.map(({ brokers }) => {
     const history = world.add(new SimHistory(world, () => brokers.flatMap(({ exporting }) => exporting)));
     for (const broker of brokers) broker.readModel = () => history.readModel;
     return history;
   });
+}
+
+export function fleetWalks(random: Random, add = addLoads): Promise<Outcome> {
+  const actors = createFleet(random);
+  const { world, knobs, fleet } = actors;
+  const histories = withHistories(actors);
   const begin = add(new Client(world, () => fleet.anyProxy()), fleetExemptions(actors));
   const script = async (): Promise<void> => {
     await startProcesses(actors);

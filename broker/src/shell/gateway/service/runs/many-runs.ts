@@ -152,7 +152,7 @@ export async function cancelRuns(
   const limit = Math.min(pageSize || CHANGED.limit, CHANGED.limit);
   const found = await pageToCancel(history, filter, pageToken, limit);
   if (isProblem<Refusal>(found)) return found;
-  const { runs, nextPageToken } = found;
+  const { runs, nextPageToken, haveMoved = false } = found;
   const refused = await (runs.length === 0 && pageToken === ''
     ? refusalOfReadable(filter, operations.cancelRuns, context, requester)
     : refusalOfAll(runs, context, requester));
@@ -168,8 +168,8 @@ export async function cancelRuns(
     if (ofCaller === true || ofCaller === 'withCaller') return 'withCaller';
     if (isProblem(ofCaller) && !SKIPPED.has(ofCaller.code)) return ofCaller;
     if (spared.has(run)) return false;
-    if (run.parentProcessInstanceKey !== null && run.state === 'FAILED' && !isForFailed) {
-      // It may have been canceled with its caller on an earlier page, and a second cancellation would give up its failed undo.
+    if (haveMoved || (run.parentProcessInstanceKey !== null && run.state === 'FAILED' && !isForFailed)) {
+      // An earlier page may have canceled it, or its caller, and a second cancellation would give up its failed undo.
       const now = await askEngine('GET', { processInstanceKey: BigInt(run.processInstanceKey), states }, context, requester);
       if (isProblem(now)) return now;
       if (now.run?.undoing === true) return false;

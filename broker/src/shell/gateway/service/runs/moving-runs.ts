@@ -59,10 +59,10 @@ export async function readEachOnce<Result extends object>(
     if (leaving.length > LEAVING_MAX) return result;
     const isComplete = clock.monotonicMs() - askedMs <= WAY_MS;
     const unknown = leaving.filter((key) => !formerKeys.has(key));
-    const arrived = unknown.length === 0 ? [] : await history.arrivedAmong(unknown, filter);
+    const arrived = unknown.length === 0 ? [] : await history.arrivals(filter, { movedFromKey: { $in: unknown } }, unknown.length);
     if (isProblem<Refusal>(arrived)) return arrived;
     if (isComplete && arrived.length === 0) return result;
-    for (const key of arrived) formerKeys.add(key);
+    for (const key of arrived.flatMap(({ movedFromKey }) => movedFromKey ?? [])) formerKeys.add(key);
   }
 }
 

@@ -97,16 +97,17 @@ export class RunHistory {
     return this.#ask({}, (model, options) => allItems(model, 'runs', { filter }, max, options));
   }
 
-  /** Those of `keys` whose runs have arrived on another partition, and may match `filter` there. */
-  async arrivedAmong(
-    keys: readonly string[],
+  /** At most `max` of the runs that a move has brought to their partition, and that may match the first filter. The lowest keys come first. */
+  async arrivals(
     { tenantId, processDefinitionId, tags }: Filter<'runs'>,
-  ): Promise<readonly string[] | Refusal> {
+    which: Filter<'processInstances'>,
+    max: number,
+  ): Promise<readonly Item<'processInstances'>[] | Refusal> {
     const after = await allPositions(this.#context);
     if (isProblem<Refusal>(after)) return after;
-    const filter = { tenantId, processDefinitionId, tags, movedFromKey: { $in: keys } };
-    const found = await this.#ask({ after }, (model, options) => allItems(model, 'processInstances', { filter }, keys.length, options));
-    return isProblem<Refusal>(found) ? found : found.flatMap(({ movedFromKey }) => movedFromKey ?? []);
+    const filter = { tenantId, processDefinitionId, tags, movedFromKey: { $exists: true }, ...which };
+    const search = { filter, sort: [{ field: 'processInstanceKey' }], skipsTotal: true } as const;
+    return await this.#ask({ after }, (model, options) => allItems(model, 'processInstances', search, max, options));
   }
 
   /** The key of the newest run of each partition. */
