@@ -42,6 +42,7 @@ const BITS_AT = 1;
 /** Where the type of a record stands, in front of its value type and its intent. */
 const RECORD_TYPE_AT = 2;
 const EVENT = 0;
+const COMMAND = RECORD_TYPES.indexOf('COMMAND');
 const NO_REJECTION = REJECTION_TYPES.indexOf('NULL_VAL');
 /** A bit beside the type of a rejection: its typed reason follows its text, as JSON. */
 const HAS_TYPED_REASON = 128;
@@ -169,6 +170,10 @@ export function encodeRecord(record: AnyRecord): Uint8Array {
 export function eventNumberOf(bytes: Uint8Array, start = 0): number {
   const at = start + RECORD_TYPE_AT;
   return bytes[at] === EVENT ? (bytes[at + 1] ?? 0) * 0x100 + (bytes[at + 2] ?? 0) : -1;
+}
+
+export function isCommand(bytes: Uint8Array, start: number): boolean {
+  return bytes[start + RECORD_TYPE_AT] === COMMAND;
 }
 
 /** Returns the number of the value type of an encoded record. */

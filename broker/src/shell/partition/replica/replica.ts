@@ -345,7 +345,7 @@ export class Replica implements Partition, CommittedLog {
     if ((this.#state.kind !== 'opening' && this.#state.kind !== 'following') || !consensus.mayProcess) return;
     const { handOver } = consensus;
     const { pin } = this.state.partition.configuration;
-    const hasBacklog = this.#contents.machine.backlog().unprocessed.length > 0;
+    const { hasBacklog } = this.#contents.machine;
     const isNeeded = hasBacklog && this.#pin?.isLastHolder(pin, handOver.others) === true;
     if (handOver.mustYield && !isNeeded) return consensus.transferTo(handOver.successors[0]?.id ?? 0);
     if (!this.#time.isKnown(consensus.isAlone)) return;

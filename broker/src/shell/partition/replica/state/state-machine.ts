@@ -12,7 +12,7 @@ import { BatchReader } from '../../../../core/protocol/batch-codec.ts';
 import { LEVELS, rangeText } from '../../../../core/protocol/levels.ts';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
-import { eventNumberOf } from '../../../../core/protocol/record-codec.ts';
+import { eventNumberOf, isCommand } from '../../../../core/protocol/record-codec.ts';
 import type { Entry } from '../../../../core/raft/types.ts';
 import type { Pieces } from '../../../platform/event-loop.ts';
 import { lastEntryOf } from '../../log/batch.ts';
@@ -45,6 +45,12 @@ export interface Backlog {
   readonly lastTimestampMs: number;
 }
 
+/** A batch with commands that may have no events yet. A follower gets their events soon, so only a new leader decodes them. */
+interface CommandBatch {
+  readonly bytes: Uint8Array;
+  readonly lastCommandPosition: number;
+}
+
 /** An engine whose state follows the committed log. */
 export class StateMachine {
   readonly engine: Engine;
@@ -54,7 +60,7 @@ export class StateMachine {
   /** The state began with this position: it has the effects of all commands up to here. */
   #from: number;
   #batches = new CompleteBatches<Entry>();
-  #commands: AnyRecord[] = [];
+  #commands: CommandBatch[] = [];
   #processedPosition: number;
   #appliedPosition: number;
   #lastTimestampMs = 0;
@@ -111,7 +117,12 @@ export class StateMachine {
 
   /** Everything up to here is done. Commands without events may still be under way at the leader. */
   donePosition(committedPosition: number): number {
-    return this.#commands.length === 0 ? Math.min(this.#appliedPosition, committedPosition) : this.#processedPosition;
+    return this.hasBacklog ? this.#processedPosition : Math.min(this.#appliedPosition, committedPosition);
+  }
+
+  /** Whether a committed command has no events yet. */
+  get hasBacklog(): boolean {
+    return this.#commands.length > 0;
   }
 
   /** Whether no batch waits for its continuation, so the state can be stored. */
@@ -125,11 +136,10 @@ export class StateMachine {
    */
   async apply(entry: Entry, pieces: Pieces): Promise<void> {
     const lastRecord = entry.kind === 'change' ? undefined : lastEntryOf(entry.bytes);
-    for (const { bytes } of this.#batches.add(entry, lastRecord))
-      await this.#applyBatch(new BatchReader(bytes, this.#firstNeeded(bytes)), pieces);
+    for (const { bytes } of this.#batches.add(entry, lastRecord)) await this.#applyBatch(bytes, pieces);
     if (this.isWhole) this.#appliedPosition = entry.last;
     // Commands are processed in order, so those with events are in front.
-    const next = this.#commands.findIndex(({ position }) => position > this.#processedPosition);
+    const next = this.#commands.findIndex(({ lastCommandPosition }) => lastCommandPosition > this.#processedPosition);
     if (next !== 0) this.#commands.splice(0, next < 0 ? this.#commands.length : next);
   }
 
@@ -154,7 +164,13 @@ export class StateMachine {
 
   /** What a leader continues with. The machine must not apply anything while the leader works. */
   backlog(): Backlog {
-    return { processedPosition: this.#processedPosition, unprocessed: this.#commands, lastTimestampMs: this.#lastTimestampMs };
+    const unprocessed: AnyRecord[] = [];
+    for (const { bytes } of this.#commands)
+      for (const reader = new BatchReader(bytes); reader.next(); ) {
+        const command = isCommand(bytes, reader.start) ? reader.record() : undefined;
+        if (command !== undefined && command.position > this.#processedPosition) unprocessed.push(command);
+      }
+    return { processedPosition: this.#processedPosition, unprocessed, lastTimestampMs: this.#lastTimestampMs };
   }
 
   /**
@@ -185,28 +201,45 @@ export class StateMachine {
   }
 
   /**
-   * The whole batch is decoded first, so that few reads bring all its pages. Pieces are as long as those of a leader: with
+   * All events are decoded first, so that few reads bring all their pages. Pieces are as long as those of a leader: with
    * shorter ones, a follower beside busy leaders would fall behind.
    */
-  async #applyBatch(reader: BatchReader, pieces: Pieces): Promise<void> {
-    const records: AnyRecord[] = [];
-    while (reader.next()) {
-      records.push(reader.record());
+  async #applyBatch(bytes: Uint8Array, pieces: Pieces): Promise<void> {
+    const events: AnyRecord[] = [];
+    let lastCommandAt: number | undefined;
+    const reader = new BatchReader(bytes, this.#firstNeeded(bytes));
+    for (let at = reader.end; reader.next(); at = reader.end) {
+      if (isCommand(bytes, reader.start)) {
+        lastCommandAt = at;
+        continue;
+      }
+      const event = reader.record();
+      // An event has the time of its command.
+      if (!this.#hasSeenCommand) this.#lastTimestampMs = event.timestampMs;
+      if (event.sourcePosition > this.#from) events.push(event);
       if (this.#mustPause(pieces)) await pieces.next();
     }
-    const events = records.filter((record) => record.recordType !== 'COMMAND' && record.sourcePosition > this.#from);
     let missing = this.engine.missingFor(events);
-    for (let next = 0; next < records.length; ) {
+    for (let next = 0; next < events.length; ) {
       const problem =
         missing &&
-        (await this.pages.loadAhead(missing, () =>
-          this.engine.missingFor(next === 0 ? events : records.slice(next, next + RECORDS_AHEAD)),
-        ));
+        (await this.pages.loadAhead(missing, () => this.engine.missingFor(next === 0 ? events : events.slice(next, next + RECORDS_AHEAD))));
       if (problem !== undefined) throw new Error(problem.problem);
-      missing = this.#applyRecord(records[next] as AnyRecord);
+      missing = this.#applyEvent(events[next] as AnyRecord);
       if (missing === undefined) next++;
       if (this.#mustPause(pieces)) await pieces.next();
     }
+    if (lastCommandAt !== undefined) this.#keepCommands(bytes, lastCommandAt);
+  }
+
+  #keepCommands(bytes: Uint8Array, lastAt: number): void {
+    const reader = new BatchReader(bytes, lastAt);
+    reader.next();
+    const { position, timestampMs } = reader.record();
+    this.#hasSeenCommand = true;
+    // Not the highest one, because an operator can reset the time.
+    this.#lastTimestampMs = timestampMs;
+    this.#commands.push({ bytes, lastCommandPosition: position });
   }
 
   /** Counts a record that was decoded or applied. */
@@ -215,18 +248,10 @@ export class StateMachine {
     return this.#recordsSinceLook === 0 && pieces.isOver;
   }
 
-  /** Returns what the record needs before it can be applied. */
-  #applyRecord(record: AnyRecord): MissingRows | undefined {
-    // Not the highest one, because an operator can reset the time. An event has the time of its command.
-    this.#hasSeenCommand ||= record.recordType === 'COMMAND';
-    if (record.recordType === 'COMMAND' || !this.#hasSeenCommand) this.#lastTimestampMs = record.timestampMs;
-    if (record.recordType === 'COMMAND') {
-      if (record.position > this.#from) this.#commands.push(record);
-    } else if (record.sourcePosition > this.#from) {
-      const missing = this.engine.replay(record);
-      if (missing !== undefined) return missing;
-      this.#processedPosition = Math.max(this.#processedPosition, record.sourcePosition);
-    }
-    return undefined;
+  /** Returns what the event needs before it can be applied. */
+  #applyEvent(event: AnyRecord): MissingRows | undefined {
+    const missing = this.engine.replay(event);
+    if (missing === undefined) this.#processedPosition = Math.max(this.#processedPosition, event.sourcePosition);
+    return missing;
   }
 }
