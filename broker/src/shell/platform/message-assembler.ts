@@ -20,7 +20,10 @@ export class MessageAssembler {
   add(chunk: Buffer): boolean {
     for (let at = 0; ; ) {
       const target = this.#target;
-      const copiedBytes = chunk.copy(target, this.#filledBytes, at);
+      const copiedBytes = Math.min(target.length - this.#filledBytes, chunk.length - at);
+      // A call of `copy` costs more than some bytes by hand.
+      if (copiedBytes > LENGTH_BYTES) chunk.copy(target, this.#filledBytes, at);
+      else for (let index = 0; index < copiedBytes; index++) target[this.#filledBytes + index] = chunk[at + index] as number;
       at += copiedBytes;
       this.#filledBytes += copiedBytes;
       if (this.#filledBytes < target.length) return true;

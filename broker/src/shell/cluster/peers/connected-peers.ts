@@ -137,9 +137,11 @@ export class ConnectedPeers implements Peers {
     });
   }
 
-  async request(to: string, topic: Topic, payload: Uint8Array, options: RequestOptions): Promise<Uint8Array | RequestProblem> {
-    const open = this.#links.get(to);
-    if (open !== undefined) return open.request(topic, payload, options);
+  request(to: string, topic: Topic, payload: Uint8Array, options: RequestOptions): Promise<Uint8Array | RequestProblem> {
+    return this.#links.get(to)?.request(topic, payload, options) ?? this.#dialAndRequest(to, topic, payload, options);
+  }
+
+  async #dialAndRequest(to: string, topic: Topic, payload: Uint8Array, options: RequestOptions): Promise<Uint8Array | RequestProblem> {
     const address = this.#addresses.get(to);
     if (address === undefined) return { kind: 'notSent', problem: `member ${to} is not known` };
     const { clock } = this.#options.platform;

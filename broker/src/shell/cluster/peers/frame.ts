@@ -54,11 +54,11 @@ export function encodeFrameHeader({ kind, topic, id, isLast }: Omit<Frame, 'payl
 
 /** Returns the frame in these bytes, or undefined if they are none. The bytes may be anything. */
 export function decodeFrame(bytes: Uint8Array): Frame | undefined {
-  const [first = 0, topic = 0] = bytes;
+  const first = bytes[0] ?? 0;
   const kind = KINDS[first & ~MORE_FOLLOWS];
   if (kind === undefined || bytes.length < FRAME_HEADER_BYTES) return undefined;
   const id = ((bytes[2] ?? 0) | ((bytes[3] ?? 0) << 8) | ((bytes[4] ?? 0) << 16) | ((bytes[5] ?? 0) << 24)) >>> 0;
-  return { kind, topic, id, isLast: (first & MORE_FOLLOWS) === 0, payload: bytes.subarray(FRAME_HEADER_BYTES) };
+  return { kind, topic: bytes[1] ?? 0, id, isLast: (first & MORE_FOLLOWS) === 0, payload: bytes.subarray(FRAME_HEADER_BYTES) };
 }
 
 /** Encodes a frame that has neither a topic nor a request. */

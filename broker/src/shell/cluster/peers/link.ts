@@ -68,7 +68,7 @@ export class Link {
   /** Requests of this member that wait for an answer. */
   readonly #open = new TransientMap<number, OpenRequest>();
   /** Requests of the other member that are being handled. */
-  readonly #handled = new Map<number, Caller>();
+  readonly #handled = new TransientMap<number, Caller>();
   readonly #silentTicksMin: number;
   readonly #silentTicksMax: number;
   #lastId = 0;
@@ -169,8 +169,7 @@ export class Link {
     this.#connection.close();
     for (const [id, { topic, end }] of this.#open.entries())
       end({ kind: this.#outbox.withdraw(topic, id) ? 'notSent' : 'unknown', problem: `the connection to ${this.#name} ended: ${reason}` });
-    for (const caller of this.#handled.values()) caller.giveUp();
-    this.#handled.clear();
+    for (const [, caller] of this.#handled.entries()) caller.giveUp();
   }
 
   get #name(): string {
@@ -229,8 +228,9 @@ export class Link {
     const caller = new Caller();
     this.#handled.set(id, caller);
     const [kind, content] = await this.#reply(topic, payload, caller);
-    // After a cancellation nobody waits for the answer.
-    if (!this.#handled.delete(id) || caller.hasGivenUp) return;
+    this.#handled.delete(id);
+    // After a cancellation, or the end of the connection, nobody waits for the answer.
+    if (caller.hasGivenUp) return;
     if (!this.#outbox.add(topic, kind, id, content, ANSWER_QUEUE_BYTES_MAX))
       this.#outbox.add(topic, 'lost', id, Buffer.from('too many bytes wait for the caller'));
   }

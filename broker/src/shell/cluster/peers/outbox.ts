@@ -98,14 +98,14 @@ export class Outbox {
 
   /** Sends the next frame of a queue. Returns false when the connection does not take it. */
   #sendNext(queue: Queue): boolean {
-    const [next] = queue.waiting;
+    const next = queue.waiting[0];
     if (next === undefined) return false;
     const { kind, id, payload, sentBytes } = next;
     const endBytes = Math.min(payload.length, sentBytes + FRAME_PAYLOAD_BYTES_MAX);
     const isLast = endBytes === payload.length;
     const header = encodeFrameHeader({ kind, topic: queue.topic, id, isLast });
-    if (!this.#send(header, payload.subarray(sentBytes, endBytes))) return false;
     const payloadBytes = endBytes - sentBytes;
+    if (!this.#send(header, payloadBytes === payload.length ? payload : payload.subarray(sentBytes, endBytes))) return false;
     if (!URGENT_NUMBERS.includes(queue.topic)) this.#sentBytes += FRAME_HEADER_BYTES + payloadBytes;
     queue.bytes -= payloadBytes;
     next.sentBytes = endBytes;

@@ -47,6 +47,11 @@ const WRITTEN = ['no', 'unknown'] as const;
 
 const scratch = new ByteWriter();
 
+/** Copies into Node's pool: memory of its own costs a small message more than to encode it. */
+function takeScratch(): Uint8Array {
+  return Buffer.from(scratch.view(0, scratch.length));
+}
+
 export function encodeSubmission({
   partitionId,
   command,
@@ -68,7 +73,7 @@ export function encodeSubmission({
     scratch.varint(cause.partitionId);
     scratch.varint(cause.position);
   }
-  return scratch.take();
+  return takeScratch();
 }
 
 /** Throws RangeError when the bytes are not valid. */
@@ -97,7 +102,7 @@ export function encodeOutcome({ answer, isAnswerLost, leader, committedPosition 
   if (answer.kind === 'record') {
     scratch.varint(answer.position);
     writeRecord(scratch, answer.record);
-    return scratch.take();
+    return takeScratch();
   }
   scratch.text(answer.reason);
   // Only a gateway that names an allowance gets this byte.
@@ -108,7 +113,7 @@ export function encodeOutcome({ answer, isAnswerLost, leader, committedPosition 
     scratch.text(leader);
     scratch.varint(committedPosition);
   }
-  return scratch.take();
+  return takeScratch();
 }
 
 /** Throws RangeError when the bytes are not valid. */

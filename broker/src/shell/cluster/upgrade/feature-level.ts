@@ -85,7 +85,8 @@ export class FeatureLevel {
   /** Returns the rejection of a command above the level. It must not be sent: an older leader would misread it. */
   refusalOf(command: AnyCommand): AnyRecord | undefined {
     const { levels } = this.build;
-    return levels.above(levels.min, command) && levelRejection(levels, this.level, command);
+    // The level in force costs a look at all members, and is never below the stored one.
+    return levels.above(Math.max(levels.min, this.#parts.store?.level ?? 0), command) && levelRejection(levels, this.level, command);
   }
 
   /** A partition has answered with this level. */
