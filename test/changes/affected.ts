@@ -7,34 +7,42 @@ const AFFECTS_ALL = /^(?!.*\.md$)([^/]+$|test\/[^/]+$|(\.ci|proto|tools\/scripts
 
 const DOCS = /^docs\/|^(?!packages\/templates\/).*\.md$/;
 /** Those of examples are also run as parts of their projects. */
-const TESTS = /^(?!examples\/).*\.test\.tsx?$/;
+const TESTS = /^(?!examples\/).*\.(test|suite)\.tsx?$/;
+const PAGE_TESTS = /^test\/page\//;
+const RECIPES = /^test\/recipes\//;
+const BENCHMARKS = /^test\/bench\//;
+/** Test code that no program starts or reads, other than its own gate. Whoever imports it counts as changed, too. */
+const TEST_CODE = [TESTS, PAGE_TESTS, RECIPES, BENCHMARKS];
 const OTHER_SDKS = /^clients\/(python|go|java|rust)\//;
 const DEPLOYMENT = /^(deploy|\.github)\//;
 const SIMULATORS = /^test\/simulation\//;
 const SDKS = /^(clients|workers)\//;
-const NO_NODE_PROGRAM = [DOCS, TESTS, OTHER_SDKS, DEPLOYMENT, SIMULATORS];
+const NO_NODE_PROGRAM = [DOCS, ...TEST_CODE, OTHER_SDKS, DEPLOYMENT, SIMULATORS];
 
 /** What the readers of the graph use only by importing it. The first row that matches decides; a reader without one uses every file. */
 const UNREAD: readonly (readonly [reader: RegExp, unread: readonly RegExp[]])[] = [
   [/^broker\/src\/(core|shell)\/|^test\/scenarios\//, [...NO_NODE_PROGRAM, SDKS]],
-  [/^test\/simulation\/(?!world\/world\.test)/, [DOCS, TESTS, SDKS, DEPLOYMENT]],
-  [/^broker\/src\/cli\/project\//, [DOCS, TESTS, DEPLOYMENT, SIMULATORS]],
+  [/^test\/simulation\//, [DOCS, ...TEST_CODE, SDKS, DEPLOYMENT]],
+  [/^broker\/src\/cli\/project\//, [DOCS, ...TEST_CODE, DEPLOYMENT, SIMULATORS]],
   [/^(broker|workers|packages)\/|^test\/[^/]+$/, NO_NODE_PROGRAM],
   [/^test\/(builder|cluster|codec|conformance|deletions|durability|faults|fuzz|history|hostile|runs)\//, NO_NODE_PROGRAM],
+  [/^test\/exporters\/target\.ts$/, NO_NODE_PROGRAM],
+  [/^(bin|clients|examples|proto)\/|^test\/releases\/(?!programs\/)/, TEST_CODE],
+  [/^test\/(agent|archive|contract|deploy|durations|exporters|http-tasks|mcp|outbox)\//, TEST_CODE],
 ];
 
 /** What cannot affect a gate, by a part of its command. Gates without a row always run. */
 const UNUSED: Readonly<Record<string, readonly RegExp[]>> = {
-  'lint:clients': [DOCS, TESTS, DEPLOYMENT, SIMULATORS, /^(broker|workers)\//],
-  'check -- public API of clients': [DOCS, TESTS, DEPLOYMENT, SIMULATORS, /^(broker|workers)\//],
+  'lint:clients': [DOCS, ...TEST_CODE, DEPLOYMENT, SIMULATORS, /^(broker|workers)\//],
+  'check -- public API of clients': [DOCS, ...TEST_CODE, DEPLOYMENT, SIMULATORS, /^(broker|workers)\//],
   // The SDKs run the examples of the manual.
-  'test:clients': [TESTS, DEPLOYMENT, SIMULATORS],
-  'test:steps': [DOCS, TESTS, DEPLOYMENT],
-  'test:recipes': [DOCS, TESTS, DEPLOYMENT, SIMULATORS],
-  'try-init': [DOCS, TESTS, DEPLOYMENT, SIMULATORS],
-  'test:releases': [TESTS, DEPLOYMENT, SIMULATORS, /^docs\//],
-  'test:page': [DOCS, TESTS, DEPLOYMENT, OTHER_SDKS],
-  faults: [DOCS, TESTS, DEPLOYMENT, OTHER_SDKS],
+  'test:clients': [...TEST_CODE, DEPLOYMENT, SIMULATORS],
+  'test:steps': [DOCS, ...TEST_CODE, DEPLOYMENT],
+  'test:recipes': [DOCS, TESTS, PAGE_TESTS, BENCHMARKS, DEPLOYMENT, SIMULATORS],
+  'try-init': [DOCS, ...TEST_CODE, DEPLOYMENT, SIMULATORS],
+  'test:releases': [...TEST_CODE, DEPLOYMENT, SIMULATORS, /^docs\//],
+  'test:page': [DOCS, TESTS, RECIPES, BENCHMARKS, DEPLOYMENT, OTHER_SDKS],
+  faults: [DOCS, ...TEST_CODE, DEPLOYMENT, OTHER_SDKS],
 };
 
 const TIER_GATES: Readonly<Record<Tier, string>> = {
@@ -45,10 +53,13 @@ const TIER_GATES: Readonly<Record<Tier, string>> = {
   long: 'test:long',
 };
 
+const isIn = (path: string, areas: readonly RegExp[]): boolean => areas.some((area) => area.test(path));
+
 /** Returns the gates that need not run in full, each with the test files that it must run. One without files is left out. */
 export function narrowedGates(changed: readonly string[], graph: ImportGraph, tests: readonly TestFile[]): ReadonlyMap<string, string[]> {
   if (changed.some((path) => AFFECTS_ALL.test(path))) return new Map();
-  const isAllIn = (areas: readonly RegExp[] = []): boolean => changed.every((path) => areas.some((area) => area.test(path)));
+  const reached = [...changed, ...graph.withImporters(changed.filter((path) => isIn(path, TEST_CODE)))];
+  const isAllIn = (areas: readonly RegExp[] = []): boolean => reached.every((path) => isIn(path, areas));
   const readers = graph.readers.filter((path) => !isAllIn(UNREAD.find(([reader]) => reader.test(path))?.[1]));
   const affected = graph.withImporters([...changed, ...readers]);
   const gates = new Map<string, string[]>();

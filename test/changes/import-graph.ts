@@ -1,9 +1,10 @@
-/** Which modules of the repository import which, read from their sources. */
+/** Which modules of the repository import which files, or name them by a relative URL, read from their sources. */
 import { posix } from 'node:path';
 import ts from 'typescript';
 
 const MODULE = /\.(tsx?|[cm]?js)$/;
 const OF_TESTS = /(^|\/)test\/|^(tools|examples)\/|\.(test|suite)\.\w+$/;
+const RELATIVE_URL = /new URL\(\s*'([^']+)',\s*import\.meta\.url/g;
 
 export class ImportGraph {
   /** Modules that may also use files without importing them: they start programs, know their own path, or are test code that reads. */
@@ -16,7 +17,8 @@ export class ImportGraph {
     for (const path of paths.filter((one) => MODULE.test(one))) {
       const text = read(path);
       const names = ts.preProcessFile(text, true, true).importedFiles.map(({ fileName }) => fileName);
-      for (const name of names) {
+      const urls = [...text.matchAll(RELATIVE_URL)].map(([, url]) => `./${url}`);
+      for (const name of [...names, ...urls]) {
         const target = name.startsWith('.') ? posix.join(posix.dirname(path), name) : entries.get(name);
         if (target !== undefined) this.#importers.set(target, [...(this.#importers.get(target) ?? []), path]);
       }
