@@ -43,6 +43,7 @@ jobs:
       - uses: actions/upload-pages-artifact@v4
         with:
           path: dist/release/site
+          retention-days: 30 # As long as a job can be run again. The default is one day.
 
   npm:
     needs: build
@@ -145,19 +146,24 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: release
+    permissions:
+      contents: read
+      packages: write
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - run: |
           tag="${IMAGE:?Add this variable}:${GITHUB_REF_NAME#v}"
-          docker build --tag "$tag" --label "org.opencontainers.image.source=$MILLRACE_REPOSITORY" .
           docker login "${IMAGE%%/*}" --username "${IMAGE_USER:?Add this secret}" --password-stdin <<<"${IMAGE_TOKEN:?Add this secret}"
+          if docker manifest inspect "$tag" >/dev/null; then exit 0; fi
+          docker build --tag "$tag" --label "org.opencontainers.image.source=$MILLRACE_REPOSITORY" .
           docker push "$tag"
         env:
           IMAGE: ${{ vars.IMAGE }}
-          IMAGE_USER: ${{ secrets.IMAGE_USER }}
-          IMAGE_TOKEN: ${{ secrets.IMAGE_TOKEN }}
+          # GitHub's own registry accepts the job's token.
+          IMAGE_USER: ${{ startsWith(vars.IMAGE, 'ghcr.io/') && github.actor || secrets.IMAGE_USER }}
+          IMAGE_TOKEN: ${{ startsWith(vars.IMAGE, 'ghcr.io/') && github.token || secrets.IMAGE_TOKEN }}
 
   site:
     needs: npm
