@@ -13,7 +13,7 @@ from unittest.mock import ANY, Mock
 import pytest
 from conftest import NODE, ROOT
 
-from millrace import MillraceError, NonRetryableError, Worker
+from millrace import Job, MillraceError, NonRetryableError, Worker
 from millrace.testing import run_handler
 
 if TYPE_CHECKING:
@@ -105,6 +105,13 @@ async def test_the_failed_runs_are_retried(broker: TestBroker) -> None:
             await client.result(run)
         await run_tab("Runs, searches and all other calls", client=client)
         assert await client.result(run) == {"sent": True}
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_the_output_is_read(broker: TestBroker, capsys: pytest.CaptureFixture[str]) -> None:
+    worker = Worker(broker.client, edition=2027)
+    await run_tab("Following runs", client=broker.client, worker=worker, Job=Job)
+    assert capsys.readouterr().out == "Hello, Ada\n"
 
 
 @pytest.mark.asyncio(loop_scope="module")

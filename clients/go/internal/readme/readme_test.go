@@ -167,6 +167,54 @@ func TestRuns(t *testing.T) {
 	}
 }
 
+type Token struct{ Text string }
+
+func answer(ctx context.Context, job *worker.Job, _ User) (bool, error) {
+	return worker.Step(ctx, "write", func(ctx context.Context, _ string) (bool, error) {
+		for _, text := range []string{"Hello", ", ", "Ada"} {
+			if err := job.Emit(ctx, "token", Token{text}); err != nil {
+				return false, err
+			}
+		}
+		return true, nil
+	})
+}
+
+func follow(ctx context.Context, client *millrace.Client, key int64) (string, error) {
+	text, execution := "", int32(0)
+	for event, err := range client.API().FollowRun(ctx, api.FollowRunRequest{Ref: api.RunRef{Key: key}}) {
+		if err != nil {
+			return "", err
+		}
+		if event.Kind != api.RunEventKindOutput {
+			continue
+		}
+		if *event.Execution > execution { // The step has run again.
+			text, execution = "", *event.Execution
+		}
+		var token Token
+		if err := event.Data.Decode(ctx, &token); err != nil {
+			return "", err
+		}
+		text += token.Text
+	}
+	return text, nil
+}
+
+func TestFollowing(t *testing.T) {
+	broker, answering := millracetest.Start(t), millrace.JobDefinition[User, bool]{Type: "answer"}
+	w := worker.New(broker.Client(), worker.Options{Edition: 2027})
+	worker.HandleJob(w, answering, answer)
+	broker.Serve(w)
+	run, err := answering.Enqueue(t.Context(), broker.Client(), User{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text, err := follow(t.Context(), broker.Client(), run.Key); text != "Hello, Ada" || err != nil {
+		t.Fatal(text, err)
+	}
+}
+
 func TestSchedule(t *testing.T) {
 	ctx, client := t.Context(), millracetest.Start(t).Client()
 	_, _, err := client.Schedules().Set(ctx, "ledger-acme", millrace.ScheduleSettings{

@@ -100,3 +100,44 @@ async fn failed_runs_are_retried() -> Result<(), Box<dyn std::error::Error>> {
     assert_eq!(client.result_of(&enqueued, Duration::from_secs(60)).await?.to, "bob");
     Ok(())
 }
+
+#[derive(Serialize, Deserialize)]
+struct Token {
+    text: String,
+}
+
+async fn answer(job: Job<()>) -> Result<(), JobError> {
+    let write = async |_| {
+        for text in ["Hello", ", ", "Ada"] {
+            job.emit("token", &Token { text: text.into() }).await?;
+        }
+        Ok(())
+    };
+    job.step("write", write).await
+}
+
+async fn follow(client: &millrace::Client, key: i64) -> Result<String, Box<dyn std::error::Error>> {
+    use millrace::api::{FollowRunRequest, RunEventKind, RunRef};
+
+    let mut events = client.api().follow_run(FollowRunRequest::new(RunRef::new().key(key)));
+    let (mut text, mut execution) = (String::new(), None);
+    while let Some(event) = events.try_next().await? {
+        if event.kind == RunEventKind::Output {
+            if event.execution > execution {
+                (text, execution) = (String::new(), event.execution); // The step has run again.
+            }
+            text += &event.data.read::<Token>()?.text;
+        }
+    }
+    Ok(text)
+}
+
+#[tokio::test]
+async fn output_is_read() -> Result<(), Box<dyn std::error::Error>> {
+    let broker = millrace::testing::Broker::start().await;
+    let client = broker.client();
+    tokio::spawn(Worker::new(client.clone()).handle("answer", answer).run_until(std::future::pending()));
+    let run = client.enqueue(millrace::NewJob::of("answer")).await?;
+    assert_eq!(follow(&client, run.key).await?, "Hello, Ada");
+    Ok(())
+}

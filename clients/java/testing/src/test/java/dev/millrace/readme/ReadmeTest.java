@@ -7,6 +7,7 @@ import dev.millrace.Job;
 import dev.millrace.JobDefinition;
 import dev.millrace.JobFailure;
 import dev.millrace.Message;
+import dev.millrace.MillraceClient;
 import dev.millrace.NewJob;
 import dev.millrace.NewSchedule;
 import dev.millrace.NoResult;
@@ -14,6 +15,7 @@ import dev.millrace.RunAddress;
 import dev.millrace.StepFailed;
 import dev.millrace.StepOptions;
 import dev.millrace.Worker;
+import dev.millrace.api.RunEventKind;
 import dev.millrace.api.RunState;
 import dev.millrace.testing.MemoryBroker;
 import dev.millrace.testing.MillraceBroker;
@@ -21,7 +23,9 @@ import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.ZoneId;
+import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -142,6 +146,45 @@ class ReadmeTest {
     var sent = client.result(enqueued, Duration.ofMinutes(1));
     worker.close();
     assertEquals(new Sent("bob"), sent);
+  }
+
+  record Token(String text) {}
+
+  Object answer(Job job) throws Exception {
+    return job.step(
+        "write",
+        Boolean.class,
+        step -> {
+          for (var text : List.of("Hello", ", ", "Ada")) {
+            job.emit("token", new Token(text));
+          }
+          return true;
+        });
+  }
+
+  String follow(MillraceClient client, long key) {
+    // A step that runs again emits with a higher execution.
+    var parts = new TreeMap<Integer, String>();
+    try (var events = client.api().followRun(it -> it.ref(ref -> ref.key(key)))) {
+      events
+          .filter(event -> event.kind() == RunEventKind.OUTPUT)
+          .forEach(
+              event ->
+                  parts.merge(
+                      event.execution().orElseThrow(),
+                      event.data().as(Token.class).text(),
+                      String::concat));
+    }
+    return parts.lastEntry().getValue();
+  }
+
+  @Test
+  void following() {
+    var client = BROKER.client();
+    var worker = Worker.builder(client).edition(2027).handle("answer", this::answer).start();
+    var text = follow(client, client.enqueue(NewJob.of("answer", Map.of())).key());
+    worker.close();
+    assertEquals("Hello, Ada", text);
   }
 
   @Test
