@@ -9,7 +9,7 @@ import httpx
 from fastapi import Body, FastAPI, Response
 from millrace import Client, Job, Worker, WorkerHealth
 
-client = Client()
+client = Client(edition=2027)
 worker = Worker(client, drain_timeout=20)
 
 

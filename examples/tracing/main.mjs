@@ -4,16 +4,20 @@ import { tracing, worker } from '@millrace/worker';
 import * as api from '@opentelemetry/api';
 import { provider } from './telemetry.mjs';
 
-const client = createClient({ interceptors: [commandTracing({ api })] });
-const running = worker({ use: [tracing({ api })] })
+let charges = 0;
+const client = createClient({ edition: 2027, interceptors: [commandTracing({ api })] });
+const running = worker({ edition: 2027, use: [tracing({ api })] })
   .task('onboard', async (job, ctx) => {
     await ctx.step('create', () => ({ account: 7 }));
     await ctx.step('charge', () => {
-      if (job.attempt === 1) throw new Error('The bank is busy');
+      if (++charges === 1) throw new Error('The bank is busy');
     });
     return ctx.call('welcome', { job: 'send-mail' }, { to: job.variables.user });
   })
-  .task('send-mail', (job) => ({ id: `mail-to-${job.variables.to}` }))
+  .task('send-mail', (job) => {
+    if (job.attempt === 1) throw new Error('The mail server is busy');
+    return { id: `mail-to-${job.variables.to}` };
+  })
   .run();
 
 const run = await api.trace.getTracer('shop').startActiveSpan('sign up', async (span) => {
