@@ -30,7 +30,7 @@ const closure = (lines: number): string => `const inner = () => {\n${'  work();\
 /** With a glossary of one term and one word to avoid. */
 const glossed = (files: Files): Files => ({
   ...files,
-  'docs/glossary.md':
+  'docs/internals/glossary.md':
     '| Term | Meaning |\n|---|---|\n| process | - |\n\n## Words to avoid\n\n| Avoid | Use |\n|---|---|\n| workflow | process |\n',
 });
 const rejectionTypes = "export const REJECTION_TYPES = ['NOT_FOUND', 'NULL_VAL'] as const;";

@@ -56,7 +56,6 @@ export const stories: Readonly<Record<string, Story>> = {
   "task('charge-card', { attempts": { jobs: [['charge-card', {}, { charged: true }]] },
   'resultSchema: order': { served: ['charge-card'] },
   'awaitResult: true })': { served: ['charge-card'] },
-  'client.cancelInstance(': { before: startOrder },
   'client.updateJob(': { before: activateJob },
   'error.details.failure': { served: ['pay'], before: async ({ client }) => (await client.enqueue('pay', {})).key, prints: 'charged: 12' },
   "'the card has expired'": { throws: 'the card has expired' },

@@ -1,10 +1,10 @@
 /**
- * Checks that code, comments and pages use the terms of docs/glossary.md, and none of its words to
+ * Checks that code, comments and pages use the terms of docs/internals/glossary.md, and none of its words to
  * avoid.
  */
 import type { Finding, SourceFile } from './source-file.ts';
 
-const GLOSSARY = 'docs/glossary.md';
+const GLOSSARY = 'docs/internals/glossary.md';
 const PEERS = /^test\/bench\/peers\/|^docs\/guide\/coming-from-/;
 /** Files that keep or list deprecated names. */
 const KEPT_NAMES = /(^|\/)deprecated(\.test)?\.ts$|^workers\/src\/index\.ts$|^tools\/api\/|^CHANGELOG\.md$/;

@@ -131,6 +131,10 @@ export const FLEET_EXEMPTIONS: readonly FleetExemption[] = [
   ),
   allow('keyNotFound', 'removed', 'Its instances, whose keys get `NOT_FOUND`'),
   allow('deploymentLost', 'uncopied', 'Deployments, suspensions and job limits that only it has'),
-  allow('timerTwice', 'formerHome', 'A timer start that it fired in its last moment. All of them while it is only cut off'),
+  allow(
+    'timerTwice',
+    'formerHome',
+    'An event that the old home fired just before it failed can therefore fire twice. If the old home is only cut off',
+  ),
   allow('jobNotSent', 'dying', 'A job that it was passing on can wait for its lease'),
 ];
