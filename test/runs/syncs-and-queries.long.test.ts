@@ -3,14 +3,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Interceptor, MillraceError } from '@millrace/client';
-import { worker } from '@millrace/worker';
+import { silentLogger, worker } from '@millrace/worker';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { type Broker, startBroker } from '../../broker/src/app/broker.ts';
 import { resolveConfig } from '../../broker/src/app/config/config.ts';
 import { MergedReadModel } from '../../broker/src/shell/downstream/read-model/merged-read-model.ts';
 import { type Platform, systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 import { connect } from '../cluster/connect.ts';
-import { codeOf, offered } from './calls.ts';
+import { all, codeOf, offered } from './calls.ts';
 
 const dataDir = mkdtempSync(join(tmpdir(), 'millrace-syncs-'));
 let broker: Broker;
@@ -135,3 +135,26 @@ test.each([
   expect([new Set(keys).size, keys]).toEqual([1_000, keys.toSorted()]);
   expect(await connect(broker).runs.count({ job })).toMatchObject({ waiting: 1_000 });
 });
+
+test.each([
+  ['logged', 0, []],
+  ['intercepted', 1, [(call, next) => next(call)] satisfies Interceptor[]],
+])(
+  "the log of a job of type '%s' needs %i calls, since only interceptors keep it off the job stream",
+  async (type, calls, interceptors) => {
+    const client = connect(broker, { interceptors });
+    const call = vi.spyOn(client, 'reportProgress');
+    const running = worker({ client, log: silentLogger })
+      .task(type, (_job, ctx) => {
+        ctx.log.info('sent');
+        ctx.report({ done: 1, of: 2 });
+      })
+      .run();
+    onTestFinished(async () => void (await running.drain()));
+    const { key } = await client.enqueue(type);
+    await client.result(key);
+    expect(await all(client.jobLogs.search({ filter: { processInstanceKey: key } }))).toMatchObject([{ message: 'sent' }]);
+    expect(await client.runs.get(key)).toMatchObject({ progress: { done: 1, of: 2 } });
+    expect(call).toHaveBeenCalledTimes(calls);
+  },
+);

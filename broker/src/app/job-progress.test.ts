@@ -2,9 +2,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { status } from '@grpc/grpc-js';
 import { type Client, type ClientOptions, createClient, type ReportProgressRequest } from '@millrace/client';
 import { ProgressService, ReportProgressRequest as WireRequest } from '@millrace/proto/v1/progress';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { Fleet } from '../../../test/cluster/fleet.ts';
 import { inProcess } from '../../../test/cluster/in-process.ts';
 import { runCommand } from '../cli/run-command.ts';
@@ -117,4 +118,21 @@ test('what is too much is cut and counted, and what is no count is refused', asy
     worker.call(ProgressService.reportProgress, WireRequest.fromPartial({ ...attempt, jobKey: BigInt(attempt.jobKey), ...more })),
   );
   expect(await Promise.all(statuses)).toEqual(['INVALID_ARGUMENT', 'INVALID_ARGUMENT', 'INVALID_ARGUMENT', 'OK']);
+});
+
+test('the job stream takes reports, each with its own result and under the same rules', async () => {
+  const { client, first, attempt, filter } = await running();
+  const report = { reportProgress: { progress: { done: 3n, total: 8n }, lines: [{ message: 'streamed' }] } };
+  const statusesOf = async (user: string, ...others: object[]): Promise<unknown[]> => {
+    const worker = new ProtocolWorker(fleet.proxy.gatewayAddress, `${user}:secret`);
+    onTestFinished(() => worker.close());
+    const stream = worker.jobStream();
+    stream.send({ outcomes: { outcomes: others.map((more) => ({ ...attempt, jobKey: BigInt(attempt.jobKey), ...report, ...more })) } });
+    return (await vi.waitUntil(() => stream.messages[0]?.results, WAIT)).results.map(({ code }) => status[code]);
+  };
+  expect(await statusesOf('stranger', {})).toEqual(['NOT_FOUND']);
+  const refused = [{ leaseToken: first.leaseToken }, { leaseToken: undefined }, { complete: {} }, { writeJournal: {} }];
+  expect(await statusesOf('owner', ...refused, {})).toEqual(['NOT_FOUND', ...Array(3).fill('INVALID_ARGUMENT'), 'OK']);
+  await expect.poll(() => all(client.jobLogs.search({ filter })), WAIT).toMatchObject([{ attempt: 2, message: 'streamed' }]);
+  expect(await all(client.jobProgress.search({ filter }))).toMatchObject([{ done: 3, of: 8 }]);
 });

@@ -80,7 +80,7 @@ func (x JobsRevoked_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use JobsRevoked_Reason.Descriptor instead.
 func (JobsRevoked_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{21, 0}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{22, 0}
 }
 
 // A message from the worker.
@@ -831,7 +831,8 @@ type Outcome struct {
 	// Key of the job. NOT_FOUND when the job does not exist any more; FAILED_PRECONDITION when its
 	// state does not allow the outcome.
 	JobKey int64 `protobuf:"varint,1,opt,name=job_key,json=jobKey,proto3" json:"job_key,omitempty"`
-	// The kind of outcome. INVALID_ARGUMENT unless exactly one of these and `write_journal` is set.
+	// The kind of outcome. INVALID_ARGUMENT unless exactly one of these, `write_journal` and
+	// `report_progress` is set.
 	//
 	// Types that are valid to be assigned to Kind:
 	//
@@ -848,9 +849,11 @@ type Outcome struct {
 	LeaseToken *string `protobuf:"bytes,8,opt,name=lease_token,json=leaseToken,proto3,oneof" json:"lease_token,omitempty"`
 	// In place of a kind: the handler goes on, and has new entries for the journal. Only after
 	// `takes_journals`.
-	WriteJournal  *WriteJournalOutcome `protobuf:"bytes,9,opt,name=write_journal,json=writeJournal,proto3,oneof" json:"write_journal,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	WriteJournal *WriteJournalOutcome `protobuf:"bytes,9,opt,name=write_journal,json=writeJournal,proto3,oneof" json:"write_journal,omitempty"`
+	// In place of a kind: the handler has progress or log lines. Only after `takes_reports`.
+	ReportProgress *ReportProgressOutcome `protobuf:"bytes,10,opt,name=report_progress,json=reportProgress,proto3,oneof" json:"report_progress,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Outcome) Reset() {
@@ -963,6 +966,13 @@ func (x *Outcome) GetWriteJournal() *WriteJournalOutcome {
 	return nil
 }
 
+func (x *Outcome) GetReportProgress() *ReportProgressOutcome {
+	if x != nil {
+		return x.ReportProgress
+	}
+	return nil
+}
+
 type isOutcome_Kind interface {
 	isOutcome_Kind()
 }
@@ -1002,6 +1012,71 @@ func (*Outcome_GiveBack) isOutcome_Kind() {}
 
 func (*Outcome_ExtendLease) isOutcome_Kind() {}
 
+// Does what ReportProgress (progress.proto) does, with the key and the lease token of the outcome.
+// Do not send it again: that would add its lines again. Its records carry no operation reference.
+type ReportProgressOutcome struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in ReportProgressRequest.
+	Progress *JobProgress `protobuf:"bytes,1,opt,name=progress,proto3,oneof" json:"progress,omitempty"`
+	// As in ReportProgressRequest.
+	Lines []*LogLine `protobuf:"bytes,2,rep,name=lines,proto3" json:"lines,omitempty"`
+	// As in ReportProgressRequest.
+	DroppedLines  uint32 `protobuf:"varint,3,opt,name=dropped_lines,json=droppedLines,proto3" json:"dropped_lines,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportProgressOutcome) Reset() {
+	*x = ReportProgressOutcome{}
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportProgressOutcome) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportProgressOutcome) ProtoMessage() {}
+
+func (x *ReportProgressOutcome) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportProgressOutcome.ProtoReflect.Descriptor instead.
+func (*ReportProgressOutcome) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ReportProgressOutcome) GetProgress() *JobProgress {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
+func (x *ReportProgressOutcome) GetLines() []*LogLine {
+	if x != nil {
+		return x.Lines
+	}
+	return nil
+}
+
+func (x *ReportProgressOutcome) GetDroppedLines() uint32 {
+	if x != nil {
+		return x.DroppedLines
+	}
+	return 0
+}
+
 // Does what WriteJournal (journal.proto) does, with the key and the lease token of the outcome. It is
 // safe to repeat, and its records carry no operation reference.
 type WriteJournalOutcome struct {
@@ -1020,7 +1095,7 @@ type WriteJournalOutcome struct {
 
 func (x *WriteJournalOutcome) Reset() {
 	*x = WriteJournalOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[9]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1032,7 +1107,7 @@ func (x *WriteJournalOutcome) String() string {
 func (*WriteJournalOutcome) ProtoMessage() {}
 
 func (x *WriteJournalOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[9]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1045,7 +1120,7 @@ func (x *WriteJournalOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteJournalOutcome.ProtoReflect.Descriptor instead.
 func (*WriteJournalOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{9}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *WriteJournalOutcome) GetKnown() uint32 {
@@ -1090,7 +1165,7 @@ type CompleteOutcome struct {
 
 func (x *CompleteOutcome) Reset() {
 	*x = CompleteOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[10]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1102,7 +1177,7 @@ func (x *CompleteOutcome) String() string {
 func (*CompleteOutcome) ProtoMessage() {}
 
 func (x *CompleteOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[10]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1115,7 +1190,7 @@ func (x *CompleteOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteOutcome.ProtoReflect.Descriptor instead.
 func (*CompleteOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{10}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CompleteOutcome) GetVariables() string {
@@ -1153,7 +1228,7 @@ type FailOutcome struct {
 
 func (x *FailOutcome) Reset() {
 	*x = FailOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[11]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1165,7 +1240,7 @@ func (x *FailOutcome) String() string {
 func (*FailOutcome) ProtoMessage() {}
 
 func (x *FailOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[11]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1178,7 +1253,7 @@ func (x *FailOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailOutcome.ProtoReflect.Descriptor instead.
 func (*FailOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{11}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FailOutcome) GetRetries() int32 {
@@ -1231,7 +1306,7 @@ type ThrowErrorOutcome struct {
 
 func (x *ThrowErrorOutcome) Reset() {
 	*x = ThrowErrorOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[12]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +1318,7 @@ func (x *ThrowErrorOutcome) String() string {
 func (*ThrowErrorOutcome) ProtoMessage() {}
 
 func (x *ThrowErrorOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[12]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1331,7 @@ func (x *ThrowErrorOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThrowErrorOutcome.ProtoReflect.Descriptor instead.
 func (*ThrowErrorOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{12}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ThrowErrorOutcome) GetCode() string {
@@ -1290,7 +1365,7 @@ type GiveBackOutcome struct {
 
 func (x *GiveBackOutcome) Reset() {
 	*x = GiveBackOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1302,7 +1377,7 @@ func (x *GiveBackOutcome) String() string {
 func (*GiveBackOutcome) ProtoMessage() {}
 
 func (x *GiveBackOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1315,7 +1390,7 @@ func (x *GiveBackOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GiveBackOutcome.ProtoReflect.Descriptor instead.
 func (*GiveBackOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{13}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{14}
 }
 
 // Extends the lease. FAILED_PRECONDITION when the job has none.
@@ -1329,7 +1404,7 @@ type ExtendLeaseOutcome struct {
 
 func (x *ExtendLeaseOutcome) Reset() {
 	*x = ExtendLeaseOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1416,7 @@ func (x *ExtendLeaseOutcome) String() string {
 func (*ExtendLeaseOutcome) ProtoMessage() {}
 
 func (x *ExtendLeaseOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1429,7 @@ func (x *ExtendLeaseOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendLeaseOutcome.ProtoReflect.Descriptor instead.
 func (*ExtendLeaseOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{14}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ExtendLeaseOutcome) GetLeaseMs() int64 {
@@ -1376,7 +1451,7 @@ type Unsubscribe struct {
 
 func (x *Unsubscribe) Reset() {
 	*x = Unsubscribe{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1388,7 +1463,7 @@ func (x *Unsubscribe) String() string {
 func (*Unsubscribe) ProtoMessage() {}
 
 func (x *Unsubscribe) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1401,7 +1476,7 @@ func (x *Unsubscribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsubscribe.ProtoReflect.Descriptor instead.
 func (*Unsubscribe) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{15}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Unsubscribe) GetSubscription() uint32 {
@@ -1431,13 +1506,15 @@ type Subscribed struct {
 	Pooled *bool `protobuf:"varint,7,opt,name=pooled,proto3,oneof" json:"pooled,omitempty"`
 	// true: outcomes on this stream may have `write_journal`.
 	TakesJournals *bool `protobuf:"varint,8,opt,name=takes_journals,json=takesJournals,proto3,oneof" json:"takes_journals,omitempty"`
+	// true: outcomes on this stream may have `report_progress`.
+	TakesReports  *bool `protobuf:"varint,9,opt,name=takes_reports,json=takesReports,proto3,oneof" json:"takes_reports,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Subscribed) Reset() {
 	*x = Subscribed{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1449,7 +1526,7 @@ func (x *Subscribed) String() string {
 func (*Subscribed) ProtoMessage() {}
 
 func (x *Subscribed) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1462,7 +1539,7 @@ func (x *Subscribed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscribed.ProtoReflect.Descriptor instead.
 func (*Subscribed) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{16}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Subscribed) GetSubscription() uint32 {
@@ -1521,6 +1598,13 @@ func (x *Subscribed) GetTakesJournals() bool {
 	return false
 }
 
+func (x *Subscribed) GetTakesReports() bool {
+	if x != nil && x.TakesReports != nil {
+		return *x.TakesReports
+	}
+	return false
+}
+
 // Jobs for the worker, oldest first. Each has used one credit.
 type JobBatch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1538,7 +1622,7 @@ type JobBatch struct {
 
 func (x *JobBatch) Reset() {
 	*x = JobBatch{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1634,7 @@ func (x *JobBatch) String() string {
 func (*JobBatch) ProtoMessage() {}
 
 func (x *JobBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1647,7 @@ func (x *JobBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobBatch.ProtoReflect.Descriptor instead.
 func (*JobBatch) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{17}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *JobBatch) GetSubscription() uint32 {
@@ -1612,7 +1696,7 @@ type ResultBatch struct {
 
 func (x *ResultBatch) Reset() {
 	*x = ResultBatch{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1624,7 +1708,7 @@ func (x *ResultBatch) String() string {
 func (*ResultBatch) ProtoMessage() {}
 
 func (x *ResultBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1637,7 +1721,7 @@ func (x *ResultBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultBatch.ProtoReflect.Descriptor instead.
 func (*ResultBatch) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{18}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ResultBatch) GetBatch() uint64 {
@@ -1694,7 +1778,7 @@ type OutcomeResult struct {
 
 func (x *OutcomeResult) Reset() {
 	*x = OutcomeResult{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1706,7 +1790,7 @@ func (x *OutcomeResult) String() string {
 func (*OutcomeResult) ProtoMessage() {}
 
 func (x *OutcomeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1719,7 +1803,7 @@ func (x *OutcomeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeResult.ProtoReflect.Descriptor instead.
 func (*OutcomeResult) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{19}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *OutcomeResult) GetJobKey() int64 {
@@ -1777,7 +1861,7 @@ type CreditReturned struct {
 
 func (x *CreditReturned) Reset() {
 	*x = CreditReturned{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1789,7 +1873,7 @@ func (x *CreditReturned) String() string {
 func (*CreditReturned) ProtoMessage() {}
 
 func (x *CreditReturned) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1802,7 +1886,7 @@ func (x *CreditReturned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditReturned.ProtoReflect.Descriptor instead.
 func (*CreditReturned) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{20}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CreditReturned) GetSubscription() uint32 {
@@ -1833,7 +1917,7 @@ type JobsRevoked struct {
 
 func (x *JobsRevoked) Reset() {
 	*x = JobsRevoked{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[21]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1845,7 +1929,7 @@ func (x *JobsRevoked) String() string {
 func (*JobsRevoked) ProtoMessage() {}
 
 func (x *JobsRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[21]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1858,7 +1942,7 @@ func (x *JobsRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobsRevoked.ProtoReflect.Descriptor instead.
 func (*JobsRevoked) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{21}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JobsRevoked) GetJobKeys() []int64 {
@@ -1889,7 +1973,7 @@ type DrainNotice struct {
 
 func (x *DrainNotice) Reset() {
 	*x = DrainNotice{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[22]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1901,7 +1985,7 @@ func (x *DrainNotice) String() string {
 func (*DrainNotice) ProtoMessage() {}
 
 func (x *DrainNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[22]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1914,7 +1998,7 @@ func (x *DrainNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNotice.ProtoReflect.Descriptor instead.
 func (*DrainNotice) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{22}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DrainNotice) GetGraceMs() int64 {
@@ -1935,7 +2019,7 @@ var File_millrace_v1_job_stream_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\n" +
-	"\x1cmillrace/v1/job_stream.proto\x12\vmillrace.v1\x1a\x15gateway/gateway.proto\x1a\x19millrace/v1/journal.proto\x1a\x1amillrace/v1/position.proto\"\xb3\x02\n" +
+	"\x1cmillrace/v1/job_stream.proto\x12\vmillrace.v1\x1a\x15gateway/gateway.proto\x1a\x19millrace/v1/journal.proto\x1a\x1amillrace/v1/position.proto\x1a\x1amillrace/v1/progress.proto\"\xb3\x02\n" +
 	"\vWorkRequest\x126\n" +
 	"\tsubscribe\x18\x01 \x01(\v2\x16.millrace.v1.SubscribeH\x00R\tsubscribe\x12-\n" +
 	"\x06credit\x18\x02 \x01(\v2\x13.millrace.v1.CreditH\x00R\x06credit\x12=\n" +
@@ -1988,7 +2072,7 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x120\n" +
 	"\boutcomes\x18\x02 \x03(\v2\x14.millrace.v1.OutcomeR\boutcomes\x12\x1b\n" +
 	"\x06refill\x18\x03 \x01(\bH\x00R\x06refill\x88\x01\x01B\t\n" +
-	"\a_refill\"\xbe\x04\n" +
+	"\a_refill\"\xa4\x05\n" +
 	"\aOutcome\x12\x17\n" +
 	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12:\n" +
 	"\bcomplete\x18\x02 \x01(\v2\x1c.millrace.v1.CompleteOutcomeH\x00R\bcomplete\x12.\n" +
@@ -2000,11 +2084,19 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\x13operation_reference\x18\a \x01(\x04H\x01R\x12operationReference\x88\x01\x01\x12$\n" +
 	"\vlease_token\x18\b \x01(\tH\x02R\n" +
 	"leaseToken\x88\x01\x01\x12J\n" +
-	"\rwrite_journal\x18\t \x01(\v2 .millrace.v1.WriteJournalOutcomeH\x03R\fwriteJournal\x88\x01\x01B\x06\n" +
+	"\rwrite_journal\x18\t \x01(\v2 .millrace.v1.WriteJournalOutcomeH\x03R\fwriteJournal\x88\x01\x01\x12P\n" +
+	"\x0freport_progress\x18\n" +
+	" \x01(\v2\".millrace.v1.ReportProgressOutcomeH\x04R\x0ereportProgress\x88\x01\x01B\x06\n" +
 	"\x04kindB\x16\n" +
 	"\x14_operation_referenceB\x0e\n" +
 	"\f_lease_tokenB\x10\n" +
-	"\x0e_write_journal\"\xad\x01\n" +
+	"\x0e_write_journalB\x12\n" +
+	"\x10_report_progress\"\xb0\x01\n" +
+	"\x15ReportProgressOutcome\x129\n" +
+	"\bprogress\x18\x01 \x01(\v2\x18.millrace.v1.JobProgressH\x00R\bprogress\x88\x01\x01\x12*\n" +
+	"\x05lines\x18\x02 \x03(\v2\x14.millrace.v1.LogLineR\x05lines\x12#\n" +
+	"\rdropped_lines\x18\x03 \x01(\rR\fdroppedLinesB\v\n" +
+	"\t_progress\"\xad\x01\n" +
 	"\x13WriteJournalOutcome\x12\x14\n" +
 	"\x05known\x18\x01 \x01(\rR\x05known\x12/\n" +
 	"\aentries\x18\x02 \x03(\v2\x15.millrace.v1.NewEntryR\aentries\x12\x12\n" +
@@ -2032,7 +2124,7 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\x12ExtendLeaseOutcome\x12\x19\n" +
 	"\blease_ms\x18\x01 \x01(\x03R\aleaseMs\"1\n" +
 	"\vUnsubscribe\x12\"\n" +
-	"\fsubscription\x18\x01 \x01(\rR\fsubscription\"\xa4\x02\n" +
+	"\fsubscription\x18\x01 \x01(\rR\fsubscription\"\xe0\x02\n" +
 	"\n" +
 	"Subscribed\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\rR\fsubscription\x12\x16\n" +
@@ -2043,9 +2135,11 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\vcredits_max\x18\x06 \x01(\rR\n" +
 	"creditsMax\x12\x1b\n" +
 	"\x06pooled\x18\a \x01(\bH\x00R\x06pooled\x88\x01\x01\x12*\n" +
-	"\x0etakes_journals\x18\b \x01(\bH\x01R\rtakesJournals\x88\x01\x01B\t\n" +
+	"\x0etakes_journals\x18\b \x01(\bH\x01R\rtakesJournals\x88\x01\x01\x12(\n" +
+	"\rtakes_reports\x18\t \x01(\bH\x02R\ftakesReports\x88\x01\x01B\t\n" +
 	"\a_pooledB\x11\n" +
-	"\x0f_takes_journals\"\x98\x01\n" +
+	"\x0f_takes_journalsB\x10\n" +
+	"\x0e_takes_reports\"\x98\x01\n" +
 	"\bJobBatch\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\rR\fsubscription\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x122\n" +
@@ -2099,7 +2193,7 @@ func file_millrace_v1_job_stream_proto_rawDescGZIP() []byte {
 }
 
 var file_millrace_v1_job_stream_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_millrace_v1_job_stream_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_millrace_v1_job_stream_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_millrace_v1_job_stream_proto_goTypes = []any{
 	(JobsRevoked_Reason)(0),        // 0: millrace.v1.JobsRevoked.Reason
 	(*WorkRequest)(nil),            // 1: millrace.v1.WorkRequest
@@ -2111,65 +2205,71 @@ var file_millrace_v1_job_stream_proto_goTypes = []any{
 	(*DeliveryAck)(nil),            // 7: millrace.v1.DeliveryAck
 	(*OutcomeBatch)(nil),           // 8: millrace.v1.OutcomeBatch
 	(*Outcome)(nil),                // 9: millrace.v1.Outcome
-	(*WriteJournalOutcome)(nil),    // 10: millrace.v1.WriteJournalOutcome
-	(*CompleteOutcome)(nil),        // 11: millrace.v1.CompleteOutcome
-	(*FailOutcome)(nil),            // 12: millrace.v1.FailOutcome
-	(*ThrowErrorOutcome)(nil),      // 13: millrace.v1.ThrowErrorOutcome
-	(*GiveBackOutcome)(nil),        // 14: millrace.v1.GiveBackOutcome
-	(*ExtendLeaseOutcome)(nil),     // 15: millrace.v1.ExtendLeaseOutcome
-	(*Unsubscribe)(nil),            // 16: millrace.v1.Unsubscribe
-	(*Subscribed)(nil),             // 17: millrace.v1.Subscribed
-	(*JobBatch)(nil),               // 18: millrace.v1.JobBatch
-	(*ResultBatch)(nil),            // 19: millrace.v1.ResultBatch
-	(*OutcomeResult)(nil),          // 20: millrace.v1.OutcomeResult
-	(*CreditReturned)(nil),         // 21: millrace.v1.CreditReturned
-	(*JobsRevoked)(nil),            // 22: millrace.v1.JobsRevoked
-	(*DrainNotice)(nil),            // 23: millrace.v1.DrainNotice
-	(gatewaypb.TenantFilter)(0),    // 24: gateway_protocol.TenantFilter
-	(*NewEntry)(nil),               // 25: millrace.v1.NewEntry
-	(*StepMarks)(nil),              // 26: millrace.v1.StepMarks
-	(*gatewaypb.JobResult)(nil),    // 27: gateway_protocol.JobResult
-	(*gatewaypb.ActivatedJob)(nil), // 28: gateway_protocol.ActivatedJob
-	(*PositionToken)(nil),          // 29: millrace.v1.PositionToken
-	(*WriteJournalResponse)(nil),   // 30: millrace.v1.WriteJournalResponse
+	(*ReportProgressOutcome)(nil),  // 10: millrace.v1.ReportProgressOutcome
+	(*WriteJournalOutcome)(nil),    // 11: millrace.v1.WriteJournalOutcome
+	(*CompleteOutcome)(nil),        // 12: millrace.v1.CompleteOutcome
+	(*FailOutcome)(nil),            // 13: millrace.v1.FailOutcome
+	(*ThrowErrorOutcome)(nil),      // 14: millrace.v1.ThrowErrorOutcome
+	(*GiveBackOutcome)(nil),        // 15: millrace.v1.GiveBackOutcome
+	(*ExtendLeaseOutcome)(nil),     // 16: millrace.v1.ExtendLeaseOutcome
+	(*Unsubscribe)(nil),            // 17: millrace.v1.Unsubscribe
+	(*Subscribed)(nil),             // 18: millrace.v1.Subscribed
+	(*JobBatch)(nil),               // 19: millrace.v1.JobBatch
+	(*ResultBatch)(nil),            // 20: millrace.v1.ResultBatch
+	(*OutcomeResult)(nil),          // 21: millrace.v1.OutcomeResult
+	(*CreditReturned)(nil),         // 22: millrace.v1.CreditReturned
+	(*JobsRevoked)(nil),            // 23: millrace.v1.JobsRevoked
+	(*DrainNotice)(nil),            // 24: millrace.v1.DrainNotice
+	(gatewaypb.TenantFilter)(0),    // 25: gateway_protocol.TenantFilter
+	(*JobProgress)(nil),            // 26: millrace.v1.JobProgress
+	(*LogLine)(nil),                // 27: millrace.v1.LogLine
+	(*NewEntry)(nil),               // 28: millrace.v1.NewEntry
+	(*StepMarks)(nil),              // 29: millrace.v1.StepMarks
+	(*gatewaypb.JobResult)(nil),    // 30: gateway_protocol.JobResult
+	(*gatewaypb.ActivatedJob)(nil), // 31: gateway_protocol.ActivatedJob
+	(*PositionToken)(nil),          // 32: millrace.v1.PositionToken
+	(*WriteJournalResponse)(nil),   // 33: millrace.v1.WriteJournalResponse
 }
 var file_millrace_v1_job_stream_proto_depIdxs = []int32{
 	3,  // 0: millrace.v1.WorkRequest.subscribe:type_name -> millrace.v1.Subscribe
 	6,  // 1: millrace.v1.WorkRequest.credit:type_name -> millrace.v1.Credit
 	7,  // 2: millrace.v1.WorkRequest.delivery_ack:type_name -> millrace.v1.DeliveryAck
 	8,  // 3: millrace.v1.WorkRequest.outcomes:type_name -> millrace.v1.OutcomeBatch
-	16, // 4: millrace.v1.WorkRequest.unsubscribe:type_name -> millrace.v1.Unsubscribe
-	17, // 5: millrace.v1.WorkResponse.subscribed:type_name -> millrace.v1.Subscribed
-	18, // 6: millrace.v1.WorkResponse.jobs:type_name -> millrace.v1.JobBatch
-	19, // 7: millrace.v1.WorkResponse.results:type_name -> millrace.v1.ResultBatch
-	21, // 8: millrace.v1.WorkResponse.credit_returned:type_name -> millrace.v1.CreditReturned
-	22, // 9: millrace.v1.WorkResponse.revoked:type_name -> millrace.v1.JobsRevoked
-	23, // 10: millrace.v1.WorkResponse.drain:type_name -> millrace.v1.DrainNotice
-	24, // 11: millrace.v1.Subscribe.tenant_filter:type_name -> gateway_protocol.TenantFilter
+	17, // 4: millrace.v1.WorkRequest.unsubscribe:type_name -> millrace.v1.Unsubscribe
+	18, // 5: millrace.v1.WorkResponse.subscribed:type_name -> millrace.v1.Subscribed
+	19, // 6: millrace.v1.WorkResponse.jobs:type_name -> millrace.v1.JobBatch
+	20, // 7: millrace.v1.WorkResponse.results:type_name -> millrace.v1.ResultBatch
+	22, // 8: millrace.v1.WorkResponse.credit_returned:type_name -> millrace.v1.CreditReturned
+	23, // 9: millrace.v1.WorkResponse.revoked:type_name -> millrace.v1.JobsRevoked
+	24, // 10: millrace.v1.WorkResponse.drain:type_name -> millrace.v1.DrainNotice
+	25, // 11: millrace.v1.Subscribe.tenant_filter:type_name -> gateway_protocol.TenantFilter
 	5,  // 12: millrace.v1.Subscribe.pool:type_name -> millrace.v1.PoolMembership
 	4,  // 13: millrace.v1.Subscribe.attempts:type_name -> millrace.v1.AttemptRules
 	9,  // 14: millrace.v1.OutcomeBatch.outcomes:type_name -> millrace.v1.Outcome
-	11, // 15: millrace.v1.Outcome.complete:type_name -> millrace.v1.CompleteOutcome
-	12, // 16: millrace.v1.Outcome.fail:type_name -> millrace.v1.FailOutcome
-	13, // 17: millrace.v1.Outcome.throw_error:type_name -> millrace.v1.ThrowErrorOutcome
-	14, // 18: millrace.v1.Outcome.give_back:type_name -> millrace.v1.GiveBackOutcome
-	15, // 19: millrace.v1.Outcome.extend_lease:type_name -> millrace.v1.ExtendLeaseOutcome
-	10, // 20: millrace.v1.Outcome.write_journal:type_name -> millrace.v1.WriteJournalOutcome
-	25, // 21: millrace.v1.WriteJournalOutcome.entries:type_name -> millrace.v1.NewEntry
-	26, // 22: millrace.v1.WriteJournalOutcome.marks:type_name -> millrace.v1.StepMarks
-	27, // 23: millrace.v1.CompleteOutcome.result:type_name -> gateway_protocol.JobResult
-	28, // 24: millrace.v1.JobBatch.jobs:type_name -> gateway_protocol.ActivatedJob
-	20, // 25: millrace.v1.ResultBatch.results:type_name -> millrace.v1.OutcomeResult
-	29, // 26: millrace.v1.ResultBatch.positions:type_name -> millrace.v1.PositionToken
-	30, // 27: millrace.v1.OutcomeResult.journal:type_name -> millrace.v1.WriteJournalResponse
-	0,  // 28: millrace.v1.JobsRevoked.reason:type_name -> millrace.v1.JobsRevoked.Reason
-	1,  // 29: millrace.v1.JobStream.Work:input_type -> millrace.v1.WorkRequest
-	2,  // 30: millrace.v1.JobStream.Work:output_type -> millrace.v1.WorkResponse
-	30, // [30:31] is the sub-list for method output_type
-	29, // [29:30] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	12, // 15: millrace.v1.Outcome.complete:type_name -> millrace.v1.CompleteOutcome
+	13, // 16: millrace.v1.Outcome.fail:type_name -> millrace.v1.FailOutcome
+	14, // 17: millrace.v1.Outcome.throw_error:type_name -> millrace.v1.ThrowErrorOutcome
+	15, // 18: millrace.v1.Outcome.give_back:type_name -> millrace.v1.GiveBackOutcome
+	16, // 19: millrace.v1.Outcome.extend_lease:type_name -> millrace.v1.ExtendLeaseOutcome
+	11, // 20: millrace.v1.Outcome.write_journal:type_name -> millrace.v1.WriteJournalOutcome
+	10, // 21: millrace.v1.Outcome.report_progress:type_name -> millrace.v1.ReportProgressOutcome
+	26, // 22: millrace.v1.ReportProgressOutcome.progress:type_name -> millrace.v1.JobProgress
+	27, // 23: millrace.v1.ReportProgressOutcome.lines:type_name -> millrace.v1.LogLine
+	28, // 24: millrace.v1.WriteJournalOutcome.entries:type_name -> millrace.v1.NewEntry
+	29, // 25: millrace.v1.WriteJournalOutcome.marks:type_name -> millrace.v1.StepMarks
+	30, // 26: millrace.v1.CompleteOutcome.result:type_name -> gateway_protocol.JobResult
+	31, // 27: millrace.v1.JobBatch.jobs:type_name -> gateway_protocol.ActivatedJob
+	21, // 28: millrace.v1.ResultBatch.results:type_name -> millrace.v1.OutcomeResult
+	32, // 29: millrace.v1.ResultBatch.positions:type_name -> millrace.v1.PositionToken
+	33, // 30: millrace.v1.OutcomeResult.journal:type_name -> millrace.v1.WriteJournalResponse
+	0,  // 31: millrace.v1.JobsRevoked.reason:type_name -> millrace.v1.JobsRevoked.Reason
+	1,  // 32: millrace.v1.JobStream.Work:input_type -> millrace.v1.WorkRequest
+	2,  // 33: millrace.v1.JobStream.Work:output_type -> millrace.v1.WorkResponse
+	33, // [33:34] is the sub-list for method output_type
+	32, // [32:33] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_job_stream_proto_init() }
@@ -2179,6 +2279,7 @@ func file_millrace_v1_job_stream_proto_init() {
 	}
 	file_millrace_v1_journal_proto_init()
 	file_millrace_v1_position_proto_init()
+	file_millrace_v1_progress_proto_init()
 	file_millrace_v1_job_stream_proto_msgTypes[0].OneofWrappers = []any{
 		(*WorkRequest_Subscribe)(nil),
 		(*WorkRequest_Credit)(nil),
@@ -2207,9 +2308,10 @@ func file_millrace_v1_job_stream_proto_init() {
 	file_millrace_v1_job_stream_proto_msgTypes[9].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[10].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[11].OneofWrappers = []any{}
-	file_millrace_v1_job_stream_proto_msgTypes[16].OneofWrappers = []any{}
-	file_millrace_v1_job_stream_proto_msgTypes[18].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[12].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[17].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[19].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[20].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -2218,7 +2320,7 @@ func file_millrace_v1_job_stream_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_job_stream_proto_rawDesc), len(file_millrace_v1_job_stream_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   23,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

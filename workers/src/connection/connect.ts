@@ -95,7 +95,8 @@ async function openJobStream(client: Client, events: JobStreamEvents, sessionWai
     }),
   );
   // The client's interceptors see the commands of a worker that polls or uses push.
-  const needsCalls = sessionWait !== undefined && 'bypassesInterceptors' in stream && stream.bypassesInterceptors === true;
+  const hasInterceptors = 'bypassesInterceptors' in stream && stream.bypassesInterceptors === true;
+  const needsCalls = sessionWait !== undefined && hasInterceptors;
   return {
     takesCommands: !needsCalls,
     closed: stream.closed.then((error) => (error ? gatewayErrorOf(error) : undefined)),
@@ -105,6 +106,8 @@ async function openJobStream(client: Client, events: JobStreamEvents, sessionWai
     extendLease: (jobKey, leaseMs, leaseToken) =>
       stream.report({ kind: 'extend', jobKey, leaseToken, lease: leaseMs }).then(nothing, rethrow),
     writeJournal: (request) => stream.writeJournal?.(request).catch(rethrow),
+    // An interceptor may be there to change or drop log lines.
+    reportProgress: (request) => (hasInterceptors ? undefined : stream.reportProgress?.(request)?.catch(rethrow)),
     end: () => stream.end(),
     cancel: () => stream.cancel(),
   };

@@ -179,6 +179,8 @@ export interface JobStream {
   extendLease(jobKey: RawJob['key'], leaseMs: number, leaseToken?: string): Promise<void>;
   /** Gives undefined if the write needs a call of its own. */
   writeJournal?(request: WriteJournalRequest): Promise<WrittenJournal | undefined> | undefined;
+  /** Gives undefined if the report needs a call of its own. */
+  reportProgress?(request: ReportProgressRequest): Promise<unknown> | undefined;
   /** Waits for the results under way, then ends. */
   end(): Promise<void>;
   cancel(): void;

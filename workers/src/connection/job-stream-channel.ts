@@ -2,7 +2,7 @@
  * Our job stream to one cluster, kept open. After a fault the channel opens the stream again with
  * backoff and renews its subscriptions. It also carries commands while the stream is open.
  */
-import type { WriteJournalRequest, WrittenJournal } from '@millrace/client';
+import type { ReportProgressRequest, WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import { type Backoff, createBackoff } from '../time/backoff.ts';
 import { type Timing, within } from '../time/timing.ts';
 import type { ClusterHealth } from './cluster-health.ts';
@@ -154,6 +154,12 @@ export class JobStreamChannel {
   /** Gives undefined if the write needs a call of its own. Rejects like `sendCommand`. */
   writeJournal(request: WriteJournalRequest, limits: CallLimits): Promise<WrittenJournal | undefined> | undefined {
     const written = this.takesCommands ? this.#stream?.writeJournal?.(request) : undefined;
+    return written && new Promise((resolve, reject) => this.#waits.add(written, limits, { resolve, reject }));
+  }
+
+  /** Gives undefined if the report needs a call of its own. Rejects like `sendCommand`. */
+  reportProgress(request: ReportProgressRequest, limits: CallLimits): Promise<unknown> | undefined {
+    const written = this.takesCommands ? this.#stream?.reportProgress?.(request) : undefined;
     return written && new Promise((resolve, reject) => this.#waits.add(written, limits, { resolve, reject }));
   }
 

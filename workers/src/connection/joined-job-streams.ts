@@ -2,7 +2,7 @@
  * Job streams that work like one. A broker limits the subscriptions on a stream, and a worker may
  * have more job types than that.
  */
-import type { WriteJournalRequest, WrittenJournal } from '@millrace/client';
+import type { ReportProgressRequest, WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import {
   asGatewayError,
   type GatewayError,
@@ -80,6 +80,10 @@ export class JoinedJobStreams implements JobStream {
 
   writeJournal(request: WriteJournalRequest): Promise<WrittenJournal | undefined> | undefined {
     return this.#first.writeJournal?.(request);
+  }
+
+  reportProgress(request: ReportProgressRequest): Promise<unknown> | undefined {
+    return this.#first.reportProgress?.(request);
   }
 
   async end(): Promise<void> {

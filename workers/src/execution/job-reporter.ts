@@ -2,6 +2,7 @@
 
 import type { JobCodec, ReportProgressRequest } from '@millrace/client';
 import { type JobGateway, type RawJob, statusOf } from '../connection/gateway.ts';
+import type { JobStreamChannel } from '../connection/job-stream-channel.ts';
 import type { ProgressReport } from '../job/context.ts';
 import { failureOf, isError, messageOf } from '../job/errors.ts';
 import type { LogFields, Logger } from '../telemetry/log.ts';
@@ -28,6 +29,7 @@ export type LogLevel = Line['level'];
 interface ReporterParts {
   readonly jobKey: RawJob['key'];
   readonly gateway: Pick<JobGateway, 'reportProgress'>;
+  readonly channel?: Pick<JobStreamChannel, 'reportProgress'> | undefined;
   readonly lease: Pick<Lease, 'token'>;
   readonly timing: Timing;
   readonly log: Logger;
@@ -111,7 +113,7 @@ export class JobReporter {
 
   /** A call is not repeated, because it may have been written. Its lines count as dropped in the next one. */
   async #call(): Promise<void> {
-    const { jobKey, gateway, lease, log, stop } = this.#parts;
+    const { jobKey, gateway, channel, lease, log, stop } = this.#parts;
     const request = {
       jobKey,
       leaseToken: lease.token ?? '',
@@ -123,7 +125,8 @@ export class JobReporter {
     this.#lines = [];
     this.#droppedLines = 0;
     try {
-      await gateway.reportProgress?.(request, { deadlineMs: CALL_MS_MAX, signal: stop });
+      const limits = { deadlineMs: CALL_MS_MAX, signal: stop };
+      await (channel?.reportProgress(request, limits) ?? gateway.reportProgress?.(request, limits));
     } catch (error) {
       this.#droppedLines += request.droppedLines + request.lines.length;
       this.#isUnsupported = statusOf(error) === 'UNIMPLEMENTED';

@@ -239,6 +239,7 @@ export class JobRun implements AttemptScope {
     return (this.#reporter ??= new JobReporter({
       jobKey: this.#raw.key,
       gateway: cluster.gateway,
+      channel: cluster.channel,
       lease,
       timing,
       log,

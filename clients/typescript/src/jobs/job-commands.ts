@@ -5,13 +5,13 @@ import type { Api } from '../api/gen/api.ts';
 import { CALLS } from '../api/gen/calls.ts';
 import { messageToWire } from '../api/messages.ts';
 import type { Transport } from '../calls/transport.ts';
-import { invalidArgument } from '../errors/errors.ts';
 import type { CallOptions } from '../options.ts';
 import type { Duration } from '../values/duration.ts';
 import type { KeyInput } from '../values/keys.ts';
 import { checkNames, type NamesOf } from '../values/known-names.ts';
 import type { Written } from '../values/position-token.ts';
 import { type WriteJournalRequest, type WrittenJournal, writeJournal } from './journal.ts';
+import { reportProgress } from './progress-report.ts';
 
 /** New attributes of a user task. An absent attribute stays, an empty one is cleared. */
 export interface UserTaskChanges {
@@ -210,8 +210,6 @@ export interface JobCommands {
   writeJournal(request: WriteJournalRequest, options?: CallOptions): Promise<WrittenJournal>;
 }
 
-const LEVELS = { INFO: 'info', WARN: 'warn', ERROR: 'error' } as const;
-
 /** Creates the commands on top of a transport. */
 export function createJobCommands(transport: Transport, api: Api): JobCommands {
   return {
@@ -231,21 +229,6 @@ export function createJobCommands(transport: Transport, api: Api): JobCommands {
     reportProgress: (request, options) => reportProgress(api, request, options),
     writeJournal: (request, options) => writeJournal(transport, request, options),
   };
-}
-
-async function reportProgress(api: Api, request: ReportProgressRequest, options?: CallOptions): Promise<void> {
-  const { jobKey, leaseToken, progress, lines = [], droppedLines = 0 } = request;
-  const { done = 0, of = 0, message = '' } = progress ?? {};
-  if (![done, of, droppedLines].every((count) => Number.isSafeInteger(count) && count >= 0))
-    throw invalidArgument(`Expected whole numbers from 0, but the progress is ${done} of ${of}, with ${droppedLines} dropped lines`);
-  const report = {
-    jobKey,
-    leaseToken,
-    progress: progress && { done, total: of, message },
-    lines: lines.map(({ level, message }) => ({ level: LEVELS[level] ?? 'info', message })),
-    droppedLines: Math.min(droppedLines, 2 ** 32 - 1),
-  };
-  await api.reportProgress(report, options);
 }
 
 type ResultOf<T extends JobResult['type']> = Extract<JobResult, { readonly type: T }>;

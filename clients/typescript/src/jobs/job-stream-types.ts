@@ -6,7 +6,7 @@ import type { JobKey, KeyInput } from '../values/keys.ts';
 import type { PositionToken } from '../values/position-token.ts';
 import type { Variables } from '../values/variables.ts';
 import type { Job } from './job.ts';
-import type { JobResult } from './job-commands.ts';
+import type { JobResult, ReportProgressRequest } from './job-commands.ts';
 import type { JobRequest } from './job-sources.ts';
 import type { WriteJournalRequest, WrittenJournal } from './journal.ts';
 
@@ -161,6 +161,11 @@ export interface JobStream {
    * undefined if the write needs a call of its own: then repeat it with `client.writeJournal`.
    */
   writeJournal?(request: WriteJournalRequest): Promise<WrittenJournal | undefined>;
+  /**
+   * Does what `client.reportProgress` does, in a batch with outcomes, and rejects like `report`. Returns undefined, and sends nothing,
+   * if the report needs a call of its own.
+   */
+  reportProgress?(request: ReportProgressRequest): Promise<OutcomeReceipt> | undefined;
   /** Reported outcomes without a result. */
   readonly pendingOutcomes: number;
   /**

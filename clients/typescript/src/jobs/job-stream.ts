@@ -27,6 +27,7 @@ import { type PositionToken, tokensFromWire } from '../values/position-token.ts'
 import type { Variables } from '../values/variables.ts';
 import { DeliveryAcks } from './delivery-acks.ts';
 import { jobFromWire } from './job.ts';
+import type { ReportProgressRequest } from './job-commands.ts';
 import { JobSession, type WorkCall } from './job-session.ts';
 import { attemptRulesOf } from './job-sources.ts';
 import type {
@@ -42,6 +43,7 @@ import type {
 import { journalFromWire, journalOutcome, type WriteJournalRequest, type WrittenJournal } from './journal.ts';
 import { bytesWhenLarge, canShareBatch, OutcomeQueue } from './outcome-queue.ts';
 import { outcomeToWire } from './outcome-to-wire.ts';
+import { progressOutcome } from './progress-report.ts';
 import { POOL, StreamCredits } from './stream-credits.ts';
 import { StreamSubscription, type SubscriptionParts } from './stream-subscription.ts';
 
@@ -112,6 +114,7 @@ class GrpcJobStream implements JobStream {
   #isEnding = false;
   #isClosed = false;
   #takesJournals = false;
+  #takesReports = false;
   #failure: MillraceError | undefined;
   #resolveClosed: (error: MillraceError | undefined) => void = () => {};
 
@@ -196,6 +199,16 @@ class GrpcJobStream implements JobStream {
     }
   }
 
+  reportProgress(request: ReportProgressRequest): Promise<OutcomeReceipt> | undefined {
+    if (!this.#takesReports || this.#isClosed || this.#isEnding) return undefined;
+    try {
+      const message = progressOutcome(request);
+      return canShareBatch(message) ? (this.#outcomes.add(message) as Promise<OutcomeReceipt>) : undefined;
+    } catch (error) {
+      return Promise.reject(MillraceError.from(error));
+    }
+  }
+
   async end(): Promise<void> {
     if (!this.#isEnding && !this.#isClosed) {
       this.#isEnding = true;
@@ -248,6 +261,7 @@ class GrpcJobStream implements JobStream {
   #onSubscribed(message: Subscribed): void {
     const subscription = this.#subscriptions.get(message.subscription);
     this.#takesJournals = message.takesJournals === true;
+    this.#takesReports = message.takesReports === true;
     if (subscription !== undefined && message.pooled === true) {
       this.#pool.isOpen = true;
       this.#pool.creditsMax = message.creditsMax;

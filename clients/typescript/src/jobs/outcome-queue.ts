@@ -5,6 +5,7 @@
 import { encodeMessage } from '@millrace/proto/fast-writer';
 import { type Outcome, WorkRequest } from '@millrace/proto/v1/job_stream';
 import type { NewEntry } from '@millrace/proto/v1/journal';
+import type { LogLine } from '@millrace/proto/v1/progress';
 import type { MillraceError } from '../errors/errors.ts';
 
 interface Waiter<R> {
@@ -25,7 +26,7 @@ const BATCH_OUTCOMES_MAX = 1_000;
  * gateway.
  */
 const BATCH_CHARACTERS_MAX = 500_000;
-/** What an entry of a journal needs besides its texts, at most. */
+/** What an entry of a journal or a log line needs besides its texts, at most. */
 const ENTRY_CHARACTERS = 64;
 
 /** Its encoding is as long as that of any other number. */
@@ -139,11 +140,16 @@ export class OutcomeQueue<R> {
   }
 }
 
-function charactersOf({ complete, fail, throwError, writeJournal }: Outcome): number {
+function charactersOf({ complete, fail, throwError, writeJournal, reportProgress }: Outcome): number {
+  if (reportProgress !== undefined) return reportProgress.lines.reduce(addLine, reportProgress.progress?.message.length ?? 0);
   if (writeJournal !== undefined) return writeJournal.entries.reduce(addEntry, 0);
   const failure = fail ?? throwError;
   const activated = complete?.result?.activateElements.reduce((sum, { variables }) => sum + variables.length, 0) ?? 0;
   return activated + (complete?.variables.length ?? 0) + (failure?.variables.length ?? 0) + (failure?.message.length ?? 0);
+}
+
+function addLine(sum: number, { message }: LogLine): number {
+  return sum + ENTRY_CHARACTERS + message.length;
 }
 
 function addEntry(sum: number, { name, step, wait, call, receive, callAll, restart }: NewEntry): number {

@@ -208,7 +208,15 @@ export class JobStreamSession implements SubscriptionStream {
   }
 
   #subscribed(subscription: number, active: boolean, refusal?: Refusal, pooled?: true, ackTimeoutMs = ackTimeoutOf()): void {
-    const answer = { subscription, active, pooled, takesJournals: true, code: refusal?.code ?? 0, message: refusal?.problem ?? '' };
+    const answer = {
+      subscription,
+      active,
+      pooled,
+      takesJournals: true,
+      takesReports: true,
+      code: refusal?.code ?? 0,
+      message: refusal?.problem ?? '',
+    };
     this.send(jobStreamMessage({ subscribed: { ...answer, ackTimeoutMs: BigInt(ackTimeoutMs), creditsMax: CREDITS_MAX } }));
   }
 
@@ -343,13 +351,13 @@ export class JobStreamSession implements SubscriptionStream {
   }
 }
 
-/** A worker that gives a job back has no room, and one that extends a lease or writes a journal is not done. */
-function freesCredit({ giveBack, extendLease, writeJournal }: Outcome): boolean {
-  return giveBack === undefined && extendLease === undefined && writeJournal === undefined;
+/** A worker that gives a job back has no room, and one that extends a lease, writes a journal or reports progress is not done. */
+function freesCredit({ giveBack, extendLease, writeJournal, reportProgress }: Outcome): boolean {
+  return (giveBack ?? extendLease ?? writeJournal ?? reportProgress) === undefined;
 }
 
-function endsLease({ extendLease, writeJournal }: Outcome): boolean {
-  return extendLease === undefined && writeJournal?.park !== false;
+function endsLease({ extendLease, writeJournal, reportProgress }: Outcome): boolean {
+  return (extendLease ?? reportProgress) === undefined && writeJournal?.park !== false;
 }
 
 /** One credit for each job that has ended, which is the least that it has used. A worker keeps the job of a refused outcome. */

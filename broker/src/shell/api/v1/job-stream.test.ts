@@ -151,7 +151,8 @@ test('on request, each job that has ended refills the pool, and the next jobs fo
       ? rejection(command, 'NOT_FOUND', 'Expected a job, but there is none')
       : event(command, 'COMPLETED', command.key);
   const refused = outcome(key, { fail: { retries: 2, backoffMs: 0n, message: '', variables: '' } });
-  const outcomes = [complete(key), refused, outcome(key, { giveBack: {} }), outcome(key, { extendLease: { leaseMs: 9n } }), complete(key)];
+  const goingOn = [{ extendLease: { leaseMs: 9n } }, { leaseToken: 't', reportProgress: { lines: [], droppedLines: 0 } }];
+  const outcomes = [complete(key), refused, outcome(key, { giveBack: {} }), ...goingOn.map((kind) => outcome(key, kind)), complete(key)];
   const report = async (refill?: boolean): Promise<number | undefined> => {
     const seen = results(worker).length;
     worker.send({ outcomes: { batch: 1n, outcomes: outcomes as never, refill } });

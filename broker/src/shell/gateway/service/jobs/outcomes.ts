@@ -10,6 +10,7 @@ import { commandCodec, type Message, OUTCOME } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { completeJob } from '../commands/complete-job.ts';
 import { failJob } from '../commands/fail-job.ts';
+import { reportProgress } from '../commands/report-progress.ts';
 import { throwError } from '../commands/throw-error.ts';
 import { updateJobTimeout } from '../commands/update-job-timeout.ts';
 import { journalCommand } from '../commands/write-journal.ts';
@@ -30,6 +31,7 @@ const ENTRY_CHARACTERS = 32;
 
 const EMPTY = refuse(status.INVALID_ARGUMENT, 'the outcome is empty: set one of its fields');
 const TWO_KINDS = refuse(status.INVALID_ARGUMENT, 'the outcome has a kind and a write of the journal: send them as two outcomes');
+const NOT_ONLY_REPORT = refuse(status.INVALID_ARGUMENT, 'the outcome has more than a report of progress: send two outcomes');
 
 interface Settled {
   /** Of an extended lease. */
@@ -65,7 +67,11 @@ export function settleOutcomes(
 
 function addOutcome(commands: CommandBatch<Settled>, outcome: Outcome): void {
   const { jobKey, leaseToken: jobLeaseToken, operationReference, complete, fail, throwError: error, extendLease: lease } = outcome;
-  if (outcome.writeJournal !== undefined) {
+  if (outcome.reportProgress !== undefined) {
+    const { progress, lines, droppedLines } = outcome.reportProgress;
+    if (complete ?? fail ?? error ?? lease ?? outcome.giveBack ?? outcome.writeJournal) commands.addRefused(NOT_ONLY_REPORT);
+    else commands.add(reportProgress, { jobKey, leaseToken: jobLeaseToken ?? '', progress, lines, droppedLines });
+  } else if (outcome.writeJournal !== undefined) {
     const { known, entries, park, marks } = outcome.writeJournal;
     if (complete ?? fail ?? error ?? lease ?? outcome.giveBack) commands.addRefused(TWO_KINDS);
     else commands.add(journalCommand, { jobKey, leaseToken: jobLeaseToken ?? '', known, entries, park, marks, resumeWithParkDelayMs: 0 });

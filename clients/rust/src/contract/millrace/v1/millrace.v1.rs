@@ -4552,13 +4552,18 @@ pub struct Outcome {
     /// `takes_journals`.
     #[prost(message, optional, tag="9")]
     pub write_journal: ::core::option::Option<WriteJournalOutcome>,
-    /// The kind of outcome. INVALID_ARGUMENT unless exactly one of these and `write_journal` is set.
+    /// In place of a kind: the handler has progress or log lines. Only after `takes_reports`.
+    #[prost(message, optional, tag="10")]
+    pub report_progress: ::core::option::Option<ReportProgressOutcome>,
+    /// The kind of outcome. INVALID_ARGUMENT unless exactly one of these, `write_journal` and
+    /// `report_progress` is set.
     #[prost(oneof="outcome::Kind", tags="2, 3, 4, 5, 6")]
     pub kind: ::core::option::Option<outcome::Kind>,
 }
 /// Nested message and enum types in `Outcome`.
 pub mod outcome {
-    /// The kind of outcome. INVALID_ARGUMENT unless exactly one of these and `write_journal` is set.
+    /// The kind of outcome. INVALID_ARGUMENT unless exactly one of these, `write_journal` and
+    /// `report_progress` is set.
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Kind {
         /// The job is completed.
@@ -4577,6 +4582,20 @@ pub mod outcome {
         #[prost(message, tag="6")]
         ExtendLease(super::ExtendLeaseOutcome),
     }
+}
+/// Does what ReportProgress (progress.proto) does, with the key and the lease token of the outcome.
+/// Do not send it again: that would add its lines again. Its records carry no operation reference.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReportProgressOutcome {
+    /// As in ReportProgressRequest.
+    #[prost(message, optional, tag="1")]
+    pub progress: ::core::option::Option<JobProgress>,
+    /// As in ReportProgressRequest.
+    #[prost(message, repeated, tag="2")]
+    pub lines: ::prost::alloc::vec::Vec<LogLine>,
+    /// As in ReportProgressRequest.
+    #[prost(uint32, tag="3")]
+    pub dropped_lines: u32,
 }
 /// Does what WriteJournal (journal.proto) does, with the key and the lease token of the outcome. It is
 /// safe to repeat, and its records carry no operation reference.
@@ -4688,6 +4707,9 @@ pub struct Subscribed {
     /// true: outcomes on this stream may have `write_journal`.
     #[prost(bool, optional, tag="8")]
     pub takes_journals: ::core::option::Option<bool>,
+    /// true: outcomes on this stream may have `report_progress`.
+    #[prost(bool, optional, tag="9")]
+    pub takes_reports: ::core::option::Option<bool>,
 }
 /// Jobs for the worker, oldest first. Each has used one credit.
 #[derive(Clone, PartialEq, ::prost::Message)]

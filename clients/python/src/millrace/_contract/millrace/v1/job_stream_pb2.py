@@ -25,63 +25,66 @@ _sym_db = _symbol_database.Default()
 from millrace._contract.gateway import gateway_pb2 as gateway_dot_gateway__pb2
 from millrace._contract.millrace.v1 import journal_pb2 as millrace_dot_v1_dot_journal__pb2
 from millrace._contract.millrace.v1 import position_pb2 as millrace_dot_v1_dot_position__pb2
+from millrace._contract.millrace.v1 import progress_pb2 as millrace_dot_v1_dot_progress__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1cmillrace/v1/job_stream.proto\x12\x0bmillrace.v1\x1a\x15gateway/gateway.proto\x1a\x19millrace/v1/journal.proto\x1a\x1amillrace/v1/position.proto\"\xb3\x02\n\x0bWorkRequest\x12\x36\n\tsubscribe\x18\x01 \x01(\x0b\x32\x16.millrace.v1.SubscribeH\x00R\tsubscribe\x12-\n\x06\x63redit\x18\x02 \x01(\x0b\x32\x13.millrace.v1.CreditH\x00R\x06\x63redit\x12=\n\x0c\x64\x65livery_ack\x18\x03 \x01(\x0b\x32\x18.millrace.v1.DeliveryAckH\x00R\x0b\x64\x65liveryAck\x12\x37\n\x08outcomes\x18\x04 \x01(\x0b\x32\x19.millrace.v1.OutcomeBatchH\x00R\x08outcomes\x12<\n\x0bunsubscribe\x18\x05 \x01(\x0b\x32\x18.millrace.v1.UnsubscribeH\x00R\x0bunsubscribeB\x07\n\x05\x66rame\"\xe5\x02\n\x0cWorkResponse\x12\x39\n\nsubscribed\x18\x01 \x01(\x0b\x32\x17.millrace.v1.SubscribedH\x00R\nsubscribed\x12+\n\x04jobs\x18\x02 \x01(\x0b\x32\x15.millrace.v1.JobBatchH\x00R\x04jobs\x12\x34\n\x07results\x18\x03 \x01(\x0b\x32\x18.millrace.v1.ResultBatchH\x00R\x07results\x12\x46\n\x0f\x63redit_returned\x18\x04 \x01(\x0b\x32\x1b.millrace.v1.CreditReturnedH\x00R\x0e\x63reditReturned\x12\x34\n\x07revoked\x18\x05 \x01(\x0b\x32\x18.millrace.v1.JobsRevokedH\x00R\x07revoked\x12\x30\n\x05\x64rain\x18\x06 \x01(\x0b\x32\x18.millrace.v1.DrainNoticeH\x00R\x05\x64rainB\x07\n\x05\x66rame\"\xa5\x03\n\tSubscribe\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\x12\x12\n\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n\x06worker\x18\x03 \x01(\tR\x06worker\x12\x1d\n\ntenant_ids\x18\x04 \x03(\tR\ttenantIds\x12\x43\n\rtenant_filter\x18\x05 \x01(\x0e\x32\x1e.gateway_protocol.TenantFilterR\x0ctenantFilter\x12\'\n\x0f\x66\x65tch_variables\x18\x06 \x03(\tR\x0e\x66\x65tchVariables\x12\x19\n\x08lease_ms\x18\x07 \x01(\x03R\x07leaseMs\x12\x18\n\x07\x63redits\x18\x08 \x01(\rR\x07\x63redits\x12\x34\n\x04pool\x18\t \x01(\x0b\x32\x1b.millrace.v1.PoolMembershipH\x00R\x04pool\x88\x01\x01\x12:\n\x08\x61ttempts\x18\n \x01(\x0b\x32\x19.millrace.v1.AttemptRulesH\x01R\x08\x61ttempts\x88\x01\x01\x42\x07\n\x05_poolB\x0b\n\t_attempts\"a\n\x0c\x41ttemptRules\x12&\n\x0flost_leases_max\x18\x01 \x01(\rR\rlostLeasesMax\x12\x1d\n\x07\x65\x64ition\x18\x02 \x01(\rH\x00R\x07\x65\x64ition\x88\x01\x01\x42\n\n\x08_edition\"t\n\x0ePoolMembership\x12\x14\n\x05share\x18\x01 \x01(\x01R\x05share\x12\x1a\n\x08priority\x18\x02 \x01(\x01R\x08priority\x12\x16\n\x06weight\x18\x03 \x01(\rR\x06weight\x12\x18\n\x07limited\x18\x04 \x01(\x08R\x07limited\"B\n\x06\x43redit\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\x12\x14\n\x05\x63ount\x18\x02 \x01(\x05R\x05\x63ount\"M\n\x0b\x44\x65liveryAck\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\x12\x1a\n\x08sequence\x18\x02 \x01(\x04R\x08sequence\"~\n\x0cOutcomeBatch\x12\x14\n\x05\x62\x61tch\x18\x01 \x01(\x04R\x05\x62\x61tch\x12\x30\n\x08outcomes\x18\x02 \x03(\x0b\x32\x14.millrace.v1.OutcomeR\x08outcomes\x12\x1b\n\x06refill\x18\x03 \x01(\x08H\x00R\x06refill\x88\x01\x01\x42\t\n\x07_refill\"\xbe\x04\n\x07Outcome\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12:\n\x08\x63omplete\x18\x02 \x01(\x0b\x32\x1c.millrace.v1.CompleteOutcomeH\x00R\x08\x63omplete\x12.\n\x04\x66\x61il\x18\x03 \x01(\x0b\x32\x18.millrace.v1.FailOutcomeH\x00R\x04\x66\x61il\x12\x41\n\x0bthrow_error\x18\x04 \x01(\x0b\x32\x1e.millrace.v1.ThrowErrorOutcomeH\x00R\nthrowError\x12;\n\tgive_back\x18\x05 \x01(\x0b\x32\x1c.millrace.v1.GiveBackOutcomeH\x00R\x08giveBack\x12\x44\n\x0c\x65xtend_lease\x18\x06 \x01(\x0b\x32\x1f.millrace.v1.ExtendLeaseOutcomeH\x00R\x0b\x65xtendLease\x12\x34\n\x13operation_reference\x18\x07 \x01(\x04H\x01R\x12operationReference\x88\x01\x01\x12$\n\x0blease_token\x18\x08 \x01(\tH\x02R\nleaseToken\x88\x01\x01\x12J\n\rwrite_journal\x18\t \x01(\x0b\x32 .millrace.v1.WriteJournalOutcomeH\x03R\x0cwriteJournal\x88\x01\x01\x42\x06\n\x04kindB\x16\n\x14_operation_referenceB\x0e\n\x0c_lease_tokenB\x10\n\x0e_write_journal\"\xad\x01\n\x13WriteJournalOutcome\x12\x14\n\x05known\x18\x01 \x01(\rR\x05known\x12/\n\x07\x65ntries\x18\x02 \x03(\x0b\x32\x15.millrace.v1.NewEntryR\x07\x65ntries\x12\x12\n\x04park\x18\x03 \x01(\x08R\x04park\x12\x31\n\x05marks\x18\x04 \x01(\x0b\x32\x16.millrace.v1.StepMarksH\x00R\x05marks\x88\x01\x01\x42\x08\n\x06_marks\"t\n\x0f\x43ompleteOutcome\x12\x1c\n\tvariables\x18\x01 \x01(\tR\tvariables\x12\x38\n\x06result\x18\x02 \x01(\x0b\x32\x1b.gateway_protocol.JobResultH\x00R\x06result\x88\x01\x01\x42\t\n\x07_result\"\xb4\x01\n\x0b\x46\x61ilOutcome\x12\x18\n\x07retries\x18\x01 \x01(\x05R\x07retries\x12\x1d\n\nbackoff_ms\x18\x02 \x01(\x03R\tbackoffMs\x12\x18\n\x07message\x18\x03 \x01(\tR\x07message\x12\x1c\n\tvariables\x18\x04 \x01(\tR\tvariables\x12$\n\x0bstack_trace\x18\x05 \x01(\tH\x00R\nstackTrace\x88\x01\x01\x42\x0e\n\x0c_stack_trace\"_\n\x11ThrowErrorOutcome\x12\x12\n\x04\x63ode\x18\x01 \x01(\tR\x04\x63ode\x12\x18\n\x07message\x18\x02 \x01(\tR\x07message\x12\x1c\n\tvariables\x18\x03 \x01(\tR\tvariables\"\x11\n\x0fGiveBackOutcome\"/\n\x12\x45xtendLeaseOutcome\x12\x19\n\x08lease_ms\x18\x01 \x01(\x03R\x07leaseMs\"1\n\x0bUnsubscribe\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\"\xa4\x02\n\nSubscribed\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\x12\x16\n\x06\x61\x63tive\x18\x02 \x01(\x08R\x06\x61\x63tive\x12\x12\n\x04\x63ode\x18\x03 \x01(\x05R\x04\x63ode\x12\x18\n\x07message\x18\x04 \x01(\tR\x07message\x12$\n\x0e\x61\x63k_timeout_ms\x18\x05 \x01(\x03R\x0c\x61\x63kTimeoutMs\x12\x1f\n\x0b\x63redits_max\x18\x06 \x01(\rR\ncreditsMax\x12\x1b\n\x06pooled\x18\x07 \x01(\x08H\x00R\x06pooled\x88\x01\x01\x12*\n\x0etakes_journals\x18\x08 \x01(\x08H\x01R\rtakesJournals\x88\x01\x01\x42\t\n\x07_pooledB\x11\n\x0f_takes_journals\"\x98\x01\n\x08JobBatch\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\x12\x1a\n\x08sequence\x18\x02 \x01(\x04R\x08sequence\x12\x32\n\x04jobs\x18\x03 \x03(\x0b\x32\x1e.gateway_protocol.ActivatedJobR\x04jobs\x12\x18\n\x07waiting\x18\x04 \x01(\rR\x07waiting\"\xc1\x01\n\x0bResultBatch\x12\x14\n\x05\x62\x61tch\x18\x01 \x01(\x04R\x05\x62\x61tch\x12\x34\n\x07results\x18\x02 \x03(\x0b\x32\x1a.millrace.v1.OutcomeResultR\x07results\x12\x38\n\tpositions\x18\x03 \x03(\x0b\x32\x1a.millrace.v1.PositionTokenR\tpositions\x12\x1f\n\x08refilled\x18\x04 \x01(\rH\x00R\x08refilled\x88\x01\x01\x42\x0b\n\t_refilled\"\x84\x02\n\rOutcomeResult\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x12\n\x04\x63ode\x18\x02 \x01(\x05R\x04\x63ode\x12\x18\n\x07message\x18\x03 \x01(\tR\x07message\x12\x1f\n\x0b\x64\x65\x61\x64line_ms\x18\x04 \x01(\x03R\ndeadlineMs\x12*\n\x0estatus_details\x18\x05 \x01(\x0cH\x00R\rstatusDetails\x88\x01\x01\x12@\n\x07journal\x18\x06 \x01(\x0b\x32!.millrace.v1.WriteJournalResponseH\x01R\x07journal\x88\x01\x01\x42\x11\n\x0f_status_detailsB\n\n\x08_journal\"J\n\x0e\x43reditReturned\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\x12\x14\n\x05\x63ount\x18\x02 \x01(\rR\x05\x63ount\"\xcb\x01\n\x0bJobsRevoked\x12\x19\n\x08job_keys\x18\x01 \x03(\x03R\x07jobKeys\x12\x37\n\x06reason\x18\x02 \x01(\x0e\x32\x1f.millrace.v1.JobsRevoked.ReasonR\x06reason\"h\n\x06Reason\x12\x16\n\x12REASON_UNSPECIFIED\x10\x00\x12\x13\n\x0fREASON_CANCELED\x10\x01\x12\x14\n\x10REASON_TIMED_OUT\x10\x02\x12\x1b\n\x17REASON_NOT_ACKNOWLEDGED\x10\x03\"@\n\x0b\x44rainNotice\x12\x19\n\x08grace_ms\x18\x01 \x01(\x03R\x07graceMs\x12\x16\n\x06reason\x18\x02 \x01(\tR\x06reason2L\n\tJobStream\x12?\n\x04Work\x12\x18.millrace.v1.WorkRequest\x1a\x19.millrace.v1.WorkResponse(\x01\x30\x01\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1cmillrace/v1/job_stream.proto\x12\x0bmillrace.v1\x1a\x15gateway/gateway.proto\x1a\x19millrace/v1/journal.proto\x1a\x1amillrace/v1/position.proto\x1a\x1amillrace/v1/progress.proto\"\xb3\x02\n\x0bWorkRequest\x12\x36\n\tsubscribe\x18\x01 \x01(\x0b\x32\x16.millrace.v1.SubscribeH\x00R\tsubscribe\x12-\n\x06\x63redit\x18\x02 \x01(\x0b\x32\x13.millrace.v1.CreditH\x00R\x06\x63redit\x12=\n\x0c\x64\x65livery_ack\x18\x03 \x01(\x0b\x32\x18.millrace.v1.DeliveryAckH\x00R\x0b\x64\x65liveryAck\x12\x37\n\x08outcomes\x18\x04 \x01(\x0b\x32\x19.millrace.v1.OutcomeBatchH\x00R\x08outcomes\x12<\n\x0bunsubscribe\x18\x05 \x01(\x0b\x32\x18.millrace.v1.UnsubscribeH\x00R\x0bunsubscribeB\x07\n\x05\x66rame\"\xe5\x02\n\x0cWorkResponse\x12\x39\n\nsubscribed\x18\x01 \x01(\x0b\x32\x17.millrace.v1.SubscribedH\x00R\nsubscribed\x12+\n\x04jobs\x18\x02 \x01(\x0b\x32\x15.millrace.v1.JobBatchH\x00R\x04jobs\x12\x34\n\x07results\x18\x03 \x01(\x0b\x32\x18.millrace.v1.ResultBatchH\x00R\x07results\x12\x46\n\x0f\x63redit_returned\x18\x04 \x01(\x0b\x32\x1b.millrace.v1.CreditReturnedH\x00R\x0e\x63reditReturned\x12\x34\n\x07revoked\x18\x05 \x01(\x0b\x32\x18.millrace.v1.JobsRevokedH\x00R\x07revoked\x12\x30\n\x05\x64rain\x18\x06 \x01(\x0b\x32\x18.millrace.v1.DrainNoticeH\x00R\x05\x64rainB\x07\n\x05\x66rame\"\xa5\x03\n\tSubscribe\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\x12\x12\n\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n\x06worker\x18\x03 \x01(\tR\x06worker\x12\x1d\n\ntenant_ids\x18\x04 \x03(\tR\ttenantIds\x12\x43\n\rtenant_filter\x18\x05 \x01(\x0e\x32\x1e.gateway_protocol.TenantFilterR\x0ctenantFilter\x12\'\n\x0f\x66\x65tch_variables\x18\x06 \x03(\tR\x0e\x66\x65tchVariables\x12\x19\n\x08lease_ms\x18\x07 \x01(\x03R\x07leaseMs\x12\x18\n\x07\x63redits\x18\x08 \x01(\rR\x07\x63redits\x12\x34\n\x04pool\x18\t \x01(\x0b\x32\x1b.millrace.v1.PoolMembershipH\x00R\x04pool\x88\x01\x01\x12:\n\x08\x61ttempts\x18\n \x01(\x0b\x32\x19.millrace.v1.AttemptRulesH\x01R\x08\x61ttempts\x88\x01\x01\x42\x07\n\x05_poolB\x0b\n\t_attempts\"a\n\x0c\x41ttemptRules\x12&\n\x0flost_leases_max\x18\x01 \x01(\rR\rlostLeasesMax\x12\x1d\n\x07\x65\x64ition\x18\x02 \x01(\rH\x00R\x07\x65\x64ition\x88\x01\x01\x42\n\n\x08_edition\"t\n\x0ePoolMembership\x12\x14\n\x05share\x18\x01 \x01(\x01R\x05share\x12\x1a\n\x08priority\x18\x02 \x01(\x01R\x08priority\x12\x16\n\x06weight\x18\x03 \x01(\rR\x06weight\x12\x18\n\x07limited\x18\x04 \x01(\x08R\x07limited\"B\n\x06\x43redit\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\x12\x14\n\x05\x63ount\x18\x02 \x01(\x05R\x05\x63ount\"M\n\x0b\x44\x65liveryAck\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\x12\x1a\n\x08sequence\x18\x02 \x01(\x04R\x08sequence\"~\n\x0cOutcomeBatch\x12\x14\n\x05\x62\x61tch\x18\x01 \x01(\x04R\x05\x62\x61tch\x12\x30\n\x08outcomes\x18\x02 \x03(\x0b\x32\x14.millrace.v1.OutcomeR\x08outcomes\x12\x1b\n\x06refill\x18\x03 \x01(\x08H\x00R\x06refill\x88\x01\x01\x42\t\n\x07_refill\"\xa4\x05\n\x07Outcome\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12:\n\x08\x63omplete\x18\x02 \x01(\x0b\x32\x1c.millrace.v1.CompleteOutcomeH\x00R\x08\x63omplete\x12.\n\x04\x66\x61il\x18\x03 \x01(\x0b\x32\x18.millrace.v1.FailOutcomeH\x00R\x04\x66\x61il\x12\x41\n\x0bthrow_error\x18\x04 \x01(\x0b\x32\x1e.millrace.v1.ThrowErrorOutcomeH\x00R\nthrowError\x12;\n\tgive_back\x18\x05 \x01(\x0b\x32\x1c.millrace.v1.GiveBackOutcomeH\x00R\x08giveBack\x12\x44\n\x0c\x65xtend_lease\x18\x06 \x01(\x0b\x32\x1f.millrace.v1.ExtendLeaseOutcomeH\x00R\x0b\x65xtendLease\x12\x34\n\x13operation_reference\x18\x07 \x01(\x04H\x01R\x12operationReference\x88\x01\x01\x12$\n\x0blease_token\x18\x08 \x01(\tH\x02R\nleaseToken\x88\x01\x01\x12J\n\rwrite_journal\x18\t \x01(\x0b\x32 .millrace.v1.WriteJournalOutcomeH\x03R\x0cwriteJournal\x88\x01\x01\x12P\n\x0freport_progress\x18\n \x01(\x0b\x32\".millrace.v1.ReportProgressOutcomeH\x04R\x0ereportProgress\x88\x01\x01\x42\x06\n\x04kindB\x16\n\x14_operation_referenceB\x0e\n\x0c_lease_tokenB\x10\n\x0e_write_journalB\x12\n\x10_report_progress\"\xb0\x01\n\x15ReportProgressOutcome\x12\x39\n\x08progress\x18\x01 \x01(\x0b\x32\x18.millrace.v1.JobProgressH\x00R\x08progress\x88\x01\x01\x12*\n\x05lines\x18\x02 \x03(\x0b\x32\x14.millrace.v1.LogLineR\x05lines\x12#\n\rdropped_lines\x18\x03 \x01(\rR\x0c\x64roppedLinesB\x0b\n\t_progress\"\xad\x01\n\x13WriteJournalOutcome\x12\x14\n\x05known\x18\x01 \x01(\rR\x05known\x12/\n\x07\x65ntries\x18\x02 \x03(\x0b\x32\x15.millrace.v1.NewEntryR\x07\x65ntries\x12\x12\n\x04park\x18\x03 \x01(\x08R\x04park\x12\x31\n\x05marks\x18\x04 \x01(\x0b\x32\x16.millrace.v1.StepMarksH\x00R\x05marks\x88\x01\x01\x42\x08\n\x06_marks\"t\n\x0f\x43ompleteOutcome\x12\x1c\n\tvariables\x18\x01 \x01(\tR\tvariables\x12\x38\n\x06result\x18\x02 \x01(\x0b\x32\x1b.gateway_protocol.JobResultH\x00R\x06result\x88\x01\x01\x42\t\n\x07_result\"\xb4\x01\n\x0b\x46\x61ilOutcome\x12\x18\n\x07retries\x18\x01 \x01(\x05R\x07retries\x12\x1d\n\nbackoff_ms\x18\x02 \x01(\x03R\tbackoffMs\x12\x18\n\x07message\x18\x03 \x01(\tR\x07message\x12\x1c\n\tvariables\x18\x04 \x01(\tR\tvariables\x12$\n\x0bstack_trace\x18\x05 \x01(\tH\x00R\nstackTrace\x88\x01\x01\x42\x0e\n\x0c_stack_trace\"_\n\x11ThrowErrorOutcome\x12\x12\n\x04\x63ode\x18\x01 \x01(\tR\x04\x63ode\x12\x18\n\x07message\x18\x02 \x01(\tR\x07message\x12\x1c\n\tvariables\x18\x03 \x01(\tR\tvariables\"\x11\n\x0fGiveBackOutcome\"/\n\x12\x45xtendLeaseOutcome\x12\x19\n\x08lease_ms\x18\x01 \x01(\x03R\x07leaseMs\"1\n\x0bUnsubscribe\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\"\xe0\x02\n\nSubscribed\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\x12\x16\n\x06\x61\x63tive\x18\x02 \x01(\x08R\x06\x61\x63tive\x12\x12\n\x04\x63ode\x18\x03 \x01(\x05R\x04\x63ode\x12\x18\n\x07message\x18\x04 \x01(\tR\x07message\x12$\n\x0e\x61\x63k_timeout_ms\x18\x05 \x01(\x03R\x0c\x61\x63kTimeoutMs\x12\x1f\n\x0b\x63redits_max\x18\x06 \x01(\rR\ncreditsMax\x12\x1b\n\x06pooled\x18\x07 \x01(\x08H\x00R\x06pooled\x88\x01\x01\x12*\n\x0etakes_journals\x18\x08 \x01(\x08H\x01R\rtakesJournals\x88\x01\x01\x12(\n\rtakes_reports\x18\t \x01(\x08H\x02R\x0ctakesReports\x88\x01\x01\x42\t\n\x07_pooledB\x11\n\x0f_takes_journalsB\x10\n\x0e_takes_reports\"\x98\x01\n\x08JobBatch\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\x12\x1a\n\x08sequence\x18\x02 \x01(\x04R\x08sequence\x12\x32\n\x04jobs\x18\x03 \x03(\x0b\x32\x1e.gateway_protocol.ActivatedJobR\x04jobs\x12\x18\n\x07waiting\x18\x04 \x01(\rR\x07waiting\"\xc1\x01\n\x0bResultBatch\x12\x14\n\x05\x62\x61tch\x18\x01 \x01(\x04R\x05\x62\x61tch\x12\x34\n\x07results\x18\x02 \x03(\x0b\x32\x1a.millrace.v1.OutcomeResultR\x07results\x12\x38\n\tpositions\x18\x03 \x03(\x0b\x32\x1a.millrace.v1.PositionTokenR\tpositions\x12\x1f\n\x08refilled\x18\x04 \x01(\rH\x00R\x08refilled\x88\x01\x01\x42\x0b\n\t_refilled\"\x84\x02\n\rOutcomeResult\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x12\n\x04\x63ode\x18\x02 \x01(\x05R\x04\x63ode\x12\x18\n\x07message\x18\x03 \x01(\tR\x07message\x12\x1f\n\x0b\x64\x65\x61\x64line_ms\x18\x04 \x01(\x03R\ndeadlineMs\x12*\n\x0estatus_details\x18\x05 \x01(\x0cH\x00R\rstatusDetails\x88\x01\x01\x12@\n\x07journal\x18\x06 \x01(\x0b\x32!.millrace.v1.WriteJournalResponseH\x01R\x07journal\x88\x01\x01\x42\x11\n\x0f_status_detailsB\n\n\x08_journal\"J\n\x0e\x43reditReturned\x12\"\n\x0csubscription\x18\x01 \x01(\rR\x0csubscription\x12\x14\n\x05\x63ount\x18\x02 \x01(\rR\x05\x63ount\"\xcb\x01\n\x0bJobsRevoked\x12\x19\n\x08job_keys\x18\x01 \x03(\x03R\x07jobKeys\x12\x37\n\x06reason\x18\x02 \x01(\x0e\x32\x1f.millrace.v1.JobsRevoked.ReasonR\x06reason\"h\n\x06Reason\x12\x16\n\x12REASON_UNSPECIFIED\x10\x00\x12\x13\n\x0fREASON_CANCELED\x10\x01\x12\x14\n\x10REASON_TIMED_OUT\x10\x02\x12\x1b\n\x17REASON_NOT_ACKNOWLEDGED\x10\x03\"@\n\x0b\x44rainNotice\x12\x19\n\x08grace_ms\x18\x01 \x01(\x03R\x07graceMs\x12\x16\n\x06reason\x18\x02 \x01(\tR\x06reason2L\n\tJobStream\x12?\n\x04Work\x12\x18.millrace.v1.WorkRequest\x1a\x19.millrace.v1.WorkResponse(\x01\x30\x01\x62\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'millrace.v1.job_stream_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_WORKREQUEST']._serialized_start=124
-  _globals['_WORKREQUEST']._serialized_end=431
-  _globals['_WORKRESPONSE']._serialized_start=434
-  _globals['_WORKRESPONSE']._serialized_end=791
-  _globals['_SUBSCRIBE']._serialized_start=794
-  _globals['_SUBSCRIBE']._serialized_end=1215
-  _globals['_ATTEMPTRULES']._serialized_start=1217
-  _globals['_ATTEMPTRULES']._serialized_end=1314
-  _globals['_POOLMEMBERSHIP']._serialized_start=1316
-  _globals['_POOLMEMBERSHIP']._serialized_end=1432
-  _globals['_CREDIT']._serialized_start=1434
-  _globals['_CREDIT']._serialized_end=1500
-  _globals['_DELIVERYACK']._serialized_start=1502
-  _globals['_DELIVERYACK']._serialized_end=1579
-  _globals['_OUTCOMEBATCH']._serialized_start=1581
-  _globals['_OUTCOMEBATCH']._serialized_end=1707
-  _globals['_OUTCOME']._serialized_start=1710
-  _globals['_OUTCOME']._serialized_end=2284
-  _globals['_WRITEJOURNALOUTCOME']._serialized_start=2287
-  _globals['_WRITEJOURNALOUTCOME']._serialized_end=2460
-  _globals['_COMPLETEOUTCOME']._serialized_start=2462
-  _globals['_COMPLETEOUTCOME']._serialized_end=2578
-  _globals['_FAILOUTCOME']._serialized_start=2581
-  _globals['_FAILOUTCOME']._serialized_end=2761
-  _globals['_THROWERROROUTCOME']._serialized_start=2763
-  _globals['_THROWERROROUTCOME']._serialized_end=2858
-  _globals['_GIVEBACKOUTCOME']._serialized_start=2860
-  _globals['_GIVEBACKOUTCOME']._serialized_end=2877
-  _globals['_EXTENDLEASEOUTCOME']._serialized_start=2879
-  _globals['_EXTENDLEASEOUTCOME']._serialized_end=2926
-  _globals['_UNSUBSCRIBE']._serialized_start=2928
-  _globals['_UNSUBSCRIBE']._serialized_end=2977
-  _globals['_SUBSCRIBED']._serialized_start=2980
-  _globals['_SUBSCRIBED']._serialized_end=3272
-  _globals['_JOBBATCH']._serialized_start=3275
-  _globals['_JOBBATCH']._serialized_end=3427
-  _globals['_RESULTBATCH']._serialized_start=3430
-  _globals['_RESULTBATCH']._serialized_end=3623
-  _globals['_OUTCOMERESULT']._serialized_start=3626
-  _globals['_OUTCOMERESULT']._serialized_end=3886
-  _globals['_CREDITRETURNED']._serialized_start=3888
-  _globals['_CREDITRETURNED']._serialized_end=3962
-  _globals['_JOBSREVOKED']._serialized_start=3965
-  _globals['_JOBSREVOKED']._serialized_end=4168
-  _globals['_JOBSREVOKED_REASON']._serialized_start=4064
-  _globals['_JOBSREVOKED_REASON']._serialized_end=4168
-  _globals['_DRAINNOTICE']._serialized_start=4170
-  _globals['_DRAINNOTICE']._serialized_end=4234
-  _globals['_JOBSTREAM']._serialized_start=4236
-  _globals['_JOBSTREAM']._serialized_end=4312
+  _globals['_WORKREQUEST']._serialized_start=152
+  _globals['_WORKREQUEST']._serialized_end=459
+  _globals['_WORKRESPONSE']._serialized_start=462
+  _globals['_WORKRESPONSE']._serialized_end=819
+  _globals['_SUBSCRIBE']._serialized_start=822
+  _globals['_SUBSCRIBE']._serialized_end=1243
+  _globals['_ATTEMPTRULES']._serialized_start=1245
+  _globals['_ATTEMPTRULES']._serialized_end=1342
+  _globals['_POOLMEMBERSHIP']._serialized_start=1344
+  _globals['_POOLMEMBERSHIP']._serialized_end=1460
+  _globals['_CREDIT']._serialized_start=1462
+  _globals['_CREDIT']._serialized_end=1528
+  _globals['_DELIVERYACK']._serialized_start=1530
+  _globals['_DELIVERYACK']._serialized_end=1607
+  _globals['_OUTCOMEBATCH']._serialized_start=1609
+  _globals['_OUTCOMEBATCH']._serialized_end=1735
+  _globals['_OUTCOME']._serialized_start=1738
+  _globals['_OUTCOME']._serialized_end=2414
+  _globals['_REPORTPROGRESSOUTCOME']._serialized_start=2417
+  _globals['_REPORTPROGRESSOUTCOME']._serialized_end=2593
+  _globals['_WRITEJOURNALOUTCOME']._serialized_start=2596
+  _globals['_WRITEJOURNALOUTCOME']._serialized_end=2769
+  _globals['_COMPLETEOUTCOME']._serialized_start=2771
+  _globals['_COMPLETEOUTCOME']._serialized_end=2887
+  _globals['_FAILOUTCOME']._serialized_start=2890
+  _globals['_FAILOUTCOME']._serialized_end=3070
+  _globals['_THROWERROROUTCOME']._serialized_start=3072
+  _globals['_THROWERROROUTCOME']._serialized_end=3167
+  _globals['_GIVEBACKOUTCOME']._serialized_start=3169
+  _globals['_GIVEBACKOUTCOME']._serialized_end=3186
+  _globals['_EXTENDLEASEOUTCOME']._serialized_start=3188
+  _globals['_EXTENDLEASEOUTCOME']._serialized_end=3235
+  _globals['_UNSUBSCRIBE']._serialized_start=3237
+  _globals['_UNSUBSCRIBE']._serialized_end=3286
+  _globals['_SUBSCRIBED']._serialized_start=3289
+  _globals['_SUBSCRIBED']._serialized_end=3641
+  _globals['_JOBBATCH']._serialized_start=3644
+  _globals['_JOBBATCH']._serialized_end=3796
+  _globals['_RESULTBATCH']._serialized_start=3799
+  _globals['_RESULTBATCH']._serialized_end=3992
+  _globals['_OUTCOMERESULT']._serialized_start=3995
+  _globals['_OUTCOMERESULT']._serialized_end=4255
+  _globals['_CREDITRETURNED']._serialized_start=4257
+  _globals['_CREDITRETURNED']._serialized_end=4331
+  _globals['_JOBSREVOKED']._serialized_start=4334
+  _globals['_JOBSREVOKED']._serialized_end=4537
+  _globals['_JOBSREVOKED_REASON']._serialized_start=4433
+  _globals['_JOBSREVOKED_REASON']._serialized_end=4537
+  _globals['_DRAINNOTICE']._serialized_start=4539
+  _globals['_DRAINNOTICE']._serialized_end=4603
+  _globals['_JOBSTREAM']._serialized_start=4605
+  _globals['_JOBSTREAM']._serialized_end=4681
 # @@protoc_insertion_point(module_scope)

@@ -1,6 +1,7 @@
 from millrace._contract.gateway import gateway_pb2 as _gateway_pb2
 from millrace._contract.millrace.v1 import journal_pb2 as _journal_pb2
 from millrace._contract.millrace.v1 import position_pb2 as _position_pb2
+from millrace._contract.millrace.v1 import progress_pb2 as _progress_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
@@ -110,7 +111,7 @@ class OutcomeBatch(_message.Message):
     def __init__(self, batch: _Optional[int] = ..., outcomes: _Optional[_Iterable[_Union[Outcome, _Mapping]]] = ..., refill: bool = ...) -> None: ...
 
 class Outcome(_message.Message):
-    __slots__ = ("job_key", "complete", "fail", "throw_error", "give_back", "extend_lease", "operation_reference", "lease_token", "write_journal")
+    __slots__ = ("job_key", "complete", "fail", "throw_error", "give_back", "extend_lease", "operation_reference", "lease_token", "write_journal", "report_progress")
     JOB_KEY_FIELD_NUMBER: _ClassVar[int]
     COMPLETE_FIELD_NUMBER: _ClassVar[int]
     FAIL_FIELD_NUMBER: _ClassVar[int]
@@ -120,6 +121,7 @@ class Outcome(_message.Message):
     OPERATION_REFERENCE_FIELD_NUMBER: _ClassVar[int]
     LEASE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     WRITE_JOURNAL_FIELD_NUMBER: _ClassVar[int]
+    REPORT_PROGRESS_FIELD_NUMBER: _ClassVar[int]
     job_key: int
     complete: CompleteOutcome
     fail: FailOutcome
@@ -129,7 +131,18 @@ class Outcome(_message.Message):
     operation_reference: int
     lease_token: str
     write_journal: WriteJournalOutcome
-    def __init__(self, job_key: _Optional[int] = ..., complete: _Optional[_Union[CompleteOutcome, _Mapping]] = ..., fail: _Optional[_Union[FailOutcome, _Mapping]] = ..., throw_error: _Optional[_Union[ThrowErrorOutcome, _Mapping]] = ..., give_back: _Optional[_Union[GiveBackOutcome, _Mapping]] = ..., extend_lease: _Optional[_Union[ExtendLeaseOutcome, _Mapping]] = ..., operation_reference: _Optional[int] = ..., lease_token: _Optional[str] = ..., write_journal: _Optional[_Union[WriteJournalOutcome, _Mapping]] = ...) -> None: ...
+    report_progress: ReportProgressOutcome
+    def __init__(self, job_key: _Optional[int] = ..., complete: _Optional[_Union[CompleteOutcome, _Mapping]] = ..., fail: _Optional[_Union[FailOutcome, _Mapping]] = ..., throw_error: _Optional[_Union[ThrowErrorOutcome, _Mapping]] = ..., give_back: _Optional[_Union[GiveBackOutcome, _Mapping]] = ..., extend_lease: _Optional[_Union[ExtendLeaseOutcome, _Mapping]] = ..., operation_reference: _Optional[int] = ..., lease_token: _Optional[str] = ..., write_journal: _Optional[_Union[WriteJournalOutcome, _Mapping]] = ..., report_progress: _Optional[_Union[ReportProgressOutcome, _Mapping]] = ...) -> None: ...
+
+class ReportProgressOutcome(_message.Message):
+    __slots__ = ("progress", "lines", "dropped_lines")
+    PROGRESS_FIELD_NUMBER: _ClassVar[int]
+    LINES_FIELD_NUMBER: _ClassVar[int]
+    DROPPED_LINES_FIELD_NUMBER: _ClassVar[int]
+    progress: _progress_pb2.JobProgress
+    lines: _containers.RepeatedCompositeFieldContainer[_progress_pb2.LogLine]
+    dropped_lines: int
+    def __init__(self, progress: _Optional[_Union[_progress_pb2.JobProgress, _Mapping]] = ..., lines: _Optional[_Iterable[_Union[_progress_pb2.LogLine, _Mapping]]] = ..., dropped_lines: _Optional[int] = ...) -> None: ...
 
 class WriteJournalOutcome(_message.Message):
     __slots__ = ("known", "entries", "park", "marks")
@@ -192,7 +205,7 @@ class Unsubscribe(_message.Message):
     def __init__(self, subscription: _Optional[int] = ...) -> None: ...
 
 class Subscribed(_message.Message):
-    __slots__ = ("subscription", "active", "code", "message", "ack_timeout_ms", "credits_max", "pooled", "takes_journals")
+    __slots__ = ("subscription", "active", "code", "message", "ack_timeout_ms", "credits_max", "pooled", "takes_journals", "takes_reports")
     SUBSCRIPTION_FIELD_NUMBER: _ClassVar[int]
     ACTIVE_FIELD_NUMBER: _ClassVar[int]
     CODE_FIELD_NUMBER: _ClassVar[int]
@@ -201,6 +214,7 @@ class Subscribed(_message.Message):
     CREDITS_MAX_FIELD_NUMBER: _ClassVar[int]
     POOLED_FIELD_NUMBER: _ClassVar[int]
     TAKES_JOURNALS_FIELD_NUMBER: _ClassVar[int]
+    TAKES_REPORTS_FIELD_NUMBER: _ClassVar[int]
     subscription: int
     active: bool
     code: int
@@ -209,7 +223,8 @@ class Subscribed(_message.Message):
     credits_max: int
     pooled: bool
     takes_journals: bool
-    def __init__(self, subscription: _Optional[int] = ..., active: bool = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., ack_timeout_ms: _Optional[int] = ..., credits_max: _Optional[int] = ..., pooled: bool = ..., takes_journals: bool = ...) -> None: ...
+    takes_reports: bool
+    def __init__(self, subscription: _Optional[int] = ..., active: bool = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., ack_timeout_ms: _Optional[int] = ..., credits_max: _Optional[int] = ..., pooled: bool = ..., takes_journals: bool = ..., takes_reports: bool = ...) -> None: ...
 
 class JobBatch(_message.Message):
     __slots__ = ("subscription", "sequence", "jobs", "waiting")

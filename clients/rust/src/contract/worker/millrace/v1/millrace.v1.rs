@@ -500,6 +500,125 @@ pub struct PositionToken {
     #[prost(int64, tag="2")]
     pub position: i64,
 }
+/// What a handler has said since the last call.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReportProgressRequest {
+    /// Key of the job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// The `jobLeaseToken` of the job.
+    #[prost(string, tag="2")]
+    pub lease_token: ::prost::alloc::string::String,
+    /// The latest progress. Default: it stays as it is.
+    #[prost(message, optional, tag="3")]
+    pub progress: ::core::option::Option<JobProgress>,
+    /// In the order in which they were written. The broker drops all but the last 100, and counts them.
+    #[prost(message, repeated, tag="4")]
+    pub lines: ::prost::alloc::vec::Vec<LogLine>,
+    /// How many lines the worker has dropped. Default: 0.
+    #[prost(uint32, tag="5")]
+    pub dropped_lines: u32,
+}
+/// The report is written.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReportProgressResponse {
+}
+/// How far a job has come, in units of the handler's choice.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobProgress {
+    /// Units that are done.
+    #[prost(int64, tag="1")]
+    pub done: i64,
+    /// All units. Default (0): unknown.
+    #[prost(int64, tag="2")]
+    pub total: i64,
+    /// Text for people. Cut after 1,000 characters. Default: none.
+    #[prost(string, tag="3")]
+    pub message: ::prost::alloc::string::String,
+}
+/// A line of a job's log. Its time is that at which the broker gets it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LogLine {
+    /// How serious it is.
+    #[prost(enumeration="LogLevel", tag="1")]
+    pub level: i32,
+    /// Text for people. Cut after 1,000 characters.
+    #[prost(string, tag="2")]
+    pub message: ::prost::alloc::string::String,
+}
+/// What a handler has emitted since the last call. A worker sends the next call when this one is answered.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EmitOutputRequest {
+    /// Key of the job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// The `jobLeaseToken` of the job.
+    #[prost(string, tag="2")]
+    pub lease_token: ::prost::alloc::string::String,
+    /// How many outputs the earlier calls with this lease token had. Default: 0.
+    #[prost(uint32, tag="3")]
+    pub offset: u32,
+    /// In their order. At most 1,000, with 1 MiB of data together.
+    #[prost(message, repeated, tag="4")]
+    pub outputs: ::prost::alloc::vec::Vec<EmittedOutput>,
+}
+/// The output is stored.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EmitOutputResponse {
+}
+/// One output of a handler.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EmittedOutput {
+    /// 1 to 100 characters.
+    #[prost(string, tag="1")]
+    pub name: ::prost::alloc::string::String,
+    /// JSON text of an object, at most 64 KiB. Default (empty): `{}`.
+    #[prost(string, tag="2")]
+    pub data: ::prost::alloc::string::String,
+    /// The step that has emitted it, at most 1,000 characters. Default (empty): none.
+    #[prost(string, tag="3")]
+    pub step: ::prost::alloc::string::String,
+    /// Rises whenever the handler or a step runs again under this lease token. At most 10,000. Default: 0.
+    #[prost(uint32, tag="4")]
+    pub repetition: u32,
+}
+/// How serious a line is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum LogLevel {
+    /// The same as LOG_LEVEL_INFO.
+    Unspecified = 0,
+    /// Information.
+    Info = 1,
+    /// A warning.
+    Warn = 2,
+    /// An error.
+    Error = 3,
+}
+impl LogLevel {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "LOG_LEVEL_UNSPECIFIED",
+            Self::Info => "LOG_LEVEL_INFO",
+            Self::Warn => "LOG_LEVEL_WARN",
+            Self::Error => "LOG_LEVEL_ERROR",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "LOG_LEVEL_UNSPECIFIED" => Some(Self::Unspecified),
+            "LOG_LEVEL_INFO" => Some(Self::Info),
+            "LOG_LEVEL_WARN" => Some(Self::Warn),
+            "LOG_LEVEL_ERROR" => Some(Self::Error),
+            _ => None,
+        }
+    }
+}
 /// A message from the worker.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct WorkRequest {
@@ -694,13 +813,18 @@ pub struct Outcome {
     /// `takes_journals`.
     #[prost(message, optional, tag="9")]
     pub write_journal: ::core::option::Option<WriteJournalOutcome>,
-    /// The kind of outcome. INVALID_ARGUMENT unless exactly one of these and `write_journal` is set.
+    /// In place of a kind: the handler has progress or log lines. Only after `takes_reports`.
+    #[prost(message, optional, tag="10")]
+    pub report_progress: ::core::option::Option<ReportProgressOutcome>,
+    /// The kind of outcome. INVALID_ARGUMENT unless exactly one of these, `write_journal` and
+    /// `report_progress` is set.
     #[prost(oneof="outcome::Kind", tags="2, 3, 4, 5, 6")]
     pub kind: ::core::option::Option<outcome::Kind>,
 }
 /// Nested message and enum types in `Outcome`.
 pub mod outcome {
-    /// The kind of outcome. INVALID_ARGUMENT unless exactly one of these and `write_journal` is set.
+    /// The kind of outcome. INVALID_ARGUMENT unless exactly one of these, `write_journal` and
+    /// `report_progress` is set.
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Kind {
         /// The job is completed.
@@ -719,6 +843,20 @@ pub mod outcome {
         #[prost(message, tag="6")]
         ExtendLease(super::ExtendLeaseOutcome),
     }
+}
+/// Does what ReportProgress (progress.proto) does, with the key and the lease token of the outcome.
+/// Do not send it again: that would add its lines again. Its records carry no operation reference.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReportProgressOutcome {
+    /// As in ReportProgressRequest.
+    #[prost(message, optional, tag="1")]
+    pub progress: ::core::option::Option<JobProgress>,
+    /// As in ReportProgressRequest.
+    #[prost(message, repeated, tag="2")]
+    pub lines: ::prost::alloc::vec::Vec<LogLine>,
+    /// As in ReportProgressRequest.
+    #[prost(uint32, tag="3")]
+    pub dropped_lines: u32,
 }
 /// Does what WriteJournal (journal.proto) does, with the key and the lease token of the outcome. It is
 /// safe to repeat, and its records carry no operation reference.
@@ -830,6 +968,9 @@ pub struct Subscribed {
     /// true: outcomes on this stream may have `write_journal`.
     #[prost(bool, optional, tag="8")]
     pub takes_journals: ::core::option::Option<bool>,
+    /// true: outcomes on this stream may have `report_progress`.
+    #[prost(bool, optional, tag="9")]
+    pub takes_reports: ::core::option::Option<bool>,
 }
 /// Jobs for the worker, oldest first. Each has used one credit.
 #[derive(Clone, PartialEq, ::prost::Message)]
