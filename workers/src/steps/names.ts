@@ -55,10 +55,5 @@ export function receiveName(names: readonly string[]): string {
   return whole.length <= NAME_LENGTH_MAX ? whole : `receive:#${createHash('sha256').update(whole).digest('hex')}`;
 }
 
-const SURROGATE = /[\ud800-\udfff]/;
-
 /** The order of texts in every language: JavaScript's own compares UTF-16 units. */
-export function byCodePoint(one: string, other: string): number {
-  if (SURROGATE.test(one) || SURROGATE.test(other)) return Buffer.compare(Buffer.from(one), Buffer.from(other));
-  return one < other ? -1 : Number(one > other);
-}
+export const byCodePoint = (one: string, other: string): number => Buffer.compare(Buffer.from(one), Buffer.from(other));

@@ -2,7 +2,6 @@
 
 import { SEQUENCE_PREFIX } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { keepingLastName } from './group-index.ts';
 import { PagedIndex, PagedRows, ROWS_AHEAD } from './paged-rows.ts';
 import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
@@ -149,9 +148,11 @@ export class Creations {
   add(processInstanceKey: number, value: Value<'PROCESS_INSTANCE_CREATION'>): void {
     const { isCalled, tags, businessId, runtimeInstructions, fetchVariables } = value;
     if (!isCalled && tags.length + businessId.length + runtimeInstructions.length + fetchVariables.length === 0) return;
-    const slim = value.variables === '{}' ? value : { ...value, variables: '{}' };
+    const slim = { ...value, variables: '{}' };
     this.table.put(processInstanceKey, isCalled ? { value: slim, isCalled } : { value: slim });
   }
 }
 
-const businessName = keepingLastName((tenantId, bpmnProcessId, businessId) => `${tenantId}\n${bpmnProcessId}\n${businessId}`);
+function businessName(tenantId: string, bpmnProcessId: string, businessId: string): string {
+  return `${tenantId}\n${bpmnProcessId}\n${businessId}`;
+}

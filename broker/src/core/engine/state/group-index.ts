@@ -191,15 +191,3 @@ export class OrderedGroups<E> {
 export function groupName(...parts: readonly string[]): string {
   return parts.map((part) => `${part.length}:${part}`).join('');
 }
-
-type NameOf = (first: string, second: string, third: string) => string;
-
-/** Keeps the last name. A step asks for the same one several times, and V8 must flatten and hash each new text before a map can use it. */
-export function keepingLastName(nameOf: NameOf): NameOf {
-  let last = { first: '', second: '', third: '', name: nameOf('', '', '') };
-  return (first, second, third) => {
-    if (third !== last.third || second !== last.second || first !== last.first)
-      last = { first, second, third, name: nameOf(first, second, third) };
-    return last.name;
-  };
-}

@@ -243,11 +243,8 @@ export class PagedIndex<G extends Key, R extends object> {
     this.#rows = rows;
     this.paged = rows.groupedBy(groupsOf);
     rows.table.watch((key, before, after) => {
-      const left = before === undefined ? NO_KEYS : groupsOf(before);
-      const entered = after === undefined ? NO_KEYS : groupsOf(after);
-      if (left.length === 1 && entered.length === 1 && left[0] === entered[0]) return;
-      for (const group of left) this.resident.remove(group, key);
-      for (const group of entered) this.resident.add(group, key);
+      if (before !== undefined) for (const group of groupsOf(before)) this.resident.remove(group, key);
+      if (after !== undefined) for (const group of groupsOf(after)) this.resident.add(group, key);
     });
   }
 

@@ -2,7 +2,7 @@
 import { holdOfMessage, isHold, messageNamed } from '../../protocol/legacy-holds.ts';
 import type { TenantUse } from '../../protocol/shared-limit.ts';
 import { type Hold, type HoldName, RUN_IDS_LEVEL } from '../../protocol/values/run-id.ts';
-import { groupName, keepingLastName } from './group-index.ts';
+import { groupName } from './group-index.ts';
 import { DueIndex } from './heap.ts';
 import type { Messages } from './messages.ts';
 import { PagedIndex, PagedRows } from './paged-rows.ts';
@@ -100,8 +100,6 @@ export class RunIds {
   }
 }
 
-const holdName = keepingLastName(groupName);
-
 function nameOf({ tenantId, idScope, businessId }: HoldName): string {
-  return holdName(tenantId, idScope, businessId);
+  return groupName(tenantId, idScope, businessId);
 }
