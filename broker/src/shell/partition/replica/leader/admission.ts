@@ -115,7 +115,9 @@ export class Admission {
     return new Promise((resolve) => {
       const id = this.#parts.requests.add(resolve, signal, requestId);
       if (isWatch(command) && this.#queues.committed.processUnwritten(command, id)) return;
-      this.#queues.inbox.add({ command, requestId: id, bytes, endsWork: exempt === true });
+      // A worker waits only briefly for a report, and an outcome that overtook it would make the engine reject it.
+      const endsWork = exempt === true || command.valueType === 'JOB_PROGRESS';
+      this.#queues.inbox.add({ command, requestId: id, bytes, endsWork });
       this.#queues.committed.forecast.waiting(command);
       this.#pacer.wake();
     });

@@ -55,7 +55,7 @@ export interface WaitingCommand {
   /** Number of the request that waits for the answer; 0 for none. */
   readonly requestId: number;
   readonly bytes: number;
-  /** See `SubmitOptions.exempt`. */
+  /** See `SubmitOptions.exempt`. Also true of a job's report, which must stay in front of its outcome. */
   readonly endsWork: boolean;
 }
 

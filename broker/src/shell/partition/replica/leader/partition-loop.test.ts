@@ -1,6 +1,7 @@
 /** Tests that the loop of a partition lets others work, also when each commit ends at once. */
 import { expect, test, vi } from 'vitest';
 import { BatchWriter } from '../../../../core/protocol/batch-codec.ts';
+import { LEVELS } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
@@ -174,5 +175,27 @@ test.each([
   await loop.submit(signal);
   await expect.poll(() => schedule.mock.calls.map(([delayMs]) => delayMs)).toContain(waitMs);
   schedule.mockRestore();
+  await loop.close();
+});
+
+test('an outcome does not overtake the reports of its job when they fill several batches', async () => {
+  const loop = await openLoop(
+    () => {},
+    () => 0,
+  );
+  loop.configure({
+    valueType: 'PARTITION',
+    intent: 'CONFIGURE',
+    key: -1,
+    value: valueTypes.PARTITION.codec.complete({ level: LEVELS.max }),
+  });
+  const lines = Array.from({ length: 100 }, () => ({ level: 'INFO', message: 'x'.repeat(1_000) }) as const);
+  const value = valueTypes.JOB_PROGRESS.codec.complete({ leaseToken: 't', lines });
+  const reports = Array.from({ length: 30 }, (_, key) => loop.submit({ valueType: 'JOB_PROGRESS', intent: 'REPORT', key, value }));
+  const outcome = loop.submit({ valueType: 'JOB', intent: 'COMPLETE', key: 29, value: valueTypes.JOB.codec.initial }, { exempt: true });
+  const answers = await Promise.all([...reports, outcome]);
+  const positions = answers.map((answer) => (answer.kind === 'record' ? answer.position : expect.unreachable(answer.kind)));
+  expect(new Set(positions).size).toBe(answers.length);
+  expect(positions).toEqual(positions.toSorted((one, other) => one - other));
   await loop.close();
 });
