@@ -3,6 +3,7 @@
 import { dualPackages } from './build-cjs.mjs';
 import { packAll } from './pack.mjs';
 import { strayFileProblems } from './packed-kinds.mjs';
+import { undeclaredTypeProblems } from './packed-types.mjs';
 import { root, run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 import { sizeProblems } from './size-limits.mjs';
@@ -11,7 +12,7 @@ await setUp();
 const problems = await sizeProblems();
 const tool = (path, ...args) => ['node', `node_modules/${path}`, ...args];
 for (const packed of await packAll()) {
-  problems.push(...strayFileProblems(packed));
+  problems.push(...strayFileProblems(packed), ...undeclaredTypeProblems(packed));
   if (dualPackages.includes(packed.folder)) await checkPackage(packed);
 }
 await checkCommonJs();

@@ -1,9 +1,9 @@
 /** The public API of @millrace/worker/testing. */
 
-export type { CoveredElement, ProcessCoverage } from './broker/coverage.ts';
 export type { InstanceExpectation, InstanceView } from './broker/expect-instance.ts';
 export type { IncidentPattern } from './broker/instance-checks.ts';
 export type { ElementHistory, IncidentHistory, InstanceHistory, MessageHistory } from './broker/instance-history.ts';
+export type { CoveredElement, ProcessCoverage } from './broker/process-coverage.ts';
 export type { TestRecord } from './broker/record.ts';
 export { createTestBroker, type IdleOptions, type TestBroker, type TestBrokerOptions } from './broker/test-broker.ts';
 export type { TestDuration } from './broker/test-duration.ts';
