@@ -31,7 +31,7 @@ export interface CompletedRun extends Pick<Job, 'type' | 'attempt' | 'tags' | 'e
 }
 
 interface Result extends Pick<Job, 'tenantId' | 'bpmnProcessId' | 'variables'> {
-  whole: CompletedRun | undefined;
+  readonly whole: CompletedRun | undefined;
 }
 
 /** A step, with what its records do not say. */
@@ -95,9 +95,8 @@ export class RecentResults {
         this.#firstLeases.delete(record.key);
       } else if (record.intent === 'CANCELED') this.#firstLeases.delete(record.key);
       else if (record.intent === 'LINKED') {
-        // A read follows the key to the retry.
-        const retried = this.get(record.key, nowMs);
-        if (retried !== undefined) retried.whole = undefined;
+        // The history leads from the key to the retry.
+        for (const generation of [this.#young, this.#old]) generation?.results.delete(record.key);
       } else if (record.key === job?.processInstanceKey && record.intent === 'ELEMENT_COMPLETED') {
         const definition = definitions.get(job.processDefinitionKey);
         if (definition !== undefined && isJobDefinition(definition.value)) this.#add(job, nowMs);

@@ -12,6 +12,7 @@ import type { ServiceContext } from '../gateway-context.ts';
 import { type Operation, operations } from '../operations.ts';
 import { refusalOfQuery, scopeOf } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
+import { editionOf } from '../runs/run-messages.ts';
 
 /** `movedTo`: the instance has this key since a move. Undefined: there is no such instance, or the caller may not see it. */
 export type Outcome = GetResultResponse | { readonly movedTo: bigint } | Refusal | undefined;
@@ -63,7 +64,7 @@ class OutcomeQueries {
     const canceled = { ...running, state: ResultState.RESULT_STATE_CANCELED };
     if (instance.state === 'TERMINATED') return isJob ? await this.#endOfRun(canceled) : canceled;
     if (instance.state === 'COMPLETED') {
-      const result = await this.#resultOf(instance, isJob);
+      const result = (isJob ? await this.#retryOf(key) : undefined) ?? (await this.#resultOf(instance, isJob));
       return typeof result === 'string' ? { ...running, state: ResultState.RESULT_STATE_COMPLETED, result } : result;
     }
     const incident = instance.hasIncident ? await this.#incidentIn(instance) : undefined;
@@ -73,16 +74,28 @@ class OutcomeQueries {
     return { ...running, state: ResultState.RESULT_STATE_INCIDENT, incident: { ...keys, elementId, errorType, errorMessage } };
   }
 
-  /** A cluster of an earlier release does not know this collection, and has no run that has failed or was retried. */
   async #endOfRun(canceled: GetResultResponse): Promise<Outcome> {
+    const run = await this.#runOf(canceled.processInstanceKey);
+    if (run === 'tooOld') return canceled;
+    if (run === undefined || isProblem<Refusal>(run)) return run;
+    if (run.nextKey) return { movedTo: BigInt(run.nextKey) };
+    return run.state === 'FAILED' ? { ...canceled, state: ResultState.RESULT_STATE_FAILED, failure: run.errorMessage ?? '' } : canceled;
+  }
+
+  /** Without the edition, the key of a completed run keeps its result after a retry. */
+  async #retryOf(key: bigint): Promise<Exclude<Outcome, GetResultResponse>> {
+    const run = await this.#runOf(key);
+    if (run === 'tooOld' || run === undefined) return undefined;
+    if (isProblem<Refusal>(run)) return run;
+    return run.nextKey && editionOf(run) > 0 ? { movedTo: BigInt(run.nextKey) } : undefined;
+  }
+
+  /** A cluster of an earlier release does not know this collection, and has no run that has failed or was retried. */
+  async #runOf(key: bigint): Promise<Item<'runs'> | Refusal | 'tooOld' | undefined> {
     const { upgrade } = this.#cluster;
-    if (upgrade !== undefined && upgrade.level < RUNS_LEVEL) return canceled;
-    const run = await this.#first('runs', { processInstanceKey: String(canceled.processInstanceKey) });
-    if (isProblem<Refusal>(run)) return run.code === status.INVALID_ARGUMENT ? canceled : run;
-    if (run?.nextKey) return { movedTo: BigInt(run.nextKey) };
-    return run?.state === 'FAILED'
-      ? { ...canceled, state: ResultState.RESULT_STATE_FAILED, failure: run.errorMessage ?? '' }
-      : run && canceled;
+    if (upgrade !== undefined && upgrade.level < RUNS_LEVEL) return 'tooOld';
+    const run = await this.#first('runs', { processInstanceKey: String(key) });
+    return isProblem<Refusal>(run) && run.code === status.INVALID_ARGUMENT ? 'tooOld' : run;
   }
 
   /** The permission to operate does not show the variables of instances that others have created. */
