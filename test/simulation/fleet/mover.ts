@@ -11,7 +11,7 @@ const CALLED_OFF_EVERY = 4;
 const CALL_OFF_MS_MAX = 1_000;
 
 export class Mover {
-  /** The key before each confirmed move, by the key after it. */
+  /** The key before each move that {@link noteMoves} has seen, by the key after it. */
   readonly formerKeys = new Map<bigint, bigint>();
   readonly #fleet: SimFleet;
   readonly #random: Random;
@@ -45,6 +45,14 @@ export class Mover {
     return problems.find((problem) => problem !== undefined);
   }
 
+  /** Asks the sources, because the answer to a move is lost if its broker is killed. */
+  noteMoves(): void {
+    for (const leader of this.#fleet.leaders)
+      for (const [, { phase, value }] of leader.state().moves.departures.entries())
+        if (phase === 'MOVED' || phase === 'SETTLED')
+          this.formerKeys.set(value.otherKey, wireKey(leader.partition.number, value.processInstanceKey));
+  }
+
   #clusterOf(key: bigint): SimCluster {
     return this.#fleet.clusters[clusterOfKey(key)] as SimCluster;
   }
@@ -57,7 +65,6 @@ export class Mover {
     const what = `${mode} ${processInstanceKey} to cluster ${clusterId}`;
     this.#fleet.tell('mover', what);
     const result = await submitCommand(moveInstance, request, gateway);
-    if (!isProblem(result) && result.movedKey > 0n) this.formerKeys.set(result.movedKey, processInstanceKey);
     this.#fleet.tell('mover', `${what}: ${isProblem(result) ? result.problem : result.reason || `it is ${result.movedKey}`}`);
     return isProblem(result) ? result.problem : result.reason || undefined;
   }

@@ -129,6 +129,7 @@ test.each(['complete', 'giveUp'] as const)(
       for (const { model, caller, worker } of walks) {
         const run = model.runs[0] as ModelRun;
         if ((await mover.submit({ processInstanceKey: run.key, clusterId: 1, partitionId: 0 })) !== undefined) continue;
+        mover.noteMoves();
         await worker.take();
         await worker.end(run, end);
         await caller.call('retry', run);

@@ -127,6 +127,7 @@ export function createFleet(random: Random): Actors {
       if (random.fraction() < (changeRate * stepMs) / 1_000) void operator.act();
       if (random.fraction() < (MOVE_RATE * stepMs) / 1_000) void mover.act();
     },
+    watch: () => mover.noteMoves(),
   });
   world.add(new Recovery(actors));
   return actors;
