@@ -3,7 +3,6 @@ import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { filesOf, readResults, writePage } from '../../tools/scripts/bench-page.mjs';
 import { runs, subjects } from '../../tools/scripts/bench-runs.mjs';
-import { scalingOf } from '../../tools/scripts/bench-scaling.mjs';
 import { measuredOf } from '../../tools/scripts/bench-suite.mjs';
 
 const about = { date: '2026-01-01', commit: 'abcdef0', machine: 'a machine', pairs: 5, isNoiseAccepted: false };
@@ -15,7 +14,7 @@ function rowOf(results: object, text: string): string | undefined {
     .find((line) => line.startsWith(`| ${text}`));
 }
 
-describe('the page on performance', () => {
+describe('the page of results', () => {
   it('is what the stored results say', () => {
     if (process.env['REWRITE'] === '1') writePage(readResults());
     for (const [path, text] of Object.entries(filesOf(readResults())))
@@ -31,12 +30,9 @@ describe('the page on performance', () => {
     expect(filesOf(results)['test/bench/results.svg']).toContain('missed: 0.26, at most 0.25');
   });
 
-  it('has the figures of default settings with those of BullMQ, and leaves the targets to the page of results', () => {
+  it('judges the runs against BullMQ', () => {
     const figures = { rate: ratios(2), server: ratios(1), both: ratios(0.5, 0.7, 0.6), p50: ratios(0.1), p99: ratios(0.2) };
-    const { 'docs/performance.md': page, 'test/bench/results.md': results } = filesOf({ 'default-job': { ...about, figures } });
-    expect(page).toContain('| One job, 256 in flight | 800 | 400 µs | 240 µs | 40 ms | 80 ms |\n| The same with BullMQ | 400 |');
-    expect(page).toContain('CPU of servers and client | 0.6 | 0.5 to 0.7 |');
-    expect(page).not.toMatch(/\*\*missed|at most 0\.55|adbfbacb/);
+    const results = filesOf({ 'default-job': { ...about, figures } })['test/bench/results.md'];
     expect(results).toContain('| at least 1.8 | met | 2 |');
     expect(results).toContain('| at most 0.55 | **missed** | 0.5, 0.7, 0.6 |');
   });
@@ -45,13 +41,6 @@ describe('the page on performance', () => {
     const results = { overload: { ...about, figures: { peak: { values: [0.8] }, 'burst-lost': { values: [0] } } } };
     expect(rowOf(results, 'Share of the peak')).toContain('| 0.8 | at least 0.9 | **missed** |');
     expect(rowOf(results, 'Not completed after a burst')).toContain('| 0 instances | at most 0 instances | met |');
-  });
-
-  it('calculates larger sizes so that the measured ones are on the line', () => {
-    const { oneProcess, processes, brokers } = scalingOf({ one: 100, twoProcesses: 1.25, replicated: 2.5 });
-    expect([oneProcess(), processes(1), processes(2), processes(10)].map(Math.round)).toEqual([10_000, 10_000, 16_000, 68_966]);
-    // An instance takes 100 us, 45 us for the way to its leader, and 150 us for its followers.
-    expect(Math.round(brokers(10))).toBe(33_898);
   });
 
   it('says if a run was noisy or short', () => {

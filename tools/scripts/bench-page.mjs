@@ -1,15 +1,12 @@
-/** Writes the page of results, its charts and the table of the performance page from the stored results of `npm run bench suite`. */
+/** Writes the page of results and its chart from the stored results of `npm run bench suite`. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { escaped } from './bench-figures.mjs';
-import { withHeadlineTable } from './bench-headline.mjs';
 import { median } from './bench-pairs.mjs';
 import { BASE_COMMIT, opponentOf, runs, subjects } from './bench-runs.mjs';
-import { scalingChartOf } from './bench-scaling.mjs';
 import { root } from './run.mjs';
 
 export const RESULTS_FILE = 'test/bench/results.json';
-const PERFORMANCE_PAGE = 'docs/performance.md';
 /** The page says so if a run had fewer pairs. */
 const PAIRS_MIN = 5;
 /** A smaller ratio is written as 1/N. */
@@ -20,15 +17,9 @@ export function readResults() {
   return JSON.parse(readFileSync(join(root, RESULTS_FILE), 'utf8'));
 }
 
-/** Returns the text of the page and of the charts, by their paths. */
+/** Returns the text of the page and of the chart, by their paths. */
 export function filesOf(results) {
-  const scaling = scalingChartOf(results);
-  return {
-    [PERFORMANCE_PAGE]: withHeadlineTable(readFileSync(join(root, PERFORMANCE_PAGE), 'utf8'), results),
-    'test/bench/results.md': pageOf(results),
-    'test/bench/results.svg': chartOf(results),
-    ...(scaling && { 'docs/scaling.svg': scaling }),
-  };
+  return { 'test/bench/results.md': pageOf(results), 'test/bench/results.svg': chartOf(results) };
 }
 
 export function writePage(results) {

@@ -80,7 +80,6 @@ function withDefaults(id, what, flags, opponent, bars) {
   const against = opponent === 'bullmq' ? 'BullMQ' : opponent;
   return {
     id: `default-${id}`,
-    what,
     letters: 'm',
     minutes: 5,
     bench: `end-to-end ${flags}`,

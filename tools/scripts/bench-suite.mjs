@@ -1,6 +1,6 @@
 /**
  * `npm run bench suite [-- --only ID,ID]` does the runs of bench-runs.mjs. After each one it stores the figures, and
- * writes the page on performance. With `--against COMMIT`, or with flags for the benchmarks, it only prints them.
+ * writes the page of results. With `--against COMMIT`, or with flags for the benchmarks, it only prints them.
  */
 import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
