@@ -115,3 +115,33 @@ test.each([
     );
   },
 );
+
+const HOLDER_ENDS = ['is canceled', 'fails', 'is a canceled successor'] as const;
+
+test.each(HOLDER_ENDS.flatMap((end) => (['keep', 'after', 'debounce'] as const).map((call) => [call, end] as const)))(
+  '%s finds a debounced run after partitions were added, if the holder of its id %s',
+  { timeout: 600_000 },
+  async (call, end) => {
+    await withAddedPartitions(
+      async ({ caller, worker, model }) => {
+        await caller.call('after', undefined, { isDelayed: false, endsAsFailed: true });
+        await worker.take();
+        await caller.call('debounce');
+        const first = model.runs[0] as ModelRun;
+        if (end === 'is a canceled successor') await caller.call('after', undefined, { isDelayed: false });
+        await (end === 'fails' ? worker.end(first, 'giveUp') : caller.call('cancel', first));
+        if (end === 'is a canceled successor') await caller.call('cancel', model.runs[2]);
+      },
+      async ({ caller, model, walk, client }) => {
+        expect(await caller.call(call, undefined, { isDelayed: call === 'debounce' })).toEqual([{ call, state: 'delayed' }]);
+        await walk.check(model, call);
+        if (call === 'after') await caller.call('cancel', model.runs.at(-1));
+        await client.pause(100);
+        await caller.call('keep');
+        await caller.call('cancel', model.runs[1]);
+        await client.pause(100);
+        expect(await caller.call('fail')).toEqual([{ call: 'fail', state: 'canceled' }]);
+      },
+    );
+  },
+);

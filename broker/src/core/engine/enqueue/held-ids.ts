@@ -78,24 +78,42 @@ export function keepId(p: Processing, processInstanceKey: number, isFreed = fals
   if (row.value.enqueued.runKey < 0n || isInSequence(row.value)) return;
   if (isShared(p, row.value, processInstanceKey)) return;
   const { debounceMs, keepIdMs, latestWins, keptUntilMs } = row.value.enqueued;
-  if (isFreed || (debounceMs > 0 && keptUntilMs <= p.nowMs)) return giveIdUp(p, row.value);
   const timeToLive = debounceMs > 0 ? keptUntilMs - p.nowMs : keepIdMs;
+  if (isFreed || timeToLive <= 0) return giveIdUp(p, row.value, processInstanceKey);
   // A later call may have shortened the time for which the id was to note the request of the first.
   if ((latestWins || debounceMs > 0) && timeToLive < REQUEST_KEPT_MS) keepOwnRequest(p, row.value);
   const [hold, ownKey] = [holdOf(row.value, timeToLive), wireKey(p.config.partition, processInstanceKey)];
-  sendToHold(p, timeToLive > 0 && precedes(hold.runKey, ownKey) ? { ...hold, latestKey: ownKey } : hold);
+  sendToHold(p, precedes(hold.runKey, ownKey) ? { ...hold, latestKey: ownKey } : hold);
 }
 
-/** An earlier run that is still open gets its id back. Without a hold, a new owner of the id would not find it. */
-function giveIdUp(p: Processing, creation: Creation): void {
-  const { creations, partition } = p.state;
-  const holdKeyOf = (key: number): bigint => creations.get(key)?.value.enqueued.runKey ?? -1n;
-  const earlier = (partition.level < LINES_LEVEL ? [] : creations.runningWith(creation)).findLast(
-    (key) => holdKeyOf(key) >= 0n && precedes(holdKeyOf(key), creation.enqueued.runKey) && needsId(p, key),
-  );
-  if (earlier === undefined) return freeId(p, creation);
-  keepOwnRequest(p, creation);
-  handBack(p, holdOf(creation, 0), holdKeyOf(earlier));
+/** Another run that is still open gets the id. Without a hold, a new owner of the id would not find it. */
+function giveIdUp(p: Processing, creation: Creation, endingKey: number): void {
+  const keys = p.state.partition.level < LINES_LEVEL ? [] : p.state.creations.runningWith(creation).filter((key) => key !== endingKey);
+  const { runKey } = creation.enqueued;
+  const heir =
+    keys.findLast((key) => holdKeyOf(p, key) >= 0n && precedes(holdKeyOf(p, key), runKey) && needsId(p, key)) ?? inherit(p, creation, keys);
+  if (heir === undefined) return freeId(p, creation);
+  const [heirKey, ownKey] = [holdKeyOf(p, heir), wireKey(p.config.partition, heir)];
+  if (heirKey !== runKey) {
+    keepOwnRequest(p, creation);
+    handBack(p, holdOf(creation, 0), heirKey);
+  }
+  if (heirKey === runKey || precedes(heirKey, ownKey)) sendToHold(p, { ...holdOf(creation, 0), runKey: heirKey, latestKey: ownKey });
+}
+
+/** A debounced run has no hold if another run had the id at its start. The newest gets one, unless a later run has taken the id. */
+function inherit(p: Processing, creation: Creation, keys: readonly number[]): number | undefined {
+  const isDebounced = (key: number): boolean => (p.state.creations.get(key)?.value.enqueued.debounceMs ?? 0) > 0;
+  const heir = keys.findLast((key) => holdKeyOf(p, key) < 0n && isDebounced(key) && needsId(p, key));
+  if (heir === undefined || keys.some((key) => holdKeyOf(p, key) >= 0n && needsId(p, key))) return undefined;
+  const [hold, ownKey] = [holdOf(creation, 0), wireKey(p.config.partition, heir)];
+  // A hold can only be handed back to an earlier run, so a later one shares it.
+  p.emit('RUN_ID', 'INHERITED', heir, { hold: precedes(ownKey, hold.runKey) ? { ...hold, runKey: ownKey } : hold });
+  return heir;
+}
+
+function holdKeyOf(p: Processing, key: number): bigint {
+  return p.state.creations.get(key)?.value.enqueued.runKey ?? -1n;
 }
 
 function needsId(p: Processing, key: number): boolean {

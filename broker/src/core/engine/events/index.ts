@@ -200,6 +200,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     HELD: (state, { key, value }) => state.runIds.put(key, value.hold),
     RELEASED: (state, { key }) => state.runIds.delete(key),
     MIGRATED: (state, { value }) => state.runIds.migrate(value.keys),
+    INHERITED: (state, { key, value }) => state.creations.setRunKey(key, value.hold.runKey),
   },
   LASTING_REQUEST: {
     REMEMBERED: (state, { key, value }) => state.lastingRequests.table.put(key, value.answer),

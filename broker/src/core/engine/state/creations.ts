@@ -145,6 +145,13 @@ export class Creations {
     this.table.put(processInstanceKey, { ...row, value: { ...row.value, enqueued } });
   }
 
+  /** Gives a run a hold. It keeps its options. */
+  setRunKey(processInstanceKey: number, runKey: bigint): void {
+    const row = this.table.get(processInstanceKey);
+    if (row === undefined) return;
+    this.table.put(processInstanceKey, { ...row, value: { ...row.value, enqueued: { ...row.value.enqueued, runKey } } });
+  }
+
   add(processInstanceKey: number, value: Value<'PROCESS_INSTANCE_CREATION'>): void {
     const { isCalled, tags, businessId, runtimeInstructions, fetchVariables } = value;
     if (!isCalled && tags.length + businessId.length + runtimeInstructions.length + fetchVariables.length === 0) return;

@@ -37,11 +37,12 @@ export type HoldName = Pick<Hold, 'tenantId' | 'idScope' | 'businessId'>;
 
 /**
  * RUN_ID: the partition has `hold` under the key of the record, or has it no longer. Users see HELD and RELEASED as the events of a
- * message. MIGRATED: the messages with these `keys` become holds, under the same keys.
+ * message. MIGRATED: the messages with these `keys` become holds, under the same keys. INHERITED: the run with the key of the record
+ * had no hold, and now has the `runKey` of `hold`.
  */
 export const runId = valueType({
   number: 243,
   level: RUN_IDS_LEVEL,
-  intents: { HELD: 0, RELEASED: 1, MIGRATE: 2, MIGRATED: 3 },
+  intents: { HELD: 0, RELEASED: 1, MIGRATE: 2, MIGRATED: 3, INHERITED: 4 },
   fields: { hold: idHold, keys: list(key()) },
 });
