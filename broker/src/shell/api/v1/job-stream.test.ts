@@ -146,10 +146,13 @@ test('every outcome has its result, in order, refusals included', async () => {
 test('on request, each job that has ended refills the pool, and the next jobs follow the results', async () => {
   const worker = await work();
   const key = wireKey(1, 7);
-  worker.partition.script = (command) =>
-    command.intent === 'FAIL'
+  worker.partition.script = (command) => {
+    // Jobs that were activated ahead are given back if the results are slow. A real partition offers them again.
+    if (command.intent === 'YIELD') worker.partition.addJob('t');
+    return command.intent === 'FAIL'
       ? rejection(command, 'NOT_FOUND', 'Expected a job, but there is none')
       : event(command, 'COMPLETED', command.key);
+  };
   const refused = outcome(key, { fail: { retries: 2, backoffMs: 0n, message: '', variables: '' } });
   const goingOn = [{ extendLease: { leaseMs: 9n } }, { leaseToken: 't', reportProgress: { lines: [], droppedLines: 0 } }];
   const outcomes = [complete(key), refused, outcome(key, { giveBack: {} }), ...goingOn.map((kind) => outcome(key, kind)), complete(key)];
