@@ -35,7 +35,8 @@ const REPEATED = 1;
 const FIRST = 2;
 
 /** Writes the records of one batch, each behind its length. */
-export class BatchWriter extends ByteWriter {
+export class BatchWriter {
+  readonly out: ByteWriter = new ByteWriter(this);
   /** The newest record without a base of each value type, by its number. */
   #bases: (BaseRecord | undefined)[] = [];
   /** The text of which the texts of the next records may be parts. */
@@ -50,14 +51,20 @@ export class BatchWriter extends ByteWriter {
     if (source !== this.#source) this.#setSource(source);
     // An equal text of another command would be compared character by character for each of its records.
     this.#source = source;
+    const { out } = this;
     const kind = kindOf(record);
-    const start = this.length + LENGTH_BYTES;
+    const start = out.length + LENGTH_BYTES;
     let base = this.#bases[kind.typeNumber];
     if (base !== undefined && !isAlike(base.record, record)) base = undefined;
     if (base === undefined) this.#bases[kind.typeNumber] = { start, record };
-    this.u32(0);
-    writeBatchRecord(this, record, kind, base);
-    this.patchU32(start - LENGTH_BYTES, this.length - start);
+    out.u32(0);
+    writeBatchRecord(out, record, kind, base);
+    out.patchU32(start - LENGTH_BYTES, out.length - start);
+  }
+
+  /** Returns a copy of what was written. */
+  take(): Uint8Array {
+    return this.out.take();
   }
 
   /** The next record begins another batch, so it refers to none before. */
@@ -66,24 +73,25 @@ export class BatchWriter extends ByteWriter {
     this.#setSource('');
   }
 
-  override longText(value: string): void {
+  writeLongText(value: string): void {
+    const { out } = this;
     const from = value.length < REPEATED_UNITS_MIN ? -1 : this.#search(value);
     if (from < 0) {
-      this.byte(WHOLE);
-      this.text(value);
+      out.byte(WHOLE);
+      out.text(value);
       return;
     }
-    const start = this.length;
+    const start = out.length;
     if (this.#sourceStart < 0) {
-      this.byte(FIRST);
-      this.#sourceStart = this.length;
-      this.text(this.#source);
+      out.byte(FIRST);
+      this.#sourceStart = out.length;
+      out.text(this.#source);
     } else {
-      this.byte(REPEATED);
-      this.varint(start - this.#sourceStart);
+      out.byte(REPEATED);
+      out.varint(start - this.#sourceStart);
     }
-    this.varint(from);
-    this.varint(value.length);
+    out.varint(from);
+    out.varint(value.length);
   }
 
   #setSource(source: string): void {

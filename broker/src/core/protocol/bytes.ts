@@ -26,6 +26,10 @@ const knownTexts: string[] = Array<string>(KNOWN_TEXTS).fill('');
 /** Their bytes, which compare faster than the units of a string. */
 const knownBytes = new Uint8Array(KNOWN_TEXTS * SHORT_TEXT_UNITS);
 
+interface LongTexts {
+  writeLongText(value: string): void;
+}
+
 /**
  * Appends numbers and text to one buffer that doubles as needed; reset and reuse it instead of
  * making new ones.
@@ -34,6 +38,12 @@ export class ByteWriter {
   #bytes = new Uint8Array(INITIAL_BYTES);
   #view = new DataView(this.#bytes.buffer);
   #length = 0;
+  readonly #longTexts: LongTexts | undefined;
+
+  /** There is no subclass, because V8 would compile each codec once more for it. */
+  constructor(longTexts?: LongTexts) {
+    this.#longTexts = longTexts;
+  }
 
   /** Bytes written so far. */
   get length(): number {
@@ -148,9 +158,10 @@ export class ByteWriter {
     this.#length += written;
   }
 
-  /** Text that other records may repeat: variables. Here it is written like any other. */
+  /** Text that other records may repeat: variables. By default it is written like any other. */
   longText(value: string): void {
-    this.text(value);
+    if (this.#longTexts === undefined) this.text(value);
+    else this.#longTexts.writeLongText(value);
   }
 
   /** Raw bytes whose number the reader knows. */

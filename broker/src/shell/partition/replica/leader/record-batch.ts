@@ -24,6 +24,7 @@ export interface BatchMark {
  */
 export class RecordBatch {
   readonly #writer = new BatchWriter();
+  readonly #out = this.#writer.out;
   readonly #frameBytesMax: number;
   /** The newest records, and the source of each; see {@link add}. */
   #unencoded: AnyRecord[] = [];
@@ -57,7 +58,7 @@ export class RecordBatch {
 
   get bytes(): number {
     this.encode();
-    return this.#writer.length;
+    return this.#out.length;
   }
 
   /**
@@ -83,11 +84,11 @@ export class RecordBatch {
   }
 
   #encode(record: AnyRecord, source: string): void {
-    const start = this.#writer.length;
+    const start = this.#out.length;
     this.#writer.add(record, source);
-    if (this.#writer.length > this.#frameBytesMax && this.#isFrameFull(start)) {
+    if (this.#out.length > this.#frameBytesMax && this.#isFrameFull(start)) {
       // A frame is read alone, so the record is written again: as the first of the next frame.
-      this.#writer.cut(start);
+      this.#out.cut(start);
       this.#writer.beginBatch();
       this.#writer.add(record, source);
       this.#frameEnds.push({ bytes: start, position: record.position, lastStart: this.#lastStart });
@@ -99,7 +100,7 @@ export class RecordBatch {
   /** Whether the record that begins at `start` does not fit into the last frame. */
   #isFrameFull(start: number): boolean {
     const frameStart = this.#frameEnds.at(-1)?.bytes ?? 0;
-    return this.#writer.length - frameStart > this.#frameBytesMax && start > frameStart;
+    return this.#out.length - frameStart > this.#frameBytesMax && start > frameStart;
   }
 
   mark(): BatchMark {
@@ -113,7 +114,7 @@ export class RecordBatch {
     this.#lastStart = mark.lastStart;
     this.#frameEnds = this.#frameEnds.filter(({ position }) => position < mark.position);
     this.#nextPosition = mark.position;
-    this.#writer.cut(mark.bytes);
+    this.#out.cut(mark.bytes);
     this.#writer.beginBatch();
   }
 
@@ -130,16 +131,16 @@ export class RecordBatch {
       const start = index === 0 ? undefined : ends[index - 1];
       const firstPosition = start?.position ?? this.#nextPosition - this.#encoded;
       // The mark may be there from an earlier call, and what was behind it was removed.
-      markContinued(this.#writer, end.lastStart + ENTRY_LENGTH_BYTES, index < ends.length - 1);
-      return { firstPosition, count: end.position - firstPosition, body: this.#writer.view(start?.bytes ?? 0, end.bytes) };
+      markContinued(this.#out, end.lastStart + ENTRY_LENGTH_BYTES, index < ends.length - 1);
+      return { firstPosition, count: end.position - firstPosition, body: this.#out.view(start?.bytes ?? 0, end.bytes) };
     });
   }
 
   /** Removes the first `count` records, which are in the log: whole frames. The others stay. */
   drop(count: number): void {
     const firstKept = this.#nextPosition - this.records + count;
-    const dropped = this.#frameEnds.find(({ position }) => position === firstKept)?.bytes ?? this.#writer.length;
-    this.#writer.shift(dropped);
+    const dropped = this.#frameEnds.find(({ position }) => position === firstKept)?.bytes ?? this.#out.length;
+    this.#out.shift(dropped);
     this.#encoded -= count;
     this.#lastStart -= dropped;
     this.#frameEnds = this.#frameEnds
@@ -150,7 +151,7 @@ export class RecordBatch {
 
   /** Removes the records of {@link frames}, which are in the log. */
   clear(): void {
-    this.#writer.reset();
+    this.#out.reset();
     this.#writer.beginBatch();
     this.#encoded = 0;
     this.#frameEnds = [];

@@ -150,15 +150,16 @@ function addBorrowed(complete: CompleteBatches<BatchBody>, { term, firstPosition
 /** Packs the records of a snapshot in pieces. All of them have the position of the snapshot. */
 export async function* packedSnapshot({ position, chunks }: Snapshot<AnyRecord>): AsyncIterable<PackedRecords> {
   const writer = new BatchWriter();
+  const { out } = writer;
   const piece = (): PackedRecords => {
-    const bytes = new Uint8Array(writer.view(0, writer.length));
-    writer.reset();
+    const bytes = new Uint8Array(out.view(0, out.length));
+    out.reset();
     writer.beginBatch();
     return { firstPosition: position, lastPosition: position, term: 0, bytes, start: 0 };
   };
   for await (const record of chunks) {
     writer.add(record, '');
-    if (writer.length >= PIECE_BYTES) yield piece();
+    if (out.length >= PIECE_BYTES) yield piece();
   }
-  if (writer.length > 0) yield piece();
+  if (out.length > 0) yield piece();
 }
