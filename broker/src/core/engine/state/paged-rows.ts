@@ -47,6 +47,7 @@ export class PagedRows<K extends Key = Key, R extends object = object> implement
   readonly dates = new RankedKeys<K>(Float64Array);
   readonly #keys = new RankedKeys<K>(Uint16Array);
   readonly #indexes: { readonly hashes: RankedKeys<K>; groupsOf(row: R): readonly Key[] }[] = [];
+  readonly #sets = [this.#keys, this.dates];
   readonly #residency: Residency;
   readonly #paging: Paging<K, R>;
   #textBytes = 0;
@@ -94,7 +95,7 @@ export class PagedRows<K extends Key = Key, R extends object = object> implement
 
   /** All that stays of the paged-out rows: first their keys, then their dates, then each index. */
   get sets(): readonly RankedKeys<K>[] {
-    return [this.#keys, this.dates, ...this.#indexes.map(({ hashes }) => hashes)];
+    return this.#sets;
   }
 
   /** Tells what a row leaves when it is paged out: its ranks, each with the number of one of the {@link sets}, and the tenant that counts it. */
@@ -103,10 +104,10 @@ export class PagedRows<K extends Key = Key, R extends object = object> implement
     tell(0, rankOf(key));
     const date = dateOf?.(row);
     if (date !== undefined) tell(1, date);
-    let set = 2;
-    for (const index of this.#indexes) {
-      for (const group of index.groupsOf(row)) tell(set, hashOf(group));
-      set++;
+    const indexes = this.#indexes;
+    for (let index = 0; index < indexes.length; index++) {
+      const groups = (indexes[index] as (typeof indexes)[number]).groupsOf(row);
+      for (let at = 0; at < groups.length; at++) tell(2 + index, hashOf(groups[at] as Key));
     }
     if (tenants !== undefined) tell(tenants.of(row), 0);
   }
@@ -132,6 +133,7 @@ export class PagedRows<K extends Key = Key, R extends object = object> implement
   groupedBy(groupsOf: (row: R) => readonly Key[]): PagedGroups<K> {
     const groups = new PagedGroups<K>();
     this.#indexes.push({ hashes: groups.hashes, groupsOf });
+    this.#sets.push(groups.hashes);
     return groups;
   }
 

@@ -132,6 +132,7 @@ class RocksStore implements StateStore {
   readonly #formats: readonly StoreFormat[];
   /** Has the rows of the batch that is written. */
   readonly #memory = new BatchMemory();
+  readonly #allocate = (bytes: number): Buffer => this.#memory.take(bytes);
   /** The scans and copies that are open. */
   readonly #readers = new Set<RowReader>();
   #database: RocksDB;
@@ -334,15 +335,17 @@ class RocksStore implements StateStore {
   async #addChanges(write: WriteBatch, { changes, level = FIRST_LEVEL }: StateBatch): Promise<void> {
     // The batch before is written, or the disk has refused it.
     this.#memory.reset();
-    const allocate = (bytes: number): Buffer => this.#memory.take(bytes);
     for (let start = 0; start < changes.length; start += ROWS_PER_TURN) {
       if (start > 0) await turn();
-      for (const { table, key, row } of changes.slice(start, start + ROWS_PER_TURN)) {
-        const keyBytes = encodeRowKey(table, key, allocate);
-        if (row) write.tryPut(keyBytes, this.#codec.encode(level < PACKED_VALUES_LEVEL ? row : packValues(table, row, allocate), allocate));
-        else write.tryDelete(keyBytes);
-      }
+      changes.slice(start, start + ROWS_PER_TURN).forEach((change) => this.#addChange(write, change, level));
     }
+  }
+
+  #addChange(write: WriteBatch, { table, key, row }: StateBatch['changes'][number], level: number): void {
+    const allocate = this.#allocate;
+    const keyBytes = encodeRowKey(table, key, allocate);
+    if (row) write.tryPut(keyBytes, this.#codec.encode(level < PACKED_VALUES_LEVEL ? row : packValues(table, row, allocate), allocate));
+    else write.tryDelete(keyBytes);
   }
 
   /** Reads at once. After a refused write the database may be closed for a moment: then it waits its turn. */

@@ -1,13 +1,14 @@
 /** Keeps the summaries of `State.summarizedTables` in the store, in the same batches as their rows, and starts a state from them. */
 import type { PagedRows } from '../../../../core/engine/state/paged-rows.ts';
+import { rowBytes } from '../../../../core/engine/state/row-bytes.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
 import { completeRow } from '../../../../core/engine/state/stored-rows.ts';
-import type { RowChange } from '../../../../core/engine/state/table.ts';
+import type { RowChange, TableRow } from '../../../../core/engine/state/table.ts';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import type { StateBatch, StateStore } from '../../store/state-store.ts';
 import { sortByRank } from './sort-by-rank.ts';
-import { blockOf, type Columns, changeSummary, readSet, type Summaries, type Summary, sizesOf } from './summary.ts';
+import { blockOf, type Columns, changeSummary, NO_SUMMARY, readSet, type Summaries, type Summary, sizesOf } from './summary.ts';
 
 const SUMMARIES_LEVEL = 5;
 /** The summaries of a table are in the table with this number added, by block. */
@@ -26,6 +27,8 @@ interface Stamp {
   readonly version: number;
   readonly position: number;
 }
+
+type ByBlock = Map<number, RowChange[]>;
 
 export class SummaryStore {
   readonly #tables: readonly PagedRows<number>[];
@@ -62,9 +65,10 @@ export class SummaryStore {
     const { position, level, changes } = batch;
     if (level < SUMMARIES_LEVEL || (this.#isCurrent && changes.length === 0 && position === this.#store.committedPosition)) return batch;
     const added: RowChange[] = [];
+    const byTable = groupChanges(this.#tables, changes);
     for (const paged of this.#tables) {
       const summaries = this.#isCurrent ? new Map<number, Summary | null>() : await this.#summarize(paged);
-      if (isProblem(summaries) || (await this.#change(paged, summaries, changes)) !== undefined) {
+      if (isProblem(summaries) || (await this.#change(paged, summaries, byTable.get(paged.table.id))) !== undefined) {
         // A store that cannot be read says so again when it gets the batch.
         this.#isCurrent = false;
         return { ...batch, changes: changes.concat({ ...STAMP, row: null }) };
@@ -80,9 +84,10 @@ export class SummaryStore {
     const { id, name } = paged.table;
     const summaries = new Map<number, Summary | null>();
     const problem = await this.#store.load((_table, block) => void summaries.set(Number(block), null), SUMMARIES + id, SUMMARIES + id);
-    let [block, rows]: [number, RowChange[]] = [-1, []];
+    let [block, rows]: [number, TableRow[]] = [-1, []];
     const beginBlock = (next: number): void => {
-      if (rows.length > 0) summaries.set(block, changeSummary(paged, undefined, rows));
+      const rowBytesMax = Math.max(...rows.map(({ key, row }) => rowBytes(key, row)));
+      if (rows.length > 0) summaries.set(block, changeSummary(paged, NO_SUMMARY, rows, rowBytesMax));
       [block, rows] = [next, []];
     };
     const visit = (table: number, key: number | string, row: object): void => {
@@ -95,20 +100,14 @@ export class SummaryStore {
   }
 
   /** Brings `summaries` up to date with the changes. For a block that it lacks, the store has the last one. */
-  async #change(paged: PagedRows<number>, summaries: Map<number, Summary | null>, all: readonly RowChange[]): Promise<Problem | undefined> {
-    const byBlock = new Map<number, RowChange[]>();
-    for (const change of all) {
-      if (change.table !== paged.table.id) continue;
-      const block = blockOf(Number(change.key));
-      if (byBlock.get(block)?.push(change) === undefined) byBlock.set(block, [change]);
-    }
-    if (byBlock.size === 0) return undefined;
+  async #change(paged: PagedRows<number>, summaries: Map<number, Summary | null>, byBlock?: ByBlock): Promise<Problem | undefined> {
+    if (byBlock === undefined || byBlock.size === 0) return undefined;
     const stored = await this.#store.read(Array.from(byBlock.keys(), (key) => ({ table: SUMMARIES + paged.table.id, key })));
     if (isProblem(stored)) return stored;
     let [index, rows] = [0, 0];
     for (const [block, changes] of byBlock) {
       const before = summaries.has(block) ? summaries.get(block) : (stored[index] as Summary | undefined);
-      summaries.set(block, changeSummary(paged, before ?? undefined, changes));
+      summaries.set(block, changeSummary(paged, before ?? NO_SUMMARY, changes, paged.table.rowBytesMax));
       index++;
       rows += changes.length + ROWS_PER_SUMMARY;
       if (rows < ROWS_PER_TURN) continue;
@@ -117,6 +116,18 @@ export class SummaryStore {
     }
     return undefined;
   }
+}
+
+/** The changes of each of these tables, by its number. */
+function groupChanges(tables: readonly PagedRows<number>[], all: readonly RowChange[]): Map<number, ByBlock> {
+  const byTable = new Map(tables.map(({ table }): [number, ByBlock] => [table.id, new Map()]));
+  all.forEach((change) => {
+    const byBlock = byTable.get(change.table);
+    if (byBlock === undefined) return;
+    const block = blockOf(Number(change.key));
+    if (byBlock.get(block)?.push(change) === undefined) byBlock.set(block, [change]);
+  });
+  return byTable;
 }
 
 async function fill(paged: PagedRows<number>, summaries: Summaries, rowsMax: number): Promise<void> {

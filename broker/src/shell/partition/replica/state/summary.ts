@@ -3,12 +3,12 @@
  * decodes none of them. It is derived from the rows, and is no part of the state.
  */
 import type { PagedRows } from '../../../../core/engine/state/paged-rows.ts';
-import { rowBytes } from '../../../../core/engine/state/row-bytes.ts';
 import type { RowChange } from '../../../../core/engine/state/table.ts';
 
 /** Counters of a block: about 150 runs. A change of one row rewrites its whole summary, which has 22 bytes for an id. */
 const BLOCK_KEYS = 1_024;
 const OFFSET_BYTES = 2;
+const NO_BYTES = Buffer.alloc(0);
 
 /** The number of one of `PagedRows.sets`, or a tenant. */
 type ListName = number | string;
@@ -19,6 +19,9 @@ export interface Summary {
   /** Entries in the order of their keys: the offset in the block, and in a set then the rank. Little-endian. No list is empty. */
   readonly lists: readonly (readonly [name: ListName, entries: Uint8Array])[];
 }
+
+/** That of a block without rows. */
+export const NO_SUMMARY: Summary = { rowBytesMax: 1, lists: [] };
 
 /** The summaries of a table, the lowest block first. */
 export type Summaries = readonly (readonly [block: number, summary: Summary])[];
@@ -33,25 +36,25 @@ export function blockOf(key: number): number {
   return Math.floor(key / BLOCK_KEYS);
 }
 
-/** Returns the summary of a block after some of its rows have changed; null if none is left. Each row may come once. */
-export function changeSummary(paged: PagedRows<number>, before: Summary | undefined, changes: readonly RowChange[]): Summary | null {
-  const lists = new Map<ListName, { readonly old?: Uint8Array; readonly added: number[] }>();
-  for (const [name, old] of before?.lists ?? []) lists.set(name, { old, added: [] });
-  const changed = new Set<number>();
-  let rowBytesMax = before?.rowBytesMax ?? 1;
-  for (const { key, row } of changes.toSorted((one, other) => Number(one.key) - Number(other.key))) {
-    const offset = Number(key) % BLOCK_KEYS;
-    changed.add(offset);
-    if (row === null) continue;
-    rowBytesMax = Math.max(rowBytesMax, rowBytes(key, row));
-    paged.describe(Number(key), row, (name, rank) => {
-      if (lists.get(name)?.added.push(offset, rank) === undefined) lists.set(name, { added: [offset, rank] });
-    });
-  }
-  const after = Array.from(lists, ([name, { old, added }]) => [name, merge(old, changed, added, rankBytesOf(paged, name))] as const).filter(
-    ([, entries]) => entries.length > 0,
-  );
-  return after.length === 0 ? null : { rowBytesMax, lists: after };
+/**
+ * Returns the summary of a block after some of its rows have changed; null if none is left. Each row may come once, and none is larger
+ * than `rowBytesMax`.
+ */
+export function changeSummary(
+  paged: PagedRows<number>,
+  before: Summary,
+  changes: readonly RowChange[],
+  rowBytesMax: number,
+): Summary | null {
+  const old = new Map(before.lists);
+  const added = entriesOf(paged, changes.toSorted(byKey));
+  const changed = new Set(changes.map(offsetOf));
+  const lists: [ListName, Uint8Array][] = [];
+  new Set([...old.keys(), ...added.keys()]).forEach((name) => {
+    const entries = merge(old.get(name) ?? NO_BYTES, changed, added.get(name) ?? [], rankBytesOf(paged, name));
+    if (entries.length > 0) lists.push([name, entries]);
+  });
+  return lists.length === 0 ? null : { rowBytesMax: Math.max(before.rowBytesMax, rowBytesMax), lists };
 }
 
 /** Returns the number of entries in each list. */
@@ -76,27 +79,46 @@ export function readSet(summaries: Summaries, set: number, rankBytes: number, { 
   }
 }
 
-/** `added`: offset and rank of each new entry, one after the other. */
-function merge(old: Uint8Array = new Uint8Array(), changed: ReadonlySet<number>, added: readonly number[], rankBytes: number): Uint8Array {
+function byKey(one: RowChange, other: RowChange): number {
+  return Number(one.key) - Number(other.key);
+}
+
+function offsetOf({ key }: RowChange): number {
+  return Number(key) % BLOCK_KEYS;
+}
+
+/** For each list, offset and rank of each new entry, one after the other. */
+function entriesOf(paged: PagedRows<number>, changes: readonly RowChange[]): Map<ListName, number[]> {
+  const lists = new Map<ListName, number[]>();
+  let offset = 0;
+  const add = (name: ListName, rank: number): void => {
+    if (lists.get(name)?.push(offset, rank) === undefined) lists.set(name, [offset, rank]);
+  };
+  changes.forEach((change) => {
+    offset = offsetOf(change);
+    if (change.row !== null) paged.describe(Number(change.key), change.row, add);
+  });
+  return lists;
+}
+
+/** `added`: a list of {@link entriesOf}. */
+function merge(old: Uint8Array, changed: ReadonlySet<number>, added: readonly number[], rankBytes: number): Uint8Array {
   const entryBytes = OFFSET_BYTES + rankBytes;
   // The store decodes a buffer without a copy.
   const merged = Buffer.allocUnsafe(old.length + (added.length / 2) * entryBytes);
-  const [from, to] = [viewOf(old), viewOf(merged)];
-  let [length, next] = [0, 0];
-  const write = (offset: number, rank: number): void => {
-    to.setUint16(length, offset, true);
-    writeRank(to, length + OFFSET_BYTES, rankBytes, rank);
-    length += entryBytes;
-  };
-  const addBelow = (end: number): void => {
-    for (; next < added.length && (added[next] as number) < end; next += 2) write(added[next] as number, added[next + 1] as number);
-  };
-  for (let at = 0; at < old.length; at += entryBytes) {
-    const offset = from.getUint16(at, true);
-    addBelow(offset);
-    if (!changed.has(offset)) write(offset, readRank(from, at + OFFSET_BYTES, rankBytes));
+  const from = viewOf(old);
+  const to = viewOf(merged);
+  let length = 0;
+  for (let at = 0, next = 0; at < old.length || next < added.length; ) {
+    const offset = at < old.length ? from.getUint16(at, true) : BLOCK_KEYS;
+    if (next < added.length && (added[next] as number) < offset) {
+      length = writeEntry(to, length, added[next] as number, rankBytes, added[next + 1] as number);
+      next += 2;
+    } else {
+      if (!changed.has(offset)) length = writeEntry(to, length, offset, rankBytes, readRank(from, at + OFFSET_BYTES, rankBytes));
+      at += entryBytes;
+    }
   }
-  addBelow(BLOCK_KEYS);
   return merged.subarray(0, length);
 }
 
@@ -110,10 +132,13 @@ function readRank(view: DataView, at: number, bytes: number): number {
   return bytes === 2 ? view.getUint16(at, true) : 0;
 }
 
-function writeRank(view: DataView, at: number, bytes: number, rank: number): void {
-  if (bytes === 8) view.setFloat64(at, rank, true);
-  else if (bytes === 4) view.setUint32(at, rank, true);
-  else if (bytes === 2) view.setUint16(at, rank, true);
+/** Returns the end of the entry. */
+function writeEntry(view: DataView, at: number, offset: number, rankBytes: number, rank: number): number {
+  view.setUint16(at, offset, true);
+  if (rankBytes === 8) view.setFloat64(at + OFFSET_BYTES, rank, true);
+  else if (rankBytes === 4) view.setUint32(at + OFFSET_BYTES, rank, true);
+  else if (rankBytes === 2) view.setUint16(at + OFFSET_BYTES, rank, true);
+  return at + OFFSET_BYTES + rankBytes;
 }
 
 function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
