@@ -81,6 +81,8 @@ export class InstancePages {
   /** Instances that have changed: those with a page in the store, and the others. */
   readonly #changedPages = new PagedMap<number, true>();
   readonly #changed = new PagedMap<number, true>();
+  /** None of those has a lower key. Without it, each batch would look at all new instances, and take none. */
+  #changedKeyMin = 0;
   #hasMore = false;
   #lastTouched = -1;
   /** Rows come from the store or leave the memory: nothing changes. */
@@ -165,7 +167,7 @@ export class InstancePages {
    * most `max` others with keys up to `lastKey`. The rest comes with a later call.
    */
   takeChanged(max: number, lastKey = Number.POSITIVE_INFINITY): number[] {
-    return this.#take(max, lastKey, this.#changed.entries());
+    return this.#take(max, lastKey, lastKey < this.#changedKeyMin ? [] : this.#changed.entries());
   }
 
   /** Like {@link takeChanged}, but the newest come first: they are needed last. `lastKey` is the highest key. */
@@ -243,6 +245,7 @@ export class InstancePages {
       if (this.#hasMore) break;
       instances.push(instance);
     }
+    if (!this.#hasMore) this.#changedKeyMin = Math.max(this.#changedKeyMin, lastKey + 1);
     for (const instance of instances) {
       this.#changedPages.delete(instance);
       this.#changed.delete(instance);
@@ -313,6 +316,7 @@ export class InstancePages {
   #touch(instance: number): void {
     if (instance === this.#lastTouched || instance < 0 || this.#isMoving) return;
     this.#lastTouched = instance;
+    if (instance < this.#changedKeyMin) this.#changedKeyMin = instance;
     (this.isResident(instance) ? this.#changedPages : this.#changed).set(instance, true);
   }
 

@@ -320,6 +320,20 @@ test('new instances stay in memory, unless there are too many: then the newest l
   await pair.compare();
 });
 
+test('an old instance that could not get a page gets one after its next change', async () => {
+  const pair = await start();
+  const { state } = pair.paging.engine;
+  await pair.run(create(0));
+  const [key = -1] = jobsOf(await pair.run(activate(1)));
+  const { lastKey } = state.partition;
+  expect(state.pages.takeChanged(10, lastKey)).toHaveLength(1);
+  await pair.run(create(0));
+  expect(state.pages.takeChanged(10, lastKey)).toEqual([]);
+  await pair.run({ valueType: 'JOB', intent: 'YIELD', key, value: valueTypes.JOB.codec.initial });
+  expect(state.pages.takeChanged(10, lastKey)).toHaveLength(1);
+  expect(state.pages.takeChanged(10, state.partition.lastKey)).toHaveLength(1);
+});
+
 test('other work gets a turn between the collecting of a batch and its encoding, also without pages', async () => {
   const machine = await StateMachine.load(config, new MemoryStore());
   if (isProblem(machine)) throw new Error(machine.problem);
