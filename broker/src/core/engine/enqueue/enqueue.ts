@@ -6,6 +6,7 @@ import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { jobOptions } from '../../protocol/values/job-options.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
 import { refuseCreate } from '../fleet/membership.ts';
 import { answerRepeat } from '../lifecycle/answers.ts';
@@ -127,8 +128,11 @@ function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, 
   created.processDefinitionKey = processDefinitionKey;
   created.version = version;
   created.variables = '{}';
-  if (holdsId) created.enqueued = { ...options, runKey: wireKey(p.config.partition, instance.processInstanceKey) };
-  if (sharedKey !== undefined) created.enqueued = { ...options, runKey: sharedKey };
+  if (holdsId || sharedKey !== undefined) {
+    const held = jobOptions.copy(options);
+    held.runKey = sharedKey ?? wireKey(p.config.partition, instance.processInstanceKey);
+    created.enqueued = held;
+  }
   if (options.inSequence.id !== '') {
     const inSequence = { ...options.inSequence, runKey: wireKey(p.config.partition, instance.processInstanceKey) };
     created.enqueued = { ...created.enqueued, inSequence };

@@ -40,7 +40,10 @@ export function holdId(p: Processing, creation: Creation, timeToLive = runningMs
   const expired = p.state.runIds.keyOf(held);
   if (expired >= 0 && (creation.enqueued.ifExists !== 'KEEP' || creation.enqueued.debounceMs > 0)) keepRequest(p, creation);
   if (expired >= 0) writeHold(p, 'RELEASED', expired, held);
-  writeHold(p, 'HELD', p.nextKey(), { ...held, requestId, deadline: p.nowMs + timeToLive });
+  const taken = idHold.copy(held);
+  taken.requestId = requestId;
+  taken.deadline = p.nowMs + timeToLive;
+  writeHold(p, 'HELD', p.nextKey(), taken);
 }
 
 function runningMsOf(p: Processing, { enqueued }: Creation): number {

@@ -1,7 +1,7 @@
 /** Writes, changes and moves holds, on this partition or through a delivery. `held-ids.ts` says when. */
 import { partitionOfKey } from '../../protocol/key.ts';
 import { deliveryOfHold, MESSAGE_INTENTS, messageOfHold } from '../../protocol/legacy-holds.ts';
-import { type Hold, RUN_IDS_LEVEL } from '../../protocol/values/run-id.ts';
+import { type Hold, idHold, RUN_IDS_LEVEL } from '../../protocol/values/run-id.ts';
 import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing, Processors } from '../processing.ts';
@@ -57,8 +57,10 @@ export function changeHold(p: Processing, change: Hold): boolean {
   // It keeps its key, because the search for held texts looks at each key once.
   if (timeToLive > 0 && precedes(latestKey, runKey)) writeHold(p, 'HELD', key, { ...held, runKey: latestKey, latestKey, requestId: '' });
   else if (timeToLive > 0) {
-    const last = precedes(latestKey, held.latestKey) || latestKey !== runKey ? latestKey : held.latestKey;
-    writeHold(p, 'HELD', key, { ...held, latestKey: last, deadline: p.nowMs + timeToLive });
+    const kept = idHold.copy(held);
+    if (precedes(latestKey, held.latestKey) || latestKey !== runKey) kept.latestKey = latestKey;
+    kept.deadline = p.nowMs + timeToLive;
+    writeHold(p, 'HELD', key, kept);
   } else if (latestKey === runKey) writeHold(p, 'RELEASED', key, held);
   else if (!precedes(latestKey, held.latestKey)) writeHold(p, 'HELD', key, { ...held, latestKey });
   return true;

@@ -28,8 +28,8 @@ export function frozenAmong(p: Processing, keys: readonly number[]): bigint | un
 export function referralOf(p: Processing, request: Request): bigint | undefined {
   if (request.requestId === '' || p.state.partition.level < LINES_LEVEL) return undefined;
   if (request.requestId.endsWith(LASTING_PART)) return p.state.lastingRequests.find(request.requestId)?.runKey;
-  const value = noteOf(request, -1n);
-  const row = p.state.requests.find({ valueType: 'PROCESS_INSTANCE_CREATION', intent: 'JOINED', key: -1, timestampMs: 0, value });
+  const { requests } = p.state;
+  const row = requests.creates.size === 0 ? undefined : requests.ofCreate(request.tenantId, nameOfNote(request));
   const runKey = row !== undefined && 'enqueued' in row.value ? row.value.enqueued.runKey : -1n;
   return runKey < 0n ? undefined : runKey;
 }
@@ -57,8 +57,11 @@ function note(p: Processing, request: Request, runKey: bigint): void {
   if (runKey >= 0n) remember(p, businessId, { digest: requestId, tenantId, runKey });
 }
 
-/** A referral is kept like the answer to a request, under a name of its own. */
 function noteOf(request: Request, runKey: bigint): Value<'PROCESS_INSTANCE_CREATION'> {
-  const { bpmnProcessId, businessId, requestId } = request;
-  return { ...creationWith(request, runKey), requestId: JSON.stringify(['referred', bpmnProcessId, businessId, requestId]) };
+  return { ...creationWith(request, runKey), requestId: nameOfNote(request) };
+}
+
+/** A referral is kept like the answer to a request, under a request id of its own. */
+function nameOfNote({ bpmnProcessId, businessId, requestId }: Request): string {
+  return JSON.stringify(['referred', bpmnProcessId, businessId, requestId]);
 }

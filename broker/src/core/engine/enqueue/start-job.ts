@@ -106,8 +106,7 @@ export function runOptionsOf(options: JobOptions, id: string): RunOptions {
   const { id: inner } = options.inSequence;
   if (id === '' && inner === '' && hasRunDefaults(options)) return runOptions.initial;
   const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue } = options;
-  return {
-    ...runOptions.initial,
+  return runOptions.complete({
     id: id || inner,
     isInSequence: inner !== '',
     attempts,
@@ -117,7 +116,7 @@ export function runOptionsOf(options: JobOptions, id: string): RunOptions {
     keepCompletedMs,
     keepFailedMs,
     queue,
-  };
+  });
 }
 
 /** Milliseconds until workers get the job. `firstCallMs`: when its debounce began. */

@@ -25,8 +25,14 @@ type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 export type Admission = 'answered' | 'free' | 'blocked' | 'replacing' | Rejection;
 
 export function admit(p: Processing, value: Creation): Admission {
-  const { debounceMs, ifExists, latestWins } = value.enqueued;
   const holder = holderOf(p, value);
+  const isNew = holder === undefined && !isInSequence(value) && p.state.creations.runningWith(value).length === 0;
+  return isNew ? 'free' : admitBeside(p, value, holder);
+}
+
+/** For a sequence, and for an id that is held or has an open run. */
+function admitBeside(p: Processing, value: Creation, holder: Hold | undefined): Admission {
+  const { debounceMs, ifExists, latestWins } = value.enqueued;
   if (answerHolder(p, value, holder)) return 'answered';
   if (debounceMs > 0 && !latestWins) return isOutOfReach(p, value, holder) ? heldElsewhere(value) : debounce(p, value);
   const { creations } = p.state;

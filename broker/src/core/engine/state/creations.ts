@@ -155,7 +155,7 @@ export class Creations {
   add(processInstanceKey: number, value: Value<'PROCESS_INSTANCE_CREATION'>): void {
     const { isCalled, tags, businessId, runtimeInstructions, fetchVariables } = value;
     if (!isCalled && tags.length + businessId.length + runtimeInstructions.length + fetchVariables.length === 0) return;
-    const slim = { ...value, variables: '{}' };
+    const slim = value.variables === '{}' ? value : { ...value, variables: '{}' };
     this.table.put(processInstanceKey, isCalled ? { value: slim, isCalled } : { value: slim });
   }
 }

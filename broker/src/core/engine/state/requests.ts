@@ -65,6 +65,11 @@ export class Requests {
     return hasId ? this.#tableOf(record).get(nameOf(record)) : undefined;
   }
 
+  /** Does the same as {@link find} for a create with a request id. */
+  ofCreate(tenantId: string, requestId: string): RequestRow | undefined {
+    return this.creates.get(nameOfCreate(tenantId, requestId));
+  }
+
   /**
    * The request id of a message that a client correlates and that nobody has taken yet; empty when
    * there is none.
@@ -129,7 +134,10 @@ function nameOf(record: RequestEvent): string {
 }
 
 function creationName({ tenantId, requestId, awaitedBy }: Value<'PROCESS_INSTANCE_CREATION'>): string {
-  if (requestId === '') return `AWAITED\n${awaitedBy}`;
+  return requestId === '' ? `AWAITED\n${awaitedBy}` : nameOfCreate(tenantId, requestId);
+}
+
+function nameOfCreate(tenantId: string, requestId: string): string {
   return tenantId === DEFAULT_TENANT ? requestId : `PROCESS_INSTANCE_CREATION\n${tenantId}\n${requestId}`;
 }
 

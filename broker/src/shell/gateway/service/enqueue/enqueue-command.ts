@@ -188,6 +188,9 @@ function runProblem(request: EnqueueJobRequest, { clock }: GatewayContext): stri
 function conflictProblem(request: EnqueueJobRequest): string | undefined {
   const rule = IF_EXISTS[(request.ifExists || 1) - 1];
   if (rule === undefined || rule === 'RESTART') return "Expected a known value in 'ifExists', but it is of a newer contract";
+  // Most requests have at most an id, which conflicts with nothing.
+  if (rule === 'KEEP' && request.sequence === undefined && request.debounceMs === 0n && request.debounceMaxMs === undefined)
+    return undefined;
   const has = {
     id: request.id !== '',
     sequence: request.sequence !== undefined,
