@@ -19,8 +19,11 @@ const FEW_PROCESSORS_MAX = 2;
  * versions lack this flag, and would print an error.
  */
 const EARLY_OPTIMIZATION = '--interrupt-budget=10000';
-/** It shortens the warm-up of a cluster. A single broker has less code to compile, and gains more from inlining. */
-const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=250';
+/**
+ * Bytecode that is inlined into one function, where V8 allows 920 bytes. Less of it shortens the warm-up. A single broker has less
+ * code to compile than the others, and once warm, its main thread would need 5 % more time with their limit.
+ */
+const INLINED_BYTES_MAX = { single: 460, other: 250 };
 
 /** Below this limit of a process, memory is scarcer than time. */
 export const SMALL_PROCESS_BYTES = 768 * 1024 * 1024;
@@ -38,7 +41,8 @@ type ServerRole = 'single-broker' | 'cluster-broker' | 'other';
 export function applyServerSettings(role: ServerRole = 'other', limitBytes = processBytes(memoryLimits(), 1)): void {
   const flags = [NO_PRETENURING];
   if (availableParallelism() <= FEW_PROCESSORS_MAX) flags.push('--no-parallel-scavenge');
-  if (process.versions.node.startsWith('20.')) flags.push(EARLY_OPTIMIZATION, ...(role === 'single-broker' ? [] : [LESS_INLINING]));
+  const inlinedBytesMax = role === 'single-broker' ? INLINED_BYTES_MAX.single : INLINED_BYTES_MAX.other;
+  if (process.versions.node.startsWith('20.')) flags.push(EARLY_OPTIMIZATION, `--max-inlined-bytecode-size-cumulative=${inlinedBytesMax}`);
   for (const flag of flags) setFlagsFromString(flag);
   if (limitBytes < SMALL_PROCESS_BYTES) sizeHeapsByCost(LITTLE_GROWTH);
   else sizeHeapsByCost(role === 'cluster-broker' ? GRADUAL_GROWTH : DIRECT_GROWTH);
