@@ -11,7 +11,7 @@ import { keepResult } from '../enqueue/result.ts';
 import { passMailbox, unreadInput } from '../enqueue/send.ts';
 import { NO_CATCH_EVENT_FOUND } from '../events/job.ts';
 import { activationProblem, completeAdHocJob } from '../lifecycle/ad-hoc.ts';
-import { nextAttempt, renewedRetries, storedBackoffMs } from '../lifecycle/attempt-numbers.ts';
+import { lastAttempt, nextAttempt, renewedRetries, storedBackoffMs } from '../lifecycle/attempt-numbers.ts';
 import { findErrorCatch, uncaughtErrorText } from '../lifecycle/catches.ts';
 import { letResultPass } from '../lifecycle/checkpoints.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
@@ -81,6 +81,7 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
   const completed = job.codec.copy(row.value);
   completed.variables = variables;
   completed.result = result;
+  completed.attempt = lastAttempt(p, row);
   p.answer(p.emitWhole('JOB', 'COMPLETED', command.key, completed));
   if (unread !== undefined) passMailbox(p, row.value.processInstanceKey, unread);
   if (row.value.jobKind === 'EXECUTION_LISTENER') {

@@ -5,6 +5,7 @@ import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { job as jobType } from '../../protocol/values/job.ts';
 import type { JobOptions } from '../../protocol/values/job-options.ts';
+import { lastAttempt } from '../lifecycle/attempt-numbers.ts';
 import { newJob, offerNewJob } from '../lifecycle/jobs.ts';
 import { deleteProcessWhenUnused } from '../lifecycle/process-definition.ts';
 import { type Processing, STEP_BYTES_MAX } from '../processing.ts';
@@ -55,7 +56,8 @@ export function startPlainRun(
 }
 
 /** Completes an open job with its run, and returns true, if that is plain and nothing else depends on its end. */
-export function completePlainRun(p: Processing, command: RecordOf<'JOB'>, { value, input }: JobRow): boolean {
+export function completePlainRun(p: Processing, command: RecordOf<'JOB'>, row: JobRow): boolean {
+  const { value, input } = row;
   if (input === undefined) return false;
   const { journals, suspensions } = p.state;
   const { variables, result } = command.value;
@@ -64,8 +66,9 @@ export function completePlainRun(p: Processing, command: RecordOf<'JOB'>, { valu
   const job = jobType.codec.copy(value);
   job.variables = variables;
   job.result = result;
+  job.attempt = lastAttempt(p, row);
   const resultKey = variables === '{}' ? -1 : p.nextKey();
-  p.completedRun = completedRunOf(p, command.key, value, input);
+  p.completedRun = completedRunOf(p, command.key, job, input);
   keepId(p, value.processInstanceKey);
   passTurn(p, value.processInstanceKey);
   p.emit('PLAIN_RUN', 'COMPLETED', command.key, { job, resultKey });

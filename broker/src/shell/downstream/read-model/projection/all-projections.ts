@@ -14,7 +14,7 @@ import { decisionRequirements, decisions, evaluations, forms, processes, resourc
 import { historyDeletions } from './deletions.ts';
 import { began, incidents, processInstanceCreations, processInstances, variables } from './instances.ts';
 import { JOB_PHASES_LEVEL, runEnded } from './job-phases.ts';
-import { jobProgress, noteAttempt } from './job-progress.ts';
+import { jobProgress, noteAttempt, noteLateResult } from './job-progress.ts';
 import { jobBatches, jobFailed, jobs, timers, userTaskBegan, userTasks } from './jobs.ts';
 import { foundEntries, journalEntries } from './journal.ts';
 import { messages, startSubscriptions, subscriptionBegan, subscriptions } from './messages.ts';
@@ -37,7 +37,7 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
     ...jobs,
     CREATED: both(jobs.CREATED, runBegan),
     DELAYED: both(jobs.DELAYED, runDelayed),
-    COMPLETED: both(jobs.COMPLETED, runCompleted),
+    COMPLETED: both(both(jobs.COMPLETED, runCompleted), noteLateResult),
     CANCELED: both(jobs.CANCELED, runCanceled),
     FAILED: both(runEnded('FAILED'), both(both(jobs.FAILED, noteStackTrace), both(jobFailed, noteAttempt))),
     ERROR_THROWN: both(both(runEnded('ERROR_THROWN'), jobs.ERROR_THROWN), both(jobFailed, noteAttempt)),

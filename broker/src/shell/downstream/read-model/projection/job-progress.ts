@@ -17,12 +17,19 @@ const ADD_CHECKED_LINE = addLine(`, ${checksumColumn('message')}`, ', ?');
 const DELETE_OLDEST = `DELETE FROM job_log WHERE job = ?1
   AND key <= (SELECT key FROM job_log WHERE job = ?1 ORDER BY key DESC LIMIT 1 OFFSET ${JOB_LOG_LINES_MAX})`;
 
+const SET_ATTEMPT = 'UPDATE job SET attempt = ?2 WHERE key = ?1';
 const COUNTS = 'logged_lines = coalesce(logged_lines, 0) + ?2, dropped_lines = coalesce(dropped_lines, 0) + ?3, reported = ?4';
 const COUNT_LINES = `UPDATE job SET ${COUNTS} WHERE key = ?1`;
 const COUNT_WITH_PROGRESS = `UPDATE job SET ${COUNTS}, done = ?5, total = ?6, progress_message = ?7 WHERE key = ?1`;
 
 export function noteAttempt(tables: Tables, { key, value: { attempt } }: RecordOf<'JOB'>): void {
-  if (attempt > 1) note(tables, change('UPDATE job SET attempt = ?2 WHERE key = ?1', [key, attempt]));
+  if (attempt > 1) note(tables, change(SET_ATTEMPT, [key, attempt]));
+}
+
+/** The end of a lease has counted an attempt that never begins if the late result is accepted. */
+export function noteLateResult(tables: Tables, { key, timestampMs, value }: RecordOf<'JOB'>): void {
+  const mayBeLate = value.lostLeases > 0 || (value.deadline >= 0 && value.deadline <= timestampMs);
+  if (mayBeLate && tables.marks.has(HAS_JOB_PROGRESS)) tables.add(change(SET_ATTEMPT, [key, value.attempt > 1 ? value.attempt : null]));
 }
 
 export const jobProgress: Projection<'JOB_PROGRESS'> = {
