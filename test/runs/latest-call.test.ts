@@ -123,3 +123,20 @@ test.each([
   expect(await deliver(client, row, Date.now() + 60_000)).toBeUndefined();
   expect(await client.runs.get(key)).toMatchObject({ input: { n } });
 });
+
+test('a debounced run does not inherit an id that a later run has taken, so that run keeps it', async () => {
+  const { client } = await start();
+  const enqueue = async (options: EnqueueOptions) => (await client.enqueue('index', {}, { id: 'a', ...options })).key;
+  const first = await enqueue({});
+  await offered(client, 'index');
+  const debounced = await enqueue({ debounce: '1h' });
+  const holder = await enqueue(AFTER);
+  const last = await enqueue({ debounce: '1h' });
+  await client.runs.cancel(first);
+  await client.runs.cancel(await enqueue(AFTER));
+  await client.runs.cancel(debounced);
+  const [job] = await offered(client, 'index');
+  await client.completeJob({ jobKey: job!.key, leaseToken: job!.leaseToken });
+  await client.runs.cancel(last);
+  expect(await enqueue({ ifExists: 'keep' })).toBe(holder);
+});

@@ -80,6 +80,15 @@ export const plantedBugs: readonly PlantedRunBug[] = [
     member: replacing(RunIds.prototype, 'keyOf', () => -1),
   },
   {
+    name: 'a repeated job is answered with the key of another run',
+    stage: 'fleet',
+    breaks: /^swallowed: job \S+ was answered with/,
+    member: method(RunIds.prototype, 'get', (sound, key) => {
+      const hold = sound(key);
+      return hold && { ...hold, latestKey: hold.latestKey + 1n };
+    }),
+  },
+  {
     name: 'a time passes without a run',
     stage: 'fleet',
     breaks: /^time lost/,
