@@ -20,8 +20,8 @@ const FEW_PROCESSORS_MAX = 2;
  */
 const EARLY_OPTIMIZATION = '--interrupt-budget=10000';
 /**
- * Bytecode that is inlined into one function, where V8 allows 920 bytes. Less of it shortens the warm-up. A single broker has less
- * code to compile than the others, and once warm, its main thread would need 5 % more time with their limit.
+ * Bytecode that is inlined into one function, where V8 allows 920 bytes. Less of it shortens the warm-up under load, but a lone job takes
+ * 3 to 5 % longer. A single broker has less code to compile than the others, so it keeps more.
  */
 const INLINED_BYTES_MAX = { single: 460, other: 250 };
 
