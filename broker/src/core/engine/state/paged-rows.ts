@@ -104,6 +104,7 @@ export class PagedRows<K extends Key = Key, R extends object = object> implement
     tell(0, rankOf(key));
     const date = dateOf?.(row);
     if (date !== undefined) tell(1, date);
+    // Iterators would make this costly to compile, and a new broker needs it for each id.
     const indexes = this.#indexes;
     for (let index = 0; index < indexes.length; index++) {
       const groups = (indexes[index] as (typeof indexes)[number]).groupsOf(row);

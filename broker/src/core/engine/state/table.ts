@@ -78,7 +78,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   #lastCell: OwnCell<K, R> | undefined;
   #bytes = 0;
   #deletedBytes = 0;
-  #rowBytesMax = 1;
+  #peakRowBytes = 1;
   #absent: AbsentRows<K> | undefined;
   /** The last hand-over, and the last one that the store is known to have. */
   #taken = STORED;
@@ -117,8 +117,8 @@ export class Table<K extends number | string, R extends object> implements Undoa
   }
 
   /** No row that {@link bytes} has ever counted was larger. */
-  get rowBytesMax(): number {
-    return this.#rowBytesMax;
+  get peakRowBytes(): number {
+    return this.#peakRowBytes;
   }
 
   /** Brings {@link bytes} up to date. Returns the bytes of the changed rows. */
@@ -292,7 +292,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   #weigh(cell: OwnCell<K, R>): number {
     const bytes = rowBytes(cell.key, cell.row);
     this.#bytes += bytes - cell.bytes;
-    this.#rowBytesMax = Math.max(this.#rowBytesMax, bytes);
+    this.#peakRowBytes = Math.max(this.#peakRowBytes, bytes);
     cell.bytes = bytes;
     return bytes;
   }

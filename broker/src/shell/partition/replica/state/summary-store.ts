@@ -107,7 +107,7 @@ export class SummaryStore {
     let [index, rows] = [0, 0];
     for (const [block, changes] of byBlock) {
       const before = summaries.has(block) ? summaries.get(block) : (stored[index] as Summary | undefined);
-      summaries.set(block, changeSummary(paged, before ?? NO_SUMMARY, changes, paged.table.rowBytesMax));
+      summaries.set(block, changeSummary(paged, before ?? NO_SUMMARY, changes, paged.table.peakRowBytes));
       index++;
       rows += changes.length + ROWS_PER_SUMMARY;
       if (rows < ROWS_PER_TURN) continue;
