@@ -4,10 +4,11 @@
  */
 
 import { readFileSync } from 'node:fs';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { Engine } from '../../../../core/engine/engine.ts';
 import type { EngineConfig } from '../../../../core/engine/processing.ts';
 import type { JobRow } from '../../../../core/engine/state/jobs.ts';
+import { PagedMap } from '../../../../core/engine/state/paged-map.ts';
 import type { RowChange } from '../../../../core/engine/state/table.ts';
 import { TABLES } from '../../../../core/engine/state/tables.ts';
 import type { Step } from '../../../../core/engine/step.ts';
@@ -332,6 +333,22 @@ test('an old instance that could not get a page gets one after its next change',
   await pair.run({ valueType: 'JOB', intent: 'YIELD', key, value: valueTypes.JOB.codec.initial });
   expect(state.pages.takeChanged(10, lastKey)).toHaveLength(1);
   expect(state.pages.takeChanged(10, state.partition.lastKey)).toHaveLength(1);
+});
+
+test('a batch does not look at the new instances again while none is old enough for a page', async () => {
+  const pair = await start();
+  const { pages, partition } = pair.paging.engine.state;
+  const { lastKey } = partition;
+  await pair.run(create(0));
+  const entries = vi.spyOn(PagedMap.prototype, 'entries');
+  onTestFinished(() => entries.mockRestore());
+  const scans = (upTo) => {
+    entries.mockClear();
+    pages.takeChanged(10, upTo);
+    return entries.mock.calls.length;
+  };
+  scans(lastKey);
+  expect(scans(lastKey)).toBe(scans(partition.lastKey) - 1);
 });
 
 test('other work gets a turn between the collecting of a batch and its encoding, also without pages', async () => {
