@@ -1,6 +1,6 @@
 /** No digit is lost and nothing else changes. */
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parseJson, stringifyJson } from './json.ts';
 
 const bigIntegers = fc.bigInt({ min: -(2n ** 200n), max: 2n ** 200n }).filter((value) => !Number.isSafeInteger(Number(value)));
@@ -48,6 +48,19 @@ describe('json', () => {
         if (!/\d{16}/.test(text)) expect(parseJson(text)).toEqual(JSON.parse(text));
       }),
     );
+  });
+
+  it.each(['#', ' #', '\t#', '\n#', '\r#', '-#', '[#]', '[0,#]', '{"a":#}'])('keeps the digits of a number in the place of %j', (form) => {
+    const text = form.replace('#', '9007199254740993');
+    expect(stringifyJson(parseJson(text))).toBe(text.trim());
+  });
+
+  it('reads and writes a text only once if its digits are an id or a hash', () => {
+    const value = { id: '12345678901234567890', hash: 'e12345678901234567890f' };
+    const spies = [vi.spyOn(JSON, 'stringify'), vi.spyOn(JSON, 'parse')];
+    onTestFinished(() => void vi.restoreAllMocks());
+    const back = parseJson(stringifyJson(value) ?? '');
+    expect([spies.map(({ mock }) => mock.calls.length), back]).toEqual([[1, 1], value]);
   });
 
   it('keeps numbers that a number holds, and fractions and exponents as they are', () => {

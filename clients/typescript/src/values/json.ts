@@ -25,11 +25,15 @@ export type Jsonified<T> = unknown extends T
                   [K in keyof T as K extends symbol ? never : 0 extends 1 & T[K] ? K : T[K] extends Callable ? never : K]: Jsonified<T[K]>;
                 };
 
-/** Written out, V8 skips ahead in the text. With a count in braces, the search took nine times as long. */
-const MANY_DIGITS = new RegExp('\\d'.repeat(16));
+/**
+ * Finds so many digits where a number can begin, and so passes over most hashes and ids in strings. The digits are written out, because
+ * V8 then skips ahead in the text. With a count in braces, the search took nine times as long.
+ */
+const numberWith = (digits: number): RegExp => new RegExp(`(?:^|[\\s:,[-])${'\\d'.repeat(digits)}`);
+const MANY_DIGITS = numberWith(16);
 /** From this size on, a broker takes a number only with an exponent. JSON.stringify writes one only from 1e21 on. */
 const EXPONENT_FROM = 2 ** 64;
-const TWENTY_DIGITS = new RegExp('\\d'.repeat(20));
+const TWENTY_DIGITS = numberWith(20);
 const BIG_INTEGER = /^-?\d{16,}$/;
 /**
  * Finds the strings and numbers of a valid JSON text. A string with a colon behind it is a name.
