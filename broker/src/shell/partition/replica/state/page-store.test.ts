@@ -342,7 +342,7 @@ test('a batch does not look at the new instances again while none is old enough 
   await pair.run(create(0));
   const entries = vi.spyOn(PagedMap.prototype, 'entries');
   onTestFinished(() => entries.mockRestore());
-  const scans = (upTo) => {
+  const scans = (upTo: number) => {
     entries.mockClear();
     pages.takeChanged(10, upTo);
     return entries.mock.calls.length;
