@@ -271,6 +271,8 @@ describe('side by side,', () => {
       },
       { strict: false },
     );
+    // The run does not wait for the aborted step.
+    await expect.poll(() => aborted.length, { timeout: 10_000 }).toBe(2);
     expect([ended[1], aborted.sort()]).toEqual(['hold hold:undo', [false, true]]);
   });
 
