@@ -129,8 +129,7 @@ export class CreditDistributor {
     for (const source of asking) source.isHeldBack = false;
     for (const source of asking) if (source.isPooled) this.#grant(source, this.#allowanceOf(source));
     const waiting = asking.filter(({ isPooled }) => !isPooled);
-    // Most rounds of a busy worker have nothing to share. Each credit that comes free starts another.
-    if (this.#counts.free > 0 && this.#serveLongWaiting(waiting)) this.#serveByPriority(waiting);
+    if (this.#serveLongWaiting(waiting)) this.#serveByPriority(waiting);
     const hasNothing = (source: SourceDemand) => source.isWaiting && source.requested === 0 && this.#demandOf(source) >= 1;
     const isScarce = this.#creditsNeededBy(competes) > this.#counts.max;
     const streams = isScarce ? this.#streamsByTurn() : [];

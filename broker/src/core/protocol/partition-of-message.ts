@@ -9,7 +9,7 @@
  * from which it differs for everything beyond ASCII. The empty key belongs to partition 1.
  */
 export function partitionOfMessage(correlationKey: string, partitionCount: number): number {
-  return partitionCount === 1 ? 1 : partitionOfHash(messageHash(correlationKey), partitionCount);
+  return partitionOfHash(messageHash(correlationKey), partitionCount);
 }
 
 export function partitionOfHash(hash: number, partitionCount: number): number {
