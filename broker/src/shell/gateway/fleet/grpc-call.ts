@@ -1,6 +1,7 @@
 /** One gRPC call on an HTTP/2 stream, from the side of the client. */
 import type { ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
 import { type Status, status } from '../../../core/protocol/status.ts';
+import { atEndOfRound } from '../../platform/event-loop.ts';
 import { STATUS_DETAILS_HEADER } from '../../platform/rpc-status.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import { ON_BEHALF_OF_HEADER, onBehalfOfText } from '../service/authorization/on-behalf-of.ts';
@@ -15,6 +16,7 @@ const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
 /** Largest value of `grpc-timeout`. */
 const TIMEOUT_MS_MAX = 99_999_999;
 /** Error codes of HTTP/2 (RFC 9113, section 7). A refused stream was not processed. */
+const NO_ERROR = 0;
 const REFUSED_STREAM = 7;
 const CANCEL = 8;
 
@@ -118,9 +120,7 @@ export class GrpcCall implements ChannelStream<unknown> {
     this.#isOver = true;
     this.#cancelTimeout?.();
     this.#forget();
-    this.#stream?.close(CANCEL);
-    // A stream is released only when all that it has received is read.
-    this.#stream?.resume();
+    if (this.#stream !== undefined) release(this.#stream, CANCEL);
   }
 
   /** Ends the call from this side. */
@@ -156,7 +156,7 @@ export class GrpcCall implements ChannelStream<unknown> {
       cause = `: ${message}`;
     });
     // The server may end a call whose requests go on. Then the stream does not close by itself.
-    stream.on('end', () => (last['grpc-status'] === undefined ? stream.close() : ended()));
+    stream.on('end', () => (last['grpc-status'] === undefined ? release(stream, NO_ERROR) : ended()));
     stream.on('close', ended);
   }
 
@@ -188,6 +188,16 @@ export class GrpcCall implements ChannelStream<unknown> {
     }
     this.#listener.message(response);
   }
+}
+
+/**
+ * Resets the stream, unless it closes by itself in this round. Node frees a stream that is reset while it reads the connection, and
+ * then writes to that memory (nodejs/node#64113). Any caller may run within such a read, as the continuation of another call.
+ */
+function release(stream: ClientHttp2Stream, code: number): void {
+  atEndOfRound(() => stream.close(code));
+  // A stream is released only when all that it has received is read.
+  stream.resume();
 }
 
 function detailsOf(headers: IncomingHttpHeaders): Buffer | undefined {

@@ -1,6 +1,8 @@
 /** Tests the channel against our gRPC server, and against sockets that fail. */
+import { executionAsyncResource } from 'node:async_hooks';
+import http2 from 'node:http2';
 import { createServer, type Socket } from 'node:net';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { status } from '../../../core/protocol/status.ts';
 import type { DuplexCall } from '../../api/wire/calls.ts';
 import { GrpcServer } from '../../api/wire/grpc-server.ts';
@@ -34,7 +36,10 @@ async function serve(accept?: (socket: Socket) => void): Promise<{ address: stri
   return { address: (await listen(server, '127.0.0.1', 0)).address, sockets };
 }
 
-async function echoServer(name: string, held: () => void = () => undefined): Promise<{ address: string; server: GrpcServer }> {
+async function echoServer(
+  name: string,
+  held: () => void = () => undefined,
+): Promise<{ address: string; sockets: Socket[]; server: GrpcServer }> {
   const server = new GrpcServer({ clock: systemClock, timers: systemTimers });
   const handler = (call: DuplexCall<string, string>): void => {
     let isHeld = false;
@@ -98,3 +103,39 @@ test.each(['a lost connection', 'a reset'])(
     expect(await channel.call(echo, '!')).toBe('b!');
   },
 );
+
+test('no stream is reset while Node reads the connection, which would corrupt its heap', async () => {
+  const resets = new Set<string>();
+  const note = <Name extends string>(target: Record<Name, (...all: never[]) => void>, name: Name): void => {
+    const original = target[name];
+    target[name] = (...all) => {
+      resets.add(`${name} in ${executionAsyncResource().constructor.name}`);
+      original.apply(target, all);
+    };
+  };
+  const { connect } = http2;
+  const connects = vi.spyOn(http2, 'connect').mockImplementation((...all) => {
+    const session = connect(...all);
+    const request = session.request.bind(session);
+    session.request = (headers) => {
+      const stream = request(headers);
+      note(stream, 'close');
+      return stream;
+    };
+    note(session, 'destroy');
+    return session;
+  });
+  cleanUps.push(() => connects.mockRestore());
+  const { address, sockets } = await echoServer('');
+  const channel = open(address);
+  const hold = () => channel.stream(echo, { message: () => undefined, ended: () => undefined });
+  const held = [hold(), hold()];
+  for (const stream of held) stream.write('hold');
+  // What follows an answer runs within the read that brought it.
+  await channel.call(echo, 'refuse');
+  held[0]?.cancel();
+  await channel.call(echo, '!');
+  channel.close();
+  await expect.poll(() => sockets[0]?.destroyed).toBe(true);
+  expect(resets).toEqual(new Set(['close in Immediate', 'destroy in Immediate']));
+});

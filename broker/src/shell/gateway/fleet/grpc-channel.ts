@@ -2,6 +2,7 @@
 import type { ClientHttp2Session } from 'node:http2';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { atEndOfRound } from '../../platform/event-loop.ts';
 import { type Cancel, scheduleAnswerTimeout, type Timers } from '../../platform/timers.ts';
 import {
   type CallFailure,
@@ -68,7 +69,8 @@ class GrpcChannel implements Channel {
     this.#retire(this.#current?.session);
     const [calls, sessions] = [[...this.#calls], [...this.#sessions]];
     for (const call of calls) call.fail(status.UNAVAILABLE, reason);
-    for (const session of sessions) session.destroy();
+    // It resets its streams, which must not happen within a read: see `release` of the call.
+    for (const session of sessions) atEndOfRound(() => session.destroy());
   }
 
   close(): void {
