@@ -1,9 +1,11 @@
 /** Tests the rules of the pin in a group whose replicas have the builds a and b. */
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { DEFINITION_NOT_FOUND } from '../../../core/protocol/reasons.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import { PINNED_BUILD_WAIT_MS } from './pin.ts';
+import type { Answer } from './partition.ts';
+import { PINNED_BUILD_WAIT_MS, Pin } from './pin.ts';
 import { ReplicaGroup } from './testing/replica-group.ts';
 
 const resources = [
@@ -159,4 +161,44 @@ test('a new leader with another build and nothing left to process opens the part
   const next = await group.leader();
   await group.scheduler.runFor(500);
   expect([next === leader, group.partition(next).status().pin?.holder]).toEqual([false, 'none']);
+});
+
+/** Only from feature level 3 on is it admitted, and its rejection has a typed reason. */
+const enqueue: AnyCommand = {
+  valueType: 'PROCESS_INSTANCE_CREATION',
+  intent: 'ENQUEUE',
+  key: -1,
+  value: valueTypes.PROCESS_INSTANCE_CREATION.codec.complete({ bpmnProcessId: 'job.mail' }),
+};
+const NOT_DEPLOYED = { record: { rejectionType: 'NOT_FOUND', typedReason: DEFINITION_NOT_FOUND } };
+
+async function startUnused(size: number): Promise<ReplicaGroup> {
+  const group = new ReplicaGroup(size);
+  for (const id of group.ids) group.builds.set(id, 'a');
+  for (const id of group.ids) await group.start(id);
+  return group;
+}
+
+test('a command behind the first pin has the level of the new cluster', async () => {
+  // The only follower has answered when the leader begins, so that writes its pin at once.
+  const group = await startUnused(2);
+  for (let ms = 0; ms < 10_000 && group.leaders().length === 0; ms++) await group.scheduler.runFor(1);
+  const leader = await group.leader();
+  expect(group.running(leader).state().partition.isUsed).toBe(false);
+  expect(await group.settled(group.partition(leader).submit(enqueue))).toMatchObject(NOT_DEPLOYED);
+});
+
+test('so has one that is in the inbox before it', async () => {
+  const group = await startUnused(3);
+  const leader = await group.leader();
+  let answer: Promise<Answer> | undefined;
+  const { wanted } = Pin.prototype;
+  const asked = vi.spyOn(Pin.prototype, 'wanted').mockImplementation(function (this: Pin, ...all) {
+    const pin = wanted.apply(this, all);
+    if (pin !== all[0]) answer ??= group.partition(leader).submit(enqueue);
+    return pin;
+  });
+  onTestFinished(() => asked.mockRestore());
+  await group.scheduler.runFor(500);
+  expect(await answer).toMatchObject(NOT_DEPLOYED);
 });

@@ -30,11 +30,7 @@ export class LogSettings {
 
   /** Time zone, limits and the first feature level are written with the next command. */
   align(): void {
-    const value = this.#value();
-    // A log without a level has the first one, which needs no record.
-    const { configuration, level } = this.#engine.state.partition;
-    const isInForce = this.#nextPin !== undefined || isDeepStrictEqual(value, { ...configuration, level });
-    this.#loop.configure(isInForce ? undefined : commandOf(value));
+    const value = this.#configure();
     if (!this.#time.resetIfAsked()) return;
     // The next leader takes its time from the newest command.
     this.#loop.submitInternal(commandOf(value));
@@ -46,12 +42,21 @@ export class LogSettings {
   writePin(pin: string): void {
     if (this.#nextPin !== undefined || pin === this.#engine.state.partition.configuration.pin) return;
     this.#nextPin = pin;
-    this.#loop.configure(undefined);
-    void this.#loop.submit(commandOf(this.#value()), { exempt: true }).then(({ kind }) => {
+    void this.#loop.submit(commandOf(this.#configure()), { exempt: true }).then(({ kind }) => {
       this.#nextPin = undefined;
       if (kind === 'record') this.#options.log.info({ partition: this.#options.id, pin }, pin === '' ? OPENED : PINNED);
       else if (this.#loop.isOpen) this.align();
     });
+  }
+
+  /** Puts the settings in front of the next command. A pin that is on its way does not replace that: commands may be ahead of it. */
+  #configure(): Value<'PARTITION'> {
+    const value = this.#value();
+    // A log without a level has the first one, which needs no record.
+    const { configuration, level } = this.#engine.state.partition;
+    const isInForce = isDeepStrictEqual(value, { ...configuration, level, pin: value.pin });
+    this.#loop.configure(isInForce ? undefined : commandOf(value));
+    return value;
   }
 
   #value(): Value<'PARTITION'> {
