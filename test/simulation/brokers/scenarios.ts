@@ -16,6 +16,8 @@ interface Actors {
 const PHASE_MS = 1_000;
 const BREAK_MS = 10;
 const BREAKS = 4;
+/** Less than what takes the lead from a broker. */
+const CLOCK_LEAD_MS = 4_000;
 
 /** Any change of the members makes leaders repeat their requests. A gateway leads nothing, so no new leader does that by itself. */
 function endLosses({ world: { cluster }, faults }: Actors): void {
@@ -57,6 +59,16 @@ export const scenarios = {
   async 'leaders change while workers have jobs'({ world }) {
     await world.work(PHASE_MS);
     for (const node of world.cluster.nodes) void world.cluster.handOver(node);
+    await world.work(2 * PHASE_MS);
+  },
+
+  async 'a broker whose clock is ahead takes over while workers have jobs'({ world }) {
+    const { cluster } = world;
+    void cluster.handOver(0);
+    await world.pass(PHASE_MS);
+    cluster.setClock(0, CLOCK_LEAD_MS);
+    await world.work(2 * PHASE_MS);
+    for (const node of cluster.nodes.slice(1)) void cluster.handOver(node);
     await world.work(2 * PHASE_MS);
   },
 } as const satisfies Readonly<Record<string, (actors: Actors) => Promise<void>>>;

@@ -6,6 +6,11 @@ export const LEASE_LOST: Exemption = {
   sentence: 'Another worker gets its jobs when their lease ends',
 };
 
+export const LEADER_AHEAD: Exemption = {
+  name: 'leaderAhead',
+  sentence: "A new leader ends leases and timers early by as much as its clock is ahead of the former leader's",
+};
+
 export const JOB_OF_GATEWAY: Exemption = {
   name: 'jobOfGateway',
   sentence: 'Jobs delivered through its gateway. The first reported outcome wins',

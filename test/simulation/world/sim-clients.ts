@@ -16,6 +16,7 @@ import {
   PublishMessageRequest,
   StreamActivatedJobsRequest,
 } from '@millrace/proto/gateway';
+import { partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { activateJobs } from '../../../broker/src/shell/api/zeebe/rpc/activate-jobs.ts';
 import { streamActivatedJobs } from '../../../broker/src/shell/api/zeebe/rpc/stream-activated-jobs.ts';
@@ -29,7 +30,7 @@ import type { GatewayContext } from '../../../broker/src/shell/gateway/service/g
 import { type Refusal, refuse } from '../../../broker/src/shell/gateway/service/refusal.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { type Outcome, Promises, type SeenJob } from '../../durability/promises.ts';
-import { LEASE_LOST } from './exemptions.ts';
+import { LEADER_AHEAD, LEASE_LOST } from './exemptions.ts';
 import type { Faults } from './faults.ts';
 import type { SimBrokers } from './sim-brokers.ts';
 import { SimCall } from './sim-call.ts';
@@ -75,6 +76,21 @@ export function outcomeOf(result: Result<object>): Outcome {
   return UNKNOWN.has((result as Refusal).code) ? 'unknown' : 'refused';
 }
 
+/** The gateway that has given a job away, and when it arrived. Only its death frees the job within the lease. */
+interface Lease {
+  readonly member: number;
+  readonly gateway: GatewayContext;
+  readonly fromMs: number;
+  readonly leader: Replica | undefined;
+}
+
+interface Replica {
+  readonly leads: boolean;
+  readonly term: number;
+  /** The system time of its broker minus the virtual time. */
+  readonly clockMs: number;
+}
+
 export class SimClients implements Part {
   /** What was answered. */
   readonly promises = new Promises();
@@ -92,8 +108,9 @@ export class SimClients implements Part {
   readonly #faults: Faults;
   readonly #callsOfStep: () => number;
   readonly #held: SeenJob[] = [];
-  /** The gateway that has given a job away, and when it arrived. Only its death frees the job within the lease. */
-  readonly #leases = new Map<string, { readonly member: number; readonly gateway: GatewayContext; readonly fromMs: number }>();
+  readonly #leases = new Map<string, Lease>();
+  /** By partition: its leader when a job last arrived. A job may arrive after its leader has stepped down. */
+  readonly #leaders = new Map<number, Replica | undefined>();
   readonly #labels = new Map<string, number>();
   /** Keys of jobs whose completion was acknowledged. */
   readonly #completed = new Set<string>();
@@ -275,13 +292,33 @@ export class SimClients implements Part {
   #received(job: SeenJob, member: number, gateway: GatewayContext): void {
     const { nowMs } = this.#world;
     const lease = this.#leases.get(job.key);
-    this.#leases.set(job.key, { member, gateway, fromMs: nowMs });
+    const id = partitionOfKey(BigInt(job.key));
+    const replicas = this.#replicasOf(id);
+    const leader = replicas.find(({ leads }) => leads) ?? this.#leaders.get(id);
+    this.#leaders.set(id, leader);
+    this.#leases.set(job.key, { member, gateway, fromMs: nowMs, leader });
     this.#held.push(job);
     const earlyMs = lease === undefined ? 0 : lease.fromMs + LEASE_MS - ARRIVAL_MS_MAX - nowMs;
     if (lease === undefined || earlyMs <= 0 || this.#cluster.gateway(lease.member) !== lease.gateway) return;
     const call = `job ${job.key} of instance ${job.label} went to a second worker ${Math.round(earlyMs)} ms too early`;
     const spans = this.#faults.disconnections.map(({ fromMs, untilMs }) => ({ fromMs, untilMs: untilMs + RECONNECT_MS_MAX }));
-    if (!this.#world.exempts(LEASE_LOST, call, nowMs, spans)) this.faults.push(call);
+    if (this.#world.exempts(LEASE_LOST, call, nowMs, spans)) return;
+    // Later leaders continue from the records of the one that was ahead.
+    const aheadMs =
+      lease.leader && leader && leader.term > lease.leader.term
+        ? Math.max(...replicas.map(({ clockMs }) => clockMs)) - lease.leader.clockMs
+        : 0;
+    const endMs = nowMs + earlyMs;
+    if (!this.#world.exempts(LEADER_AHEAD, call, nowMs, [{ fromMs: endMs - aheadMs, untilMs: endMs }])) this.faults.push(call);
+  }
+
+  #replicasOf(id: number): readonly Replica[] {
+    return this.#cluster.nodes.flatMap((node) => {
+      const [replica, process] = [this.#cluster.replicas(node).find((one) => one.id === id), this.#cluster.process(node)];
+      if (replica === undefined || process === undefined) return [];
+      const { role, term } = replica.status();
+      return { leads: role === 'leader', term, clockMs: process.platform.clock.nowMs() - this.#world.nowMs };
+    });
   }
 
   /** Makes a call at any gateway that is ready. */

@@ -12,6 +12,7 @@ import type { Cancel } from '../../platform/timers.ts';
 import { TrustedTime } from '../../platform/trusted-time.ts';
 import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { Peers } from '../peers/peers.ts';
+import { ClockLead } from './clock-lead.ts';
 import { CLOCK_OFFSET_MS_MAX, type MajorityZone, majorityTime, majorityZone, resumedLogTime } from './clock-majority.ts';
 import { RoundTrips } from './round-trips.ts';
 
@@ -68,6 +69,7 @@ export class ClockWatch implements ClusterTime {
   readonly #trusted = new TrustedTime();
   readonly #listeners = new Set<() => void>();
   readonly #roundTrips: RoundTrips;
+  readonly #lead: ClockLead;
   readonly #startMs: number;
   /** See {@link Reading.baseMs}: of this member, of all brokers whose clock is known, and of their majority. */
   #ownBaseMs = 0;
@@ -84,6 +86,7 @@ export class ClockWatch implements ClusterTime {
     const { platform, requests, peers, timeZone } = parts;
     this.#parts = parts;
     this.#roundTrips = new RoundTrips(parts.timeoutFactor, parts.log);
+    this.#lead = new ClockLead(parts.log);
     this.#zone = { zone: timeZone, isMajority: true };
     this.#startMs = platform.clock.monotonicMs();
     this.clock = { nowMs: () => this.nowMs(), monotonicMs: () => platform.clock.monotonicMs() };
@@ -236,6 +239,9 @@ export class ClockWatch implements ClusterTime {
   #report(): void {
     const { nodeId, log } = this.#parts;
     if (nodeId === undefined || !this.isCompared) return;
+    // A broker whose clock is far off does not lead, and has a warning of its own.
+    const mayLead = this.#isFar(nodeId) ? [] : [...this.#bases].filter(([node]) => !this.#isFar(node));
+    this.#lead.note(new Map(mayLead.map(([node, baseMs]) => [node, this.#ownBaseMs - baseMs])));
     const { problem, offsetMs, timeZone } = this.status();
     // The offset itself changes with each reading.
     const kind = problem === '' ? '' : `${this.#isFar(nodeId)} ${this.#hasOtherZone(nodeId)} ${this.#zone.zone}`;
