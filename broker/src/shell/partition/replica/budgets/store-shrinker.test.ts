@@ -1,4 +1,4 @@
-/** When a store on a full disk is compacted after a start, at which nobody knows what was deleted. */
+/** When a store is compacted. */
 import { expect, test, vi } from 'vitest';
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { StateStore } from '../../store/state-store.ts';
@@ -6,6 +6,7 @@ import { StoreShrinker } from './store-shrinker.ts';
 
 const MIB = 1024 * 1024;
 
+// After a start, nobody knows what was deleted.
 test.each([
   ['few rows', { bytes: MIB, hasAbsentRows: false }, 1],
   ['more rows than the disk has room for', { bytes: 200 * MIB, hasAbsentRows: false }, 0],
@@ -14,6 +15,19 @@ test.each([
   const state = { tables: new Map([['jobs', { ...table, deletedBytes: 0 }]]) } as unknown as State;
   const purge = vi.fn<() => Promise<undefined>>().mockResolvedValue(undefined);
   const store = { files: { tableBytes: 300 * MIB }, purge } as unknown as StateStore;
-  await new StoreShrinker(state, store, { isFull: true, freeBytes: 170 * MIB, reserveBytes: 0 }).look(true);
+  await new StoreShrinker(state, store, { isFull: true, freeBytes: 170 * MIB, reserveBytes: 0, hasRoomFor: () => false }).look(true);
+  expect(purge).toHaveBeenCalledTimes(compactions);
+});
+
+test.each([
+  ['little room and many deleted rows', 50 * MIB, 60 * MIB, 1],
+  ['little room and few deleted rows', 50 * MIB, 40 * MIB, 0],
+  ['much room and many deleted rows', 500 * MIB, 60 * MIB, 0],
+])('a busy broker whose disk is not full yet, with %s', async (_, roomBytes, deletedBytes, compactions) => {
+  const state = { tables: new Map([['jobs', { bytes: MIB, hasAbsentRows: false, deletedBytes }]]) } as unknown as State;
+  const purge = vi.fn<() => Promise<undefined>>().mockResolvedValue(undefined);
+  const store = { files: { tableBytes: 100 * MIB }, purge } as unknown as StateStore;
+  const disk = { isFull: false, freeBytes: 2_000 * MIB, reserveBytes: 0, hasRoomFor: (bytes: number) => bytes <= roomBytes };
+  await new StoreShrinker(state, store, disk).look(false);
   expect(purge).toHaveBeenCalledTimes(compactions);
 });

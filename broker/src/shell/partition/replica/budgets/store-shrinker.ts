@@ -16,7 +16,7 @@ const GROWN_SHARE = 1 / 8;
 /** Text takes at most twice as much in UTF-8 as on the heap. */
 const STORED_PER_HEAP_BYTE_MAX = 2;
 
-type Disk = Pick<DiskMonitor, 'isFull' | 'freeBytes' | 'reserveBytes'>;
+type Disk = Pick<DiskMonitor, 'isFull' | 'freeBytes' | 'reserveBytes' | 'hasRoomFor'>;
 
 export class StoreShrinker {
   readonly #state: State;
@@ -42,7 +42,8 @@ export class StoreShrinker {
     const { isFull, freeBytes, reserveBytes } = this.#disk;
     const tableBytes = this.#tableBytes;
     if (!isFull || tableBytes < this.#settledBytes) this.#settledBytes = tableBytes;
-    if (!(isIdle || isFull) || tableBytes < TABLE_BYTES_MIN) return;
+    // A busy broker leaves it to RocksDB, unless space is short: deleted rows must not be why new work is refused.
+    if ((!isIdle && this.#disk.hasRoomFor(tableBytes)) || tableBytes < TABLE_BYTES_MIN) return;
     let deletedBytes = 0;
     for (const table of this.#state.tables.values()) deletedBytes += table.deletedBytes;
     // A full disk takes little new data, so the store has grown by second copies of its rows.
