@@ -28,6 +28,23 @@ test.each([
   const purge = vi.fn<() => Promise<undefined>>().mockResolvedValue(undefined);
   const store = { files: { tableBytes: 100 * MIB }, purge } as unknown as StateStore;
   const disk = { isFull: false, freeBytes: 2_000 * MIB, reserveBytes: 0, hasRoomFor: (bytes: number) => bytes <= roomBytes };
-  await new StoreShrinker(state, store, disk).look(false);
+  const shrinker = new StoreShrinker(state, store, disk);
+  shrinker.taken();
+  await shrinker.look(false);
   expect(purge).toHaveBeenCalledTimes(compactions);
+});
+
+test('rows that are deleted while a batch is written are compacted after the batch that deletes them', async () => {
+  const jobs = { bytes: MIB, hasAbsentRows: false, deletedBytes: 0 };
+  const state = { tables: new Map([['jobs', jobs]]) } as unknown as State;
+  const purge = vi.fn<() => Promise<undefined>>().mockResolvedValue(undefined);
+  const store = { files: { tableBytes: 100 * MIB }, purge } as unknown as StateStore;
+  const shrinker = new StoreShrinker(state, store, { isFull: true, freeBytes: 200 * MIB, reserveBytes: 0, hasRoomFor: () => false });
+  shrinker.taken();
+  jobs.deletedBytes = 90 * MIB;
+  await shrinker.look(false);
+  purge.mockClear();
+  shrinker.taken();
+  await shrinker.look(false);
+  expect(purge).toHaveBeenCalledOnce();
 });

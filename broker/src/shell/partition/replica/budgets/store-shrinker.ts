@@ -22,6 +22,8 @@ export class StoreShrinker {
   readonly #state: State;
   readonly #store: Pick<StateStore, 'files' | 'purge'>;
   readonly #disk: Disk;
+  /** Of the rows whose deletion a batch has. Later ones are still in the store, so a compaction does not free them. */
+  #deletedBytes = 0;
   /** The deleted bytes when the last compaction began. */
   #compactedBytes: number | undefined;
   /** The size of the store when it was last compacted, or the disk had room. */
@@ -34,6 +36,12 @@ export class StoreShrinker {
     this.#disk = disk;
   }
 
+  /** Call it when the changed rows are taken for a batch. */
+  taken(): void {
+    this.#deletedBytes = 0;
+    for (const table of this.#state.tables.values()) this.#deletedBytes += table.deletedBytes;
+  }
+
   /**
    * Compacts the store in the background if that pays. Call it after a batch; `isIdle`: that had no changes.
    * Resolves when the next batch may be written.
@@ -44,8 +52,7 @@ export class StoreShrinker {
     if (!isFull || tableBytes < this.#settledBytes) this.#settledBytes = tableBytes;
     // A busy broker leaves it to RocksDB, unless space is short: deleted rows must not be why new work is refused.
     if ((!isIdle && this.#disk.hasRoomFor(tableBytes)) || tableBytes < TABLE_BYTES_MIN) return;
-    let deletedBytes = 0;
-    for (const table of this.#state.tables.values()) deletedBytes += table.deletedBytes;
+    const deletedBytes = this.#deletedBytes;
     // A full disk takes little new data, so the store has grown by second copies of its rows.
     const replacedBytes = Math.min(tableBytes - this.#settledBytes, this.#settledBytes);
     if (replacedBytes > GROWN_SHARE * this.#settledBytes && freeBytes + reserveBytes >= compactionBytes(tableBytes - replacedBytes))

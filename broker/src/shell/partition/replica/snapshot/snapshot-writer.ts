@@ -210,6 +210,7 @@ export class SnapshotWriter {
     for (const table of this.#parts.machine.engine.state.tables.values()) table.takeDirty(rows);
     const { memory } = this.#parts.machine.pages;
     memory?.taken();
+    this.#shrinker.taken();
     // Little memory makes many small batches. Each flush leaves a file that the store must merge with much larger ones.
     if (memory?.budget.isShort === true) this.#unflushedUntilMs = this.#flushedAtMs + COMMITS_PER_FLUSH * COMMIT_INTERVAL_MS;
     this.#payloadBytes.taken = memory?.payloadBytes ?? 0;
