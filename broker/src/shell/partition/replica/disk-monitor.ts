@@ -70,7 +70,6 @@ export class DiskMonitor {
   #enoughSinceMs: number | undefined;
   #freeBytes = 0;
   #reserveBytes = 0;
-  /** Bytes of new commands for which there was room at the last check. */
   #commandBytes = Number.POSITIVE_INFINITY;
   #uncheckedBytes = 0;
 
@@ -92,6 +91,11 @@ export class DiskMonitor {
   /** The fixed reserve, which only the stores may use. */
   get reserveBytes(): number {
     return this.#reserveBytes;
+  }
+
+  /** Bytes of new commands for which there was room at the last check. */
+  get commandBytes(): number {
+    return this.#commandBytes;
   }
 
   /** Bytes of commands after which the space is measured, and the store flushed, whatever the time. */

@@ -1,9 +1,11 @@
 /** Tests three replicas of a partition while leaders die and the network is interrupted. */
 import { readFileSync } from 'node:fs';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { Engine } from '../../../core/engine/engine.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
+import { MemoryStore } from '../store/memory-store.ts';
+import { DiskMonitor } from './disk-monitor.ts';
 import { ReplicaGroup } from './testing/replica-group.ts';
 
 const resource = readFileSync(new URL('../../../../../test/models/service-task.bpmn', import.meta.url));
@@ -258,6 +260,48 @@ test('the log that is kept for other replicas is as long as asked, also when its
     segments.add(names.filter((name) => name.endsWith('.log')).length);
   }
   expect(Math.min(...segments)).toBe(2);
+});
+
+/** Returns the number of segments of a leader that has stored its state, and keeps all of its log for the others. */
+async function keepLog(group: ReplicaGroup): Promise<() => number> {
+  onTestFinished(() => void vi.restoreAllMocks());
+  group.keptLogBytes = 1024 * 1024;
+  for (const id of group.ids) await group.start(id);
+  const leader = await group.leader();
+  for (const command of [deploy, ...Array<AnyCommand>(200).fill(create)]) await submit(group, leader, command);
+  await workSlowly(group);
+  const segments = () =>
+    group
+      .disk(leader)
+      .list('/partition/log')
+      .filter((name) => name.endsWith('.log')).length;
+  expect(segments()).toBeGreaterThan(5);
+  return segments;
+}
+
+/** For long enough that each replica flushes its store. */
+async function workSlowly(group: ReplicaGroup): Promise<void> {
+  for (let round = 0; round < 15; round++) {
+    await submit(group, await group.leader(), create);
+    await group.scheduler.runFor(5_000);
+  }
+}
+
+test('the log that is kept for other replicas shrinks with the room for new work', async () => {
+  const group = new ReplicaGroup(3);
+  const segments = await keepLog(group);
+  vi.spyOn(DiskMonitor.prototype, 'commandBytes', 'get').mockReturnValue(40 * 1024);
+  await workSlowly(group);
+  expect([2, 3]).toContain(segments());
+});
+
+test('a full disk loses the log that is kept for other replicas, also while the store has no space for a flush', async () => {
+  const group = new ReplicaGroup(3);
+  const segments = await keepLog(group);
+  vi.spyOn(MemoryStore.prototype, 'flush').mockResolvedValue({ kind: 'repeat', problem: 'No space left on device' });
+  for (const id of group.ids) group.disk(id).capacityBytes = 0;
+  await group.scheduler.runFor(15_000);
+  expect(segments()).toBeLessThanOrEqual(2);
 });
 
 test('a leader goes on when a replica needs entries in the moment in which they are deleted from the log', async () => {

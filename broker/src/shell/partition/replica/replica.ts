@@ -447,12 +447,16 @@ export class Replica implements Partition, CommittedLog {
 
   #addHolds(): void {
     const { keptLogBytes = KEPT_LOG_BYTES } = this.#parts.group;
+    const bytesMax = keptLogBytes + this.log.segmentFrameBytes;
+    const { disk } = this.#health;
     this.holds.add('exporters', { neededAfter: () => this.#exportedPosition() });
     this.holds.add('transfers', { neededAfter: () => this.sender.keptPosition });
     this.holds.add('followers', {
       neededAfter: () => (this.consensus.isAlone ? Number.MAX_SAFE_INTEGER : 0),
-      // Only whole segments are kept, and the newest one may have just begun.
-      bytesMax: keptLogBytes + this.log.segmentFrameBytes,
+      // Only whole segments are kept, and the newest one may have just begun. They must not take the room of new work.
+      get bytesMax(): number {
+        return Math.min(bytesMax, disk.commandBytes);
+      },
       breaksOnFullDisk: true,
       breaksOnPurge: true,
     });

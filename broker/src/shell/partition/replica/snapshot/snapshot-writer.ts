@@ -238,6 +238,8 @@ export class SnapshotWriter {
     // On a full disk every batch is flushed, so the log is deleted early. Those without changes are written, too: RocksDB
     // frees the space of deleted rows when it merges files, and it merges after some writes.
     const isUrgent = this.#isDelayed || health.disk.isFull;
+    // The batch may need the space of log that was kept while there was room.
+    if (isUrgent) await this.#deleteLog();
     if (isUrgent || batch.position !== store.committedPosition || batch.changes.length > 0) {
       const problem = await store.commit(batch);
       this.#refused = problem?.kind === 'repeat' ? { batch, pages } : undefined;
@@ -251,7 +253,7 @@ export class SnapshotWriter {
   }
 
   async #flush(): Promise<void> {
-    const { log, store, holds, health } = this.#parts;
+    const { log, store, health } = this.#parts;
     if (store.failure !== undefined || this.#commits === 0) return;
     this.#flushedAtBytes = log.appendedBytes;
     this.#isFlushDue = false;
@@ -263,6 +265,11 @@ export class SnapshotWriter {
     this.#notePayload();
     if (this.#isDelayed) health.storeResumed();
     this.#isDelayed = false;
+    await this.#deleteLog();
+  }
+
+  async #deleteLog(): Promise<void> {
+    const { log, store, holds, health } = this.#parts;
     const { firstPosition } = log;
     const deleted = await log.deleteBefore(Math.min(store.durablePosition, holds.releasedPosition(log, health.disk.isFull)) + 1);
     holds.logShortened(firstPosition, log);
