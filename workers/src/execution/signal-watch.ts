@@ -26,17 +26,18 @@ function throwIfAborted(this: AbortSignal): void {
   if (this.aborted) throw this.reason;
 }
 
-function keyCountOf(signal: AbortSignal): number {
-  return Reflect.ownKeys(signal).length;
+function hasMember(signal: AbortSignal, key: symbol): boolean {
+  return Reflect.get(signal, key) !== undefined;
 }
 
 /**
- * `AbortSignal.any` adds no listener, but Node adds a member to each source. Node 24 does so only for a dependent signal with a
- * listener; one without reads its sources when it is read. Where neither shows, every abort counts as noticed.
+ * The members of a source that show a dependent signal. `AbortSignal.any` adds no listener, but Node sets members of each source.
+ * Node 24 does so only for a dependent signal with a listener; one without reads its sources when it is read. Where neither shows,
+ * there are none, and every abort counts as noticed.
  */
-const showsDependants = ((): boolean => {
+const dependantKeys = ((): readonly symbol[] => {
   // The signals of some test environments lack it.
-  if (typeof AbortSignal.any !== 'function') return false;
+  if (typeof AbortSignal.any !== 'function') return [];
   const { signal } = new AbortController();
   let reads = 0;
   Object.defineProperty(signal, 'aborted', {
@@ -45,20 +46,21 @@ const showsDependants = ((): boolean => {
       return false;
     },
   });
-  const before = keyCountOf(signal);
+  const keys = (): symbol[] => Object.getOwnPropertySymbols(signal).filter((key) => hasMember(signal, key));
+  const before = keys();
+  const added = (): symbol[] => keys().filter((key) => !before.includes(key));
   const dependant = AbortSignal.any([signal]);
-  if (keyCountOf(signal) > before) return true;
+  if (added().length > 0) return added();
   const readsBefore = reads;
   const readsSource = !dependant.aborted && reads > readsBefore;
   dependant.addEventListener('abort', () => {});
-  return readsSource && keyCountOf(signal) > before;
+  return readsSource ? added() : [];
 })();
 
 /** A signal that only code of the user gets, so that the worker's own listeners and reads do not count. */
 class SignalCopy {
   readonly #source: AbortSignal;
   readonly #controller = new AbortController();
-  readonly #keyCount: number;
   #hasFollowed = false;
   readonly signal: AbortSignal = this.#controller.signal;
   isNoticed = false;
@@ -66,7 +68,6 @@ class SignalCopy {
   constructor(source: AbortSignal) {
     this.#source = source;
     Object.defineProperties(Object.defineProperty(this.signal, COPY, { value: this }), notingReads);
-    this.#keyCount = keyCountOf(this.signal);
     if (source.aborted) this.#follow();
     else source.addEventListener('abort', () => this.#follow(), { once: true });
   }
@@ -82,7 +83,8 @@ class SignalCopy {
     if (this.#hasFollowed) return;
     this.#hasFollowed = true;
     const { signal } = this;
-    this.isNoticed ||= !showsDependants || keyCountOf(signal) > this.#keyCount || getEventListeners(signal, 'abort').length > 0;
+    const mayHaveDependants = dependantKeys.length === 0 || dependantKeys.some((key) => hasMember(signal, key));
+    this.isNoticed ||= mayHaveDependants || getEventListeners(signal, 'abort').length > 0;
     this.#controller.abort(this.#source.reason);
   }
 }

@@ -1,10 +1,12 @@
 /** The bound of listeners of a signal that many calls share. */
-import { getMaxListeners, setMaxListeners } from 'node:events';
+import { EventEmitter, getMaxListeners, setMaxListeners } from 'node:events';
 import { expect, test } from 'vitest';
 import { allowManyListeners, withDeadline } from './cancellation.ts';
 
 test('a signal gets room for many calls, unless its owner set a bound, which may be none', () => {
   const plain = new AbortController().signal;
+  // The default of Node 20. Node 26 has no limit.
+  setMaxListeners(EventEmitter.defaultMaxListeners, plain);
   allowManyListeners(plain);
   expect(getMaxListeners(plain)).toBeGreaterThan(1_000);
   const bound = new AbortController().signal;
