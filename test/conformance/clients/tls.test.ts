@@ -33,7 +33,10 @@ afterEach(async () => {
 
 async function ask(address: string, certificate?: string): Promise<unknown> {
   const own = certificate === undefined ? [] : [Buffer.from(clientKey), Buffer.from(certificate)];
-  const client = new GatewayClient(address, credentials.createSsl(Buffer.from(authority), ...own));
+  const client = new GatewayClient(address, credentials.createSsl(Buffer.from(authority), ...own), {
+    // grpc-js would send the IP address as the server name, which Node 26 refuses.
+    'grpc.ssl_target_name_override': 'gateway.test',
+  });
   try {
     return await failure(unary(client, client.topology, TopologyRequest.create({})));
   } finally {

@@ -37,6 +37,7 @@ async function ask(options: ClientOptions): Promise<unknown> {
 it.each<[string, ClientOptions]>([
   ['the option', { tls }],
   ['the option, with the name of the server', { tls: { ...tls, serverName: 'gateway.test' } }],
+  ['the option, with an IP address as the name', { tls: { ...tls, serverName: '127.0.0.1' } }],
   ['the environment', { env: { MILLRACE_TLS_CA: tls.ca, MILLRACE_TLS_CERT: tls.cert, MILLRACE_TLS_KEY: tls.key } }],
 ])('sends a query with the certificates of %s', async (_name, options) => {
   expect(await ask(options)).toMatchObject({ state: 'ACTIVE' });
@@ -45,6 +46,7 @@ it.each<[string, ClientOptions]>([
 it.each<[string, ClientOptions['tls'], RegExp]>([
   ['an unknown authority', true, /tls\.ca or MILLRACE_TLS_CA/],
   ['another name', { ...tls, serverName: 'other.test' }, /other\.test/],
+  ['another IP address', { ...tls, serverName: '127.0.0.2' }, /127\.0\.0\.2 is not in the cert/],
   ['no certificate of its own', { ca: authority }, /cannot be reached/],
 ])('says why a query fails with %s', async (_name, settings, reason) => {
   await expect(ask({ tls: settings })).rejects.toThrow(reason);

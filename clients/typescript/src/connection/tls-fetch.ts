@@ -1,9 +1,10 @@
 /** HTTP requests with the TLS settings of a client. Node's own `fetch` takes no certificates. */
 
 import type { IncomingMessage } from 'node:http';
-import { Agent, request as httpsRequest } from 'node:https';
+import { Agent, type AgentOptions, request as httpsRequest } from 'node:https';
+import { isIP } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { createSecureContext } from 'node:tls';
+import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { timerMs } from '../calls/cancellation.ts';
 import { certificatesFrom } from '../environment.ts';
 import type { ClientOptions } from '../options.ts';
@@ -61,7 +62,13 @@ export function isUntrusted(error: unknown): boolean {
 
 function agentOf({ ca, cert, key }: Certificates, servername: string | undefined): Agent {
   const secureContext = createSecureContext({ ca: ca ?? undefined, cert: cert ?? undefined, key: key ?? undefined });
-  return new Agent({ keepAlive: true, timeout: IDLE_MS_MAX, secureContext, ...(servername !== undefined && { servername }) });
+  return new Agent({ keepAlive: true, timeout: IDLE_MS_MAX, secureContext, ...(servername !== undefined && expecting(servername)) });
+}
+
+/** An IP address may be in a certificate, but must not be sent as the server name (SNI). */
+function expecting(servername: string): AgentOptions {
+  if (isIP(servername) === 0) return { servername };
+  return { servername: '', checkServerIdentity: (_host, certificate) => checkServerIdentity(servername, certificate) };
 }
 
 /** Resolves with an error if no connection came up, so that nothing was sent. */

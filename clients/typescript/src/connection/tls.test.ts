@@ -10,10 +10,10 @@ import { createClient } from '../client.ts';
 import type { ClientOptions } from '../options.ts';
 
 const topology = { brokers: [], clusterSize: 1, partitionsCount: 1, replicationFactor: 1, gatewayVersion: '8.6.0', clusterId: '' };
+const pair = { private_key: Buffer.from(serverKey), cert_chain: Buffer.from(serverCertificate) };
 let stub: StubGateway;
 
 beforeAll(async () => {
-  const pair = { private_key: Buffer.from(serverKey), cert_chain: Buffer.from(serverCertificate) };
   const credentials = ServerCredentials.createSsl(Buffer.from(authority), [pair], true);
   stub = await startStubGateway({ unary: { topology: () => topology } }, { credentials });
 });
@@ -33,6 +33,7 @@ describe('encryption', () => {
     const tls = { ca: Buffer.from(authority), cert: clientCertificate, key: Buffer.from(clientKey) };
     await expect(ask({ tls, env: {} })).resolves.toBe(1);
     await expect(ask({ tls: { ...tls, serverName: 'gateway.test' }, env: {} })).resolves.toBe(1);
+    await expect(ask({ tls: { ...tls, serverName: '127.0.0.1' }, env: {} })).resolves.toBe(1);
     await expect(ask({ address: `grpcs://${stub.address}`, tls, env: {} })).resolves.toBe(1);
   });
 
@@ -75,12 +76,23 @@ describe('encryption', () => {
   it.each<[string, ClientOptions['tls'], RegExp]>([
     ['an authority it does not know', true, /self[- ]signed certificate|unable to (get|verify)/i],
     ['a gateway of another name', { ca: authority, cert: clientCertificate, key: clientKey, serverName: 'other.test' }, /other\.test/],
+    ['another IP address', { ca: authority, cert: clientCertificate, key: clientKey, serverName: '127.0.0.2' }, /127\.0\.0\.2 is not/],
     ['a missing certificate of its own', { ca: authority }, /UNAVAILABLE|Expected to reach/],
     ['plain text', false, /UNAVAILABLE|Expected to reach/],
   ])('does not get through with %s, and says why', async (_name, tls, reason) => {
     const call = ask({ tls, env: {}, deadline: '3s' });
     await expect(call).rejects.toMatchObject({ code: 'UNAVAILABLE' });
     await expect(call).rejects.toThrow(reason);
+  });
+
+  it("does not get through to an IP address that the gateway's certificate lacks", async () => {
+    const credentials = ServerCredentials.createSsl(null, [pair]);
+    const other = await startStubGateway({ unary: { topology: () => topology } }, { credentials, host: '127.0.0.2' });
+    try {
+      await expect(ask({ address: other.address, tls: { ca: authority }, env: {} })).rejects.toThrow(/127\.0\.0\.2 is not in the cert/);
+    } finally {
+      await other.stop();
+    }
   });
 
   it('refuses half a pair and files that are not there', () => {

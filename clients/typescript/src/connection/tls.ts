@@ -1,5 +1,7 @@
 /** TLS credentials of connections, with the client's own certificate (mTLS) if it has one. */
 import { readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
+import type { ConnectionOptions } from 'node:tls';
 import { type ChannelCredentials, credentials } from '@grpc/grpc-js';
 import { invalidArgument, messageOf } from '../errors/errors.ts';
 import { checkNames, type NamesOf } from '../values/known-names.ts';
@@ -42,7 +44,7 @@ const OPTION_NAMES: NamesOf<TlsOptions> = { ca: true, cert: true, key: true, ser
  */
 export function credentialsSource(tls: boolean | TlsOptions): CredentialsSource {
   if (typeof tls === 'boolean') {
-    const fixed = tls ? credentials.createSsl() : credentials.createInsecure();
+    const fixed = tls ? credentialsOf({ ca: null, cert: null, key: null }) : credentials.createInsecure();
     return () => fixed;
   }
   return fromCertificates(tls, credentialsOf);
@@ -74,8 +76,20 @@ export function fromCertificates<T>(tls: TlsOptions, make: (certificates: Certif
   };
 }
 
+/**
+ * grpc-js sends an IP address as the server name (SNI), and has no option against it. RFC 6066 forbids that, and Node 26 throws.
+ * Without the name, the certificate is still checked against the address.
+ */
 function credentialsOf({ ca, cert, key }: Certificates): ChannelCredentials {
-  return credentials.createSsl(ca, key, cert);
+  const secure = credentials.createSsl(ca, key, cert);
+  const createConnector = secure._createSecureConnector.bind(secure);
+  secure._createSecureConnector = (...args) => {
+    const connector = createConnector(...args);
+    const { connectionOptions } = connector as { readonly connectionOptions?: ConnectionOptions };
+    if (connectionOptions?.servername !== undefined && isIP(connectionOptions.servername) !== 0) delete connectionOptions.servername;
+    return connector;
+  };
+  return secure;
 }
 
 function isSame(one: Certificates, other: Certificates): boolean {

@@ -1,12 +1,13 @@
 /** The requests that the exporter sends to Kafka, each with a time limit. Only this file and `kafka-compression.ts` use the package. */
 import { isIP } from 'node:net';
+import type { ConnectionOptions } from 'node:tls';
 import type { Base, BaseOptions, ConnectionPool } from '@platformatic/kafka';
 import { systemPlatform } from '../../../platform/platform.ts';
 import type { Timers } from '../../../platform/timers.ts';
 import type { ExporterLog } from '../exporter.ts';
 import { completeCompressions } from './kafka-compression.ts';
 import { isKafkaError } from './kafka-errors.ts';
-import { Admin, Consumer, NetworkError, Producer } from './kafka-package.ts';
+import { Admin, Consumer, connectionsConnectsChannel, NetworkError, Producer } from './kafka-package.ts';
 import type { Compression, KafkaSettings } from './kafka-settings.ts';
 import type { KafkaClient, StoredMessage } from './kafka-topic.ts';
 
@@ -179,7 +180,6 @@ export class KafkaConnections implements KafkaClient {
   #options(): BaseOptions {
     const { clientId, login } = this.#settings;
     const tls = this.#settings.tls();
-    const hasNames = this.#addresses.every(({ host }) => isIP(host) === 0);
     return {
       clientId,
       bootstrapBrokers: [...this.#addresses],
@@ -188,10 +188,27 @@ export class KafkaConnections implements KafkaClient {
       // The broker repeats, and shows the reason meanwhile. The package would replace the number 0 by "for ever".
       retries: false,
       autocreateTopics: false,
-      ...(tls && { tls, tlsServerName: hasNames }),
+      ...(tls && { tls: withServerName(tls) }),
       ...(login && { sasl: { ...login, mechanism: this.#mechanism ?? 'PLAIN' } }),
     };
   }
+}
+
+/** The host of the connection that the package is opening. It tells that just before it reads the options of TLS. */
+let connectingHost = '';
+connectionsConnectsChannel.start.subscribe((event) => (connectingHost = (event as { readonly host: string }).host));
+
+/**
+ * The package sends either every host as the server name (SNI), or none. Node 26 throws for an IP address, and Kafka may advertise
+ * one although the first address is a name.
+ */
+function withServerName(tls: ConnectionOptions): ConnectionOptions {
+  return {
+    ...tls,
+    get servername(): string {
+      return isIP(connectingHost) === 0 ? connectingHost : '';
+    },
+  };
 }
 
 interface Address {
