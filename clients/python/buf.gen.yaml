@@ -2,11 +2,9 @@
 version: v2
 plugins:
   - protoc_builtin: python
-    protoc_path: [python, -m, grpc_tools.protoc]
     out: src/millrace/_contract
     # Only the generator of typed calls reads the options.
     exclude_types: &options [millrace.v1.sdk, millrace.v1.sdk_call, millrace.v1.sdk_skip, millrace.v1.SdkField, millrace.v1.SdkCall]
   - protoc_builtin: pyi
-    protoc_path: [python, -m, grpc_tools.protoc]
     out: src/millrace/_contract
     exclude_types: *options

@@ -1,19 +1,23 @@
 #!/bin/sh
 # Writes src/millrace/_contract from the contract.
 set -e
-command -v python3 >/dev/null || { echo "python3 is not installed"; exit 77; }
+command -v mvn >/dev/null || { echo "mvn is not installed"; exit 77; }
+. ../environment.sh
 
-# Code of this version works with every protobuf from 5.29 on. Newer code would exclude older ones.
-grpcio_tools=1.71.2
-venv="$TOOLS/generate-$grpcio_tools"
-"$venv/bin/python" -c 'import grpc_tools' 2>/dev/null || {
-  python3 -m venv --clear "$venv"
-  "$venv/bin/pip" install --quiet --disable-pip-version-check --only-binary :all: "grpcio-tools==$grpcio_tools"
+# Code of this version works with every protobuf from 5.29 on. Newer code would exclude older ones, which pyzeebe needs.
+# Maven has this protoc, and PyPI has it only for older versions of Python.
+protoc=4.29.0
+platform=$(uname -sm | sed -e 's/^Linux /linux-/' -e 's/^Darwin /osx-/' -e 's/aarch64$/aarch_64/' -e 's/arm64$/aarch_64/')
+bin="$TOOLS/protoc-$protoc"
+install_protoc() {
+  mvn --batch-mode --quiet dependency:copy -Dartifact="com.google.protobuf:protoc:$protoc:exe:$platform" -DoutputDirectory="$bin"
+  install "$bin"/protoc-*.exe "$bin/protoc"
 }
+fill_once "$bin" install_protoc
 
 contract=src/millrace/_contract
 rm -rf "$contract/gateway" "$contract/millrace"
-PATH="$venv/bin:$PATH" buf generate ../../proto --exclude-path ../../proto/millrace/fleet
+PATH="$bin:$PATH" buf generate ../../proto --exclude-path ../../proto/millrace/fleet
 
 # The modules import each other from the top of the path, where a user may have a module `gateway`.
 # They also share one pool of names with all other generated code of the process: beside another

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -34,7 +34,7 @@ def answering(client: Client, answer: object = None) -> list[Any]:
 
 
 async def test_pages_times_and_enums(broker: TestBroker) -> None:
-    calls, due = broker.client.api, datetime(2200, 1, 1, tzinfo=timezone.utc)
+    calls, due = broker.client.api, datetime(2200, 1, 1, tzinfo=UTC)
     options = api.JobOptions(backoff_from=timedelta(seconds=2))
     for id in "abcde":
         await calls.enqueue_job("paged", id=id, at=due, options=options)
@@ -135,7 +135,7 @@ async def test_a_wrong_argument_is_named(option: dict[str, Any], problem: str) -
 
 async def test_dates_and_names_are_given_as_results_show_them() -> None:
     client = Client("127.0.0.1:1")
-    requests, due = answering(client), datetime(2030, 1, 2, tzinfo=timezone.utc)
+    requests, due = answering(client), datetime(2030, 1, 2, tzinfo=UTC)
     await client.api.update_user_task(1, api.JobResultCorrections(due_date=due, follow_up_date=""))
     await client.api.search_jobs(sort=[api.SortField(field=one) for one in ("job_key", "jobKey")])
     assert requests[0].changes.dueDate == "2030-01-02T00:00:00.000+00:00"

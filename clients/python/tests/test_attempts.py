@@ -89,7 +89,10 @@ def lose(setup: Setup, reason: LostReason) -> None:
 @pytest.mark.parametrize("ending", ["returns", "raises", "throws"])
 @pytest.mark.parametrize("kind", ["thread", "loop"])
 async def test_a_handler_that_was_told_decides_nothing(
-    kind: str, ending: str, timeout: float | None, interceptors: Any
+    kind: str,
+    ending: str,
+    timeout: float | None,  # noqa: ASYNC109
+    interceptors: Any,
 ) -> None:
     sent: dict[LostReason, list[int]] = {"gone": [], "ended": [], "closing": [3]}
     for reason, retries in sent.items():
@@ -173,7 +176,7 @@ async def test_finished_work_is_kept(
 async def test_a_thread_that_outlasts_its_lease_completes_with_the_newest_token(
     ending: str,
     comes_again: str,
-    timeout: float | None,
+    timeout: float | None,  # noqa: ASYNC109
     gate: threading.Event,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -235,7 +238,7 @@ async def test_no_failure_is_sent_after_the_lease(fails: bool, calls: list[str])
 @pytest.mark.parametrize("kind", ["thread", "loop"])
 async def test_a_handler_that_does_not_stop_is_abandoned(
     kind: str,
-    timeout: float | None,
+    timeout: float | None,  # noqa: ASYNC109
     gate: threading.Event,
     monkeypatch: pytest.MonkeyPatch,
     caplog: pytest.LogCaptureFixture,

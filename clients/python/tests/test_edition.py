@@ -18,7 +18,7 @@ from millrace import (
 )
 from millrace.jobs import request_of
 from millrace.outbox import Outbox
-from millrace.testing import TestBroker
+lazy from millrace.testing import TestBroker
 
 BAD = JobDefinition[Any, Any]("bad", attempts=1)
 WATCHED = JobDefinition[Any, Any]("bad", attempts=1, on_exhausted="incident")

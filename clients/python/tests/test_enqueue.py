@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Any, TypedDict
 
 import pytest
@@ -191,7 +191,7 @@ async def test_progress_and_the_last_lines_come_before_the_outcome(token: str) -
 async def test_a_schedule_starts_its_job(broker: TestBroker) -> None:
     schedules, worker, times = broker.client.schedules, Worker(broker.client), []
     worker.task("ledger")(lambda job: times.append(job.variables["scheduledAt"]))
-    day = datetime(2040, 1, 1, tzinfo=timezone.utc)
+    day = datetime(2040, 1, 1, tzinfo=UTC)
     await broker.pin(day)
     job = JobDefinition[Any, Any]("ledger", attempts=3)
     settings: dict[str, Any] = {"cron": "30 2 * * *", "time_zone": "Europe/Berlin"}

@@ -97,7 +97,7 @@ def note():
         with contextlib.suppress(OSError):
             names.add((thread / "comm").read_text())
 note()
-before = set(names)
+before = names | {"millrace\\n"}  # The thread of the shared event loop is not one of gRPC.
 os.register_at_fork(after_in_parent=note)
 for _ in range(100):
     for _ in range(2):

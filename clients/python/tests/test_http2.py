@@ -106,7 +106,7 @@ def test_header_blocks_agree_with_hpack() -> None:
             block = encoder.encode(fields, is_packed)
             assert decode(block) == ((":status", "404"), (":status", "503"), ("a", text))
             read = hpack.Decoder().decode(encode((("a", text),)))
-            assert list(map(str, *read)) == ["a", text]
+            assert list(map(str, *read, strict=False)) == ["a", text]
 
 
 def headers(block: bytes, *flags: str) -> bytes:

@@ -70,7 +70,7 @@ FAILING = {
 
 @pytest.mark.parametrize("timeout", [None, 600])
 @pytest.mark.parametrize("kind", FAILING)
-async def test_a_handler_fails_only_its_job(client: Client, kind: str, timeout: int | None) -> None:
+async def test_a_handler_fails_only_its_job(client: Client, kind: str, timeout: int | None) -> None:  # noqa: ASYNC109
     name = f"{kind}-{timeout}"
     worker = Worker(client)
     worker.task(name, timeout=timeout)(FAILING[kind])
@@ -129,7 +129,7 @@ async def test_what_can_be_awaited_is_awaited(handler: Callable[..., object]) ->
 
 
 async def test_a_time_out_of_the_handler_is_not_that_of_the_task() -> None:
-    own = Setup(raising(asyncio.TimeoutError("the bank")), timeout=600)
+    own = Setup(raising(TimeoutError("the bank")), timeout=600)
     slow = Setup(lambda _: asyncio.Event().wait(), timeout=0.01)
     for setup, text in ((own, "the bank"), (slow, "The handler took longer than 0.01 s")):
         await setup.deliver()

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import functools
-import sys
 from dataclasses import InitVar, dataclass, field
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from enum import Enum
 from pathlib import Path
@@ -63,7 +62,7 @@ async def count(order: Order) -> int:
 
 
 async def test_a_dataclass_arrives_as_it_was_sent() -> None:
-    span = (datetime(2030, 1, 2, tzinfo=timezone.utc), -timedelta(days=3, microseconds=5))
+    span = (datetime(2030, 1, 2, tzinfo=UTC), -timedelta(days=3, microseconds=5))
     before = Order(1, before=Strict(day=date(2030, 1, 2)))
     sent = Order(
         2, LONG, [Line(unitPrice=LONG)], {7: Size.SMALL}, span, UUID(int=5), "paid", before
@@ -161,8 +160,8 @@ def test_a_parameter_for_one_variable_is_doubted() -> None:
 async def test_the_type_of_the_job_may_exist_only_for_type_checkers() -> None:
     source = "def handler(order: Order, job: Absent[int]): return order.count + job.attempt"
     scope: dict[str, Any] = {"Order": Order}
-    # Python 3.14 defers annotations without the import from `__future__`.
-    exec(compile(source, "handler", "exec", dont_inherit=sys.version_info >= (3, 14)), scope)
+    # Python defers annotations without the import from `__future__`.
+    exec(compile(source, "handler", "exec", dont_inherit=True), scope)
     assert await run_handler(scope["handler"], {"count": 3}) == {"value": 4}
 
 
@@ -189,7 +188,7 @@ class Lopsided(BaseModel, extra="forbid"):
 
 
 @dataclass
-class Box(Generic[T]):
+class Box(Generic[T]):  # noqa: UP046 - the older form must keep working
     """A generic dataclass."""
 
     items: list[T]

@@ -7,7 +7,7 @@ import functools
 import multiprocessing
 import os
 import traceback
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 from unittest import mock
@@ -183,7 +183,7 @@ async def test_options_of_runs_reach_the_broker(broker: TestBroker) -> None:
     client, worker, seen = broker.client, Worker(broker.client), list[Job[Any]]()
     worker.task("note")(seen.append)
     async with worker:
-        late = await client.enqueue("note", id="a", at=datetime(2200, 1, 1, tzinfo=timezone.utc))
+        late = await client.enqueue("note", id="a", at=datetime(2200, 1, 1, tzinfo=UTC))
         with pytest.raises(MillraceError, match="ALREADY_EXISTS"):
             await client.enqueue("note", id="a", if_exists="fail")
         run = await client.enqueue("note", id="a", if_exists="replace", tags=["vip"], attempts=4)

@@ -1,9 +1,9 @@
 """What the relay makes of a row that the codec cannot write."""
 
 import json
-from pathlib import Path
+lazy from pathlib import Path
 
-import pytest
+lazy import pytest
 
 from millrace._outbox.deliver import _failure_of
 from millrace._outbox.row_variables import encoded_variables

@@ -1,6 +1,5 @@
 """What becomes of the results and errors of handlers."""
 
-import builtins
 import logging
 from decimal import Decimal
 from typing import Any
@@ -110,9 +109,7 @@ def test_a_failure_has_the_end_of_its_traceback() -> None:
 
 
 def group(*errors: Exception) -> Exception:
-    kind = getattr(builtins, "ExceptionGroup", None) or pytest.skip("since Python 3.11")
-    made: Exception = kind("unhandled errors in a TaskGroup", errors)
-    return made
+    return ExceptionGroup("unhandled errors in a TaskGroup", errors)
 
 
 def test_a_group_of_bpmn_errors_throws_the_first() -> None:

@@ -6,13 +6,12 @@ import json
 from dataclasses import dataclass
 from datetime import timedelta
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, assert_type
 
 import pytest
 from conftest import ROOT
 from pydantic import BaseModel, ConfigDict
 from runner_setup import until
-from typing_extensions import assert_type
 
 from millrace import Client, Job, JobDefinition, MillraceError, Worker
 from millrace._json import dump_value, dump_variables, load_variables

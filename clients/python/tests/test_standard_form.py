@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from dataclasses import dataclass
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Any, Literal
 
 import pytest
@@ -93,7 +93,7 @@ def test_shared_cases(kind: Any) -> None:
 
 def test_the_declared_type_decides() -> None:
     folder = Folder(
-        made_at=datetime(2027, 1, 1, tzinfo=timezone.utc),
+        made_at=datetime(2027, 1, 1, tzinfo=UTC),
         shortOne=b"\xff",
         own=[b"aGk="],
         named={"a": [b"\xfe"]},

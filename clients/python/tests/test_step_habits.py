@@ -30,7 +30,7 @@ def codes(caplog: pytest.LogCaptureFixture) -> list[str | None]:
 
 
 async def limited(use: Awaitable[Any], seconds: float, how: str) -> Any:
-    if how == "timeout" and sys.version_info >= (3, 11):
+    if how == "timeout":
         async with asyncio.timeout(seconds):
             return await use
     return await asyncio.wait_for(use, seconds)
@@ -70,7 +70,7 @@ async def test_a_step_that_asyncio_has_timed_out_stays_so(how: str, strict: bool
         try:
             await limited(job.step("first", slow), 0.02, how)
             await job.step("thank", lambda: charged.append("thanks"))
-        except asyncio.TimeoutError:
+        except TimeoutError:
             await job.step("second", other)
         await job.sleep("rest", 1)
 

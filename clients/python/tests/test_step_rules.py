@@ -349,10 +349,6 @@ async def test_a_form_is_refused(story: Story, handler: Callable[..., Any], text
     assert text in await story.run(in_loop)
 
 
-has_timeout = pytest.mark.skipif(sys.version_info < (3, 11), reason="needs asyncio.timeout")
-
-
-@has_timeout
 @pytest.mark.parametrize(
     "wait",
     [
@@ -373,7 +369,6 @@ async def test_a_wait_within_a_time_limit_is_refused(
     assert "within a time limit of asyncio" in await story.run(handler, "go")
 
 
-@has_timeout
 async def test_other_time_limits_are_allowed(story: Story) -> None:
     async def limited() -> None:
         async with asyncio.timeout(600):
@@ -392,7 +387,6 @@ async def test_other_time_limits_are_allowed(story: Story) -> None:
         assert await story.run(handler) == "{}"
 
 
-@has_timeout
 async def test_a_pause_within_a_time_limit_warns(
     story: Story, caplog: pytest.LogCaptureFixture
 ) -> None:

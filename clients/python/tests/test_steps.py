@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
-import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from datetime import date, datetime, timedelta
@@ -68,7 +67,7 @@ async def incident(broker: TestBroker, handler: Callable[..., Any]) -> str:
 
 
 @pytest.mark.parametrize("timeout", [None, 30])
-async def test_a_loop_replays_the_same_values(broker: TestBroker, timeout: float | None) -> None:
+async def test_a_loop_replays_the_same_values(broker: TestBroker, timeout: float | None) -> None:  # noqa: ASYNC109
     keys, seen, cleaned = [], [], []
 
     def make(step: RunningStep) -> date:
@@ -200,8 +199,6 @@ async def test_a_task_that_goes_on_wakes_the_job(
 
 @pytest.mark.parametrize("together", ["gather", "TaskGroup"])
 async def test_parking_waits_for_a_branch_that_is_busy(broker: TestBroker, together: str) -> None:
-    if not hasattr(asyncio, together):
-        pytest.skip("Python 3.10 has no task groups")
 
     async def handler(job: Job[Any]) -> Result:
         async def ask() -> None:
@@ -210,7 +207,7 @@ async def test_parking_waits_for_a_branch_that_is_busy(broker: TestBroker, toget
             await job.step("ask", lambda: publish("reply", job.id, {"n": 1}, time_to_live=DAY))
 
         reply = job.wait_for("reply", correlation_key=job.id, timeout=DAY)
-        if together == "TaskGroup" and sys.version_info >= (3, 11):
+        if together == "TaskGroup":
             async with asyncio.TaskGroup() as group:
                 group.create_task(ask())
                 return await reply
@@ -268,8 +265,6 @@ async def test_a_caught_failure_comes_again_in_a_replay(broker: TestBroker) -> N
 
 @pytest.mark.parametrize("together", ["gather", "TaskGroup"])
 async def test_only_the_failed_step_runs_again(broker: TestBroker, together: str) -> None:
-    if not hasattr(asyncio, together):
-        pytest.skip("Python 3.10 has no task groups")
     ran: list[str] = []
 
     async def slow() -> None:
@@ -285,7 +280,7 @@ async def test_only_the_failed_step_runs_again(broker: TestBroker, together: str
         uses = (job.step("flaky", flaky), job.step("slow", slow))
         if together == "gather":
             await asyncio.gather(*uses)
-        elif sys.version_info >= (3, 11):
+        else:
             async with asyncio.TaskGroup() as group:
                 for use in uses:
                     group.create_task(use)

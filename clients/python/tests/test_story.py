@@ -1,10 +1,10 @@
 """A FastAPI service with Pydantic and OpenTelemetry: a job fails for good, and is repaired."""
 
 import asyncio
-from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
-from decimal import Decimal
 from typing import Any
+lazy from collections.abc import AsyncIterator
+lazy from decimal import Decimal
 
 import pytest
 from fastapi import FastAPI, HTTPException
@@ -16,7 +16,7 @@ from runner_setup import until
 
 from millrace import Client, Job, JobDefinition, MillraceError, RunId, Worker
 from millrace.opentelemetry import job_metrics
-from millrace.testing import TestBroker
+lazy from millrace.testing import TestBroker
 
 
 class Order(BaseModel):

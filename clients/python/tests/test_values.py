@@ -6,7 +6,7 @@ import re
 import subprocess
 import sys
 from dataclasses import dataclass
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from enum import Enum
 from pathlib import Path, PurePosixPath
@@ -50,7 +50,7 @@ class Receipt(BaseModel):
     [
         (Decimal("19.90"), "19.90"),
         (date(2026, 12, 24), '"2026-12-24"'),
-        (datetime(2026, 12, 24, 18, tzinfo=timezone.utc), '"2026-12-24T18:00:00+00:00"'),
+        (datetime(2026, 12, 24, 18, tzinfo=UTC), '"2026-12-24T18:00:00+00:00"'),
         (timedelta(days=1, seconds=10), '"P1DT10S"'),
         (timedelta(seconds=-0.5), '"-P0DT0.5S"'),
         (State.PAID, '"paid"'),

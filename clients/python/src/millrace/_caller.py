@@ -8,17 +8,17 @@ import uuid
 import warnings
 from contextlib import aclosing
 from dataclasses import dataclass, field, replace
-from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Any, Generic, Literal, NamedTuple, TypeVar
+from datetime import UTC, datetime, timedelta
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 from millrace._bounds import TIME_MS_MAX
 from millrace._json import decoded, dump_value, dump_variables, encoded, load_variables
-from millrace._lazy import api
 from millrace._names import names
 from millrace._resumed import resumed
 from millrace._standard_form import in_standard_form
 from millrace._time import epoch_ms, milliseconds
 from millrace.errors import MillraceError, invalid_argument
+lazy from millrace import api
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
@@ -28,9 +28,8 @@ if TYPE_CHECKING:
     from millrace.api import Api
     from millrace.codec import Codec
 
-R = TypeVar("R")
 
-_EPOCH = datetime.fromtimestamp(0, timezone.utc)
+_EPOCH = datetime.fromtimestamp(0, UTC)
 _MATCHED = frozenset(
     {"id", "business_id", "message_id", "request_id", "correlation_key", "error_code"}
     | {"name", "signal_name", "sequence", "tags", "values"}
@@ -63,7 +62,7 @@ class Shape:
 
 
 @dataclass(frozen=True)
-class Call(Generic[R]):
+class Call[R]:
     """A call whose result is an `R`, or a stream of them."""
 
     method: Method[Any, Any]
@@ -144,7 +143,7 @@ class _Request:
             _store(wire, one, _written(one, value))
 
 
-def filled(wire: R, shape: Shape, value: object) -> R:
+def filled[R](wire: R, shape: Shape, value: object) -> R:
     """Copy a dataclass that has neither variables nor a tenant into its message."""
     _Request(str).fill(wire, ((one, getattr(value, one.name)) for one in shape.fields), _Command())
     return wire
@@ -221,7 +220,7 @@ class Caller:
             self._connection, self._read_number, self._codec, self._edition, **options
         ).api
 
-    async def call(self, call: Call[R], *values: object) -> R:
+    async def call[R](self, call: Call[R], *values: object) -> R:
         """Send the values of the parameters, in their order. Raise MillraceError."""
         named = {one.name: value for one, value in zip(call.parameters, values, strict=True)}
         return await self.read(call, await self.send(call, await self.request(call, **named)))
@@ -265,7 +264,7 @@ class Caller:
         """Sleep as the connection does between attempts, which may be without an event loop."""
         await self._connection._pause(seconds)
 
-    async def read(self, call: Call[R], answer: Any) -> R:
+    async def read[R](self, call: Call[R], answer: Any) -> R:
         """Convert the message of an answer."""
         result: R = await self._read(call.result, answer)
         return result
@@ -308,7 +307,7 @@ async def items_of(
             yield item
 
 
-async def sum_of(
+async def sum_of[R](
     fetch: Callable[..., Awaitable[R]], token: str, next_token: str, *counts: str
 ) -> R:
     """Return the last page of a bulk call, with the counts of all. The texts name fields."""

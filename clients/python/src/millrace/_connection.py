@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import functools
 import random
-import sys
 import time
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
@@ -398,12 +397,8 @@ def _closed() -> MillraceError:
 
 
 def _is_cancelled() -> bool:
-    """Return whether the present task was cancelled. Python 3.10 cannot tell."""
-    return (
-        sys.version_info >= (3, 11)
-        and (task := asyncio.current_task()) is not None
-        and task.cancelling() > 0
-    )
+    """Return whether the present task was cancelled."""
+    return (task := asyncio.current_task()) is not None and task.cancelling() > 0
 
 
 async def _send(

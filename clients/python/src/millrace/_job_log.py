@@ -6,23 +6,18 @@ import contextlib
 import logging
 import sys
 from datetime import date
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from millrace._values import to_plain
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    _Adapter = logging.LoggerAdapter[logging.Logger]
-else:
-    _Adapter = logging.LoggerAdapter  # It takes no type argument in Python 3.10.
-
-T = TypeVar("T")
 
 job_logger = logging.getLogger("millrace.job")
 
 
-class Overridable(Generic[T]):
+class Overridable[T]:
     """A property that does not keep a subclass from setting an attribute of its name."""
 
     def __init__(self, read: Callable[[Any], T]) -> None:
@@ -32,7 +27,7 @@ class Overridable(Generic[T]):
         return cast("T", self) if owner is None else self._read(owner)
 
 
-class JobLog(_Adapter):
+class JobLog(logging.LoggerAdapter[logging.Logger]):
     """The level of the program's own log does not decide what the job's log gets."""
 
     def __init__(self, fields: dict[str, object], send: Callable[[int, str], None] | None) -> None:

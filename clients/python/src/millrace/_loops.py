@@ -13,14 +13,13 @@ import threading
 import time
 import weakref
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol
 
 from millrace.errors import MillraceError
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine
 
-T = TypeVar("T")
 
 _RELEASE_MAX = 2.0
 """Longest time that a fork waits for idle channels to close, in seconds."""
@@ -153,7 +152,7 @@ def running_loop() -> asyncio.AbstractEventLoop | None:
         return None
 
 
-async def in_loop(loop: asyncio.AbstractEventLoop, work: Coroutine[Any, Any, T]) -> T:
+async def in_loop[T](loop: asyncio.AbstractEventLoop, work: Coroutine[Any, Any, T]) -> T:
     """Run something in the event loop of another thread, with the context of the caller."""
     return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(work, loop))
 

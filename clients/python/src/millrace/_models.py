@@ -96,7 +96,7 @@ def to_type(kind: Any, value: Any, path: str) -> Any:
             return _COLLECTIONS[origin](items)
     try:
         return _read_scalar(kind, value)
-    except (ValueError, TypeError, ArithmeticError):
+    except ValueError, TypeError, ArithmeticError:
         name = kind if arguments else getattr(kind, "__name__", kind)
         raise MisfitError(f"{path}: this {type(value).__name__} is no {name}") from None
 
@@ -119,7 +119,7 @@ def _read_scalar(kind: Any, value: Any) -> object:
         return int(value)
     if isinstance(value, str):
         if kind in {datetime, date, time}:
-            return kind.fromisoformat(value.replace("Z", "+00:00"))  # Python 3.10 reads no Z.
+            return kind.fromisoformat(value)
         if issubclass(kind, UUID | PurePath):
             return kind(value)
         if kind is timedelta and (ms := read_duration_ms(value.removeprefix("-"))) is not None:

@@ -48,7 +48,7 @@ def as_input(kind: Any, value: Any) -> Any:
     if isinstance(value, list):
         is_fixed = origin is tuple and ... not in arguments and len(arguments) == len(value)
         kinds = arguments if is_fixed else arguments[:1] * len(value)
-        return list(map(as_input, kinds, value)) if arguments else value
+        return list(map(as_input, kinds, value, strict=False)) if arguments else value
     if is_of_pydantic(origin or kind):
         return _model_input(origin or kind, dict(value))
     if len(arguments) == 2:

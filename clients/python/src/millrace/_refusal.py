@@ -55,7 +55,7 @@ def _of_details(details: bytes) -> Refusal | None:
             if is_info and _field(info, 2) == b"millrace.dev":
                 metadata = {_field(entry, 1): _field(entry, 2) for entry in _fields(info, 3)}
                 return Refusal(_field(info, 1).decode(), int(metadata.get(b"retryAfterMs", b"0")))
-    except (DecodeError, ValueError):
+    except DecodeError, ValueError:
         return None
     return None
 

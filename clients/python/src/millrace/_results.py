@@ -6,7 +6,7 @@ import contextlib
 import typing
 from collections.abc import Sequence
 from types import NoneType, UnionType
-from typing import TYPE_CHECKING, Any, Literal, TypeVar, get_args, get_origin
+from typing import TYPE_CHECKING, Any, Literal, get_args, get_origin
 from weakref import WeakKeyDictionary
 
 from millrace._models import MisfitError, to_type
@@ -18,7 +18,6 @@ from millrace.errors import MillraceError
 if TYPE_CHECKING:
     from millrace._edition import Edition
 
-T = TypeVar("T")
 
 _KIND = "millrace:kind"
 """The member that records a result as `nothing` or one `value`."""
@@ -28,7 +27,7 @@ _definitions: WeakKeyDictionary[Any, object] = WeakKeyDictionary()
 """By handler. None for one that serves several result types."""
 
 
-def noting_result_type(kind: type[T]) -> type[T]:
+def noting_result_type[T](kind: type[T]) -> type[T]:
     """Let a frozen dataclass note its last type argument."""
     refuse: Any = kind.__setattr__
 
@@ -42,7 +41,7 @@ def noting_result_type(kind: type[T]) -> type[T]:
     return kind
 
 
-def typed_like(job: object, run: T, edition: Edition | None) -> T:
+def typed_like[T](job: object, run: T, edition: Edition | None) -> T:
     """Pass that note from a definition to its run, if it will be used. A run may be pickled."""
     declared = getattr(job, _DECLARED, Any)
     if declared is not Any and (edition or _is_single(declared)):

@@ -24,7 +24,7 @@ _PASSING = frozenset(
 
 async def resumed(
     connection: Connection, method: Method[Any, Any], request: Any
-) -> AsyncGenerator[Any, None]:
+) -> AsyncGenerator[Any]:
     """Give the responses, and keep the cursor of the last one in the request."""
     until, pause = time.monotonic() + _FIRST_MAX, _FIRST_PAUSE
     while True:

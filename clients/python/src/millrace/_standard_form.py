@@ -90,7 +90,7 @@ def _without_unset(written: Any, given: Any) -> Any:
             if item is not None or name in given
         }
     if isinstance(written, list) and isinstance(given, list) and len(written) == len(given):
-        return list(map(_without_unset, written, given))
+        return list(map(_without_unset, written, given, strict=False))
     return written
 
 

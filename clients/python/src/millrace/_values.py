@@ -13,7 +13,7 @@ from datetime import date, time, timedelta
 from decimal import Decimal
 from enum import Enum
 from pathlib import PurePath
-from typing import Any, ClassVar, Protocol, TypeAlias
+from typing import Any, ClassVar, Protocol
 from uuid import UUID
 
 
@@ -27,7 +27,7 @@ class _Dataclass(Protocol):
     __dataclass_fields__: ClassVar[dict[str, Any]]
 
 
-Record: TypeAlias = Mapping[str, Any] | _Model | _Dataclass
+type Record = Mapping[str, Any] | _Model | _Dataclass
 """What can be sent as variables: a mapping, a Pydantic model or an instance of a dataclass."""
 
 
@@ -134,7 +134,7 @@ def _with_originals(written: Any, original: Any, *, restores_durations: bool) ->
             return {n: restored(item, original.get(n)) for n, item in written.items()}
         if len(written) != len(original):
             return original  # Two keys have the same text.
-        items = map(restored, written.values(), original.values())
+        items = map(restored, written.values(), original.values(), strict=False)
         return dict(zip(written, items, strict=True))
     if isinstance(written, list) and isinstance(original, Set):
         # The two forms need not have the same order.
@@ -142,7 +142,7 @@ def _with_originals(written: Any, original: Any, *, restores_durations: bool) ->
         return [restored(item, by_text.get(str(item))) for item in written]
     if isinstance(written, list) and isinstance(original, list | tuple | deque):
         is_parallel = len(written) == len(original)
-        return list(map(restored, written, original)) if is_parallel else written
+        return list(map(restored, written, original, strict=False)) if is_parallel else written
     return written
 
 

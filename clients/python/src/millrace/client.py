@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from millrace._caller import Caller
 from millrace._connection import Connection, Method
 from millrace._contract.gateway import gateway_pb2 as pb
-from millrace._lazy import api
+lazy from millrace import api
 from millrace._names import names
 from millrace._program import reader_for
 from millrace._results import as_stored

@@ -1,18 +1,20 @@
 """Jobs without a deployment, and the results of instances."""
 
+# ruff: noqa: ASYNC109
+# The `timeout` of `result` is how long the broker waits.
+
 from __future__ import annotations
 
 import time
 import uuid
 from dataclasses import dataclass, field, fields, replace
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import (
     TYPE_CHECKING,
     Any,
     Generic,
     Literal,
     SupportsIndex,
-    TypeAlias,
     TypedDict,
     TypeVar,
     get_args,
@@ -21,15 +23,14 @@ from typing import (
 
 from millrace._caller import Caller, filled
 from millrace._contract.millrace.v1 import jobs_pb2 as pb
-from millrace._lazy import api
 from millrace._results import as_declared, noting_result_type, typed_like
 from millrace._time import Duration, backoff_ms, checked_delta, checked_ms, epoch_ms
 from millrace.errors import Incident, MillraceError, code_name, from_status, invalid_argument
+lazy from millrace import api
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
-
-    from typing_extensions import Unpack
+    from typing import Unpack
 
     from millrace._edition import Edition
     from millrace._values import Record
@@ -97,7 +98,7 @@ _OPTIONS = tuple(one.name for one in fields(JobOptions))
 
 @noting_result_type
 @dataclass(frozen=True)
-class JobDefinition(JobOptions, Generic[In, Out]):
+class JobDefinition(JobOptions, Generic[In, Out]):  # noqa: UP046 - programs can import the type variables
     """A job type with the types of its input and result, and with defaults for its options.
 
         send_mail = JobDefinition[Mail, Receipt]("send-mail", attempts=8)
@@ -152,7 +153,7 @@ class EnqueueOptions(TypedDict, total=False):
 
 
 @dataclass(frozen=True)
-class JobRun(Generic[Out]):
+class JobRun(Generic[Out]):  # noqa: UP046 - programs can import the type variables
     """An enqueued job."""
 
     key: int
@@ -161,8 +162,8 @@ class JobRun(Generic[Out]):
     """Another call with the same `id` has started the run."""
 
 
-_RunHandle: TypeAlias = (
-    "JobRun[Any] | api.Run | SentMessage | api.RetryRunResponse | api.RetryRunWithResponse | int"
+type _RunHandle = (
+    JobRun[Any] | api.Run | SentMessage | api.RetryRunResponse | api.RetryRunWithResponse | int
 )
 """A run as `enqueue`, a retry or a method of `Client.runs` has returned it, or its key."""
 
@@ -432,7 +433,7 @@ def request_of(new: NewJob, edition: Edition | None = None) -> api.EnqueueJobReq
         debounce=checked_delta("debounce", job.debounce or None),
         options=options_of(job, edition),
         if_exists=None if rule == "keep" else rule,
-        at=datetime.fromtimestamp(0, timezone.utc) if is_ancient else new.at,
+        at=datetime.fromtimestamp(0, UTC) if is_ancient else new.at,
         tags=api.RunTags(values=new.tags) if new.tags else None,
         sequence=new.sequence,
         debounce_max=checked_delta("max_debounce", debounce_max),

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import TYPE_CHECKING
 
-from millrace._lazy import api
 from millrace._time import milliseconds, read_duration_ms
 from millrace.errors import invalid_argument
+lazy from millrace import api
 
 if TYPE_CHECKING:
     from millrace._caller import Caller

@@ -61,7 +61,7 @@ _ERROR_PAUSE = 2.0
 _log = logging.getLogger("millrace.outbox")
 
 
-class Outbox(Generic[R]):
+class Outbox(Generic[R]):  # noqa: UP046 - programs can import the type variable
     """Commands that take effect if a transaction commits. `outbox` and `async_outbox` make it.
 
     Each inserts a row and gives its id. It raises INVALID_ARGUMENT, or an error of the driver.

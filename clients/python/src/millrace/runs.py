@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from millrace._lazy import api
 from millrace._results import typed_like, without_kind
 from millrace.errors import invalid_argument
 from millrace.jobs import JobOptions, NewJob, definition_of, key_of, request_of
+lazy from millrace import api
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Sequence

@@ -7,10 +7,10 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any, Literal, cast
 
 from millrace._caller import Caller
-from millrace._lazy import api
 from millrace._time import Duration, checked_ms, epoch_ms
 from millrace.errors import MillraceError, invalid_argument
 from millrace.jobs import JobDefinition, JobOptions, check_word, definition_of, options_of
+lazy from millrace import api
 
 if TYPE_CHECKING:
     from millrace._connection import Connection

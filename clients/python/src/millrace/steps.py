@@ -11,9 +11,8 @@ from millrace._results import read_as
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Sequence
     from datetime import datetime
+    from typing import Unpack
     from uuid import UUID
-
-    from typing_extensions import Unpack
 
     from millrace._steps.uses import Uses
     from millrace._time import Duration
@@ -31,7 +30,7 @@ F = TypeVar("F", bound="Callable[..., Any]")
 _BACKOFF = (1.0, 60.0)
 
 
-def _noting_defaults(step: F) -> F:
+def _noting_defaults(step: F) -> F:  # noqa: UP047 - programs can import F
     """Pass None for `attempts` and `backoff` if they are left out: the journal decides them."""
 
     @functools.wraps(step)

@@ -19,7 +19,7 @@ from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._contract.millrace.v1 import records_pb2
 from millrace._edition import Edition, resolve_edition
 from millrace._json import dump_variables
-from millrace._lazy import api
+lazy from millrace import api
 from millrace._names import names
 from millrace._numbers import read_exactly
 from millrace._program import reader_for

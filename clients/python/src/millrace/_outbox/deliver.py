@@ -10,13 +10,13 @@ from typing import TYPE_CHECKING, Any, Literal, TypedDict
 from millrace._contract.gateway import gateway_pb2 as pb
 from millrace._contract.millrace.v1 import commands_pb2 as own
 from millrace._contract.millrace.v1 import jobs_pb2 as jobs
-from millrace._lazy import api
 from millrace._outbox.history import MARGIN_MS, InDoubtError, has_started_instance, tag_of
 from millrace._outbox.legacy.tag_search import has_started_run
 from millrace._outbox.row_variables import encoded_variables
 from millrace._outbox.table import KEEP_MS_DEFAULT, checked_options, is_known_by_tag
 from millrace.errors import MillraceError
 from millrace.jobs import first_part
+lazy from millrace import api
 
 if TYPE_CHECKING:
     from millrace._caller import Call

@@ -5,7 +5,7 @@ import logging
 import re
 import threading
 from collections import OrderedDict
-from collections.abc import Callable
+lazy from collections.abc import Callable
 
 from millrace._unopened import MEMBER
 

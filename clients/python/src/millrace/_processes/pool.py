@@ -99,7 +99,7 @@ class _Child:
         if self._is_busy:
             try:
                 await asyncio.wait_for(self._receive(), _START_MAX)
-            except asyncio.TimeoutError:
+            except TimeoutError:
                 raise TimeoutError(f"The handler's imports took over {_START_MAX} s") from None
             self._is_busy = False
 

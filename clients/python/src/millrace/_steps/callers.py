@@ -105,7 +105,7 @@ class ThreadCaller:
 async def _ended(call: Callable[[], object], step: RunningStep) -> Ended:
     try:
         return await resolved(call), None
-    except (KeyboardInterrupt, GeneratorExit):
+    except KeyboardInterrupt, GeneratorExit:
         raise
     except BaseException as error:
         if step.is_dropped and isinstance(error, asyncio.CancelledError):

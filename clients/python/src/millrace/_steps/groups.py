@@ -120,7 +120,7 @@ class Group:
                 else:
                     close_unstarted([self._operands[label]])
             result = await self._watcher.result(self._result)
-        except (Exception, asyncio.CancelledError):
+        except Exception, asyncio.CancelledError:
             self._result.cancel()
             await self._stop()
             raise

@@ -10,7 +10,6 @@ import asyncio
 import contextlib
 import contextvars
 import functools
-import sys
 import weakref
 from typing import TYPE_CHECKING, Any
 
@@ -26,10 +25,10 @@ _observed: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
 def watch_limits() -> None:
     """Note those that this task sets from now on. An interceptor's are not the handler's."""
     _limits.set(())
-    if sys.version_info >= (3, 11) and (loop := asyncio.get_running_loop()) not in _observed:
+    if (loop := asyncio.get_running_loop()) not in _observed:
         _observed.add(loop)
         with contextlib.suppress(TypeError):  # A loop of a built-in type takes no attributes.
-            vars(loop)["call_at"] = functools.partial(_set_timer, asyncio.Timeout, loop.call_at)
+            vars(loop)["call_at"] = functools.partial(_set_timer, loop.call_at)
 
 
 def forget_limits() -> None:
@@ -48,7 +47,6 @@ def _pending() -> _Limits:
 
 
 def _set_timer(
-    kind: type,
     call_at: Callable[..., asyncio.Handle],
     /,
     when: float,
@@ -57,6 +55,7 @@ def _set_timer(
     **options: object,
 ) -> asyncio.Handle:
     timer = call_at(when, callback, *arguments, **options)
-    if isinstance(limit := getattr(callback, "__self__", None), kind) and _limits.get() is not None:
+    limit = getattr(callback, "__self__", None)
+    if isinstance(limit, asyncio.Timeout) and _limits.get() is not None:
         _limits.set((*_pending(), (limit, timer)))
     return timer

@@ -12,8 +12,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
     from datetime import datetime
     from pathlib import Path
-
-    from typing_extensions import Unpack
+    from typing import Unpack
 
     from millrace import *
     from millrace import api

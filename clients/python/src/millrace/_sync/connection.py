@@ -118,7 +118,7 @@ class BlockingConnection(Connection):
         """Send a command as `Connection.call` does, in any process."""
         return await self._repeat(method, request, **options)
 
-    async def responses(self, method: Method[Q, A], request: Q) -> AsyncGenerator[A, None]:
+    async def responses(self, method: Method[Q, A], request: Q) -> AsyncGenerator[A]:
         """Give the responses of a stream, which has a connection of its own."""
         self._check_open()
         metadata, body = await self._metadata(self.settings.deadline), _framed(request)

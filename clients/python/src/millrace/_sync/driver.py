@@ -7,18 +7,17 @@ from __future__ import annotations
 
 import asyncio
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 
-T = TypeVar("T")
 
 is_blocking: ContextVar[bool] = ContextVar("millrace_is_blocking", default=False)
 """Whether `run` drives the present coroutine."""
 
 
-def run(work: Awaitable[T]) -> T:
+def run[T](work: Awaitable[T]) -> T:
     """Return the result of a coroutine that blocks wherever it would otherwise wait."""
     steps, token = work.__await__(), is_blocking.set(True)
     try:
@@ -32,7 +31,7 @@ def run(work: Awaitable[T]) -> T:
     raise RuntimeError("Expected a call that needs no event loop. Use Client for this one")
 
 
-def iterate(items: AsyncIterator[T]) -> Iterator[T]:
+def iterate[T](items: AsyncIterator[T]) -> Iterator[T]:
     """Give the items of such an iterator."""
     while True:
         try:
@@ -41,7 +40,7 @@ def iterate(items: AsyncIterator[T]) -> Iterator[T]:
             return
 
 
-async def off_loop(function: Callable[..., T], *arguments: Any) -> T:
+async def off_loop[T](function: Callable[..., T], *arguments: Any) -> T:
     """Call a blocking function in a thread, or directly where no event loop would be blocked."""
     if not is_blocking.get():
         return await asyncio.to_thread(function, *arguments)

@@ -106,7 +106,7 @@ class Link:
             self._socket.settimeout(0)
             while not self._is_ending and time.monotonic() < until:
                 self._take(self._socket.recv(_READ_BYTES_MAX))
-        except (BlockingIOError, ssl.SSLWantReadError):
+        except BlockingIOError, ssl.SSLWantReadError:
             return self._stream < _NUMBER_MAX
         except OSError:
             pass

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import copy
 import time
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, get_args
 
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
@@ -210,7 +210,7 @@ def _job_of(request: jobs_pb2.EnqueueJobRequest) -> NewJob:
         else None,
         keep_failed=tries.keep_failed_ms / 1_000 if tries.HasField("keep_failed_ms") else None,
         queue=request.queue or None,
-        at=datetime.fromtimestamp(request.at_ms / 1_000, timezone.utc) if request.at_ms else None,
+        at=datetime.fromtimestamp(request.at_ms / 1_000, UTC) if request.at_ms else None,
         tags=tuple(request.tags.values),
         sequence=request.sequence or None,
     )

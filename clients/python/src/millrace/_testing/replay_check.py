@@ -121,7 +121,7 @@ async def problem_of(
     )
     try:
         outcome = await asyncio.wait_for(replay, limit)
-    except asyncio.TimeoutError:
+    except TimeoutError:
         return f"The replay has not ended within {limit} s. Put what the handler awaits into steps"
     if not isinstance(outcome, Failed):
         return None

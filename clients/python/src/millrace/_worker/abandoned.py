@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import weakref
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from millrace._loops import running_loop
 from millrace._worker.log import event
@@ -15,7 +15,6 @@ if TYPE_CHECKING:
 
     from millrace._worker.held import HeldJob
 
-T = TypeVar("T")
 
 _tasks: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
 """Tasks that have ignored their cancellation. The end of a program does not wait for them."""
@@ -57,7 +56,7 @@ def give_up(task: asyncio.Task[Any]) -> None:
     _tasks.add(task)
 
 
-def run_program(main: Coroutine[Any, Any, T]) -> T:
+def run_program[T](main: Coroutine[Any, Any, T]) -> T:
     """Do what `asyncio.run` does, which would wait for abandoned handlers without a limit."""
     if running_loop() is not None:
         main.close()

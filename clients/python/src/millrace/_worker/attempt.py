@@ -7,7 +7,6 @@ import contextlib
 import copy
 import logging
 import math
-import sys
 import threading
 from typing import TYPE_CHECKING, Any
 
@@ -189,7 +188,7 @@ class Attempt:
         try:
             try:
                 result = await self._call(handler, job, is_plain=is_plain)
-            except (KeyboardInterrupt, GeneratorExit):
+            except KeyboardInterrupt, GeneratorExit:
                 raise
             except BaseException as error:
                 if (steps := self._steps_to_end(job)) is not None:
@@ -197,7 +196,7 @@ class Attempt:
                 raise
             if (steps := self._steps_to_end(job)) is not None:
                 await self._end_steps(steps, None)
-        except (KeyboardInterrupt, GeneratorExit):
+        except KeyboardInterrupt, GeneratorExit:
             raise
         except BaseException as error:
             self._end(error)
@@ -376,5 +375,5 @@ def _discard(work: asyncio.Future[Any]) -> None:
 
 def _uncancel() -> None:
     """Tell task groups and time limits of interceptors that the cancellation was taken back."""
-    if sys.version_info >= (3, 11) and (task := asyncio.current_task()) is not None:
+    if (task := asyncio.current_task()) is not None:
         task.uncancel()

@@ -61,7 +61,7 @@ def _attempt_of(held: HeldJob) -> int:
     """Return the broker's count. The worker's own also rises when a job is postponed."""
     try:
         return int(broker_header(held.wire.customHeaders, ATTEMPT_HEADER) or 1)
-    except (MillraceError, ValueError):
+    except MillraceError, ValueError:
         return 1
 
 

@@ -7,10 +7,9 @@ from millrace.errors import BpmnError, RetryableError
 
 def members(error: BaseException) -> list[BaseException]:
     """Return the errors in a group and in its inner groups; for any other error, itself."""
-    # By name, because Python 3.10 has the class only in the package `exceptiongroup`.
-    if not any(kind.__name__ == "BaseExceptionGroup" for kind in type(error).__mro__):
+    if not isinstance(error, BaseExceptionGroup):
         return [error]
-    return [one for inner in error.exceptions for one in members(inner)]  # type: ignore[attr-defined]
+    return [one for inner in error.exceptions for one in members(inner)]
 
 
 def deciding(error: BaseException) -> BaseException:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import inspect
-import sys
+from annotationlib import Format
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any, ForwardRef, get_args, get_origin
 
@@ -16,13 +16,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
     from millrace._standard_form import Form
-
-_SIGNATURE_OPTIONS: dict[str, Any] = {}
-if sys.version_info >= (3, 14):
-    from annotationlib import Format
-
-    # By default, a name that is imported only for type checkers raises NameError.
-    _SIGNATURE_OPTIONS["annotation_format"] = Format.FORWARDREF
 
 
 @dataclass(frozen=True)
@@ -58,7 +51,7 @@ def parameters_of(handler: Callable[..., Any]) -> Parameters:
         required = _required(handler, follow_wrapped=True)
         # A decorator that names a parameter takes the job, and may make the model by itself.
         inner = inspect.unwrap(handler, stop=lambda one: bool(_required(one, follow_wrapped=False)))
-    except (TypeError, ValueError):  # Some built-in functions have no signature.
+    except TypeError, ValueError:  # Some built-in functions have no signature.
         return Parameters()
     if hasattr(inner, "__wrapped__"):
         return Parameters()
@@ -69,7 +62,7 @@ def parameters_of(handler: Callable[..., Any]) -> Parameters:
         required, kinds = required[:1], kinds[:1]
     elif any(models) and models.count(None) <= 1:
         return Parameters(models)
-    return Parameters(doubt=next(filter(None, map(_doubt, required, kinds)), None))
+    return Parameters(doubt=next(filter(None, map(_doubt, required, kinds, strict=False)), None))
 
 
 async def load_stored(job: Job[Any], names: Iterable[str]) -> None:
@@ -81,7 +74,10 @@ async def load_stored(job: Job[Any], names: Iterable[str]) -> None:
 
 
 def _required(function: Callable[..., Any], *, follow_wrapped: bool) -> list[inspect.Parameter]:
-    signature = inspect.signature(function, follow_wrapped=follow_wrapped, **_SIGNATURE_OPTIONS)
+    # By default, a name that is imported only for type checkers raises NameError.
+    signature = inspect.signature(
+        function, follow_wrapped=follow_wrapped, annotation_format=Format.FORWARDREF
+    )
     found = signature.parameters.values()
     return [one for one in found if one.kind < one.VAR_POSITIONAL and one.default is one.empty]
 

@@ -56,7 +56,7 @@ async def serve_health(
             if len(writers) <= _CONNECTIONS_MAX:
                 head = await asyncio.wait_for(reader.readuntil(b"\r\n\r\n"), _REQUEST_WAIT_MAX)
                 writer.write(_response(check(), has_body=not head.startswith(b"HEAD ")))
-        except (OSError, EOFError, asyncio.LimitOverrunError, asyncio.TimeoutError):
+        except TimeoutError, OSError, EOFError, asyncio.LimitOverrunError:
             pass  # A probe of the port alone sends no request.
         finally:
             writers.discard(writer)

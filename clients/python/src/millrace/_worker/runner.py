@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
-import sys
 import threading
 import weakref
 from typing import TYPE_CHECKING, Any
@@ -76,10 +75,8 @@ runners: weakref.WeakSet[Runner] = weakref.WeakSet()
 
 
 def _start(work: Coroutine[Any, Any, None], loop: asyncio.AbstractEventLoop) -> asyncio.Task[None]:
-    """Start a task. From Python 3.12 on, its first part runs at once, which costs less."""
-    if sys.version_info >= (3, 12):
-        return asyncio.Task(work, loop=loop, eager_start=True)
-    return loop.create_task(work) if loop.get_task_factory() else asyncio.Task(work, loop=loop)
+    """Start a task. Its first part runs at once, which costs less."""
+    return asyncio.Task(work, loop=loop, eager_start=True)
 
 
 class Runner:

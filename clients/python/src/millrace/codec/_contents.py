@@ -153,7 +153,7 @@ def _open(content: bytes, key: bytes, fields: Fields) -> bytes:
     nonce, rest = content[:_NONCE_BYTES], content[_NONCE_BYTES:]
     try:
         return AESGCM(key).decrypt(nonce, rest, _associated(fields))
-    except (InvalidTag, TypeError, ValueError):
+    except InvalidTag, TypeError, ValueError:
         raise CodecError(
             "damaged",
             f"The key {fields['key']!r} of the subject {fields['subject']!r} does not open the "

@@ -56,5 +56,5 @@ def with_given_names(part: Any) -> Any:
 def _fields_in(members: dict[str, Any]) -> dict[str, Any] | None:
     try:
         return fields_of({MEMBER: members[_PACKED_MEMBER]})
-    except (KeyError, CodecError):
+    except KeyError, CodecError:
         return None

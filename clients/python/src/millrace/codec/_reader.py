@@ -71,7 +71,7 @@ class Reader:
         read_number = self._session.read_number
         try:
             value = json.loads(payload.decode(), parse_float=read_number, parse_constant=_refuse)
-        except (ValueError, ArithmeticError):
+        except ValueError, ArithmeticError:
             raise malformed("its content is no JSON") from None  # The cause has the value.
         if "subject" in fields:
             self._session.secrets.add(value, name)

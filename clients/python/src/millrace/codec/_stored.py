@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from millrace._unopened import StandIn
 from millrace.codec._errors import CodecError
@@ -12,8 +12,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from millrace.codec._envelope import Fields
-
-T = TypeVar("T")
 
 
 class Stored(StandIn):
@@ -42,7 +40,7 @@ class Stored(StandIn):
         )
 
 
-async def load(value: T) -> T:
+async def load[T](value: T) -> T:
     """Return a variable of a job, with the stored values in it loaded. Raise `CodecError`.
 
     scan = await load(job.variables["scan"])
@@ -50,7 +48,7 @@ async def load(value: T) -> T:
     return await asyncio.to_thread(load_sync, value) if _may_be_stored(value) else value
 
 
-def load_sync(value: T) -> T:
+def load_sync[T](value: T) -> T:
     """Do the same as `load` in a handler that is not `async`."""
     loaded: T = _loaded(value)
     return loaded

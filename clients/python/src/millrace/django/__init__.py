@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import inspect
 import warnings
-from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, cast, overload
 
 from django.core.signals import setting_changed
 from django.db import DEFAULT_DB_ALIAS, connections
@@ -29,8 +29,7 @@ from millrace.outbox import Outbox, outbox
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-
-    from typing_extensions import Unpack
+    from typing import Unpack
 
     from millrace._values import Record
     from millrace.jobs import EnqueueOptions, JobDefinition
@@ -39,7 +38,6 @@ if TYPE_CHECKING:
 
 __all__ = ["client", "enqueue_on_commit", "worker"]
 
-_In = TypeVar("_In")
 _OUTBOX_OPTIONS = frozenset(inspect.signature(Outbox.enqueue).parameters)
 
 
@@ -59,9 +57,9 @@ worker = cast("Worker", _Lazy(new_worker))
 
 
 @overload
-def enqueue_on_commit(
-    job: JobDefinition[_In, Any],
-    variables: _In,
+def enqueue_on_commit[In](
+    job: JobDefinition[In, Any],
+    variables: In,
     *,
     using: str | None = None,
     **options: Unpack[EnqueueOptions],

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
@@ -24,7 +24,6 @@ if TYPE_CHECKING:
 
     from millrace._edition import Edition
 
-T = TypeVar("T")
 
 _KEYS = ("CLIENT", "WORKER", "OUTBOX")
 
@@ -90,7 +89,7 @@ def worker_edition() -> Edition | None:
     return cast("Edition | None", of_worker or of_client)
 
 
-def made(setting: str, make: Callable[[], T]) -> T:
+def made[T](setting: str, make: Callable[[], T]) -> T:
     """Return what `make` builds from a setting, and name that setting in an error."""
     try:
         return make()

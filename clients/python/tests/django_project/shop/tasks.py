@@ -11,8 +11,8 @@ from django.contrib.contenttypes.models import ContentType
 from django.core.cache import caches
 from django.db import connection
 
-from millrace import Job
 from millrace.django import worker
+lazy from millrace import Job
 
 PACKAGES = [name for name in ("django.tasks", "django_tasks") if find_spec(name)]
 task = import_module(PACKAGES[0]).task

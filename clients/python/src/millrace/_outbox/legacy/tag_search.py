@@ -9,9 +9,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from millrace._caller import Caller
-from millrace._lazy import api
 from millrace._numbers import read_exactly
 from millrace._outbox.history import MARGIN_MS, InDoubtError, has_instance, tag_of
+lazy from millrace import api
 
 if TYPE_CHECKING:
     from millrace._connection import Connection

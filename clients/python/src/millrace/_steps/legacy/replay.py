@@ -207,8 +207,8 @@ class Replay:
         if is_checked and self.state is not State.ENDING and not self.is_stopped:
             self.end(self.checks.of_use(use))
         await self._admit(use.caller)
-        result, place = self.loop.create_future(), self.past.place
-        request = Request(use, result, self.loop.time(), place, begin, note)
+        result: asyncio.Future[pb.JournalEntry] = self.loop.create_future()
+        request = Request(use, result, self.loop.time(), self.past.place, begin, note)
         is_new = self._requests.add(request) and not self.past.is_open(use.id)
         self.past.note_asked(use.id, has_undo=use.undo is not None)
         if self._undoing is not None:

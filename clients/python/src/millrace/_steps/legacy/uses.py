@@ -178,7 +178,8 @@ class LegacyUses(Uses):
         undo: Undo | None = given[4] if len(given) > 4 else None
         with self._taken("step", named.name):
             with checked():
-                tries = Tries(*given) if undo is None else Tries(*(*given[:4], undo.code))
+                fields: tuple[Any, ...] = given if undo is None else (*given[:4], undo.code)
+                tries = Tries(*fields)
             if undo is not None:
                 undo.follow(self._rounds)
             result = self._result_of(named, await self._try_all(named, tries, undo))
