@@ -9,7 +9,7 @@ libraries=$(classpath)
 # archive MODULES FOLDER: writes FOLDER/api.jar. The classes of the contract are left out: the check of the proto files covers them.
 archive() {
   find "$1/client/src/main" "$1/testing/src/main" "$1/spring-boot-starter/src/main" -name '*.java' \
-    -exec javac -J-XX:TieredStopAtLevel=1 -proc:none -nowarn --release 17 -cp "$libraries" -d "$2/classes" {} +
+    -exec javac -J-XX:TieredStopAtLevel=1 -proc:none -nowarn --release 25 -cp "$libraries" -d "$2/classes" {} +
   jar --create --file "$2/api.jar" -C "$2/classes" .
 }
 accepted="$1/api-$(sources_digest api.sh pom.xml contract)"

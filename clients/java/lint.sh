@@ -7,4 +7,4 @@ set -e
 build
 # With several threads, the findings differ from run to run.
 tool pmd net.sourceforge.pmd.cli.PmdCli check --threads 0 --no-progress --no-cache --no-fail-on-violation --rulesets tools/pmd.xml \
-  --use-version java-17 --aux-classpath "$(classpath)" "$@"
+  --use-version java-25 --aux-classpath "$(classpath)" "$@"

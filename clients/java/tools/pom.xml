@@ -16,7 +16,7 @@
         <dependency>
           <groupId>net.sourceforge.pmd</groupId>
           <artifactId>pmd-cli</artifactId>
-          <version>7.17.0</version>
+          <version>7.27.0</version>
           <exclusions>
             <exclusion>
               <groupId>net.sourceforge.pmd</groupId>
@@ -31,7 +31,7 @@
         <dependency>
           <groupId>net.sourceforge.pmd</groupId>
           <artifactId>pmd-java</artifactId>
-          <version>7.17.0</version>
+          <version>7.27.0</version>
         </dependency>
       </dependencies>
     </profile>
@@ -41,7 +41,7 @@
         <dependency>
           <groupId>com.github.siom79.japicmp</groupId>
           <artifactId>japicmp</artifactId>
-          <version>0.24.2</version>
+          <version>1.1.0</version>
         </dependency>
       </dependencies>
     </profile>

@@ -28,7 +28,7 @@ export function answerOurs({ of, variables, input }: Question): string {
   return isProblem(evaluation) ? 'not evaluated' : valueText(evaluation.value);
 }
 
-/** What the newest engine makes of questions, in their order. Needs Java 17 and Maven. */
+/** What the newest engine makes of questions, in their order. Needs Java 25 and Maven. */
 export async function answerNewest(questions: readonly Question[]): Promise<readonly string[]> {
   if (!existsSync(libraries)) {
     const copied = spawnSync('mvn', ['-q', '-B', 'dependency:copy-dependencies', `-DoutputDirectory=${libraries}`], {
@@ -36,7 +36,7 @@ export async function answerNewest(questions: readonly Question[]): Promise<read
       stdio: 'inherit',
     });
     if (copied.status !== 0)
-      throw new Error('Maven could not fetch the FEEL engine: Java 17, Maven and a repository of packages are needed');
+      throw new Error('Maven could not fetch the FEEL engine: Java 25, Maven and a repository of packages are needed');
   }
   const java = spawn('java', ['-cp', `${libraries}/*`, `${folder}FeelAnswers.java`], { stdio: ['pipe', 'pipe', 'ignore'] });
   const answers: string[] = [];

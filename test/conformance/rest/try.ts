@@ -1,7 +1,7 @@
 /**
  * Runs REST clients of others, unchanged, against a broker: `npm run try-rest-clients [-- NAME ...]`.
  * Each prints the calls that fail and how many passed. The first run downloads the client with the
- * tools of its language: Python 3.10, Java 17 with Maven, npm.
+ * tools of its language: Python 3.15, Java 25 with Maven, npm.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -11,9 +11,8 @@ package dev.millrace;
  *       more.
  * </ul>
  *
- * <p>It may block: each job has a thread, which is a virtual one on Java 21 and later. The thread
- * is interrupted when it has to stop; {@link Job#lost()} says why. What it returns or throws after
- * that does not count.
+ * <p>It may block: each job has a virtual thread. The thread is interrupted when it has to stop;
+ * {@link Job#lost()} says why. What it returns or throws after that does not count.
  */
 @FunctionalInterface
 public interface JobHandler {

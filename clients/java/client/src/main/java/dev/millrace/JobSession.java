@@ -145,7 +145,7 @@ final class JobSession extends ClientCall<WorkRequest, WorkResponse> {
         if (isOpening || tries == TRIES_MAX || e.getStatus().getCode() != Status.Code.NOT_FOUND) {
           calls.cancel(e);
         }
-      } catch (RuntimeException | Error e) {
+      } catch (RuntimeException | Error e) { // NOPMD - Callers would wait for ever.
         calls.cancel(e);
       }
     }

@@ -285,7 +285,9 @@ final class Journal {
   }
 
   static String hiddenName(JobTexts texts, String step) {
-    return texts == null ? step : texts.hide(Entries.step("").setName(step).build()).get(0).getName();
+    return texts == null
+        ? step
+        : texts.hide(Entries.step("").setName(step).build()).get(0).getName();
   }
 
   private WriteJournalResponse writePart(WriteJournalRequest.Builder request)

@@ -12,7 +12,7 @@ import org.slf4j.spi.LoggingEventBuilder;
  * key-value pairs.
  */
 final class LogLine {
-  private final LoggingEventBuilder event;
+  private LoggingEventBuilder event;
   private final StringJoiner fields = new StringJoiner(", ", " (", ")");
 
   /** SLF4J does that by itself for a provider that knows no pairs. */
@@ -26,13 +26,13 @@ final class LogLine {
   }
 
   LogLine addKeyValue(String name, Object value) {
-    event.addKeyValue(name, value);
+    event = event.addKeyValue(name, value);
     fields.add(name + "=" + value);
     return this;
   }
 
   LogLine setCause(Throwable cause) {
-    event.setCause(cause);
+    event = event.setCause(cause);
     return this;
   }
 

@@ -39,7 +39,7 @@ final class Observers {
     for (var recorder : recorders) {
       try {
         event.accept(recorder);
-      } catch (RuntimeException | Error e) {
+      } catch (RuntimeException | Error e) { // NOPMD - A user's code must not stop the worker.
         session.error("worker-recorder-failed").setCause(e).log("a recorder has thrown");
       }
     }
@@ -83,7 +83,7 @@ final class Observers {
               .forTenant(job.wire.getTenantId())
               .forJob(job.wire.getVariables(), session.tasks.get(job.task).options().variables);
       listener.onFailure(new Job(job.wire, json, null), job.failure.error(), job.failure.isFinal());
-    } catch (Exception | Error e) {
+    } catch (Exception | Error e) { // NOPMD - A user's code must not stop the worker.
       session
           .about(job, session.error("worker-on-failure"))
           .setCause(e)

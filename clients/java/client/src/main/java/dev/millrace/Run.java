@@ -113,7 +113,7 @@ final class Run {
       return verdict();
     } catch (CodecException e) {
       return Outcomes.failed(job.wire, task.options(), e);
-    } catch (RuntimeException | Error e) {
+    } catch (RuntimeException | Error e) { // NOPMD - Each job needs a verdict.
       return Outcomes.unreportable(e);
     }
   }
@@ -195,7 +195,7 @@ final class Run {
       }
       result = handle(attempt, fresh);
       return result;
-    } catch (Exception | Error e) {
+    } catch (Exception | Error e) { // NOPMD - It is thrown again.
       thrown = e;
       throw e;
     } finally {
@@ -213,7 +213,7 @@ final class Run {
           attempt.legacy == null
               ? task.handler().handle(fresh)
               : attempt.legacy.call(task.handler(), fresh);
-    } catch (Exception | Error e) {
+    } catch (Exception | Error e) { // NOPMD - It is thrown again.
       finishSteps(attempt, fresh, e);
       throw e;
     }
@@ -491,7 +491,7 @@ final class Run {
   private Verdict timedOut(IllegalStateException failure) {
     try {
       return Outcomes.failed(job.wire, task.options(), failure);
-    } catch (RuntimeException | Error e) {
+    } catch (RuntimeException | Error e) { // NOPMD - Each job needs a verdict.
       return Outcomes.unreportable(e);
     }
   }

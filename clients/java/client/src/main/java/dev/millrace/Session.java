@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -92,7 +93,7 @@ final class Session {
     this.options = options;
     this.tasks = tasks;
     this.timer = timer;
-    this.threads = new Threads(Threads.perTask(), timer);
+    this.threads = new Threads(Executors.newVirtualThreadPerTaskExecutor(), timer);
     this.failures = new FailureLog(LOG, client.addresses());
     this.report = new Report(this);
     this.credits =

@@ -4,11 +4,9 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.MDC;
 
 /** The threads of handlers and sources. */
@@ -25,22 +23,6 @@ final class Threads implements Executor {
   Threads(ExecutorService pool, ScheduledExecutorService timer) {
     this.pool = pool;
     this.timer = timer;
-  }
-
-  /** A thread for each task: a virtual one on Java 21 and later. */
-  static ExecutorService perTask() {
-    try {
-      var method = Executors.class.getMethod("newVirtualThreadPerTaskExecutor");
-      return (ExecutorService) method.invoke(null);
-    } catch (ReflectiveOperationException e) {
-      var number = new AtomicInteger();
-      return Executors.newCachedThreadPool(
-          task -> {
-            var thread = new Thread(task, "millrace-worker-" + number.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-          });
-    }
   }
 
   /**

@@ -109,7 +109,7 @@ public final class Tracing {
       } catch (BpmnError e) {
         outcome = "error";
         throw e;
-      } catch (Exception | Error e) {
+      } catch (Exception | Error e) { // NOPMD - It is thrown again.
         if (job.lost() != null) {
           outcome = job.lost() == Lost.CLOSING ? "give-back" : "gone";
           throw e;

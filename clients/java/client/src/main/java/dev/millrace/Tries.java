@@ -74,8 +74,10 @@ final class Tries<T> {
     try {
       Callable<?> code = () -> call.code().run(new Step(idempotencyKey));
       value = limited(() -> Output.asTry(idempotencyKey, code));
+    } catch (Exception e) {
+      thrown = Futures.unwrapped(e);
     } catch (Throwable e) { // NOPMD - Whatever the code throws is its failure.
-      thrown = e instanceof Exception exception ? Futures.unwrapped(exception) : e;
+      thrown = e;
     }
     var durationMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganAt);
     var entries = new ArrayList<NewEntry>();
@@ -116,8 +118,10 @@ final class Tries<T> {
             return null;
           });
       return null;
+    } catch (Exception e) {
+      return Futures.unwrapped(e);
     } catch (Throwable e) { // NOPMD - The handler must not take it for a failure of a step.
-      return e instanceof Exception exception ? Futures.unwrapped(exception) : e;
+      return e;
     }
   }
 

@@ -445,7 +445,7 @@ final class Replay {
     } catch (RuntimeException e) {
       journal.lock.lock();
       try {
-        if (e instanceof CodecException failure && !failure.isFinal()) {
+        if (e instanceof CodecException failure && !failure.isFinal()) { // NOPMD - One lock.
           // A branch that has lost a race was interrupted, and decides nothing.
           if (!Branch.isLive(Branch.CURRENT.get())) {
             throw failure; // NOPMD - It is the same exception.

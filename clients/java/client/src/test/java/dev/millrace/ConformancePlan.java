@@ -80,7 +80,8 @@ record ConformancePlan(List<Action> plan, String planFile) {
         if (!action.caught) {
           throw e;
         }
-        values.add(e instanceof BpmnError error ? error.getCode() : e.getMessage());
+        // Both kinds are rethrown above, so they share the clause.
+        values.add(e instanceof BpmnError error ? error.getCode() : e.getMessage()); // NOPMD
       }
     }
     return values;
@@ -251,7 +252,7 @@ record ConformancePlan(List<Action> plan, String planFile) {
 
   /** The race of the language itself. */
   private static Object raceInThreads(Job job, Action action) throws Exception {
-    var pool = Executors.newCachedThreadPool(); // NOPMD - Java 17 cannot close it.
+    var pool = Executors.newCachedThreadPool(); // NOPMD - close() would wait for the losers.
     try {
       return pool.invokeAny(
           branchesOf(job, action).stream().<Callable<Object>>map(code -> code::call).toList());

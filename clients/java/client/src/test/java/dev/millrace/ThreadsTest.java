@@ -12,23 +12,18 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ThreadsTest {
   @Test
-  @SuppressWarnings("PMD.CloseResource") // Executors can be closed from Java 19 on.
   void aTaskWaitsForAThread() {
     var asked = new AtomicInteger();
-    var timer = Executors.newSingleThreadScheduledExecutor();
-    var pool =
-        Executors.newCachedThreadPool(
-            task -> {
-              if (asked.incrementAndGet() < 3) {
-                throw new OutOfMemoryError("unable to create native thread");
-              }
-              return new Thread(task);
-            });
-    try {
+    try (var timer = Executors.newSingleThreadScheduledExecutor();
+        var pool =
+            Executors.newCachedThreadPool(
+                task -> {
+                  if (asked.incrementAndGet() < 3) {
+                    throw new OutOfMemoryError("unable to create native thread");
+                  }
+                  return new Thread(task);
+                })) {
       assertEquals(3, CompletableFuture.supplyAsync(asked::get, new Threads(pool, timer)).join());
-    } finally {
-      pool.shutdownNow();
-      timer.shutdownNow();
     }
   }
 }
