@@ -77,7 +77,7 @@ function leftOut({ number, fault }: AnyRow, reason: string): string {
 
 async function lineOf(row: AnyRow): Promise<string> {
   const needsGo = 'run' in row && row.load === 'history' && !hasGo();
-  const lack = needsGo ? 'it needs Go 1.25 or newer' : 'run' in row ? undefined : row.whyLeftOut?.();
+  const lack = needsGo ? 'it needs Go 1.27 or newer' : 'run' in row ? undefined : row.whyLeftOut?.();
   if (lack !== undefined) return leftOut(row, lack);
   const begin = `| ${row.number} | ${row.fault} |`;
   const wanted = flags.rounds === undefined && 'runRounds' in row ? (row.rounds ?? rounds) : rounds;

@@ -1,6 +1,6 @@
 module millrace.dev/conformance/go-client
 
-go 1.24
+go 1.27.0
 
 require github.com/camunda/zeebe/clients/go/v8 v8.5.0
 
