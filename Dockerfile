@@ -1,10 +1,10 @@
 # A broker in a container. deploy/ has files for a cluster. In a clone: docker build -t millrace . && docker run -p 127.0.0.1:26500:26500 -p 127.0.0.1:8080:8080 -v millrace:/data millrace
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /src
 COPY . .
 RUN npm run pack
 
-FROM node:24-slim
+FROM node:26-slim
 # RocksDB needs this library, and the slim image does not have it.
 RUN apt-get update && apt-get install -y --no-install-recommends libatomic1 && rm -rf /var/lib/apt/lists/*
 WORKDIR /opt/millrace

@@ -26,7 +26,7 @@ jobs:
           fetch-depth: 0 # Compatibility tests build earlier releases.
           persist-credentials: false
       - uses: ./.github/actions/set-up
-      # .ci/install uses micromamba to get the Node version of the Docker image.
+      # .ci/install uses micromamba to get the oldest supported Node.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

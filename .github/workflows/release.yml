@@ -59,7 +59,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: '24.16' # Trusted publishing needs npm 11.5.1 or later.
+          node-version: '26' # Trusted publishing needs npm 11.5.1 or later.
       - run: npm run build
       - run: npm run release
 

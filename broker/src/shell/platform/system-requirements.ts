@@ -52,7 +52,7 @@ function missingForRocksDb(error: string, { platform, arch, release: kernel, gli
   if (platform === 'darwin' && Number.parseInt(kernel, 10) < DARWIN_MIN) return 'it needs macOS 13 or newer';
   if (platform !== 'linux') return undefined;
   if (glibc === undefined)
-    return 'it needs glibc, and this system has musl, as Alpine does. Use a system or an image with glibc, such as node:24-slim with libatomic1';
+    return 'it needs glibc, and this system has musl, as Alpine does. Use a system or an image with glibc, such as node:26-slim with libatomic1';
   if (glibc.localeCompare(GLIBC_MIN, 'en', { numeric: true }) < 0)
     return `it needs glibc ${GLIBC_MIN} or newer, and this system has ${glibc}. ${NEWER_LINUX}`;
   if (/GLIBCXX_|CXXABI_/.test(error))
