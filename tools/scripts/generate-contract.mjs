@@ -21,7 +21,7 @@ await generate({ out: join(contract, plugin.out) }, ['--exclude-path', internal]
 await generate({ out: internalTarget, opt: [...plugin.opt, 'emitImportedFiles=false', ...imports] }, ['--path', internal]);
 // The generator's code does not meet the stricter compiler options of the broker. Its types are checked where they are used.
 rewrite(internalTarget, (code) => `// @ts-nocheck\n${code}`);
-rewrite(join(contract, plugin.out), withLenientEncoders);
+rewrite(join(contract, plugin.out), (code) => withCheckableExact(withLenientEncoders(code)));
 
 /**
  * Lets encoders take an absent field as its default, because a program does not know the fields that were added after it was written.
@@ -34,6 +34,18 @@ function withLenientEncoders(code) {
     .replace(/if \((message\.\w+)(?=(?:\.length)? !== (?!undefined))/g, 'if ($1 !== undefined && $1')
     .replace(/for \(const v of message\.\w+/g, '$& ?? []')
     .replace(/^ {2}encode\(message: T,.*\n/m, (whole) => whole.replace(': T,', ': DeepPartial<T>,') + whole);
+}
+
+/**
+ * TypeScript 7.1 refuses `I[K]` in the generator's type `Exact`, also in the declarations that users compile. Each index that it
+ * accepts gives another type. Only a doc comment reaches the declarations, and it covers one line.
+ * @param {string} code
+ * @returns {string}
+ */
+function withCheckableExact(code) {
+  return code
+    .replace('export type Exact<P, I extends P>', '/** @ts-ignore */\ntype MemberOf<I, K> = I[K];\nexport type Exact<P, I>')
+    .replace('Exact<P[K], I[K]>', 'Exact<P[K], MemberOf<I, K>>');
 }
 
 /**
