@@ -45,7 +45,7 @@ const brokers = {
 };
 const ratios: number[] = [];
 for (const loaded of Object.values(brokers)) {
-  for (let instances = 0; instances < WARM_UP_INSTANCES; ) instances += await loaded.run(2);
+  for (let instances = 0; instances < WARM_UP_INSTANCES;) instances += await loaded.run(2);
   await archived(loaded);
 }
 for (let round = 1; round <= Number(flags.rounds); round++) {

@@ -89,7 +89,7 @@ try {
   const loop = new ClosedLoop(Number(flags['in-flight']));
   const stopLoad = await startLoad(brokers, loop);
   const samples: Record<string, number>[] = [];
-  for (let finished = 0; finished < Number(flags.instances); ) {
+  for (let finished = 0; finished < Number(flags.instances);) {
     // The scrape runs beside the measurement, so what it holds up is in the latency.
     const [figures, state] = await Promise.all([loop.measure(Number(flags.seconds), brokers.cpuMicros), stateOf(brokers)]);
     finished += loop.completed;

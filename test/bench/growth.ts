@@ -94,7 +94,7 @@ async function measure(kind: string, prepare: (broker: BenchBroker) => Promise<v
 
 /** Waits until the broker has stored and put away what it got. Returns its longest stop meanwhile, in milliseconds. */
 async function untilAtRest(broker: BenchBroker): Promise<number> {
-  for (let used = REST_CPU_MICROS; used >= REST_CPU_MICROS; ) {
+  for (let used = REST_CPU_MICROS; used >= REST_CPU_MICROS;) {
     const before = broker.process.cpuMicros();
     await wait(REST_MS);
     used = broker.process.cpuMicros() - before;

@@ -28,7 +28,7 @@ async function run(sync: 'background' | 'blocking', recordsPerBatch: number, bat
   let batches = 0;
   const cpuBefore = process.cpuUsage();
   const start = performance.now();
-  for (let at = start; at - start < SPAN_MS; ) {
+  for (let at = start; at - start < SPAN_MS;) {
     for (let batch = 0; batch < batchesPerSync; batch++, batches++) {
       const next = log.lastPosition + 1;
       const problem = log.append(Array.from({ length: recordsPerBatch }, (_, index) => ({ position: next + index, bytes })));

@@ -80,7 +80,7 @@ async function fill(dataDir: string, instances: number): Promise<void> {
   const variables = JSON.stringify({ payload: 'x'.repeat(PAYLOAD_BYTES) });
   const value = valueTypes.PROCESS_INSTANCE_CREATION.codec.complete({ bpmnProcessId: 'service-task', variables });
   const create: AnyCommand = { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'CREATE', key: -1, value };
-  for (let made = 0; made < instances; ) {
+  for (let made = 0; made < instances;) {
     const answers = await Promise.all(Array.from({ length: Math.min(GROUP, instances - made) }, () => partition.submit(create)));
     const failed = answers.find(({ kind }) => kind !== 'record' && kind !== 'exhausted');
     if (failed !== undefined) throw new Error(`Expected instances, but ${JSON.stringify(failed)}`);
@@ -94,7 +94,7 @@ async function fill(dataDir: string, instances: number): Promise<void> {
 
 /** Resolves when this process has used next to no processor time for a while. */
 async function untilAtRest(): Promise<void> {
-  for (let used = REST_CPU_MICROS; used >= REST_CPU_MICROS; ) {
+  for (let used = REST_CPU_MICROS; used >= REST_CPU_MICROS;) {
     const before = process.cpuUsage();
     await sleep(REST_MS);
     used = process.cpuUsage(before).user;

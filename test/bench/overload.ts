@@ -147,7 +147,7 @@ function during(duration: number): () => boolean {
 
 async function burst(count: number): Promise<void> {
   const createAll = async (some: number): Promise<void> => {
-    for (let left = some; left > 0; ) {
+    for (let left = some; left > 0;) {
       left = await source.create(left);
       if (left > 0) await wait(REPEAT_MS);
     }

@@ -75,7 +75,7 @@ async function withBroker(use: (broker: BrokerProcess, client: Client, readers: 
 }
 
 async function fill(client: Client, job: string, count: number): Promise<void> {
-  for (let made = 0; made < count; ) {
+  for (let made = 0; made < count;) {
     const items = Array.from({ length: Math.min(GROUP, count - made) }, () => ({ job, variables: { customer: made++ } }));
     for (const run of await client.enqueueAll(items)) if (run instanceof Error) throw run;
   }

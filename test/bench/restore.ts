@@ -32,7 +32,7 @@ async function fill(folder: string, instances: number): Promise<string> {
   try {
     await client.deploy({ name: 'one.bpmn', content: readFileSync(new URL('../models/service-task.bpmn', import.meta.url)) });
     const request = { processId: 'service-task', variables: JSON.parse(payloadAt(0)) as object };
-    for (let made = 0; made < instances; ) {
+    for (let made = 0; made < instances;) {
       const results = await client.createInstances(Array.from({ length: Math.min(GROUP, instances - made) }, () => request));
       const accepted = results.filter((result) => !(result instanceof Error)).length;
       made += accepted;

@@ -17,7 +17,7 @@ export async function until<T>(
   limitMs = WAIT_MS_MAX,
   what: string | (() => string) = String(check),
 ): Promise<T> {
-  for (const endMs = performance.now() + limitMs; ; ) {
+  for (const endMs = performance.now() + limitMs; ;) {
     const result = check();
     const found = await result;
     if (found !== false && found !== undefined) return found;

@@ -201,7 +201,7 @@ test('jobs that back off are paged out, and return at their time after a restart
 
 /** Returns the number of jobs. */
 async function completeAll(partition: SimulatedPartition): Promise<number> {
-  for (let count = 0; ; ) {
+  for (let count = 0; ;) {
     const jobs = await partition.activate(5, LEASE_MS);
     if (jobs.length === 0) return count;
     for (const job of jobs) await partition.submit(completeCommand(job), { exempt: true });

@@ -130,7 +130,7 @@ interface InstancePage {
 /** The states of all instances in the history, by key. */
 async function statesOf(restAddress: string): Promise<Map<string, string>> {
   const states = new Map<string, string>();
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const request = {
       method: 'POST',
       headers: { 'content-type': 'application/json' },

@@ -108,7 +108,7 @@ interface Instance {
 
 export async function instancesOf(rest: string | undefined): Promise<readonly Instance[]> {
   const all: Instance[] = [];
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const body = JSON.stringify({ page: { limit: PAGE_ITEMS, after } });
     const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
     const answer = await fetch(`http://${rest}/v2/process-instances/search`, request);

@@ -70,7 +70,7 @@ async function check(cluster: TestCluster, { acknowledged }: Result): Promise<vo
 /** Counts page by page, because the total of a search has a limit. */
 async function countFinished(rest: string | undefined): Promise<number> {
   let count = 0;
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const body = JSON.stringify({ filter: { state: 'COMPLETED' }, page: { limit: PAGE_ITEMS, after } });
     const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
     const answer = await fetch(`http://${rest}/v2/process-instances/search`, request);

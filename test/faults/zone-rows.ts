@@ -110,7 +110,7 @@ export const zoneRows: readonly Row[] = [
       await ledEvenly(cluster, 'abc');
       const before = await terms();
       for (const from of cluster.nodes) for (const to of cluster.nodes) cluster.links.slow(String(from), String(to), LINE_MS);
-      for (const endMs = performance.now() + OBSERVED_MS; performance.now() < endMs; ) await works();
+      for (const endMs = performance.now() + OBSERVED_MS; performance.now() < endMs;) await works();
       const after = await terms();
       cluster.links.heal();
       if (after !== before) throw new Error(`Expected no election, but the terms went from ${before} to ${after}`);

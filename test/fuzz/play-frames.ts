@@ -199,7 +199,7 @@ class Play {
 
   #body(id: number, body: Buffer): readonly Buffer[] {
     const frames: Buffer[] = [];
-    for (let at = 0; at < body.length; ) {
+    for (let at = 0; at < body.length;) {
       const part = body.subarray(at, at + pick(this.#random, [1000, 9000, 16_000]));
       at += part.length;
       const padding = chance(this.#random, 0.2) ? this.#random.integer(200) : 0;

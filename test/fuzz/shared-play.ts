@@ -76,7 +76,7 @@ export async function drawAndPlay(seed: number, size: PlaySize, avoided: readonl
     await next('deploy 2');
     await next(createLine(source));
     for (let left = size.commands; left > 0; left -= 1) await next(live.roots.size === 0 ? createLine(source) : randomLine(source));
-    for (let left = answeringMax; left > 0 && live.roots.size > 0; ) {
+    for (let left = answeringMax; left > 0 && live.roots.size > 0;) {
       for (const line of answeringLines(source)) {
         await next(line);
         left -= 1;

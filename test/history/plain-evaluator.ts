@@ -203,7 +203,7 @@ function someMember(list: readonly unknown[], condition: unknown, kind: Kind = '
 function ancestorsOf(world: World, incident: Members, name: string): readonly unknown[] {
   const instances: unknown[] = [];
   const elements: unknown[] = [];
-  for (let key = incident['elementInstanceKey']; key !== null && key !== undefined; ) {
+  for (let key = incident['elementInstanceKey']; key !== null && key !== undefined;) {
     const [element] = having(world.elementInstances, 'elementInstanceKey', key);
     (element === undefined ? instances : elements).push(key);
     key =

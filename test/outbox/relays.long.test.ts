@@ -75,7 +75,7 @@ const KINDS: Readonly<Record<string, (id: string) => OutboxJobOptions>> = {
 /** Completes all jobs of a type, also those that wait for their turn. Resolves with their `at`. */
 async function workOff(client: Client, type: string): Promise<number[]> {
   const done: number[] = [];
-  for (let count = -1; count < done.length; ) {
+  for (let count = -1; count < done.length;) {
     count = done.length;
     for await (const { key, variables } of client.activateJobs({ type, max: 100, lease: '1m', requestTimeout: '200ms' })) {
       done.push(Number(variables['at']));

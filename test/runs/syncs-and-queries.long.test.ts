@@ -92,7 +92,7 @@ test('a run that exceeds the limit of a client fails no other read on its stream
   for (let round = 0; round < 3; round++) {
     await Promise.all(burst());
     const code = read(large.key);
-    for (let isAnswered = false; !isAnswered; ) {
+    for (let isAnswered = false; !isAnswered;) {
       expect(new Set(await Promise.all(burst()))).toEqual(new Set(['OK']));
       isAnswered = (await Promise.race([code, Promise.resolve()])) !== undefined;
     }

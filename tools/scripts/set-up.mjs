@@ -143,7 +143,7 @@ async function bundle() {
 export async function takeTurn() {
   const path = join(root, '.cache', 'set-up.pid');
   mkdirSync(join(root, '.cache'), { recursive: true });
-  for (const startedAtMs = Date.now(); Date.now() - startedAtMs < LOCK_WAIT_MAX_MS; ) {
+  for (const startedAtMs = Date.now(); Date.now() - startedAtMs < LOCK_WAIT_MAX_MS;) {
     try {
       writeFileSync(path, String(process.pid), { flag: 'wx' });
       const release = () => {

@@ -13,7 +13,7 @@ test('counts each job once over all partitions, leaves out its retry, and quotes
   const content = file(between('work', serviceTask('work'))).replace('type="work"', 'type="=kind"');
   await client.deploy({ name: 'p.bpmn', content });
   for (let count = 0; count < 2; count++) await client.createInstance({ processId: 'process', variables: { kind: type } });
-  for (let deliveries = 0; deliveries < 3; )
+  for (let deliveries = 0; deliveries < 3;)
     for await (const job of client.activateJobs({ type, lease: '10m', max: 1 }))
       if (++deliveries === 1) await client.failJob({ jobKey: job.key, retries: 2, message: 'try again' });
   const metrics = await (await fetch(`http://${broker.managementAddress}/metrics`)).text();

@@ -41,8 +41,7 @@ export interface RetryOptions {
  * case, values are ASCII.
  */
 export type Headers =
-  | Readonly<Record<string, string>>
-  | (() => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>);
+  Readonly<Record<string, string>> | (() => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>);
 
 /**
  * Settings of a client. What is not given comes from the environment, then from the defaults.

@@ -59,7 +59,7 @@ export function sentOf(transcript: readonly Message[], size: number, tokensMax: 
     );
   const window = windowOf(messages, Math.min(size, Math.max(1, fitting, unseen)));
   let sent = window;
-  for (let length = tokensMax * BYTES_PER_TOKEN; tokensOf(sent) > tokensMax && length > CUT_LENGTH_MIN; ) {
+  for (let length = tokensMax * BYTES_PER_TOKEN; tokensOf(sent) > tokensMax && length > CUT_LENGTH_MIN;) {
     length = Math.max(CUT_LENGTH_MIN, Math.floor(length * 0.75));
     sent = window.map((message) => cutTo(length, message));
   }

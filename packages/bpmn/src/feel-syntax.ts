@@ -40,7 +40,7 @@ export function isSurelyFeel(text: string): boolean {
   const tokens = [...text.matchAll(TOKEN)];
   const count = (words: readonly string[] = []) => tokens.filter(([token]) => words.includes(token)).length;
   let shape = tokens.map(kindOf).join('');
-  for (let before = ''; shape !== before; ) {
+  for (let before = ''; shape !== before;) {
     before = shape;
     for (const [pattern, kind] of GROUPS) shape = shape.replace(pattern, kind);
   }

@@ -48,7 +48,7 @@ function handle(job, ctx) {
   if (wish === 'checkpoint') return checkpoint(job.variables, ctx);
   if (wish === 'plan') return follow(planOf(job), job, ctx).then((values) => ({ value: values }));
   if (wish === 'run') return reportCall(createClient({ address, edition: 2027 }), job.variables).then((report) => ({ value: report }));
-  if (wish === 'compute') for (const endMs = Date.now() + ms; Date.now() < endMs; );
+  if (wish === 'compute') for (const endMs = Date.now() + ms; Date.now() < endMs;);
   return { done: true };
 }
 

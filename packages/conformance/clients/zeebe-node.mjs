@@ -15,7 +15,7 @@ client.createWorker({
     if (wish === 'error') return job.error('REFUSED');
     if (wish === 'echo') return job.complete({ value });
     if (wish === 'sleep') await new Promise((resolve) => setTimeout(resolve, ms));
-    if (wish === 'compute') for (const endMs = Date.now() + ms; Date.now() < endMs; );
+    if (wish === 'compute') for (const endMs = Date.now() + ms; Date.now() < endMs;);
     return job.complete({ done: true });
   },
 });

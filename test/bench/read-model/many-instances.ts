@@ -33,7 +33,7 @@ function* copySums({ dialect }: SqlDatabase, times: number): Statements<void> {
     for (let copy = 1; copy <= times; copy++) addStored(copies.of(sumKey(step, atMs - copy * AGE_MS, series)), sums);
   }
   yield* copies.write(dialect);
-  for (let hasMore = true; hasMore; ) hasMore = yield* new TimeSums().rollUp(dialect, Date.now());
+  for (let hasMore = true; hasMore;) hasMore = yield* new TimeSums().rollUp(dialect, Date.now());
 }
 
 /** Copies everything so many times. The originals have keys below `distance`. */

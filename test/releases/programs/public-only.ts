@@ -81,7 +81,7 @@ export class PublicOnly {
   /** Returns the statements of a file or a `describe` that must go, each with the private name that it needs. */
   #cutsIn(statements: readonly ts.Statement[], needs: Needs): Map<ts.Node, string> {
     const cuts = new Map<ts.Node, string>();
-    for (let before = -1; before < cuts.size; ) {
+    for (let before = -1; before < cuts.size;) {
       before = cuts.size;
       for (const statement of statements.filter((one) => !cuts.has(one))) {
         const need = needs.get(EVERYTHING) ?? this.#needOf(statement, needs, groupBody(statement));

@@ -79,7 +79,7 @@ async function startTargets(trial: TrialPartition, { model, endsAttempt }: Flood
 async function besideKeys(trial: TrialPartition): Promise<Map<number, number>> {
   const reader = trial.simulated.partition.readRecords(1);
   const keys = new Map<number, number>();
-  for (let position = 0, end = trial.simulated.partition.status().committedPosition; position < end; )
+  for (let position = 0, end = trial.simulated.partition.status().committedPosition; position < end;)
     for (const record of (await trial.simulated.all([reader.next(1_000)])).flat()) {
       const { elementId, processInstanceKey } = record.value as Partial<Value<'USER_TASK'>>;
       const isBeside = elementId === 'beside' && (record.valueType === 'USER_TASK' || !keys.has(processInstanceKey ?? -1));

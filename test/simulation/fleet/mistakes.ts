@@ -102,7 +102,7 @@ export class Mistakes {
     const fleet = this.#fleet;
     const cluster = { id: fleet.clusters.length, site: '', partitionCount: 1, brokers: [] };
     const broker = fleet.newBroker(cluster, 'stranger', { timeZone: 'America/New_York' });
-    for (broker.start(); broker.leaders.length === 0; ) await fleet.pause(LOOK_MS);
+    for (broker.start(); broker.leaders.length === 0;) await fleet.pause(LOOK_MS);
     await this.#operator.addStranger({ ...cluster, brokers: [broker] });
     broker.kill();
     return true;

@@ -9,16 +9,7 @@ import type { Arrivals, WorkerPlan } from './plan.ts';
 export const LOCAL_TRIES = 2;
 
 export type Invariant =
-  | 'starts'
-  | 'goes-on'
-  | 'not-stranded'
-  | 'once'
-  | 'worked'
-  | 'max'
-  | 'attempts'
-  | 'burst-share'
-  | 'type-share'
-  | 'drains';
+  'starts' | 'goes-on' | 'not-stranded' | 'once' | 'worked' | 'max' | 'attempts' | 'burst-share' | 'type-share' | 'drains';
 
 /** A worker or pipeline in one run of its process. */
 export interface SimWorker {

@@ -145,7 +145,7 @@ export class SimHistory implements AnswerSource, Part {
   /** A token names a command, so the wait is for the newest record of a leader that has processed it. */
   async #reach({ partitionId: number, position }: PositionToken, endMs: number): Promise<boolean> {
     const world = this.#world;
-    for (let target: number | undefined; world.nowMs < endMs; ) {
+    for (let target: number | undefined; world.nowMs < endMs;) {
       await this.#read();
       const leader = this.#replicas()
         .filter(({ partition }) => partition.number === number && partition.status().role === 'leader')

@@ -39,7 +39,7 @@ export function shareOut<C extends Claim>(claims: readonly C[], options: ShareOp
   // A claim that was idle or slow has not saved up turns.
   const passMin = Math.max(...open.map(({ claim, weight }) => claim.pass - weight / claim.share));
   for (const { claim } of open) claim.pass = Math.max(claim.pass, passMin);
-  for (let { free } = options; open.length > 0; ) {
+  for (let { free } = options; open.length > 0;) {
     const next = open.reduce((first, other) => (goesBefore(other, first) ? other : first));
     const { claim, weight } = next;
     if (free < weight) break;

@@ -90,8 +90,7 @@ export interface CallAllOptions extends Omit<ChildOptions, 'timeout'> {
 
 /** How one job of `ctx.callAll` has ended, in the form of `Promise.allSettled`. */
 export type ChildOutcome<O = Variables> =
-  | { readonly status: 'fulfilled'; readonly value: O }
-  | { readonly status: 'rejected'; readonly reason: StepFailed | BpmnError };
+  { readonly status: 'fulfilled'; readonly value: O } | { readonly status: 'rejected'; readonly reason: StepFailed | BpmnError };
 
 /** A job type, or the id of a process whose latest version is started. */
 export type CallTarget = { readonly job: string } | { readonly process: string };

@@ -69,7 +69,7 @@ class LoggedOutcomes {
 
   async #catchUp(): Promise<void> {
     const { lastPosition } = this.#partition.status();
-    for (let limit: AbortSignal | undefined; this.#reader.nextPosition <= lastPosition && limit?.aborted !== true; ) {
+    for (let limit: AbortSignal | undefined; this.#reader.nextPosition <= lastPosition && limit?.aborted !== true;) {
       const records = await this.#reader.next(READ_RECORDS_MAX);
       for (const record of records) if (record.recordType === 'EVENT') this.#apply(record);
       if (records.length === 0 && this.#reader.nextPosition <= lastPosition)

@@ -16,7 +16,7 @@ test('an instance passes as many elements of each kind as were asked for, and en
   const workload = workloadOf({ tasks: 1.5, calls: 3, messages: 2, elements: 4 });
   await client.deploy({ name: 'model.bpmn', content: modelOf(workload) });
   await client.createInstance({ processId: PROCESS_ID, variables: { id: 7 } });
-  for (let last = ''; last !== lastTaskOf(workload); )
+  for (let last = ''; last !== lastTaskOf(workload);)
     for await (const job of client.activateJobs({ type: JOB_TYPE, lease: '1m', max: 1 })) {
       last = job.elementId;
       await client.completeJob({ jobKey: job.key });

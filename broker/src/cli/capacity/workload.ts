@@ -42,7 +42,7 @@ export function messagesOf({ messages }: Workload): readonly string[] {
 /** One variable of about this size. It is a list of small objects, because one long text costs less to parse and to store. */
 export function documentOf(name: string, bytes: number): Record<string, unknown> {
   const items: object[] = [];
-  for (let size = JSON.stringify({ [name]: [] }).length; ; ) {
+  for (let size = JSON.stringify({ [name]: [] }).length; ;) {
     const item = { line: items.length, state: 'open', text: `item ${items.length * 7_919} of a list of test data` };
     const itemBytes = JSON.stringify(item).length + 1;
     if (size + itemBytes / 2 > bytes) return { [name]: items };

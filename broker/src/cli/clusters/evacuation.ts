@@ -15,7 +15,7 @@ const FAILED_ROUNDS_MAX = 600;
 export async function evacuate(call: CommandCall, clusterId: number, deadlineMs = Number.POSITIVE_INFINITY): Promise<MoveOutcome> {
   const request = moveRequest({ sourceClusterId: clusterId, allowsSignals: call.options.isSet('allowSignals'), withMessages: true });
   let sum: MoveOutcome | undefined;
-  for (let [idle, failures] = [0, 0]; ; ) {
+  for (let [idle, failures] = [0, 0]; ;) {
     await wait(PAUSE_MS);
     if (sum !== undefined && (await isEmpty(call, clusterId))) return { ...sum, ended: sum.ended + sum.refused.length, refused: [] };
     const round = await runMove(call, request, deadlineMs).catch((error: unknown) => {

@@ -75,7 +75,7 @@ test('queries and retry cover both clusters, without a warning', async () => {
   for (const key of jobs) expect(await millrace('trace-job', key)).toMatch(/^0 TIME.*no stock/s);
   expect([await millrace('jobs'), await millrace('tasks')]).toEqual([expect.stringMatching(/^0 .*work/s), expect.stringMatching(/^0 /)]);
   const retried = millrace('retry', '--process', 'child', '--yes');
-  for (let done = 0; done < 2; )
+  for (let done = 0; done < 2;)
     for await (const { key } of client.activateJobs({ type: 'work', lease: '5m', max: 2 })) {
       await client.completeJob({ jobKey: key });
       done++;

@@ -33,7 +33,7 @@ test('retry says what is done, and what waits for which partition', { timeout: 1
   const inSecond = (): number => keys.filter((key) => BigInt(key) >> 51n === 2n).length;
   while (keys.length < INCIDENTS || inSecond() === 0 || inSecond() === keys.length)
     keys.push((await vi.waitFor(() => client.createInstance({ processId: 'child' }), PATIENT)).processInstanceKey);
-  for (let failed = 0; failed < keys.length; )
+  for (let failed = 0; failed < keys.length;)
     for await (const { key } of client.activateJobs({ type: 'work', lease: '5m', max: 32 })) {
       await client.failJob({ jobKey: key, retries: 0, message: 'no stock' });
       failed++;
@@ -51,7 +51,7 @@ test('retry says what is done, and what waits for which partition', { timeout: 1
   for (const command of [['incidents'], ['show', keys[0] ?? '']])
     expect(await millrace(...command)).toEqual({ code: 0, text: expect.stringContaining('Warning: partition 2 has no leader.') });
   const retried = millrace('retry', '--process', 'child', '--yes');
-  for (let done = 0; done < keys.length - inSecond(); )
+  for (let done = 0; done < keys.length - inSecond();)
     for await (const { key } of client.activateJobs({ type: 'work', lease: '5m', max: 32 })) {
       await client.completeJob({ jobKey: key });
       done++;

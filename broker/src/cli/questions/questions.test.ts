@@ -200,7 +200,7 @@ test('a process that does not exist is named, with those that do', async () => {
 test('messages that differ only in numbers are one error, and retry says that no worker takes the jobs', { timeout: 60_000 }, async () => {
   const failing = createClient({ address: broker.gatewayAddress, env: {} });
   for (let order = 9; order <= 11; order++) await failing.createInstance({ processId: 'child' });
-  for (let failed = 0; failed < 3; )
+  for (let failed = 0; failed < 3;)
     for await (const { key } of failing.activateJobs({ type: 'work', lease: '1m', max: 1 }))
       await failing.failJob({ jobKey: key, retries: 0, message: `order ${9 + failed++} is unknown` });
   await failing.close();
@@ -271,7 +271,7 @@ test('an order is the instance that nobody called, and an error that nobody caug
 test('a job that workers take and never answer says so', { timeout: 60_000 }, async () => {
   const client = createClient({ address: broker.gatewayAddress, env: {} });
   await client.createInstance({ processId: 'child', businessId: 'H', variables: { order: 'H' } });
-  for (let taken = 0; taken < 2; )
+  for (let taken = 0; taken < 2;)
     for await (const job of client.activateJobs({ type: 'work', lease: '50ms', max: 100 })) if (job.variables['order'] === 'H') taken++;
   const why = 'waits for a worker that does work; timed out 2 times without an answer';
   await vi.waitFor(async () => expect((await millrace('show', 'H')).text).toContain(why), 10_000);

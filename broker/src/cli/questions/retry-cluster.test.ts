@@ -19,7 +19,7 @@ test('retry goes on without the broker that was asked', { timeout: 120_000 }, as
   const client = createClient({ address: asked.gatewayAddress, env: {} });
   await client.deploy(fileURLToPath(new URL('../../../../test/models/child.bpmn', import.meta.url)));
   await Promise.all(Array.from({ length: INCIDENTS }, () => client.createInstance({ processId: 'child' })));
-  for (let failed = 0; failed < INCIDENTS; )
+  for (let failed = 0; failed < INCIDENTS;)
     for await (const { key } of client.activateJobs({ type: 'work', lease: '1m', max: 32 })) {
       await client.failJob({ jobKey: key, retries: 0, message: 'no stock' });
       failed++;

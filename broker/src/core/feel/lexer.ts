@@ -94,7 +94,7 @@ const WORDS_MAX = 12;
 export function joinSpacedNames(tokens: readonly Token[], names: ReadonlySet<string>): readonly Token[] {
   if (names.size === 0) return tokens;
   const joined: Token[] = [];
-  for (let at = 0; at < tokens.length; ) {
+  for (let at = 0; at < tokens.length;) {
     const token = tokens[at] as Token;
     const words = token.kind === 'name' ? wordsOfName(tokens, at, names) : 1;
     const last = tokens[at + words - 1] ?? token;

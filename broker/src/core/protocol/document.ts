@@ -152,7 +152,7 @@ function valueEnd(text: string, start: number): number {
 function compact(text: string): string {
   const parts: string[] = [];
   let from = 0;
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const unit = text.charCodeAt(at);
     if (isSpace(unit)) {
       if (at > from) parts.push(text.slice(from, at));

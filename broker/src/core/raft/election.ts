@@ -25,7 +25,7 @@ function mayStand(node: RaftNode): boolean {
 
 /** A candidate must know the configuration that its committed entries demand. */
 function hasUnappliedChange({ log, settings }: RaftNode): boolean {
-  for (let next = log.applied + 1; next <= log.committed; ) {
+  for (let next = log.applied + 1; next <= log.committed;) {
     const entries = log.entries(next, log.committed, settings.packetBytesMax);
     // What cannot be read now may hold one.
     if (entries === null || entries.some(({ kind }) => kind === 'change')) return true;

@@ -17,7 +17,7 @@ const TAKEN_MAX = 100;
 export async function freePorts(count: number): Promise<readonly number[]> {
   const held: Server[] = [];
   const ports: number[] = [];
-  for (let taken = 0; ports.length < count; ) {
+  for (let taken = 0; ports.length < count;) {
     const server = createServer();
     try {
       ports.push((await listen(server, HOST, randomInt(FIRST_PORT, LAST_PORT), { exclusive: true })).port);

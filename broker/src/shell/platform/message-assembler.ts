@@ -18,7 +18,7 @@ export class MessageAssembler {
 
   /** Delivers the messages that a chunk completes. Returns false for a length above {@link MESSAGE_BYTES_MAX}: end the connection. */
   add(chunk: Buffer): boolean {
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const target = this.#target;
       const copiedBytes = Math.min(target.length - this.#filledBytes, chunk.length - at);
       // A call of `copy` costs more than some bytes by hand.

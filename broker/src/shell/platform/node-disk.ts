@@ -101,7 +101,7 @@ function openNodeFile(path: string, descriptor: number): DiskFile {
     writeAt(bytes, offset) {
       // One call may write less than asked (signals, a disk that fills up): go on until all is
       // written or the system says why not.
-      for (let done = 0; done < bytes.length; ) done += fs.writeSync(descriptor, bytes, done, bytes.length - done, offset + done);
+      for (let done = 0; done < bytes.length;) done += fs.writeSync(descriptor, bytes, done, bytes.length - done, offset + done);
     },
     truncate: (sizeBytes) => fs.ftruncateSync(descriptor, sizeBytes),
     sync: () => fdatasyncAsync(descriptor),
@@ -116,7 +116,7 @@ async function allocateInBackground(path: string, sizeBytes: number): Promise<vo
     const zeros = Buffer.alloc(Math.min(ALLOCATE_CHUNK_BYTES, sizeBytes));
     const fill = async (from: number): Promise<void> => {
       const end = Math.min(from + zeros.length, sizeBytes);
-      for (let at = from; at < end; ) at += (await writeAsync(descriptor, zeros, 0, end - at, at)).bytesWritten;
+      for (let at = from; at < end;) at += (await writeAsync(descriptor, zeros, 0, end - at, at)).bytesWritten;
     };
     for (let start = 0; start < sizeBytes; start += ALLOCATE_CALLS_MAX * zeros.length) {
       if (start > 0 && start % ALLOCATE_SYNC_BYTES === 0) await fdatasyncAsync(descriptor);
@@ -134,7 +134,7 @@ function allocateNow(path: string, sizeBytes: number): void {
   const descriptor = openDescriptor(path, 'w');
   try {
     const zeros = Buffer.alloc(Math.min(ALLOCATE_CHUNK_BYTES, sizeBytes));
-    for (let done = 0; done < sizeBytes; ) done += fs.writeSync(descriptor, zeros, 0, Math.min(zeros.length, sizeBytes - done), done);
+    for (let done = 0; done < sizeBytes;) done += fs.writeSync(descriptor, zeros, 0, Math.min(zeros.length, sizeBytes - done), done);
     fs.fsyncSync(descriptor);
   } finally {
     closeDescriptor(descriptor);

@@ -8,7 +8,7 @@ export async function* itemsOf<Item>(
   request: object | undefined,
   fetchPage: (request: object | undefined) => Promise<Members>,
 ): AsyncGenerator<Item> {
-  for (let page = await fetchPage(request); ; ) {
+  for (let page = await fetchPage(request); ;) {
     yield* page[name] as Item[];
     const { nextPageToken: pageToken } = page;
     if (pageToken === '') return;

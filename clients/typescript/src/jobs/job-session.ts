@@ -92,7 +92,7 @@ export class JobSession extends EventEmitter implements WorkCall {
   }
 
   async #send(): Promise<void> {
-    for (let offset = 0n, close = false; !close && !this.#over.signal.aborted; ) {
+    for (let offset = 0n, close = false; !close && !this.#over.signal.aborted;) {
       if (this.#received === 0n || (this.#queued.length === 0 && !this.writableEnded)) {
         await new Promise<void>((resolve) => (this.#wakeSender = resolve));
         // The acknowledgement, outcomes and credits of one round of the event loop share a call.

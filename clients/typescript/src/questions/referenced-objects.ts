@@ -39,7 +39,7 @@ export async function referencedObjects(within: Duration, settings: RestSettings
 /** Returns the first page. */
 async function readPages(releasedWithinMs: number, into: Set<string>, settings: RestSettings): Promise<Page> {
   let first: Page | undefined;
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const answer = await askRest({ method: 'POST', path: '/millrace/v1/referenced-objects', body: { after, releasedWithinMs } }, settings);
     const page = answer.body as Page;
     first ??= page;

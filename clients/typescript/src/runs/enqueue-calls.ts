@@ -123,7 +123,7 @@ async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], o
   const hasOrder = valid.some(({ request }) => request.sequence !== undefined || request.debounceMs > 0n || overridesId(request));
   const groups = [...groupsOf(valid, CALL_LIMITS, lengthOf, hasOrder ? replaces : undefined)];
   // A call carries several groups only after one that has gone well.
-  for (let groupsMax = 1; groups.length > 0; ) {
+  for (let groupsMax = 1; groups.length > 0;) {
     const sent = takeCall(groups, groupsMax);
     groupsMax = (await sendGroups(transport, sent, options)) && !hasOrder ? GROUPS_PER_CALL_MAX : 1;
     const outcomes = sent.at(-1)?.map(({ index }) => runs[index]) ?? [];

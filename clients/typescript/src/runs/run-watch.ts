@@ -48,7 +48,7 @@ async function* changes(filter: Api.RunFilter, list: List, signal: AbortSignal |
   const states = OPEN.filter((state) => !filter.states?.length || filter.states.includes(state));
   const open = states.length === 0 ? [] : await look(list({ filter: { ...filter, states } }), ({ endedAt }) => endedAt === undefined);
   yield* open;
-  for (let seen = [...ended, ...open], pauseMs = PAUSE_MS; ; ) {
+  for (let seen = [...ended, ...open], pauseMs = PAUSE_MS; ;) {
     const versions = new Map(seen.map((run) => [run.key, versionOf(run)]));
     await setTimeout(pauseMs, undefined, { signal });
     const beganMs = performance.now();

@@ -90,7 +90,7 @@ class Rows {
   addBranch(first: Element, entry?: Flow): void {
     const path: Element[] = [];
     const links = entry ? [entry] : [];
-    for (let node: Element | undefined = first; node !== undefined && !this.rows.has(node); ) {
+    for (let node: Element | undefined = first; node !== undefined && !this.rows.has(node);) {
       path.push(node);
       const next: Flow | undefined = this.#straightOn(node);
       if (next) links.push(next);

@@ -102,7 +102,7 @@ function tick(member: Member | undefined, count: number): string {
 /** Goes round until nothing is left to do. */
 function stabilize(group: Group, members: readonly Member[]): readonly string[] {
   const lines: string[] = [];
-  for (let before = -1; before < lines.length; ) {
+  for (let before = -1; before < lines.length;) {
     before = lines.length;
     for (const member of members) {
       if (member.hasReady) lines.push(`> ${member.id} handling Ready`, ...indented([group.processReady(member)]));

@@ -113,7 +113,7 @@ export class ReplayedPast {
 
   /** The entry that counts for a step: itself, or the rerun after the last failure that has ended an attempt. */
   latestOf(step: Identity): Identity {
-    for (let latest = step; ; ) {
+    for (let latest = step; ;) {
       const position = this.#failedAt(latest);
       const markAt = position === undefined ? undefined : this.#journal.positionOf(idOf(rerunMarkOf(position)));
       if (position === undefined || markAt === undefined) return latest;

@@ -3,14 +3,7 @@ import type { StepAnswers } from '../memory-journal.ts';
 
 /** RPCs a script can speak about. */
 export type Rpc =
-  | 'Topology'
-  | 'ActivateJobs'
-  | 'StreamActivatedJobs'
-  | 'CompleteJob'
-  | 'FailJob'
-  | 'ThrowError'
-  | 'UpdateJobTimeout'
-  | 'Work';
+  'Topology' | 'ActivateJobs' | 'StreamActivatedJobs' | 'CompleteJob' | 'FailJob' | 'ThrowError' | 'UpdateJobTimeout' | 'Work';
 
 /** Statuses a script can answer with. */
 export type ScriptStatus =

@@ -63,7 +63,7 @@ export function callPathOf(p: Processing, elementInstanceKey: number): CallPath 
   const processDefinitionPath: number[] = [];
   const callingElementPath: number[] = [];
   let scopes: number[] = [];
-  for (let row = p.state.elements.get(elementInstanceKey); row !== undefined; ) {
+  for (let row = p.state.elements.get(elementInstanceKey); row !== undefined;) {
     scopes.push(row.key);
     const isProcess = row.flowScopeKey < 0;
     if (isProcess) {

@@ -58,7 +58,7 @@ function terminateByKey(p: Processing, key: number): boolean {
  */
 export function terminateQueued(p: Processing, from: number): void {
   let left = p.config.followUpsMax;
-  for (let at = from; at < p.queue.length; ) {
+  for (let at = from; at < p.queue.length;) {
     const queued = p.queue[at];
     const isElement = queued?.valueType === 'PROCESS_INSTANCE' && queued.intent === 'TERMINATE_ELEMENT';
     const isBatch = queued?.valueType === 'PROCESS_INSTANCE_BATCH' && queued.intent === 'TERMINATE';

@@ -28,7 +28,7 @@ export function collectRows(state: State, rootKey: number): { readonly rows: Ins
 
 function elementsOf(state: State, rootKey: number): ElementInstanceRow[] | undefined {
   const found: ElementInstanceRow[] = [];
-  for (let keys = [rootKey]; keys.length > 0; ) {
+  for (let keys = [rootKey]; keys.length > 0;) {
     requireAll(state, keys);
     const called: number[] = [];
     // The loop also visits the keys that it appends.

@@ -29,7 +29,7 @@ function instanceOf(state: State, command: AnyCommand): number {
 /** The instance at the top of a chain of calls. */
 export function rootOf({ sizes, elements }: State, instanceKey: number): number {
   // Calls from before the first feature level have not noted their root.
-  for (let root = sizes.rootOf(instanceKey); ; ) {
+  for (let root = sizes.rootOf(instanceKey); ;) {
     const caller = elements.get(root)?.parentProcessInstanceKey ?? -1;
     if (caller < 0) return root;
     root = caller;

@@ -273,7 +273,7 @@ test('pages are sorted and complete', () => {
   const ids = range(0, 56).map((number) => `c${(number * 31) % 57}`);
   for (const scheduleId of ids) fleet.set({}, { scheduleId });
   const seen: string[] = [];
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const page = list({ pageSize: 5, after: `<default> ${seen.at(-1) ?? ''}` });
     seen.push(...page.views.map(({ scheduleId }) => scheduleId));
     hasMore = page.hasMore;

@@ -113,7 +113,7 @@ export class Outputs {
   /** `head` replaces the present one, and does not count the items yet. */
   append(key: number, head: OutputHead, items: readonly OutputItem[]): void {
     const chunks = [...(this.get(key)?.chunks ?? [])];
-    for (let from = 0; from < items.length; ) {
+    for (let from = 0; from < items.length;) {
       const isOpen = (chunks.at(-1)?.bytes ?? CHUNK_BYTES) < CHUNK_BYTES;
       const chunk = isOpen ? (chunks.pop() as Chunk) : { key: this.#nextKey(), count: 0, bytes: 0, hasEnvelopes: false };
       const own = isOpen ? [...(this.chunks.table.get(chunk.key)?.items ?? [])] : [];
@@ -126,7 +126,7 @@ export class Outputs {
       this.chunks.table.put(chunk.key, { items: own });
       chunks.push({ key: chunk.key, count: own.length, bytes, hasEnvelopes });
     }
-    for (let bytes = sum(chunks.map((chunk) => chunk.bytes)); bytes > OUTPUT_BYTES_MAX; ) {
+    for (let bytes = sum(chunks.map((chunk) => chunk.bytes)); bytes > OUTPUT_BYTES_MAX;) {
       const oldest = chunks.splice(0, 1);
       bytes -= oldest[0]?.bytes ?? 0;
       this.#deleteChunks(oldest);

@@ -141,7 +141,7 @@ export class RankedKeys<K extends Key> {
   /** The first leaf whose last entry is not before this one, or else the last leaf. */
   #leafOf(rank: number, key: K | undefined): number {
     let low = 0;
-    for (let high = this.#leaves.length - 1; low < high; ) {
+    for (let high = this.#leaves.length - 1; low < high;) {
       const middle = (low + high) >>> 1;
       const leaf = this.#leaves[middle] as Leaf<K>;
       if (isBefore(leaf, leaf.length - 1, rank, key)) low = middle + 1;
@@ -174,7 +174,7 @@ function isAt<K>({ length, ranks, keys }: Leaf<K>, at: number, rank: number, key
 /** Where an entry is, or belongs. */
 function placeOf<K extends Key>(leaf: Leaf<K>, rank: number, key: K | undefined): number {
   let low = 0;
-  for (let high = leaf.length; low < high; ) {
+  for (let high = leaf.length; low < high;) {
     const middle = (low + high) >>> 1;
     if (isBefore(leaf, middle, rank, key)) low = middle + 1;
     else high = middle;

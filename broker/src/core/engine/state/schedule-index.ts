@@ -38,7 +38,7 @@ export class ScheduleIndex {
   /** `onlySuspects`: those that may be failing. */
   *namesAfter(after: string, onlySuspects: boolean): Generator<string> {
     const rank = onlySuspects ? SUSPECTS : ALL;
-    for (let last: string | undefined = after; last !== undefined; ) {
+    for (let last: string | undefined = after; last !== undefined;) {
       const names = this.#names.range(rank, rank, NAMES_PER_READ, `${last}\0`);
       yield* names;
       last = names.at(-1);

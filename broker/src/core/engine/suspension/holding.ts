@@ -112,7 +112,7 @@ export function isQueueFull(state: State, processInstanceKey: number): boolean {
 export function isPreempted({ p, instance }: ElementContext): boolean {
   const { suspensions, elements } = p.state;
   if (suspensions.held.size === 0) return false;
-  for (let row: ElementInstanceRow | undefined = instance; row !== undefined; ) {
+  for (let row: ElementInstanceRow | undefined = instance; row !== undefined;) {
     if (suspensions.isEnding(row.key)) return true;
     row = elements.get(row.flowScopeKey < 0 ? row.parentElementInstanceKey : row.flowScopeKey);
   }

@@ -162,7 +162,7 @@ export class EngineFleet {
   pass(seconds: number): void {
     for (let second = 0; second < seconds; second++) {
       this.nowMs += 1000;
-      for (let isBusy = true; isBusy; ) {
+      for (let isBusy = true; isBusy;) {
         this.deliver();
         isBusy = false;
         for (const [number, engine] of this.engines)
@@ -195,7 +195,7 @@ export class EngineFleet {
     const engine = this.engines.get(number);
     const clusterId = clustersAway(number);
     const answered = this.answers.length;
-    for (const queue = [first]; engine !== undefined && queue.length > 0; ) {
+    for (const queue = [first]; engine !== undefined && queue.length > 0;) {
       const step = engine.process(this.#recordOf(queue.shift() as AnyCommand, requestId));
       for (const record of step.records) this.records.push({ clusterId, engine, record });
       queue.push(...step.followUps);

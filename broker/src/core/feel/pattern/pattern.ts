@@ -64,7 +64,7 @@ function matchOf(input: string, start: number, end: number, slots: readonly numb
  * later.
  */
 export function* matchesOf(pattern: Pattern, input: string, run: Run): Generator<Match> {
-  for (let from = 0; from <= input.length; ) {
+  for (let from = 0; from <= input.length;) {
     const match = pattern.find(input, from, run);
     if (match === undefined) return;
     yield match;

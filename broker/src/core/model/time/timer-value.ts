@@ -34,9 +34,7 @@ export const WALL_CLOCK_LEVEL = 3;
 
 /** The meaning of a timer's text. */
 export type TimerValue =
-  | { readonly kind: 'date'; readonly dueAtMs: number }
-  | { readonly kind: 'duration'; readonly period: Period }
-  | TimerCycle;
+  { readonly kind: 'date'; readonly dueAtMs: number } | { readonly kind: 'duration'; readonly period: Period } | TimerCycle;
 
 /** Most repetitions, because Zeebe stores them in 32 bits. */
 const REPETITIONS_MAX = 2_147_483_647;

@@ -94,7 +94,7 @@ export class TypedCollection<Message extends object> {
         sort: sort.map(({ field, descending }) => ({ field, order: descending ? 'DESC' : 'ASC' })),
       });
       // Only the history can make the cursor of a shorter page.
-      for (let limit = limitOf(pageSize); ; ) {
+      for (let limit = limitOf(pageSize); ;) {
         const page = await asker(...call).search(this.#name, {
           ...search,
           fullValues: true,

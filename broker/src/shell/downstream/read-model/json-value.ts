@@ -99,7 +99,7 @@ function digestOf(text: string): string {
   let level: Level = { low: 0, high: 0, isObject: false, place: 0 };
   let sumLow = 0;
   let sumHigh = 0;
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const first = unitAt(units, at);
     if (first === CLOSE_LIST || first === CLOSE_OBJECT) level = outer.pop() ?? level;
     if (endsScalar(first) || first === COLON) {

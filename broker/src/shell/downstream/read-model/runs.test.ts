@@ -203,7 +203,7 @@ test.each([10, 2_001])('a search by state finds exactly its runs among %i candid
       totalItems,
     });
   const [filter, keys] = [{ state: 'FAILED', nextKey: { $exists: false } } as const, new Set<string>()];
-  for (let after: string | undefined, isLast = false; !isLast; ) {
+  for (let after: string | undefined, isLast = false; !isLast;) {
     const page = await history.search('runs', { filter, skipsTotal: true, page: { limit: 700, after } });
     if (!('items' in page)) throw new Error(page.problem);
     for (const { processInstanceKey } of page.items) keys.add(processInstanceKey);

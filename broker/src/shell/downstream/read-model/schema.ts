@@ -402,7 +402,7 @@ export function* prepareSchema(dialect: Dialect, level = FIRST_LEVEL, upgrades =
 
 /** Computes the forms of all rows of a table, in slices. */
 function* addComparedForms(dialect: Dialect, table: string, column: string): Statements<void> {
-  for (let after = -1; ; ) {
+  for (let after = -1; ;) {
     const sizes = yield query(`SELECT key, octet_length(${column}) AS bytes FROM ${table} WHERE key > ? ORDER BY key LIMIT ?`, [
       after,
       UPGRADE_ROWS_MAX,

@@ -55,7 +55,7 @@ function randomRecords(random: Random): readonly AnyRecord[] {
   const running = new Map<number, { readonly names: string[]; readonly keys: number[] }>();
   const ended: number[] = [];
   let last = 10;
-  for (let left = INSTANCES; left > 0; ) {
+  for (let left = INSTANCES; left > 0;) {
     const isNew = running.size < 2 || chance(random, 0.2);
     const key = isNew ? ++last : pick(random, [...running.keys()]);
     if (isNew) records.push(instanceEvent('ELEMENT_ACTIVATING', key, chance(random, 0.2) ? (ended.at(-1) ?? -1) : -1));
@@ -79,7 +79,7 @@ function randomRecords(random: Random): readonly AnyRecord[] {
 
 /** Cuts the records into transactions, some of which fail first. */
 async function writeInPieces(histories: readonly SummedHistory[], records: readonly AnyRecord[], random: Random): Promise<void> {
-  for (let at = 0; at < records.length; ) {
+  for (let at = 0; at < records.length;) {
     const piece = records.slice(at, (at += pick(random, [5, 60, 150])));
     const [fails, restarts] = [chance(random, 0.3), chance(random, 0.3)];
     for (const history of histories) {

@@ -43,7 +43,7 @@ function checkTable(database: SqlDatabase, table: string): void {
   if (keys.length === 0) return;
   const order = `ORDER BY ${keys.join()} LIMIT ${ROWS_PER_READ}`;
   const next = `SELECT * FROM "${table}" WHERE (${keys.join()}) > (${keys.map(() => '?').join()}) ${order}`;
-  for (let rows = database.all(`SELECT * FROM "${table}" ${order}`); rows.length > 0; ) {
+  for (let rows = database.all(`SELECT * FROM "${table}" ${order}`); rows.length > 0;) {
     for (const row of rows) for (const column of CHECKED_COLUMNS[table] ?? []) checkText(row, column);
     if (table === 'run_document') for (const row of rows) checkDocument(row);
     const last = keys.map((key) => rows.at(-1)?.[key] ?? null);
@@ -56,7 +56,7 @@ function checkVariables(database: SqlDatabase, table: string, variables: string,
   const sql = `SELECT x.${place} AS place, x.checksum, x.name, ${wholeValueSql('x')} AS value
     FROM ${variables} x WHERE x.${place} IN (SELECT key FROM ${table} WHERE key > ? ORDER BY key LIMIT ${ROWS_PER_READ})`;
   let checked = 0;
-  for (let rows = database.all(sql, [-1]); rows.length > 0; ) {
+  for (let rows = database.all(sql, [-1]); rows.length > 0;) {
     for (const row of rows) checkVariable(row);
     checked += rows.filter(({ checksum }) => checksum !== null).length;
     rows = database.all(sql, [Math.max(...rows.map((row) => Number(row['place'])))]);

@@ -38,7 +38,7 @@ export async function visitAll<C extends CollectionName>(
   options: QuestionOptions,
 ): Promise<QuestionProblem | undefined> {
   let count = 0;
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const limit = Math.min(PAGE, max - count);
     const page = await readModel.search(collection, { ...search, page: { limit, after }, mayShorten: true }, options);
     if (isProblem<QuestionProblem>(page)) return page;

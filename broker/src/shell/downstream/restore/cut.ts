@@ -73,7 +73,7 @@ export async function computeCut(
       ({ partitionId, position }) => position > Math.max(positionOf(sections[partitionId - 1]), deletedUpTo(source.deletion, partitionId)),
     );
   // Each round lowers a limit or takes an older base, so it ends.
-  for (let hasChanged = true; hasChanged; ) {
+  for (let hasChanged = true; hasChanged;) {
     hasChanged = false;
     for (const [index, section] of sections.entries()) {
       const { earlier, notes, base } = section;

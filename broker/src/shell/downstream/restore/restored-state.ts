@@ -109,7 +109,7 @@ export class RestoredState {
   async apply(events: readonly AnyRecord[]): Promise<void> {
     const { engine, pages } = this.#machine;
     let missing = engine.missingFor(events);
-    for (let next = 0; next < events.length; ) {
+    for (let next = 0; next < events.length;) {
       if (missing !== undefined) orThrow(await pages.load(missing));
       missing = engine.replay(events[next] as AnyRecord);
       if (missing === undefined) next++;

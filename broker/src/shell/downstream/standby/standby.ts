@@ -219,7 +219,7 @@ export class Standby {
 
   async #catchUp(copy: ClusterCopy): Promise<void> {
     const { clock } = this.#parts.platform;
-    for (const endMs = clock.monotonicMs() + CATCH_UP_MS_MAX; await this.#round(copy); )
+    for (const endMs = clock.monotonicMs() + CATCH_UP_MS_MAX; await this.#round(copy);)
       if (clock.monotonicMs() > endMs)
         throw new RestoreError('the standby is far behind the archive: repeat the command when its lag is small');
     checkConsistent(copy);

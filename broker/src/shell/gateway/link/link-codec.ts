@@ -28,7 +28,7 @@ export function encodeCommand(command: AnyCommand): Uint8Array {
 export function decodeCommands(bytes: Uint8Array): readonly AnyCommand[] | Refusal {
   const commands: AnyCommand[] = [];
   try {
-    for (const input = new ByteReader(bytes); !input.done; ) {
+    for (const input = new ByteReader(bytes); !input.done;) {
       const { valueType, intent, key, value, operationReference, actor } = decodeRecord(input.bytes());
       if (!(commandIntents[valueType] as readonly string[]).includes(intent)) throw new RangeError(`${valueType} ${intent} is no command`);
       commands.push({ valueType, intent, key, value, operationReference, actor } as AnyCommand);

@@ -29,8 +29,7 @@ type Local<Request> =
 
 /** The compiler checks that the row, `keyOf`, `textOf` and `codec` fit. */
 type Routed<Request, Response> =
-  | (Carried<Request> & { readonly codec: CommandCodec<Request, Response> })
-  | (Local<Request> & { readonly codec?: undefined });
+  (Carried<Request> & { readonly codec: CommandCodec<Request, Response> }) | (Local<Request> & { readonly codec?: undefined });
 
 /** The handler of an operation that is one command: where it goes, how to make the command, and how to make the response. */
 export type CommandRpc<Request, Response> = Routed<Request, Response> & CommandSteps<Request, Response>;

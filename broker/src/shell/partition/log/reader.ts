@@ -84,7 +84,7 @@ export class LogReader {
     const log = this.#log;
     if (this.#nextPosition < log.firstPosition) return this.#deletedProblem();
     const batches: LogBatch[] = [];
-    for (let bytes = 0; (bytes < bytesMax || batches.length === 0) && this.#nextPosition <= log.flushedPosition; ) {
+    for (let bytes = 0; (bytes < bytesMax || batches.length === 0) && this.#nextPosition <= log.flushedPosition;) {
       const open = this.#openSegment();
       if (open === undefined) return this.#deletedProblem();
       const batch = this.#readBatch(open, allocate);

@@ -184,7 +184,7 @@ async function walkSegment(context: ScanContext, segment: Segment, walk: Walk): 
   try {
     const sizeBytes = file.sizeBytes();
     const cursor = new FrameCursor(file, SEGMENT_HEADER_BYTES, visit === undefined ? context.window : undefined);
-    for (let pieceEnd = 0; ; ) {
+    for (let pieceEnd = 0; ;) {
       const offset = cursor.offset;
       if (offset >= pieceEnd) {
         await turn();
@@ -250,7 +250,7 @@ async function flushedPositionIn(file: DiskFile, from: number, window: Buffer, c
   const sizeBytes = file.sizeBytes();
   const cursor = new FrameCursor(file, from, window);
   let newest = 0;
-  for (let pieceEnd = from; pieceEnd < sizeBytes; ) {
+  for (let pieceEnd = from; pieceEnd < sizeBytes;) {
     await turn();
     pieceEnd = Math.min(pieceEnd + PIECE_BYTES, sizeBytes);
     for (let found = cursor.search(pieceEnd); found; found = cursor.search(pieceEnd)) {

@@ -48,7 +48,7 @@ function packRows(rows: readonly CopiedRow[]): Uint8Array {
 export function unpackRows(piece: Uint8Array): CopiedRow[] {
   const bytes = Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength);
   const rows: CopiedRow[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const valueAt = at + LENGTHS_BYTES + bytes.readUInt32LE(at);
     const end = valueAt + bytes.readUInt32LE(at + 4);
     rows.push({ key: bytes.subarray(at + LENGTHS_BYTES, valueAt), value: bytes.subarray(valueAt, end) });

@@ -120,7 +120,7 @@ function tearAt(write: PendingWrite, bytes: number): PendingWrite {
 function sectorsOf(write: PendingWrite): readonly PendingWrite[] {
   if (write.bytes === null) return [write];
   const parts: PendingWrite[] = [];
-  for (let done = 0; done < write.bytes.length; ) {
+  for (let done = 0; done < write.bytes.length;) {
     const offset = write.offset + done;
     const length = Math.min(SIM_SECTOR_BYTES - (offset % SIM_SECTOR_BYTES), write.bytes.length - done);
     parts.push({ order: write.order, offset, bytes: write.bytes.subarray(done, done + length) });

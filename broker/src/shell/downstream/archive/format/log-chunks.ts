@@ -64,7 +64,7 @@ export async function* listChunks(place: PartitionPlace, fromPosition = 0): Asyn
 export async function getChunk({ store }: Pick<PartitionPlace, 'store'>, chunk: LogChunk): Promise<readonly LogBatch[]> {
   const content = await getCompressed(store, chunk.key);
   const batches: LogBatch[] = [];
-  for (let at = 0, firstPosition = chunk.firstPosition; at < content.length; ) {
+  for (let at = 0, firstPosition = chunk.firstPosition; at < content.length;) {
     const [term, recordCount, bodyBytes] = [readUint53(content, at), content.readUInt32LE(at + 8), content.readUInt32LE(at + 12)];
     const header = { term, recordCount, bodyBytes, firstPosition, lastPosition: firstPosition + recordCount - 1, ...NO_FRAME };
     batches.push(decodeBatch({ header, body: content.subarray(at + BATCH_HEADER_BYTES) }));
@@ -130,7 +130,7 @@ async function* fetchAhead(place: PartitionPlace, needed: readonly NeededChunk[]
       throw error;
     });
   const fetched: Promise<readonly LogBatch[]>[] = [];
-  for (let asked = 0; asked < needed.length || fetched.length > 0; ) {
+  for (let asked = 0; asked < needed.length || fetched.length > 0;) {
     for (; asked < needed.length && fetched.length < READ_AHEAD; asked++) {
       fetched.push(fetch(needed[asked] as NeededChunk));
       // The error is thrown when the turn of the chunk comes.

@@ -131,7 +131,7 @@ export class LogUpload {
     const batches: LogBatch[] = [];
     let bytes = 0;
     // A busy log grows with every turn.
-    for (const last = committedLog.committedPosition; bytes < CHUNK_BYTES && reader.nextPosition <= last; ) {
+    for (const last = committedLog.committedPosition; bytes < CHUNK_BYTES && reader.nextPosition <= last;) {
       if (batches.length > 0) await turn();
       const read = reader.next(PIECE_BYTES);
       if (isProblem(read) && batches.length === 0) throw new ArchiveError(read.problem);

@@ -179,7 +179,7 @@ function writeLines(
 /** Returns where the text ends in the file. */
 function writeText(file: number, text: string, start: number): number {
   const bytes = Buffer.from(text);
-  for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, start + at);
+  for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at, bytes.length - at, start + at);
   return start + bytes.length;
 }
 

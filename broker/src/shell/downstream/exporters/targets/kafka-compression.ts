@@ -31,7 +31,7 @@ async function complete(): Promise<void> {
 function snappyBlocks(bytes: Buffer): readonly Buffer[] {
   if (!STREAM_MARK.equals(bytes.subarray(0, STREAM_MARK.length))) return [bytes];
   const blocks: Buffer[] = [];
-  for (let at = STREAM_HEAD_BYTES; at < bytes.length; ) {
+  for (let at = STREAM_HEAD_BYTES; at < bytes.length;) {
     const end = at + LENGTH_BYTES + bytes.readUInt32BE(at);
     blocks.push(bytes.subarray(at + LENGTH_BYTES, end));
     at = end;

@@ -111,7 +111,7 @@ export class KafkaTopic {
     let end = high;
     for (const distance of TAIL_MESSAGES) {
       const start = Math.max(low, high - distance);
-      for (let offset = start; offset < end; ) {
+      for (let offset = start; offset < end;) {
         const { messages, next } = await client.read(this.#partition, offset);
         for (const { key, value } of messages) {
           const [, owner, position] = OWN_KEY.exec(String(key)) ?? [];

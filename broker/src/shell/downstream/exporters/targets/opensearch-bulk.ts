@@ -52,7 +52,7 @@ export class BulkWriter {
   /** Resolves with those that the server will never take as they are. */
   async #storeAll(documents: readonly Document[]): Promise<readonly Refused[]> {
     let refused: readonly Refused[] = [];
-    for (let rest = documents; rest.length > 0; ) {
+    for (let rest = documents; rest.length > 0;) {
       const { piece, bytes } = this.#firstOf(rest);
       try {
         refused = refused.concat(await this.#bulk(piece));

@@ -156,7 +156,7 @@ export class CopyReceiver {
     signal: AbortSignal,
   ): Promise<Problem | undefined> {
     const { clock } = this.#parts.platform;
-    for (let page = 1; page <= pageCount; ) {
+    for (let page = 1; page <= pageCount;) {
       const startedMs = clock.monotonicMs();
       const slice = await this.#slice(() => ask(page), signal);
       if (isProblem(slice)) return slice;

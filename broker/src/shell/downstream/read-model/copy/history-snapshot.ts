@@ -20,7 +20,7 @@ export async function historySnapshot(sender: CopySender, reader: string, partit
     return { problem: `the history of partition ${partitionId} is empty, or is being copied for others` };
   }
   async function* chunks(): AsyncIterable<Uint8Array> {
-    for (let page = 1; page <= pageCount; ) {
+    for (let page = 1; page <= pageCount;) {
       const chunk = await ask(page);
       if (isProblem(chunk)) throw new Error(chunk.problem);
       if (chunk.length < pageBytes) throw new Error(`the history ends before page ${page} of ${pageCount}`);

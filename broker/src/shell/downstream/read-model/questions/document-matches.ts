@@ -72,7 +72,7 @@ function* spellingsOf(scope: Sql, tests: readonly Test[]): Statements<DocumentMa
   const select = `SELECT x.pack, x.key, ${PLAIN} AS spelling FROM ${DOCUMENT_VARIABLES} x WHERE x.pack >= ? AND x.key > ? AND ${text}
     AND substr(${PLAIN}, 1, 1) IN ('{', '[') AND ${PLAIN} NOT IN (SELECT value FROM json_each(?))
     ORDER BY x.pack, x.slot LIMIT ${DOCUMENTS_PER_READ}`;
-  for (let after = [0, 0]; ; ) {
+  for (let after = [0, 0]; ;) {
     const known = JSON.stringify([...spellings.values()].flatMap((texts) => [...texts]));
     if (known.length > SPELLINGS_LENGTH_MAX)
       return invalid('runs have the objects and lists of the filter in too many spellings: ask for fewer at once, or use $like');

@@ -145,7 +145,7 @@ test.each(Object.keys(collections) as CollectionName[])(
         const whole = await search(collection, { sort });
         if (isProblem<QuestionProblem>(whole) || isProblem<QuestionProblem>(sorting)) throw new Error(`${field}: no answer`);
         const seen: unknown[] = [];
-        for (let after: string | null | undefined; after !== null; ) {
+        for (let after: string | null | undefined; after !== null;) {
           const page = await search(collection, { sort, page: { limit: 1, after } });
           if (isProblem<QuestionProblem>(page)) throw new Error(page.problem);
           seen.push(...page.items.map(({ place: { key } }) => key));

@@ -47,7 +47,7 @@ export function* countEarlierHistory(dialect: Dialect, series: Series, nowMs: nu
     const text = `SELECT x.definition, ${table.startsWith('job') ? 'x.type' : 'CAST(NULL AS TEXT)'} AS job_type,
       CASE ${starts.join(' ')} END AS begins, ${added.join(', ')} FROM ${table} x
       WHERE x.key >= ? AND x.key < ? AND +x.${column} >= ${since.at(-1)} GROUP BY 1, 2, 3`;
-    for (let from = Number.MIN_SAFE_INTEGER; from < Number.MAX_SAFE_INTEGER; ) {
+    for (let from = Number.MIN_SAFE_INTEGER; from < Number.MAX_SAFE_INTEGER;) {
       const [next] = yield query(`SELECT key FROM ${table} WHERE key >= ? ORDER BY key LIMIT 1 OFFSET ${ROWS_PER_SLICE}`, [from]);
       const to = Number(next?.['key'] ?? Number.MAX_SAFE_INTEGER);
       for (const row of yield query(text, [from, to])) {

@@ -66,7 +66,7 @@ export class SummedHistory {
 
   /** Runs the retention to its end. By default, it keeps all instances. */
   async age(nowMs: number, keepMs = nowMs): Promise<void> {
-    for (let hasMore = true; hasMore; ) hasMore = await this.#writer.deleteOld({ keepMs, keepBytes: 2 ** 40 }, nowMs, 1);
+    for (let hasMore = true; hasMore;) hasMore = await this.#writer.deleteOld({ keepMs, keepBytes: 2 ** 40 }, nowMs, 1);
   }
 
   async overTime(about: OverTime['about'], options?: QuestionOptions): Promise<readonly Interval[]> {

@@ -161,7 +161,7 @@ test('a move needs the permission to administer', async () => {
 
 test('incidents of all clusters have their stack traces, are one group, and one batch operation retries them', async () => {
   const stream = await client.openJobStream();
-  for (let failed = 0; failed < instances.length; )
+  for (let failed = 0; failed < instances.length;)
     for await (const { key } of client.activateJobs({ type: 'work', lease: '5m', max: 32 })) {
       await stream.report({ kind: 'fail', jobKey: key, retries: 0, message: `no stock ${failed++}`, stackTrace: `at ship (${key})` });
     }

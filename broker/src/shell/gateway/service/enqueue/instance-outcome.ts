@@ -112,7 +112,7 @@ class OutcomeQueries {
   async #resultOf({ processInstanceKey }: Instance, isJob: boolean): Promise<string | Refusal | undefined> {
     const filter = { processInstanceKey, scopeKey: processInstanceKey, ...(isJob && { name: RESULT_VARIABLE }) };
     const variables: Item<'variables'>[] = [];
-    for (let after: string | undefined, isLast = false; !isLast; ) {
+    for (let after: string | undefined, isLast = false; !isLast;) {
       const page = await this.#search('variables', {
         filter,
         page: { limit: VARIABLES_PER_PAGE, after },

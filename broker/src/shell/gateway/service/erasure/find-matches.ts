@@ -139,7 +139,7 @@ class Finder {
   async #families(members: readonly Instance[]): Promise<readonly Instance[]> {
     const found = new Map<string, Instance>();
     const roots = new Set<string>();
-    for (let next = members; next.length > 0; ) {
+    for (let next = members; next.length > 0;) {
       const fresh = [...new Set(next.map(({ rootProcessInstanceKey }) => rootProcessInstanceKey))].filter((key) => !roots.has(key));
       for (const key of fresh) roots.add(key);
       const added = await this.#instances(fresh, ($in) => ({ rootProcessInstanceKey: { $in } }));

@@ -96,7 +96,7 @@ export class SharedDemand {
    * any.
    */
   async probed(): Promise<boolean> {
-    for (const before = this.#deliveries; this.#claiming !== undefined; ) {
+    for (const before = this.#deliveries; this.#claiming !== undefined;) {
       await this.#claiming;
       if (this.#deliveries > before) return true;
     }

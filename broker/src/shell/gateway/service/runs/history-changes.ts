@@ -173,7 +173,7 @@ async function changesBetween(probe: Probe, before: LastChanges, found: LastChan
 async function changesIn({ history, told }: Probe, partition: number, fromMs: number, untilMs: number, runsMax: number): Promise<Change[]> {
   const filter = { changeDate: { $gte: new Date(fromMs).toISOString(), $lte: new Date(untilMs).toISOString() } };
   const [changes, last, limit] = [[] as Change[], new Set<string>(), Math.min(runsMax, SHARED_RUNS.perPage)];
-  for (let after: string | undefined, count = 0; after !== ''; ) {
+  for (let after: string | undefined, count = 0; after !== '';) {
     const page = count < runsMax ? await history.searchIn(partition, { filter, page: { limit, after }, skipsTotal: true }) : undefined;
     if (page === undefined || isProblem<Refusal>(page)) return [{ partition, atMs: fromMs }];
     for (const run of page.items) {

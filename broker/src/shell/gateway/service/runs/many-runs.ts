@@ -127,7 +127,7 @@ export async function countRuns(
   if (isProblem<Refusal>(groups)) return groups;
   const counts = wire.CountRunsResponse.create();
   for (const { state, count } of groups) counts[state.toLowerCase() as Lowercase<typeof state>] += BigInt(count);
-  for (let token = OF_STATE; token !== ''; ) {
+  for (let token = OF_STATE; token !== '';) {
     const page = await stateOnlyRuns({ filter: given }, token, operations.countRuns, context, requester);
     if (isProblem(page)) return page;
     counts.failed += BigInt(page.runs.length);

@@ -98,7 +98,7 @@ export async function lastOutputs(key: bigint, context: ServiceContext, requeste
 export async function newestOutput(key: bigint, bytesMax: number, context: ServiceContext): Promise<string | Refusal> {
   if (runsLevelProblem(context, FOLLOWING) !== undefined) return '';
   const texts: string[] = [];
-  for (let [after, last] = [0, 1]; after < last; ) {
+  for (let [after, last] = [0, 1]; after < last;) {
     const page = await readOutput(key, after, context, {});
     if (isProblem<Refusal>(page)) return KEEPS_NONE.has(page.code) ? '' : page;
     texts.push(...page.items.map((item) => JSON.stringify(item)));

@@ -129,7 +129,7 @@ class Watch {
   }
 
   async #sendOpen(): Promise<Refusal | undefined> {
-    for (let after: string | undefined; after !== '' && !this.#reader.signal.aborted; ) {
+    for (let after: string | undefined; after !== '' && !this.#reader.signal.aborted;) {
       const search = { sort: [{ field: 'startDate' }], page: { limit: PAGE_SIZE, after } } as const;
       const read = (filter: Filter<'runs'>) => this.#history.search({ ...search, filter }, false);
       const page = await readEachOnce({ ...this.#filter, isOpen: true }, this.#history, read, this.#context, this.#requester);
@@ -152,7 +152,7 @@ class Watch {
       }
       if (changes.length > 0) await this.#reader.send({ changes, cursor: this.#cursor });
     };
-    for (let spanMs = SPAN.firstMs; !this.#reader.signal.aborted; ) {
+    for (let spanMs = SPAN.firstMs; !this.#reader.signal.aborted;) {
       const fromMs = this.#fromMs.get(partition) ?? 0;
       const untilMs = Math.max(fromMs, Math.min(fromMs + spanMs, lastMs));
       const pages = await this.#eachPage(partition, fromMs, untilMs, send);

@@ -82,7 +82,7 @@ export class DiskClaims {
 /** The size of the log behind a position, as exactly as the indexes of its segments tell. */
 function bytesBehind(log: DiskUser['log'], position: number): number {
   let bytes = 0;
-  for (let next = Math.max(position + 1, log.firstPosition); next <= log.lastPosition; ) {
+  for (let next = Math.max(position + 1, log.firstPosition); next <= log.lastPosition;) {
     const segment = log.segmentAt(next);
     if (segment === undefined || segment.lastPosition < next) break;
     bytes += segment.endOffset - placeBefore(segment, next).offset;

@@ -36,7 +36,7 @@ export class KeyTimes {
   ageMs(key: number): number {
     const marks = this.#marks;
     let low = 0;
-    for (let high = marks.length; low < high; ) {
+    for (let high = marks.length; low < high;) {
       const middle = (low + high) >>> 1;
       if ((marks[middle] as Mark).key < key) low = middle + 1;
       else high = middle;

@@ -85,7 +85,7 @@ function overload(commandMs: number): { readonly longestWaitMs: number; readonly
       endsWork,
     });
   let [longestWaitMs, busyMs, arrivalMs] = [0, 0, 0];
-  for (let nowMs = 0; nowMs < endMs; ) {
+  for (let nowMs = 0; nowMs < endMs;) {
     inbox.takeLate(nowMs);
     const batch = inbox.take(1024 * KIB, nowMs);
     const begun = batch.filter(({ endsWork }) => !endsWork);

@@ -78,7 +78,7 @@ export class LogRecordReader implements RecordReader {
 
   #take(max: number): AnyRecord[] {
     const records: AnyRecord[] = [];
-    for (let bytes = 0; records.length < max && bytes < PIECE_BYTES && this.#following !== undefined; ) {
+    for (let bytes = 0; records.length < max && bytes < PIECE_BYTES && this.#following !== undefined;) {
       records.push(this.#following.record);
       bytes += this.#following.bytes;
       this.#following = this.#records.next().value;

@@ -137,7 +137,7 @@ class Pair {
     } as AnyRecord;
     const expected = this.#whole.process(record);
     const { engine, pages } = this.paging;
-    for (let missing = engine.missingFor([record]); ; ) {
+    for (let missing = engine.missingFor([record]); ;) {
       expect(missing && (await pages.load(missing))).toBeUndefined();
       const step = engine.process(record);
       missing = step.missing;

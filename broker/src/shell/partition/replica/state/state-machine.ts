@@ -166,7 +166,7 @@ export class StateMachine {
   backlog(): Backlog {
     const unprocessed: AnyRecord[] = [];
     for (const { bytes } of this.#commands)
-      for (const reader = new BatchReader(bytes); reader.next(); ) {
+      for (const reader = new BatchReader(bytes); reader.next();) {
         const command = isCommand(bytes, reader.start) ? reader.record() : undefined;
         if (command !== undefined && command.position > this.#processedPosition) unprocessed.push(command);
       }
@@ -220,7 +220,7 @@ export class StateMachine {
       if (this.#mustPause(pieces)) await pieces.next();
     }
     let missing = this.engine.missingFor(events);
-    for (let next = 0; next < events.length; ) {
+    for (let next = 0; next < events.length;) {
       const problem =
         missing &&
         (await this.pages.loadAhead(missing, () => this.engine.missingFor(next === 0 ? events : events.slice(next, next + RECORDS_AHEAD))));

@@ -109,7 +109,7 @@ function merge(old: Uint8Array, changed: ReadonlySet<number>, added: readonly nu
   const from = viewOf(old);
   const to = viewOf(merged);
   let length = 0;
-  for (let at = 0, next = 0; at < old.length || next < added.length; ) {
+  for (let at = 0, next = 0; at < old.length || next < added.length;) {
     const offset = at < old.length ? from.getUint16(at, true) : BLOCK_KEYS;
     if (next < added.length && (added[next] as number) < offset) {
       length = writeEntry(to, length, added[next] as number, rankBytes, added[next + 1] as number);
