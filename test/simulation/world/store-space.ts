@@ -32,6 +32,13 @@ export class StoreSpace {
     const left = store.committedPosition > 0 ? this.#left.get(folder) : undefined;
     const files = { tableBytes: 0, unflushedBytes: 0, ...left, temporaryBytes: (): number => files.unflushedBytes };
     const open = this.#open.set(folder, files);
+    const flushFiles = (): boolean => {
+      if (files.unflushedBytes > freeBytes()) return false;
+      [files.tableBytes, files.unflushedBytes] = [files.tableBytes + files.unflushedBytes, 0];
+      return true;
+    };
+    // RocksDB flushes the write-ahead log of a killed process while it opens, so the first batch does not add to that log.
+    flushFiles();
     const sound = MemoryStore.prototype;
     const bound: Pick<StateStore, 'files' | 'commit' | 'flush' | 'purge' | 'paste' | 'close'> = {
       files,
@@ -42,9 +49,7 @@ export class StoreSpace {
         return sound.commit.call(store, batch);
       },
       async flush() {
-        if (files.unflushedBytes > freeBytes()) return NO_SPACE;
-        [files.tableBytes, files.unflushedBytes] = [files.tableBytes + files.unflushedBytes, 0];
-        return sound.flush.call(store);
+        return flushFiles() ? sound.flush.call(store) : NO_SPACE;
       },
       async purge() {
         const problem = await store.flush();
