@@ -10,4 +10,8 @@ test('full disks take work again after each restart', { timeout: 600_000 }, asyn
   expect(marks?.['refused.disk']).toBeGreaterThan(0);
 });
 
+test('followers keep room for their stores in a burst that the leader has room for', { timeout: 600_000 }, async () => {
+  expect((await runSeed(9_400_031)).failure).toBe('');
+});
+
 testPlantedBugs(plantedBugs, runPlanted);

@@ -265,6 +265,8 @@ export class SnapshotWriter {
     this.#notePayload();
     if (this.#isDelayed) health.storeResumed();
     this.#isDelayed = false;
+    // A follower admits no commands, so nothing else measures its disk during a burst.
+    health.disk.check();
     await this.#deleteLog();
   }
 
