@@ -152,11 +152,9 @@ describe('a request that is too long', () => {
 
 test("modelTimeout holds beyond fetch's own time-out, which stays for other requests", async () => {
   await fetch('data:,');
-  // In Node 26, the first is only a wrapper of the second.
-  const [first, second] = [1, 2].map(
-    (version) => Reflect.get(globalThis, Symbol.for(`undici.globalDispatcher.${version}`)) as object | undefined,
-  );
-  const usual = second ?? (first as object);
+  // In Node 26, version 1 is only a wrapper of version 2.
+  const dispatcherOf = (version: number): unknown => Reflect.get(globalThis, Symbol.for(`undici.globalDispatcher.${version}`));
+  const usual = (dispatcherOf(2) ?? dispatcherOf(1)) as object;
   const dispatcher: unknown = Reflect.construct(usual.constructor, [{ headersTimeout: 1 }]);
   const impatient: typeof fetch = (url, init) => fetch(url, { ...init, dispatcher } as RequestInit);
   const never = await chatServer(() => new Promise(() => {}));

@@ -91,7 +91,7 @@ describe('encryption', () => {
     try {
       await expect(ask({ address: other.address, tls: { ca: authority }, env: {} })).rejects.toThrow(/127\.0\.0\.2 is not in the cert/);
     } finally {
-      await other.stop();
+      other.stop();
     }
   });
 
