@@ -233,3 +233,17 @@ async def test_what_was_sent_arrives(kind: object, sent: object) -> None:
 
 async def test_an_init_variable_is_read() -> None:
     assert await received(Box, {"items": [], "prefix": "a"}) == Box[int]([], note="a")
+
+
+async def test_a_date_with_z_is_read_as_a_datetime() -> None:
+    def handler(order: Due) -> dict[str, str]:
+        return {"at": order.at.isoformat()}
+
+    assert await run_handler(handler, {"at": "2030-01-02Z"}) == {"at": "2030-01-02T00:00:00"}
+
+
+@dataclass
+class Due:
+    """Has a time."""
+
+    at: datetime

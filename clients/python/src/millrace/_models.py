@@ -119,7 +119,7 @@ def _read_scalar(kind: Any, value: Any) -> object:
         return int(value)
     if isinstance(value, str):
         if kind in {datetime, date, time}:
-            return kind.fromisoformat(value)
+            return kind.fromisoformat(value.replace("Z", "+00:00"))  # Also reads "2030-01-02Z".
         if issubclass(kind, UUID | PurePath):
             return kind(value)
         if kind is timedelta and (ms := read_duration_ms(value.removeprefix("-"))) is not None:
