@@ -1,8 +1,9 @@
 /** Tests what the settings of V8 do to a running process. */
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { spawnSync } from 'node:child_process';
+import { getHeapSpaceStatistics, type HeapSpaceInfo, setFlagsFromString } from 'node:v8';
 import { runInThisContext } from 'node:vm';
 import { expect, onTestFinished, test } from 'vitest';
-import { applyServerSettings } from './v8-settings.ts';
+import { applyServerSettings, SMALL_PROCESS_BYTES } from './v8-settings.ts';
 
 /** Enough to fill the largest young generation several times. */
 const WAITING = 3_000_000;
@@ -54,4 +55,40 @@ test('the process survives when the settings arrive during a background compilat
     applyServerSettings();
     expect(optimized()).toBe(5 * 14 * round);
   }
+});
+
+/** Runs a program in a process of its own, because the settings last. Returns what it prints. */
+function printedBy(program: string, ...flags: string[]): string {
+  const settings = new URL('../../../dist/shell/platform/v8-settings.js', import.meta.url).href;
+  const source = `import { applyServerSettings } from '${settings}'; ${program}`;
+  const { stdout, stderr } = spawnSync(process.execPath, [...flags, '--input-type=module', '--eval', source], { encoding: 'utf8' });
+  // V8 only prints a flag that it does not know.
+  expect(stderr).toBe('');
+  return stdout.trim();
+}
+
+test('optimized code outlasts full collections at which none of its objects is alive', () => {
+  const program = `
+    class Reader { #at = 0; next() { return this.#at++; } }
+    const read = (reader) => reader.next();
+    %PrepareFunctionForOptimization(read);
+    (() => { read(new Reader()); read(new Reader()); %OptimizeFunctionOnNextCall(read); read(new Reader()); })();
+    const wasOptimized = %ActiveTierIsTurbofan(read);
+    for (let count = 0; count < 10; count++) gc();
+    console.log(wasOptimized, %ActiveTierIsTurbofan(read));`;
+  expect(printedBy(program, '--allow-natives-syntax', '--expose-gc')).toBe('true false');
+  expect(printedBy(`applyServerSettings(); ${program}`, '--allow-natives-syntax', '--expose-gc')).toBe('true true');
+});
+
+test("a thread of a cluster's broker begins with a larger young generation, unless memory is scarce", () => {
+  const semiSpaceMib = (limitBytes: number): number => {
+    const program = `
+      import { Worker } from 'node:worker_threads';
+      applyServerSettings('cluster-broker', ${limitBytes});
+      new Worker("console.log(JSON.stringify(require('node:v8').getHeapSpaceStatistics()))", { eval: true, execArgv: [] });`;
+    const young = (JSON.parse(printedBy(program)) as HeapSpaceInfo[]).find(({ space_name: name }) => name === 'new_space');
+    return Math.round(((young?.space_used_size ?? 0) + (young?.space_available_size ?? 0)) / 2 ** 20);
+  };
+  expect(semiSpaceMib(SMALL_PROCESS_BYTES)).toBeGreaterThanOrEqual(4);
+  expect(semiSpaceMib(SMALL_PROCESS_BYTES - 1)).toBeLessThan(4);
 });

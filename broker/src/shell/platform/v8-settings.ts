@@ -1,4 +1,4 @@
-/** Settings of V8's garbage collector and optimizing compiler for a server. docs/internals/decisions.md has their measured effects. */
+/** Settings of V8's garbage collector and optimizing compiler for a server. */
 
 import { availableParallelism } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
@@ -11,19 +11,34 @@ import { memoryLimits, processBytes } from './memory-limits.ts';
  */
 const NO_PRETENURING = '--no-allocation-site-pretenuring';
 
+/**
+ * A full collection drops the shapes of which no object is alive, such as that of a reader between two batches. All optimized code for
+ * them goes too, so a broker under steady load would compile its codecs again every few seconds. V8's default is 2 collections.
+ */
+const KEEP_SHAPES = '--retain-maps-for-n-gc=1000';
+
 /** With so few processors, the helpers of a young collection only take them from other threads. */
 const FEW_PROCESSORS_MAX = 2;
 
 /**
- * A broker's time is spread over a thousand functions, and Node 20 has no mid-tier compiler. So they are optimized sooner. Later
- * versions lack this flag, and would print an error.
+ * A broker's time is spread over a thousand functions, so they are optimized sooner. By the major version of Node, which prints an
+ * error for a flag that it lacks. Node 26 needs both flags, because each change of type feedback begins the second count anew.
  */
-const EARLY_OPTIMIZATION = '--interrupt-budget=10000';
+const EARLY_OPTIMIZATION: Readonly<Record<number, readonly string[]>> = {
+  20: ['--interrupt-budget=10000'],
+  26: ['--invocation-count-for-maglev=50', '--minimum-invocations-after-ic-update=50'],
+};
 /**
  * Bytecode that is inlined into one function, where V8 allows 920 bytes. Less of it shortens the warm-up under load, but a lone job takes
  * 3 to 5 % longer. A single broker has less code to compile than the others, so it keeps more.
  */
 const INLINED_BYTES_MAX = { single: 460, other: 250 };
+
+/**
+ * The young generation of a thread grows only while that of the main thread may. In a cluster, that has ended before the history gets
+ * work, so the history would stay at 1 MiB.
+ */
+const THREADS_BEGIN_LARGER = '--min-semi-space-size=4';
 
 /** Below this limit of a process, memory is scarcer than time. */
 export const SMALL_PROCESS_BYTES = 768 * 1024 * 1024;
@@ -39,11 +54,14 @@ type ServerRole = 'single-broker' | 'cluster-broker' | 'other';
  * checks it twice, and aborts the process.
  */
 export function applyServerSettings(role: ServerRole = 'other', limitBytes = processBytes(memoryLimits(), 1)): void {
-  const flags = [NO_PRETENURING];
+  const flags = [NO_PRETENURING, KEEP_SHAPES];
   if (availableParallelism() <= FEW_PROCESSORS_MAX) flags.push('--no-parallel-scavenge');
   const inlinedBytesMax = role === 'single-broker' ? INLINED_BYTES_MAX.single : INLINED_BYTES_MAX.other;
-  if (process.versions.node.startsWith('20.')) flags.push(EARLY_OPTIMIZATION, `--max-inlined-bytecode-size-cumulative=${inlinedBytesMax}`);
+  const early = EARLY_OPTIMIZATION[Number.parseInt(process.versions.node, 10)];
+  if (early !== undefined) flags.push(...early, `--max-inlined-bytecode-size-cumulative=${inlinedBytesMax}`);
+  const isSmall = limitBytes < SMALL_PROCESS_BYTES;
+  if (role === 'cluster-broker' && !isSmall) flags.push(THREADS_BEGIN_LARGER);
   for (const flag of flags) setFlagsFromString(flag);
-  if (limitBytes < SMALL_PROCESS_BYTES) sizeHeapsByCost(LITTLE_GROWTH);
+  if (isSmall) sizeHeapsByCost(LITTLE_GROWTH);
   else sizeHeapsByCost(role === 'cluster-broker' ? GRADUAL_GROWTH : DIRECT_GROWTH);
 }
