@@ -1,4 +1,4 @@
-/** A result that is accepted after its lease has ended belongs to the attempt that held the lease. */
+/** A result that is accepted after its lease has ended belongs to the attempt that held the lease, and so does a cancellation. */
 import type { Job } from '@millrace/client';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
@@ -42,4 +42,20 @@ test('an attempt that gave the job back has begun, and counts', async () => {
   await client.failJob({ ...ref, retries: job!.retries, message: GIVEN_BACK });
   await client.completeJob({ jobKey: job!.key });
   expect(await client.runs.get(key)).toMatchObject({ state: 'completed', attempt: 2 });
+});
+
+test.each([
+  ['its incident', false, 1],
+  ['the attempt after its incident', true, 2],
+])('a run that has thrown an error, and is canceled during %s', async (_when, isRetried, attempt) => {
+  const broker = await createTestBroker({ history: true });
+  onTestFinished(() => broker.close());
+  const { client } = broker;
+  const { key } = await client.enqueue('slow', {}, { onExhausted: 'incident' });
+  const take = () => all(client.activateJobs({ type: 'slow', lease: '1m', max: 1, requestTimeout: -1 }));
+  const [job] = await take();
+  await client.throwError({ jobKey: job!.key, code: 'declined' });
+  if (isRetried) await client.runs.retry(key).then(take);
+  await client.runs.cancel(key);
+  expect(await client.runs.get(key)).toMatchObject({ state: 'canceled', attempt });
 });

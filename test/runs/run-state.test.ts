@@ -59,3 +59,27 @@ test.each(SEEDS)('seed %i: the history has the states of the engine, from the lo
     await compare(lives, fresh, `from the snapshot after command ${count}`);
   }
 });
+
+test.each(SEEDS)('seed %i: a canceled run has the attempt of its last lease', async (seed) => {
+  const [lives, history] = [new RandomLives(seed, true), await SummedHistory.open()];
+  const { state } = lives.engines[0] as Engine;
+  const leased = new Map<number, number>();
+  lives.records.length = 0;
+  lives.begin(LEVELS.max);
+  for (let count = 1; count <= 5 * COMMANDS; count++) {
+    const from = lives.records.length;
+    lives.playCommand();
+    for (const { partitionId, record } of lives.records.slice(from))
+      if (partitionId === 1 && record.valueType === 'JOB_BATCH' && record.intent === 'ACTIVATED')
+        for (const key of record.value.jobKeys) leased.set(key, state.jobs.get(key)?.value.attempt ?? Number.NaN);
+    if (count % 6 === 0)
+      await history.write(lives.records.splice(0).flatMap(({ partitionId, record }) => (partitionId === 1 ? [record] : [])));
+  }
+  // A run that has moved goes on elsewhere.
+  const filter = { state: 'CANCELED', nextKey: { $exists: false } } as const;
+  const { items } = answered(await history.readModel.search('runs', { filter, page: { limit: COMMANDS } }));
+  expect(items.length).toBeGreaterThan(0);
+  expect(items.map(({ jobKey, attempt }) => `${jobKey} ${attempt}`)).toEqual(
+    items.map(({ jobKey }) => `${jobKey} ${leased.get(counterOfKey(BigInt(jobKey ?? 0))) ?? 1}`),
+  );
+});

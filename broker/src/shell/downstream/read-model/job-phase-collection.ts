@@ -8,6 +8,12 @@ export const RUN_ENDS = ['FAILED', 'TIMED_OUT', 'GIVEN_BACK', 'PARKED', 'ERROR_T
 /** The history keeps so many phases of a job: the latest ones. */
 export const JOB_PHASES_MAX = 2_000;
 
+/** The SQL for the attempt of a job's last RUNNING phase that has ended; null if there is none. */
+export function attemptOfLastLease(phases: string, instance: string, job: string): string {
+  return `(SELECT p.attempt FROM ${phases} p WHERE p.instance = ${instance} AND p.job = ${job}
+    AND p.phase = ${JOB_PHASES.indexOf('RUNNING')} ORDER BY p.key DESC LIMIT 1)`;
+}
+
 /** It has no item for the waits between them, nor for the last phase, so a job that succeeds at once has none. */
 export const jobPhases = {
   phaseKey: key,

@@ -50,11 +50,24 @@ test.each([true, false])('each phase is noted with its times (written in between
     phase('RUNNING', 5, 5, { attempt: 2, outcome: 'PARKED', errorMessage: null }),
     phase('SLEEPING', 5, 8),
     phase('RUNNING', 8, 18, { attempt: 2, outcome: 'TIMED_OUT' }),
-    phase('RUNNING', 18, 18, { outcome: 'FAILED', errorMessage: 'late' }),
+    phase('RUNNING', 18, 18, { attempt: 2, outcome: 'FAILED', errorMessage: 'late' }),
     phase('BACKING_OFF', 18, 19),
   ]);
   expect(await found('jobs')).toMatchObject([{ phase: null, phaseStartTime: null }]);
   expect(await found('jobPhases', [{ processIds: ['other'] }])).toEqual([]);
+});
+
+test.each([true, false])('a result that a suspended instance keeps ends the phase (written in between: %s)', async (isSplit) => {
+  const { cluster, found } = await started();
+  const { key, processInstanceKey, worker } = cluster.attempt();
+  if (isSplit) await found('jobs');
+  cluster.suspend(processInstanceKey);
+  cluster.pass(1);
+  cluster.ask('JOB', 'COMPLETE', key);
+  cluster.pass(1);
+  cluster.resume(processInstanceKey);
+  expect(await found('jobs')).toMatchObject([{ state: 'COMPLETED' }]);
+  expect(await found('jobPhases')).toMatchObject([phase('RUNNING', 1, 2, { attempt: 1, outcome: null, worker })]);
 });
 
 test.each([true, false])('a job is counted in its phase, and keeps the state of Camunda (written in between: %s)', async (isSplit) => {

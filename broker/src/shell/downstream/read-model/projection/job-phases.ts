@@ -4,7 +4,7 @@
  */
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { isUntried } from '../../../../core/protocol/values/job.ts';
-import { JOB_PHASES, JOB_PHASES_MAX, RUN_ENDS } from '../job-phase-collection.ts';
+import { attemptOfLastLease, JOB_PHASES, JOB_PHASES_MAX, RUN_ENDS } from '../job-phase-collection.ts';
 import { HAS_JOB_PHASES } from '../meta.ts';
 import { change, type SqlValue } from '../statements.ts';
 import { type Tables, textOrNull } from './tables.ts';
@@ -17,19 +17,26 @@ export const FAILURE_MESSAGE_LENGTH = 500;
 
 const NEXT_KEY = '(SELECT coalesce(max(key), 0) + 1 FROM job_phase WHERE key > 0)';
 
-function insertion(key: string, started: string): string {
+/** The job has counted its next attempt when an outcome comes after the end of its lease. */
+const LATE_ATTEMPT = attemptOfLastLease('job_phase', '?1', '?2');
+
+function insertion(key: string, started: string, { attempt = 'attempt', worker = '?6' } = {}): string {
   return `INSERT INTO job_phase (key, instance, job, phase, ended, outcome, worker, error_message, due, attempt, started)
-    VALUES (${key}, ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8,
-    (SELECT coalesce(attempt, 1) FROM job WHERE key = ?2), ${started})`;
+    VALUES (${key}, ?1, ?2, ?3, ?4, ?5, ${worker}, ?7, ?8,
+    (SELECT coalesce(${attempt}, 1) FROM job WHERE key = ?2), ${started})`;
 }
 
 const ADD = insertion(NEXT_KEY, '?9');
+const ADD_LATE = insertion(NEXT_KEY, '?4', { attempt: `${LATE_ATTEMPT}, attempt` });
 /**
  * These read the stored job, so they run before all other changes. Their row has a negative key until its turn: keys must follow
  * the order of the log, or they would depend on where transactions end, and differ between replicas.
  */
 const ADD_STORED_PAUSE = insertion('?9', '(SELECT updated FROM job WHERE key = ?2)');
-const ADD_STORED_RUN = insertion('?9', '(SELECT CASE WHEN deadline IS NULL THEN ?4 ELSE updated END FROM job WHERE key = ?2)');
+const ADD_STORED_RUN = insertion('?9', '(SELECT CASE WHEN deadline IS NULL THEN ?4 ELSE updated END FROM job WHERE key = ?2)', {
+  attempt: `CASE WHEN deadline IS NULL THEN ${LATE_ATTEMPT} END, attempt`,
+  worker: 'coalesce(?6, (SELECT worker FROM job WHERE key = ?2))',
+});
 const SET_KEY = `UPDATE job_phase SET key = ${NEXT_KEY} WHERE key = ?1`;
 
 /** The first lease stays, because it is the start of a run. */
@@ -54,12 +61,21 @@ export function runEnded(outcome: (typeof RUN_ENDS)[number]): (tables: Tables, r
   };
 }
 
+/** A suspended instance has taken a result or an error for later. Must come before the record changes the job. */
+export function outcomeHeld(tables: Tables, { position, value, timestampMs }: RecordOf<'HELD_COMMAND'>): void {
+  const key = value.targetKey;
+  phaseEnded(tables, { key, position, value, timestampMs }, 'RUNNING', [null, tables.jobs.written(key)?.['worker'] ?? null, null, null]);
+}
+
 /** Must come before the record changes the job. */
 export function pauseEnded(tables: Tables, record: RecordOf<'JOB'>, phase: 'SLEEPING' | 'BACKING_OFF'): void {
   phaseEnded(tables, record, phase, [null, null, null, null]);
 }
 
-function phaseEnded(tables: Tables, record: RecordOf<'JOB'>, phase: (typeof JOB_PHASES)[number], facts: readonly SqlValue[]): void {
+/** The key is that of the job. */
+type PhaseEnd = Pick<RecordOf<'JOB'>, 'key' | 'position' | 'timestampMs'> & { readonly value: { readonly processInstanceKey: number } };
+
+function phaseEnded(tables: Tables, record: PhaseEnd, phase: (typeof JOB_PHASES)[number], facts: readonly SqlValue[]): void {
   if (!keepsPhases(tables)) return;
   const { key, position, value, timestampMs } = record;
   const row = [value.processInstanceKey, key, JOB_PHASES.indexOf(phase), timestampMs, ...facts];
@@ -68,7 +84,7 @@ function phaseEnded(tables: Tables, record: RecordOf<'JOB'>, phase: (typeof JOB_
   if (updated === undefined) {
     tables.addFirst(change(isRun ? ADD_STORED_RUN : ADD_STORED_PAUSE, [...row, -position]));
     tables.add(change(SET_KEY, [-position]));
-  } else tables.add(change(ADD, [...row, isRun && deadline === null ? timestampMs : updated]));
+  } else tables.add(isRun && deadline === null ? change(ADD_LATE, row) : change(ADD, [...row, updated]));
   tables.add(change(DELETE_OLDEST, [value.processInstanceKey, key]));
 }
 

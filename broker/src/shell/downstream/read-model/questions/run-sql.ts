@@ -1,7 +1,7 @@
 /** Where runs are. `later-columns.ts` fills in the placeholders. */
 import { runStateWithoutJob } from '../../../../core/engine/state/run-state.ts';
 import { JOB_VERSION_TAG } from '../../../../core/protocol/job-definition.ts';
-import { JOB_PHASES } from '../job-phase-collection.ts';
+import { attemptOfLastLease, JOB_PHASES } from '../job-phase-collection.ts';
 import { runStateNumber as numberOf } from '../run-collection.ts';
 import { IS_UNFINISHED_JOB } from '../schema.ts';
 
@@ -30,6 +30,14 @@ const FIRST_LEASE = `(SELECT min(coalesce(
     (SELECT p.started FROM :jobPhases p WHERE p.instance = x.key AND p.job = o.key AND p.phase = ${JOB_PHASES.indexOf('RUNNING')} ORDER BY p.key LIMIT 1),
     CASE WHEN o.deadline IS NOT NULL THEN o.updated END)) FROM job o WHERE o.instance = x.key)`;
 
+const IS_CANCELED = `x.state = 2 AND :movedTo IS NULL AND coalesce(${ofRun('failed')}, 0) = 0`;
+/** A job keeps its deadline after a thrown error. */
+const WAS_LEASED = `j.deadline IS NOT NULL
+  AND (j.error_code IS NULL OR (SELECT :runState FROM job o WHERE o.key = j.key) = ${numberOf('RUNNING')})`;
+/** A job counts its next attempt when one ends. If the run is canceled before that begins, its last lease has the number. */
+const ATTEMPT = `coalesce(CASE WHEN ${IS_CANCELED} AND NOT coalesce(${WAS_LEASED}, FALSE)
+  THEN ${attemptOfLastLease(':jobPhases', 'x.key', 'j.key')} END, j.:runAttempt, 1)`;
+
 /** The runs without their jobs, which the state of one that has ended does not need. */
 export const RUN_TABLES = `(SELECT * FROM instance WHERE +definition IN (SELECT key FROM definition WHERE version_tag = '${JOB_VERSION_TAG}')) x LEFT JOIN definition d ON d.key = x.definition`;
 
@@ -51,7 +59,7 @@ export const runSource = {
     hasLostId: `coalesce(${ofRun('superseded')}, 0) > 0`,
     isSuperseded: `coalesce(${ofRun('superseded')}, 0) = 1`,
     lacksWorker: `(x.state = 0 AND coalesce(${ofOpenJob(':lacksWorker')}, FALSE))`,
-    attempt: 'coalesce(j.:runAttempt, 1)',
+    attempt: ATTEMPT,
     tags: 'x.tags',
     queue: ofRun('queue'),
     errorMessage: `coalesce(${INCIDENT}, j.error_message)`,

@@ -302,7 +302,7 @@ export async function isScheduled(run: Item<'runs'>, history: RunHistory): Promi
   return isProblem(data) ? data : namesOfRetry(run.businessId, data.input).id === '';
 }
 
-function optionsOf({ options, attempt }: Item<'runs'>, { priority, retries }: Item<'jobs'>): JobOptions {
+function optionsOf({ options }: Item<'runs'>, { priority, retries, attempt }: Item<'jobs'>): JobOptions {
   // Of a run from before feature level 4, only the count of its attempts tells that it had fewer than the default.
   if (options === null) return jobOptions.complete({ priority, attempts: Math.max(1, Math.min(ATTEMPTS_DEFAULT, retries + attempt - 1)) });
   const [attempts, backoffFromMs, backoffToMs, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, , edition = 0] = JSON.parse(
