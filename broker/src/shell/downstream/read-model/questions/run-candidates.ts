@@ -15,6 +15,8 @@ import { IS_UNRETRIED_FAILURE } from './run-sql.ts';
 const LOOKED_UP_MAX = 2_000;
 /** So many are kept as a set, while an index gives the order. Of more, only the first and the last key are used. */
 const COLLECTED_MAX = 100_000;
+/** Two steps lead from the first of these limits almost to the second. */
+const LIMIT_GROWTH = 7;
 
 const TAGGED = 'SELECT instance AS key FROM run_tag WHERE tag = ?';
 const QUEUED = 'SELECT r.key FROM :runRows r WHERE r.queue = ?';
@@ -38,6 +40,7 @@ const STATES: Readonly<Record<RunState, { readonly row: string; readonly keys?: 
 };
 
 const plain = (text: string): Sql => ({ text, parameters: [] });
+const OPEN_INSTANCES = plain(`SELECT x.key FROM instance x WHERE ${OPEN}`);
 
 /** What follows from a part of a filter. */
 interface Candidates {
@@ -65,7 +68,9 @@ export function* withRunCandidates(dialect: Dialect, own: Sql, filter: LooseFilt
       return joined('AND', [yield* withTimes(among(dialect, 'x.key', keys)), { text: `coalesce((${text}), FALSE)`, parameters }]);
   }
   const narrowed: Sql[] = [];
-  for (const select of selects) narrowed.push(yield* amongMany(select, isLaterPage));
+  const areOpen = filter['isOpen'] === true || statesOf(filter)?.every(({ row }) => row === OPEN) === true;
+  for (const select of selects)
+    narrowed.push(areOpen && (yield* outnumbersOpenRuns(select)) ? plain(OPEN) : yield* amongMany(select, isLaterPage));
   return joined('AND', [...narrowed, { text, parameters }]);
 }
 
@@ -73,10 +78,16 @@ function ofQueue({ queue }: LooseFilter): Candidates {
   return typeof queue === 'string' ? { keys: { text: QUEUED, parameters: [queue] } } : {};
 }
 
-function ofStates({ state, nextKey }: LooseFilter): Candidates {
+/** Undefined unless the filter lists states. */
+function statesOf({ state }: LooseFilter): readonly (typeof STATES)[RunState][] | undefined {
   const words = [isObject(state) ? state['$in'] : state].flat();
-  if (words.length === 0 || !words.every((word) => typeof word === 'string' && Object.hasOwn(STATES, word))) return {};
-  const states = [...new Set(words)].map((word) => STATES[word as RunState]);
+  if (words.length === 0 || !words.every((word) => typeof word === 'string' && Object.hasOwn(STATES, word))) return undefined;
+  return [...new Set(words)].map((word) => STATES[word as RunState]);
+}
+
+function ofStates(filter: LooseFilter): Candidates {
+  const [states, { nextKey }] = [statesOf(filter), filter];
+  if (states === undefined) return {};
   const hasKeys = isObject(nextKey) && nextKey['$exists'] === false && states.every(({ keys }) => keys !== undefined);
   return {
     keys: hasKeys ? plain(states.map(({ keys }) => keys).join(' UNION ALL ')) : undefined,
@@ -109,11 +120,24 @@ function* ofTags(dialect: Dialect, filter: LooseFilter): Statements<Candidates> 
   if (tags[0] === undefined || (yield* readNumber(HAS_RUNS)) === undefined) return { row };
   let rarest = { tag: tags[0], count: COLLECTED_MAX + 1 };
   for (const tag of tags.length > 1 ? tags : []) {
-    const [found] = yield query(`SELECT count(*) AS count FROM (${TAGGED} LIMIT ?) c`, [tag, rarest.count]);
-    const count = Number(found?.['count']);
+    const count = yield* countUpTo({ text: TAGGED, parameters: [tag] }, rarest.count);
     if (count < rarest.count) rarest = { tag, count };
   }
   return { row, keys: { text: TAGGED, parameters: [rarest.tag] } };
+}
+
+function* countUpTo({ text: select, parameters }: Sql, limit: number): Statements<number> {
+  const [found] = yield query(`SELECT count(*) AS count FROM (${select} LIMIT ?) c`, [...parameters, limit]);
+  return Number(found?.['count']);
+}
+
+/** A queue or a tag also names all its ended runs, so the index of open instances may be shorter. It costs about the smaller number. */
+function* outnumbersOpenRuns(select: Sql): Statements<boolean> {
+  for (let limit = LOOKED_UP_MAX; limit <= COLLECTED_MAX; limit *= LIMIT_GROWTH) {
+    const [open, selected] = [yield* countUpTo(OPEN_INSTANCES, limit), yield* countUpTo(select, limit)];
+    if (Math.min(open, selected) < limit) return open < selected;
+  }
+  return false;
 }
 
 /** A plus keeps SQLite to the index that gives the order. */
