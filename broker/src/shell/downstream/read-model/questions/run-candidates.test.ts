@@ -9,8 +9,9 @@ import { PartitionQuestions } from './partition-questions.ts';
 import type { Question } from './thread-messages.ts';
 
 const databases = testDatabase();
+const DEFINITION = `INSERT INTO definition (key, name, tenant, version_tag) VALUES (1, 'mail', '<default>', '${JOB_VERSION_TAG}')`;
 const ROWS = [
-  `INSERT INTO definition (key, name, tenant, version_tag) VALUES (1, 'mail', '<default>', '${JOB_VERSION_TAG}')`,
+  DEFINITION,
   `INSERT INTO instance (key, definition, process, started, state, incidents) WITH RECURSIVE n (k) AS (SELECT 1 UNION ALL SELECT k + 1 FROM n
     WHERE k < 100) SELECT k, 1, 'job.mail', k, 0, 0 FROM n`,
   "INSERT INTO run (key, instance, queue) VALUES (1, 1, 'few'), (100, 100, 'few')",
@@ -41,7 +42,7 @@ test.each([
 
 /** `ended` runs of the queue and the tag 'busy', two open ones of them, and `others` open ones without either. */
 const busyRows = (ended: number, others: number): string[] => [
-  ROWS[0] as string,
+  DEFINITION,
   `INSERT INTO instance (key, definition, process, started, state, incidents, tags) WITH RECURSIVE n (k) AS (SELECT 1 UNION ALL SELECT k + 1
     FROM n WHERE k < ${ended + 2 + others}) SELECT k, 1, 'job.mail', k, k <= ${ended}, 0, CASE WHEN k <= ${ended + 2} THEN '["busy"]' END FROM n`,
   "INSERT INTO run (key, instance, queue) SELECT key, key, 'busy' FROM instance WHERE tags IS NOT NULL",
@@ -65,7 +66,11 @@ test.each([
     const questions = new PartitionQuestions({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
     const filter = { ...own, tenantId: '<default>', nextKey: { $exists: false } };
     const count = { kind: 'statistics', name: 'runs', about: { filter } } as Question;
-    const list = { kind: 'search', collection: 'runs', search: { filter, sort: [{ field: 'startDate', order: 'DESC' }] } } as Question;
+    const list = {
+      kind: 'search',
+      collection: 'runs',
+      search: { filter, sort: [{ field: 'startDate', order: 'DESC' }] },
+    } as unknown as Question;
     expect((await database.read(questions.ask(count, undefined))).answer).toMatchObject([{ state: 'WAITING', count: 2 }]);
     expect((await database.read(questions.ask(list, undefined))).answer).toMatchObject({ count: 2 });
     for (const question of [count, list]) {
