@@ -14,7 +14,7 @@ const SEEDS = Array.from({ length: Number(process.env['SEEDS'] ?? 3) }, (_, inde
 const COMMANDS = 300;
 const OPEN_STATES: readonly RunState[] = ['DELAYED', 'WAITING', 'RUNNING', 'SLEEPING', 'RETRYING', 'FAILED'];
 
-async function compare(lives: RandomLives, { readModel }: SummedHistory, when: string): Promise<void> {
+async function compare(lives: RandomLives, { readModel }: SummedHistory, when: string, isUpgraded = false): Promise<void> {
   const search = async (filter: object) =>
     answered(await readModel.search('runs', { filter: { ...filter, isOpen: true }, page: { limit: COMMANDS } })).items;
   const runs = (await search({})).flatMap((item) => {
@@ -28,6 +28,11 @@ async function compare(lives: RandomLives, { readModel }: SummedHistory, when: s
     runs.map(({ key, item }) => `${key} ${item.state} ${item.attempt}`),
     when,
   ).toEqual(runs.map(({ key, view }) => `${key} ${view.state} ${view.attempt}`));
+  // A backoff from before the upgrade has no time in the history.
+  for (const { key, item, view } of isUpgraded ? [] : runs) {
+    const isDue = view.state === 'DELAYED' || view.state === 'RETRYING';
+    expect(item.dueDate, `${when}: ${key} is ${view.state}`).toBe(isDue ? new Date(view.dueAt).toISOString() : null);
+  }
   const keysIn = (state: RunState) => runs.filter(({ view }) => view.state === state).map(({ item }) => item.processInstanceKey);
   for (const state of OPEN_STATES) {
     // With this condition, indexes choose the candidates.
@@ -52,7 +57,7 @@ test.each(SEEDS)('seed %i: the history has the states of the engine, from the lo
     if (count % 6 !== 0) continue;
     await history.write(lives.records.splice(0).flatMap(({ partitionId, record }) => (partitionId === 1 ? [record] : [])));
     if (count < upgradeAt) continue;
-    await compare(lives, history, `after command ${count}`);
+    await compare(lives, history, `after command ${count}`, upgradeAt > 0);
     if (count % 60 !== 0) continue;
     const [fresh, moment] = [await SummedHistory.open(), { position: 1, timestampMs: lives.nowMs }];
     await fresh.write([...definitionRecords(state, moment), ...instanceRecords(state, moment)], 'end');

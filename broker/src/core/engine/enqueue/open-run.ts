@@ -7,7 +7,7 @@ import type { Processing } from '../processing.ts';
 import type { BusinessId } from '../state/creations.ts';
 import { type ElementInstanceRow, newElementRow } from '../state/element-instances.ts';
 import { isBlocked, type JobRow } from '../state/jobs.ts';
-import { lacksWorker, runStateOf, runStateWithoutJob, taskOfRun } from '../state/run-state.ts';
+import { dueAtOf, lacksWorker, runStateOf, runStateWithoutJob, taskOfRun } from '../state/run-state.ts';
 
 export interface OpenRun {
   readonly instance: ElementInstanceRow;
@@ -62,11 +62,11 @@ export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunVi
       ? (run.job?.input ?? documentOfVariables([...variables.of(key).values()].filter(({ name }) => name !== RESULT_VARIABLE)))
       : '',
     ...(creation && { businessId: creation.businessId, tags: creation.tags }),
+    ...(run.job && { dueAt: dueAtOf(run.job) }),
     ...(job && {
       attempt: job.attempt,
       error: (incident ?? job).errorMessage,
       enqueuedAt: job.enqueuedAt,
-      dueAt: run.job?.state === 'PARKED' && state === 'RETRYING' ? job.stepDueAt : job.recurringTime,
       queue: job.run.queue,
       idInSequence: job.run.isInSequence ? job.run.id : '',
     }),

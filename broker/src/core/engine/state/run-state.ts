@@ -43,6 +43,11 @@ export function runStateOf(job: JobRow): RunState {
   }
 }
 
+/** When a run that is DELAYED or RETRYING goes on. */
+export function dueAtOf({ state, value }: JobRow): number {
+  return state === 'PARKED' && value.stepDueAt >= 0 ? value.stepDueAt : value.recurringTime;
+}
+
 /** Whether a job waits because the last worker that asked for it could not continue its journal. */
 export function lacksWorker({ state, value }: JobRow): boolean {
   return value.handBacks > 0 && (state === 'ACTIVATABLE' || (state === 'FAILED' && value.recurringTime >= 0));

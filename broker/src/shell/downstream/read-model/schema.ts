@@ -293,10 +293,14 @@ export const FAILURES_IN_A_ROW = 3;
 /** Unlike its end time, this counts a job whose error nobody has caught. */
 export const IS_UNFINISHED_JOB = `state NOT IN (${JOB_STATES.indexOf('COMPLETED')}, ${JOB_STATES.indexOf('CANCELED')})`;
 
-/** The values say nothing once the job is completed or canceled. `failing`: its failures since it last slept or had an incident. */
+/**
+ * The values say nothing once the job is completed or canceled. `failing`: its failures since it last slept or had an incident.
+ * `retry_due` is valid only while its run is RETRYING.
+ */
 const RUN_STATES_SCRIPT = `
 ALTER TABLE job ADD COLUMN run_state INTEGER;
 ALTER TABLE job ADD COLUMN failing INTEGER;
+ALTER TABLE job ADD COLUMN retry_due INTEGER;
 CREATE INDEX job_failing ON job (definition, type, run_state, failing, ended) WHERE ended IS NULL AND failing >= ${FAILURES_IN_A_ROW};
 CREATE INDEX job_leased ON job (instance) WHERE ended IS NULL AND deadline IS NOT NULL;
 CREATE INDEX run_queue ON run (queue) WHERE queue IS NOT NULL;

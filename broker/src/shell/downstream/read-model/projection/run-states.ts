@@ -1,6 +1,6 @@
 /** Copies into the row of a job the state that the engine gives its run. The column is there from feature level 5. */
 import type { JobState } from '../../../../core/engine/state/jobs.ts';
-import { JOB_STATE_AFTER, lacksWorker, runStateOf } from '../../../../core/engine/state/run-state.ts';
+import { dueAtOf, JOB_STATE_AFTER, lacksWorker, runStateOf } from '../../../../core/engine/state/run-state.ts';
 import type { Value, ValueTypeName } from '../../../../core/protocol/value-types.ts';
 import { job } from '../../../../core/protocol/values/job.ts';
 import { FILL_RUN_STATES } from '../legacy-run-state.ts';
@@ -15,15 +15,18 @@ type Projections = { readonly [T in ValueTypeName]?: Projection<T> };
 const RUN_STATES_LEVEL = 5;
 
 const COUNT_FAILURE = 'UPDATE job SET failing = coalesce(failing, 0) + 1 WHERE key = ?1';
+const SET_RETRY_DUE = 'UPDATE job SET retry_due = ?2 WHERE key = ?1';
 const FORGET_FAILURES = 'UPDATE job SET failing = NULL WHERE key = ?1 AND failing IS NOT NULL';
 
 /** Events of other value types do not have the job. They end its delay, if it had one. */
 function note(tables: Tables, jobKey: number, state: JobState, value: Value<'JOB'> = job.codec.initial): void {
   if (jobKey < 0 || !tables.marks.has(HAS_RUN_STATES)) return;
-  const run_state = runStateNumber(runStateOf({ state, value })) + (lacksWorker({ state, value }) ? LACKS_WORKER : 0);
+  const runState = runStateOf({ state, value });
+  const run_state = runStateNumber(runState) + (lacksWorker({ state, value }) ? LACKS_WORKER : 0);
   const created = tables.jobs.created(jobKey);
   if (created === undefined) tables.jobs.change(jobKey, { run_state });
   else created['run_state'] = run_state;
+  if (runState === 'RETRYING') tables.add(change(SET_RETRY_DUE, [jobKey, dueAtOf({ state, value })]));
 }
 
 function countFailure(tables: Tables, jobKey: number, hasFailed: boolean): void {

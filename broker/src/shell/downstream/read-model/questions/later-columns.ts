@@ -13,7 +13,7 @@ import {
   HAS_RUN_STATES,
   HAS_RUNS,
 } from '../meta.ts';
-import { LACKS_WORKER } from '../run-collection.ts';
+import { LACKS_WORKER, runStateNumber } from '../run-collection.ts';
 import type { Statements } from '../statements.ts';
 
 const NO_TEXT = 'CAST(NULL AS TEXT)';
@@ -30,6 +30,7 @@ const PLACEHOLDERS = [
   [':runState', HAS_RUN_STATES, LEGACY_STATE_OF_RUN, `o.run_state % ${LACKS_WORKER}`],
   [':lacksWorker', HAS_RUN_STATES, 'FALSE', `coalesce(o.run_state, 0) >= ${LACKS_WORKER}`],
   [':parkedRunState', HAS_RUN_STATES, LEGACY_STATE_OF_JOB, 'o.run_state'],
+  [':retryDue', HAS_RUN_STATES, NO_NUMBER, `CASE WHEN j.run_state = ${runStateNumber('RETRYING')} THEN j.retry_due END`],
   [':stackTrace', HAS_CAUSES, NO_TEXT, 'x.stack_trace'],
   [':hasStackTrace', HAS_CAUSES, 'FALSE', 'traced_failure = failures'],
   [':conditions', HAS_CAUSES, NO_TEXT, 'x.conditions'],

@@ -69,7 +69,7 @@ export const runSource = {
     progressMessage: ofReport('progress_message'),
     startDate: ':enqueued',
     firstLeaseDate: FIRST_LEASE,
-    dueDate: '(SELECT t.due FROM timer t WHERE t.key = j.key)',
+    dueDate: 'coalesce((SELECT t.due FROM timer t WHERE t.key = j.key), CASE WHEN x.state = 0 THEN :retryDue END)',
     endDate: 'x.ended',
     changeDate: `coalesce(x.ended, CASE WHEN ${ofReport('reported')} > j.updated THEN ${ofReport('reported')} END, j.updated, x.started)`,
     parentProcessInstanceKey: 'x.parent',
