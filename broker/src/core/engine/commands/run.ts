@@ -7,7 +7,7 @@ import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { type RunView, runReports } from '../../protocol/values/run.ts';
+import type { RunReports, RunView } from '../../protocol/values/run.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
 import { dropFailedRun, linkRun, sealFailedRun, unsealFailedRun } from '../enqueue/failed-runs.ts';
 import { creationWith, freeId, holderOf, isShared, markOver } from '../enqueue/held-ids.ts';
@@ -189,7 +189,7 @@ function viewFor(p: Processing, { readScopes, states }: Asked, run: OpenRun): Ru
   return viewOfRun(p, run, states.length === 0 && isAllowed(readScopes, run.instance.tenantId, run.instance.bpmnProcessId));
 }
 
-function answer(p: Processing, { instance }: OpenRun, view: RunView, reports = runReports.initial): undefined {
+function answer(p: Processing, { instance }: OpenRun, view: RunView, reports: RunReports): undefined {
   const retryOf = p.state.creations.get(instance.key)?.value.enqueued.retryOf ?? -1n;
   p.answer(p.compose('RUN', 'ANSWERED', instance.key, { view, retryOf, reports }));
 }
@@ -198,12 +198,12 @@ function cancel(p: Processing, asked: Asked, newest: OpenRun, runs: readonly Ope
   const { key, parentProcessInstanceKey } = newest.instance;
   if (parentProcessInstanceKey >= 0 && !p.state.journals.isCalled(key))
     return rejection('INVALID_STATE', 'Expected to cancel a run, but a call activity waits for it: cancel the instance of that');
-  const [view, ended] = [viewFor(p, asked, newest), endedHolder(p, asked)];
+  const [view, reports, ended] = [viewFor(p, asked, newest), reportsOfOpen(p, newest), endedHolder(p, asked)];
   for (const run of runs)
     if (isUndoing(p, run) && stateOfRun(p, run) === 'FAILED') endUndoneRun(p, run.jobKey);
     else endRun(p, run.instance.key);
   if (ended !== undefined) freeId(p, lineOf(asked, ended));
-  return answer(p, newest, { ...view, state: 'CANCELED', isUndoing: isUndoing(p, newest) });
+  return answer(p, newest, { ...view, state: 'CANCELED', isUndoing: isUndoing(p, newest) }, reports);
 }
 
 /** A completed run keeps its id beside a debounced one that is open. */
@@ -233,7 +233,8 @@ function retry(p: Processing, asked: Asked, run: OpenRun): Rejection | undefined
   } else if (job?.state === 'FAILED')
     announceJob(p, p.emit('JOB', 'RECURRED_AFTER_BACKOFF', jobKey, { ...job.value, recurringTime: -1 }).value);
   if (job !== undefined) endStepBackoffs(p, jobKey, job.value.elementInstanceKey);
-  return answer(p, run, viewFor(p, asked, { ...run, job: p.state.jobs.get(jobKey) }));
+  const retried = { ...run, job: p.state.jobs.get(jobKey) };
+  return answer(p, run, viewFor(p, asked, retried), reportsOfOpen(p, retried));
 }
 
 /** A handler that runs, sleeps or undoes its steps has begun with the old input. */

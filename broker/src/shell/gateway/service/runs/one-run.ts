@@ -7,7 +7,7 @@ import { jobProcessId, jobTypeProblem, namesOfRun } from '../../../../core/proto
 import { isBelowAllKeys } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
+import { type RunAnswer, RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import { refusalOfScope } from '../authorization/command-limits.ts';
 import { checkedInput } from '../enqueue/enqueue-command.ts';
@@ -49,7 +49,7 @@ const OPERATIONS = {
 /** It has no member if there is no such run. */
 interface Reached {
   /** The leader knows all of it, whether it is open or has just completed. */
-  readonly whole?: wire.Run;
+  readonly whole?: wire.Run | undefined;
   /** The engine has it, and has run the command. */
   readonly open?: wire.Run;
   readonly ended?: Item<'runs'>;
@@ -84,9 +84,19 @@ async function withoutOutputs(
     return await withUnreadMessages(answer, context, requester);
   }
   // The engine also tells of a run that the caller may only operate.
-  if (open?.input === undefined) return {};
+  return open?.input === undefined ? {} : { run: await withReports(open, history) };
+}
+
+async function withReports(open: wire.Run, history: RunHistory): Promise<wire.Run> {
   const item = open.state === wire.RunState.RUN_STATE_DELAYED ? undefined : await history.byKey(open.key, PROGRESS_WAIT_MS);
-  return { run: { ...open, ...(item === undefined || isProblem<Refusal>(item) ? {} : reportsOf(item)) } };
+  return item === undefined || isProblem<Refusal>(item) ? open : { ...open, ...reportsOf(item) };
+}
+
+/** The answer of a cancellation or a retry. Operators use those against a backlog, so they do not wait for a history that lags. */
+async function changedRun(open: wire.Run, whole: wire.Run | undefined, context: ServiceContext, requester: Requester): Promise<wire.Run> {
+  if (whole !== undefined) return { ...open, progress: whole.progress, startedAtMs: whole.startedAtMs };
+  const lags = (context.readModel?.()?.freshness().behindMs ?? 0) >= PROGRESS_WAIT_MS;
+  return lags || open.input === undefined ? open : await withReports(open, new RunHistory(context, operations.getRun, requester));
 }
 
 async function withInputAndResult(ended: Item<'runs'>, history: RunHistory): Promise<wire.GetRunResponse | Refusal> {
@@ -118,7 +128,7 @@ export async function cancelRun(
 ): Promise<wire.CancelRunResponse | Refusal> {
   const reached = await reach('CANCEL', targetOf(ref, context), context, requester);
   if (reached === NO_HISTORY) return {};
-  return isProblem(reached) ? reached : { run: reached.open };
+  return isProblem(reached) ? reached : { run: reached.open && (await changedRun(reached.open, reached.whole, context, requester)) };
 }
 
 export function retryRun(
@@ -144,8 +154,8 @@ export async function retryRunWith(
   const unlinked = isOpen && target.id ? await linkOpenRetry(target, context, requester) : undefined;
   if (unlinked !== undefined) return unlinked;
   if (isProblem(reached)) return reached;
-  const { open, ended, kept } = reached;
-  if (open !== undefined) return { run: open };
+  const { open, whole, ended, kept } = reached;
+  if (open !== undefined) return { run: await changedRun(open, whole, context, requester) };
   const old = ended === undefined ? kept && runOfKept(kept) : runOfItem(ended);
   if (old === undefined) return NO_RUN_TO_RETRY;
   const unfit = refuseRetry(ended?.state ?? 'FAILED', words);
@@ -157,9 +167,10 @@ export async function retryRunWith(
 /** It has started, so these looks must not fail the call. A quick run has ended by now, and only the history has it. */
 async function restartedRun(key: bigint, old: wire.Run, context: ServiceContext, requester: Requester): Promise<wire.Run> {
   const held = await askEngine('GET', { processInstanceKey: key }, context, requester);
+  if (!isProblem(held) && held.run !== undefined) return await changedRun(held.run, readableOf(held, requester), context, requester);
   const mayRead = requester.caller?.grant(operations.getRun).refusal === undefined;
   const now =
-    mayRead && !isProblem(held) && held.run === undefined
+    mayRead && !isProblem(held)
       ? await withoutOutputs(await reach('GET', { processInstanceKey: key }, context, requester), context, requester)
       : held;
   const { type, id, tenantId, tags, sequence, queue } = old;
@@ -220,13 +231,11 @@ export async function reach(
   for (let keys = 0; keys < KEYS_MAX; keys++) {
     const answer = await askEngine(intent === 'READ' ? 'GET' : intent, target, context, requester);
     if (isProblem(answer)) return answer;
-    const { whole } = answer;
-    // A command takes only the cluster's rules along, and those of a proxy may be narrower.
-    if (intent === 'READ' && whole && !refusalOfScope(operation, requester.caller, whole.tenantId, jobProcessId(whole.type)))
-      return { whole };
+    const whole = readableOf(answer, requester);
+    if (intent === 'READ' && whole !== undefined) return { whole };
     const unfreed = intent === 'CANCEL' ? await freeHolder(target, answer, context, requester) : undefined;
     if (unfreed !== undefined) return unfreed;
-    if (answer.run !== undefined) return { open: answer.run };
+    if (answer.run !== undefined) return { open: answer.run, whole };
     const next = await behindEnd(target, history, new FailedRuns(context, operation, requester));
     if (typeof next !== 'bigint') return next;
     if (next === target.processInstanceKey)
@@ -237,6 +246,11 @@ export async function reach(
     status.FAILED_PRECONDITION,
     `Expected a run with at most ${KEYS_MAX} later keys, but it has more: use the key of its last retry`,
   );
+}
+
+/** A command takes only the cluster's rules along, and those of a proxy may be narrower. */
+function readableOf({ whole }: RunAnswer, { caller }: Requester): wire.Run | undefined {
+  return whole && !refusalOfScope(operations.getRun, caller, whole.tenantId, jobProcessId(whole.type)) ? whole : undefined;
 }
 
 /** Looks for a run that the engine does not have as an open one. A key: it goes on with that one. */
