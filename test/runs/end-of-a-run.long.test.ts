@@ -315,6 +315,40 @@ test('a retry takes a new input, and heeds its condition', SLOW, async () => {
     expect(await codeOf(client.runs.retry(failed, options as object))).toBe('INVALID_ARGUMENT');
 });
 
+test('the old key of a retried run works when the history no longer has it', SLOW, async () => {
+  const cluster = await started({ flags: { partitions: '1' } }, SMALL_SEGMENTS);
+  let client = clientAt(cluster);
+  const canceled = await client.enqueue('c', {});
+  await client.runs.cancel(canceled);
+  const olds = [await ended(client, 'a', {}), await ended(client, 'b', {}, {}, 'complete'), canceled];
+  const keys = await Promise.all(olds.map(async (old) => (await client.runs.retry(old)).key));
+  client = await loseHistory(cluster);
+  expect(await all(client.instances.search({ filter: { processInstanceKey: { $in: olds.map(({ key }) => key) } } }))).toEqual([]);
+  expect(await Promise.all(olds.map(async ({ key }) => (await client.runs.cancel(key))?.key))).toEqual(keys);
+  expect(await Promise.all(olds.map(({ key }) => codeOf(client.result(key))))).toEqual(['ABORTED', 'NOT_FOUND', 'NOT_FOUND']);
+});
+
+test.each(['plain', 'with a step'])('a cancellation and a retry return the start and the progress of a run: %s', SLOW, async (form) => {
+  const client = clientAt(await started({ flags: { partitions: '1' } }));
+  const running = worker({ client })
+    .task('a', async (_job, ctx) => {
+      if (form !== 'plain') await ctx.step('first', () => 1);
+      ctx.report({ done: 1, of: 2 });
+      throw new Error('busy');
+    })
+    .run();
+  onTestFinished(async () => void (await running.drain()));
+  const enqueue = () => client.enqueue('a', {}, { backoff: { from: '1h', to: '1h' } });
+  const runs = { cancel: await enqueue(), retry: await enqueue() };
+  for (const run of Object.values(runs)) await expect.poll(() => client.runs.get(run), PATIENT).toMatchObject({ state: 'retrying' });
+  await running.drain();
+  for (const call of ['cancel', 'retry'] as const) {
+    const { startedAt } = (await client.runs.get(runs[call]))?.times ?? {};
+    expect(startedAt).toBeDefined();
+    expect(await client.runs[call](runs[call])).toMatchObject({ progress: { done: 1, of: 2 }, times: { startedAt } });
+  }
+});
+
 test('a deletion takes the former keys along, spares open runs, and revives no earlier failure', SLOW, async () => {
   const cluster = await started({ flags: { partitions: '2' } });
   const client = clientAt(cluster);

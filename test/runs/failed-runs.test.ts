@@ -22,6 +22,8 @@ function answerOf(engines: RunEngines, asked: Partial<Value<'FAILED_RUN'>>): Val
 const keptKeys = (engines: RunEngines): number[] => answerOf(engines, { cursor: 0 }).found.map((run) => run.processInstanceKey);
 const keyWithId = (engines: RunEngines, businessId: string): number | undefined =>
   answerOf(engines, { ...WORK, view: runView.complete({ businessId }) }).found[0]?.processInstanceKey;
+const nextKeyOf = (engines: RunEngines, processInstanceKey: number): bigint | undefined =>
+  answerOf(engines, { processInstanceKey }).found[0]?.nextKey;
 
 function failAll(engines: RunEngines, type = 'work'): void {
   for (const job of engines.offered(type)) engines.end(job, 'FAIL', { errorMessage: 'down' });
@@ -180,6 +182,29 @@ describe.each(['plain', 'restarted'] as const)('%s', (mode) => {
     engines.toRun('CANCEL');
     const { entries = [] } = answerOf(engines, { processInstanceKey: engines.key, withJournal: true }).found[0] ?? {};
     expect(entries.filter(({ form }) => form === 'MESSAGE')).toMatchObject([{ value: '{"name":"a","data":{"n":2}}' }]);
+  });
+
+  test('the old key of any retried run leads to the new one for 30 days, however short its keep is', () => {
+    const engines = new RunEngines(mode, { ...FAILS, keepFailedMs: 0 }, 'a');
+    failAll(engines);
+    const completed = engines.enqueue({ keepCompletedMs: 0 }, 'b');
+    engines.end(engines.attempt(), 'COMPLETE');
+    const keys = [engines.key, completed];
+    for (const key of keys) engines.give('RUN', 'LINK', key, { ...WORK, otherKey: BigInt(key + 1_000) });
+    const afterDays = (days: number) => (engines.pass(days * 86_400), keys.map((key) => nextKeyOf(engines, key)));
+    expect([afterDays(29), afterDays(2)]).toEqual([keys.map((key) => BigInt(key + 1_000)), [undefined, undefined]]);
+  });
+
+  test('links displace only older links, and failed runs displace none', () => {
+    const engines = new RunEngines(mode, FAILS, 'a', { failedRunBytesMax: 5_000, runLinksMax: 2 });
+    const keys = [engines.key, ...['b', 'c', 'd'].map((id) => engines.enqueue(FAILS, id))];
+    const [first = -1, second = -1, third = -1, fourth = -1] = keys;
+    failAll(engines);
+    for (const key of [fourth, second, third, third]) engines.give('RUN', 'LINK', key, { ...WORK, otherKey: 99n });
+    expect(keys.map((key) => nextKeyOf(engines, key))).toEqual([-1n, 99n, 99n, undefined]);
+    const later = ['e', 'f', 'g', 'h'].map((id) => engines.enqueue(FAILS, id));
+    failAll(engines);
+    expect([keptKeys(engines), [first, second, third].map((key) => nextKeyOf(engines, key))]).toEqual([later, [undefined, 99n, 99n]]);
   });
 
   test('a retry and a deletion leave no data, and end its references to objects', () => {

@@ -41,6 +41,8 @@ export interface EngineConfig {
   readonly failedRunKeepMs?: number | undefined;
   /** What the failed runs may weigh. Default: see `enqueue/failed-runs.ts`. */
   readonly failedRunBytesMax?: number;
+  /** How many old keys of retried runs are kept. Default: see `enqueue/failed-runs.ts`. */
+  readonly runLinksMax?: number;
   /** The feature levels of the build. Default: those of this one. */
   readonly levels?: FeatureLevels | undefined;
 }

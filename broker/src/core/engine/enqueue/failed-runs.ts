@@ -30,6 +30,10 @@ const SEALED_MS = REQUEST_KEPT_MS + 60_000;
 const SEALS_MAX = 32;
 /** The longest time for which a run is kept, unless the broker's `--keep` has an age. Milliseconds. */
 export const KEEP_MS_DEFAULT = 30 * 24 * 3_600_000;
+/** How long the old key of a retried run leads to the new one, however short its `keep` is. A link has no user data. */
+const LINK_KEEP_MS = 30 * 24 * 3_600_000;
+/** Links of one partition. They have a limit of their own, so that a bulk retry displaces no failed run. */
+const LINKS_MAX = 100_000;
 /** What one command lists, and what it lets expire. It ends with the run that exceeds the bytes. */
 const PAGE = { runsMax: 500, bytesMax: 1024 * 1024 };
 
@@ -104,12 +108,19 @@ function drop(p: Processing, { value: { processInstanceKey, tenantId, bpmnProces
   p.emit('FAILED_RUN', 'DROPPED', processInstanceKey, { processInstanceKey, tenantId, bpmnProcessId });
 }
 
-/** The run was retried. Of a failed one, only the way to its new key stays. Returns the event RUN LINKED. */
-export function linkRun(p: Processing, key: number, { tenantId, bpmnProcessId }: JobType, nextKey: bigint): ReturnType<Processing['emit']> {
-  const kept = p.state.failedRuns.ofRun(key)?.value;
-  if (kept !== undefined)
-    p.emit('FAILED_RUN', 'LINKED', key, { processInstanceKey: key, tenantId: kept.tenantId, bpmnProcessId: kept.bpmnProcessId, nextKey });
-  return p.emit('RUN', 'LINKED', key, { processInstanceKey: key, tenantId, bpmnProcessId, otherKey: nextKey });
+/** The run was retried. Only the way to its new key stays in the state. Returns the event RUN LINKED. */
+export function linkRun(p: Processing, key: number, type: JobType, nextKey: bigint): ReturnType<Processing['emit']> {
+  const { failedRuns, partition } = p.state;
+  const kept = failedRuns.ofRun(key)?.value;
+  const { tenantId, bpmnProcessId } = kept ?? type;
+  const run = { processInstanceKey: key, tenantId, bpmnProcessId };
+  if (partition.level >= FAILED_RUNS_LEVEL && kept?.nextKey !== nextKey) {
+    const oldest = failedRuns.totals.links < (p.config.runLinksMax ?? LINKS_MAX) ? undefined : failedRuns.oldestLink();
+    if (oldest !== undefined) drop(p, oldest);
+    const expiresAt = Math.max(kept?.expiresAt ?? 0, p.nowMs + LINK_KEEP_MS);
+    p.emit('FAILED_RUN', 'LINKED', key, { ...run, nextKey, expiresAt, endedAt: kept?.endedAt ?? -1 });
+  }
+  return p.emit('RUN', 'LINKED', key, { ...run, otherKey: nextKey });
 }
 
 /** A retry takes the mailbox along, so that must not change until the run is linked. Returns the run, unless it is gone or retried. */

@@ -1,6 +1,6 @@
 /** Appliers of FAILED_RUN. */
 import { documentOfVariables } from '../../protocol/document.ts';
-import { failedRun } from '../../protocol/values/failed-run.ts';
+import type { failedRun } from '../../protocol/values/failed-run.ts';
 import { EDITION } from '../../protocol/values/job-options.ts';
 import { isOutdatedBy } from '../../protocol/values/run.ts';
 import { packOutcomes } from '../state/fan-out-outcomes.ts';
@@ -26,10 +26,10 @@ export const failedRunEvents: Appliers<'FAILED_RUN'> = {
       entries: [...journals.of(jobKey).keys(), ...messageKeys].map((entryKey) => keptEntryOf(state, entryKey)),
     });
   },
-  LINKED({ failedRuns }, { key, value: { nextKey } }) {
-    const { tenantId, bpmnProcessId, expiresAt } = failedRuns.ofRun(key)?.value ?? failedRun.codec.initial;
-    const link = { processInstanceKey: key, tenantId, bpmnProcessId, expiresAt, nextKey };
-    failedRuns.replace(key, failedRun.codec.complete(link));
+  LINKED({ failedRuns }, { key, value }) {
+    // A new row, so that links are in the order of the retries.
+    failedRuns.replace(key);
+    failedRuns.add(value);
   },
   MAILED({ failedRuns }, { key, value: { entries } }) {
     const run = failedRuns.ofRun(key)?.value;

@@ -1,4 +1,4 @@
-/** The runs that have ended as failed. The key of a row counts the failures of the partition, so the lowest is the oldest. */
+/** The runs that have ended as failed, and the links of retried runs. The key of a row counts them, so the lowest is the oldest. */
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { BusinessId } from './creations.ts';
@@ -25,6 +25,8 @@ interface Totals {
   readonly bytes: number;
   /** Without those that were retried. */
   readonly count: number;
+  /** Those that were retried. */
+  readonly links: number;
   /** The job types that have runs of an edition. */
   readonly types: number;
 }
@@ -34,9 +36,10 @@ const RUN_OVERHEAD_BYTES = 1_024;
 const ENTRY_OVERHEAD_BYTES = 128;
 
 const TOTALS = 'totals';
-const NO_TOTALS: Totals = { lastKey: 0, bytes: 0, count: 0, types: 0 };
+const NO_TOTALS: Totals = { lastKey: 0, bytes: 0, count: 0, links: 0, types: 0 };
 const WITHOUT_EDITION = 0;
 const NOT_RETRIED = 1;
+const RETRIED = 2;
 
 export class FailedRuns {
   readonly table: Table<number, FailedRunRow>;
@@ -56,10 +59,9 @@ export class FailedRuns {
     this.expiries = new DueIndex(this.table, dateOf, this.paged.dates);
     this.#byRun = new PagedIndex(this.paged, ({ value }) => [value.processInstanceKey]);
     this.#byId = new PagedIndex(this.paged, ({ value }) => (value.isOutdated || value.view.businessId === '' ? [] : [nameOf(idOf(value))]));
-    this.#inOrder = new PagedIndex(this.paged, ({ value }) => [
-      ...(value.options.edition === 0 ? [WITHOUT_EDITION] : []),
-      ...(value.nextKey < 0n ? [NOT_RETRIED] : []),
-    ]);
+    this.#inOrder = new PagedIndex(this.paged, ({ value }) =>
+      value.nextKey >= 0n ? [RETRIED] : value.options.edition === 0 ? [WITHOUT_EDITION, NOT_RETRIED] : [NOT_RETRIED],
+    );
   }
 
   get totals(): Totals {
@@ -86,11 +88,11 @@ export class FailedRuns {
   }
 
   oldestWithoutEdition(): FailedRunRow | undefined {
-    const { paged, resident } = this.#inOrder;
-    const [key = Number.POSITIVE_INFINITY, [pagedKey = key]] = [resident.first(WITHOUT_EDITION), paged.of(WITHOUT_EDITION, 1)];
-    // One large run can displace thousands, so they are read together.
-    if (pagedKey < key) this.paged.require(paged.of(WITHOUT_EDITION, ROWS_AHEAD));
-    return this.#rowOf(resident.first(WITHOUT_EDITION));
+    return this.#oldest(WITHOUT_EDITION);
+  }
+
+  oldestLink(): FailedRunRow | undefined {
+    return this.#oldest(RETRIED);
   }
 
   /** The one that has been due for the longest time. */
@@ -141,14 +143,24 @@ export class FailedRuns {
       this.replace(value.processInstanceKey, { ...value, isSuperseded: true, isOutdated: true });
   }
 
+  #oldest(kind: number): FailedRunRow | undefined {
+    const { paged, resident } = this.#inOrder;
+    const [key = Number.POSITIVE_INFINITY, [pagedKey = key]] = [resident.first(kind), paged.of(kind, 1)];
+    // One large run, or one bulk retry, can displace thousands, so they are read together.
+    if (pagedKey < key) this.paged.require(paged.of(kind, ROWS_AHEAD));
+    return this.#rowOf(resident.first(kind));
+  }
+
   #set(key: number, value: Kept | undefined): void {
     const [before, after] = [this.table.get(key), value && { value, bytes: bytesOf(value) }];
     const countOf = (row: FailedRunRow | undefined): number => (row === undefined || row.value.nextKey >= 0n ? 0 : 1);
-    const { lastKey, bytes, count, types } = this.totals;
+    const linksOf = (row: FailedRunRow | undefined): number => (row === undefined ? 0 : 1 - countOf(row));
+    const { lastKey, bytes, count, links, types } = this.totals;
     this.#totals.put(TOTALS, {
       lastKey,
       bytes: bytes + (after?.bytes ?? 0) - (before?.bytes ?? 0),
       count: count + countOf(after) - countOf(before),
+      links: links + linksOf(after) - linksOf(before),
       types: types + this.#weigh(before, -1) + this.#weigh(after, 1),
     });
     if (after === undefined) this.table.delete(key);
@@ -183,7 +195,8 @@ function nameOf({ tenantId, bpmnProcessId, businessId, idInSequence = '' }: RunI
   return `${tenantId}\n${bpmnProcessId}\n${businessId}`;
 }
 
-function bytesOf({ view, checkpoint, entries }: Kept): number {
+function bytesOf({ view, checkpoint, entries, nextKey }: Kept): number {
+  if (nextKey >= 0n) return 0;
   return entries.reduce(
     (sum, { name, value, failureMessage }) =>
       sum + ENTRY_OVERHEAD_BYTES + utf8Length(name) + utf8Length(value) + utf8Length(failureMessage),

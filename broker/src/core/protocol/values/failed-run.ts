@@ -39,7 +39,7 @@ const runFields = {
   sealedBy: list(text()),
   /** It has got messages after its end, which the history does not have. */
   hasLateMail: flag(),
-  /** It was retried, and goes on with this key. Nothing else is left of it. */
+  /** It was retried, and goes on with this key. Nothing else is left of it, and it has `endedAt` only if it had failed. */
   nextKey: remoteKey(),
 };
 
@@ -48,7 +48,7 @@ export type FailedRun = FieldValue<typeof run>;
 
 /**
  * FAILED_RUN: KEPT precedes the termination of the run, and has no data, because its applier takes that from the state. LINKED follows
- * a retry. DROPPED follows EXPIRE, a deletion, and a KEPT that exceeds the limit. GET names a run by its key or by `view.businessId`,
+ * any retry. DROPPED follows EXPIRE, a deletion, and a KEPT that exceeds the limit. GET names a run by its key or by `view.businessId`,
  * or asks for a page. It gets ANSWERED, which is not written. MAILED adds its `entries` to the mailbox, and SEALED closes or opens that.
  */
 export const failedRun = valueType({

@@ -73,7 +73,8 @@ async function orFailure(outcome: Outcome, key: bigint, context: ServiceContext,
   const isUnknown = outcome === undefined || (isProblem<Refusal>(outcome) && UNKNOWN.has(outcome.code));
   const kept = isUnknown ? await new FailedRuns(context, operations.getResult, requester).find({ processInstanceKey: key }) : undefined;
   if (kept === undefined || isProblem<Refusal>(kept)) return kept ?? outcome;
-  if (kept.nextKey !== undefined) return { movedTo: BigInt(kept.nextKey) };
+  // Without the edition, the key of a completed run never has the result of its retry, and a link does not know the edition.
+  if (kept.nextKey !== undefined) return kept.endedAt < 0 ? outcome : { movedTo: BigInt(kept.nextKey) };
   return { processInstanceKey: key, state: ResultState.RESULT_STATE_FAILED, result: '', failure: kept.view.error };
 }
 
