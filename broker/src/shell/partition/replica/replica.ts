@@ -313,13 +313,16 @@ export class Replica implements Partition, CommittedLog {
 
   /** Entries that this broker has appended as the leader are in the state already. */
   #apply(entries: readonly Entry[]): void {
-    const last = entries.at(-1)?.last ?? this.committedPosition;
-    if (this.#loop === undefined) return this.#applyInTurn(entries, last);
+    if (this.#loop === undefined) {
+      for (const slice of this.#contents.slicesOf(entries)) this.#applyInTurn(slice);
+      return;
+    }
     for (const entry of entries) if (entry.kind === 'change') this.consensus.applyChange(entry);
-    this.consensus.applied(last);
+    this.consensus.applied(entries.at(-1)?.last ?? this.committedPosition);
   }
 
-  #applyInTurn(entries: readonly Entry[], last: number): void {
+  #applyInTurn(entries: readonly Entry[]): void {
+    const last = entries.at(-1)?.last ?? this.committedPosition;
     this.#contents.inTurn(async () => {
       // A wake-up from before the lead began must not store the state of the leader.
       if (entries.length === 0 && (this.#loop !== undefined || this.#state.kind === 'steppingDown')) return;

@@ -7,6 +7,8 @@ import type { MemoryBudget } from './memory-budget.ts';
 const WEIGHED_EVERY = 1 / 16;
 /** So many changed rows are written without a wait, because a batch is copied several times. */
 const CHANGED_MAX = 1 / 8;
+/** Entries that are applied before the rows are weighed again. After a crash, all of the log's tail comes at once. */
+const APPLIED_MAX = 1 / 8;
 /** Pages that are read before they are needed. */
 const READ_AHEAD_MAX = 1 / 16;
 /** Pages that are read between two batches of the store, while memory is short. */
@@ -58,6 +60,10 @@ export class MemoryAccount {
 
   get pagesPerRead(): number {
     return Math.ceil(this.budget.bytes / LARGE_PAGE_BYTES);
+  }
+
+  get appliedBytesMax(): number {
+    return APPLIED_MAX * this.#ownBytes;
   }
 
   get readAheadBytes(): number {

@@ -109,6 +109,21 @@ export class ReplicaContents {
     return this.#machine.pages.memory?.wantsWrite === true ? this.#snapshots.written() : turn();
   }
 
+  /** Splits entries, so that rows can leave a small memory between the slices. There is at least one. */
+  slicesOf(entries: readonly Entry[]): (readonly Entry[])[] {
+    const bytesMax = this.#machine.pages.memory?.appliedBytesMax ?? Number.POSITIVE_INFINITY;
+    const slices = [];
+    let [from, bytes] = [0, 0];
+    for (const [index, entry] of entries.entries()) {
+      if (bytes > bytesMax) {
+        slices.push(entries.slice(from, index));
+        [from, bytes] = [index, 0];
+      }
+      bytes += entry.bytes.length;
+    }
+    return [...slices, entries.slice(from)];
+  }
+
   /** Applies committed entries to the state. Call it in turn. `before` gets each of them first. */
   async apply(entries: readonly Entry[], before: (entry: Entry) => void): Promise<void> {
     for (const entry of entries) {
