@@ -74,6 +74,16 @@ test('workers that return together get no more of a backlog than fits, and the r
   expect(held.length + (await completeAll(partition))).toBe(150);
 });
 
+test('the memory of jobs that have ended is free for new work before the store has written', async () => {
+  const { partition, metrics, pile } = await start();
+  await pile(40, create);
+  await partition.pass(6_000);
+  const held = await partition.activate(40, LEASE_MS);
+  expect(metrics['memoryBytes']).toBeGreaterThan(BUDGET_BYTES / 2);
+  for (const job of held) await partition.submit(completeCommand(job), { exempt: true });
+  expect(metrics['memoryBytes']).toBeLessThan(BUDGET_BYTES / 8);
+});
+
 test('instances that wait in memory make room for messages, and the state stays the same', async () => {
   const { partition, metrics, remains, pile } = await start(newRemains(), budgetsThatKeepMessages());
   await pile(5, create);

@@ -25,6 +25,8 @@ export class MemoryAccount {
   #weighedAtBytes = 0;
   #payloadBytes = 0;
   #weighedPayloadBytes = 0;
+  /** Payload that has left the state since the last report. */
+  #freedBytes = 0;
   #pagedInBytes = 0;
   #isWriteWanted = false;
 
@@ -33,17 +35,21 @@ export class MemoryAccount {
     this.#state = state;
     this.#options = options;
     options.metrics['memoryBudgetBytes'] = budget.bytes;
-    state.variables.table.watch((_key, _before, after) => {
-      if (after !== undefined) this.#payloadBytes += after.value.length;
+    state.variables.table.watch((_key, before, after) => {
+      this.#payloadBytes += after?.value.length ?? 0;
+      this.#freedBytes += before?.value.length ?? 0;
     });
     state.jobs.table.watch((_key, before, after) => {
       if (before === undefined) this.#payloadBytes += after?.input?.length ?? 0;
+      else if (after === undefined) this.#freedBytes += before.input?.length ?? 0;
     });
     state.journals.entries.watch((_key, before, after) => {
       if (before === undefined && !state.journals.paged.isMoving) this.#payloadBytes += after?.value.value.length ?? 0;
+      if (after === undefined) this.#freedBytes += before?.value.value.length ?? 0;
     });
-    state.messages.table.watch((_key, _before, after) => {
+    state.messages.table.watch((_key, before, after) => {
       if (after !== undefined && !state.messages.paged.isMoving) this.#payloadBytes += after.value.variables.length;
+      if (after === undefined) this.#freedBytes += before?.value.variables.length ?? 0;
     });
     this.report();
   }
@@ -82,6 +88,8 @@ export class MemoryAccount {
 
   /** `appendedBytes`: see `Log.appendedBytes`. Rows that come and go between two weighings cost nothing. */
   logGrown(appendedBytes: number): void {
+    // Large work ends with small records, and new work must not be refused for it until the next batch of the store.
+    if (this.#freedBytes >= WEIGHED_EVERY * this.#ownBytes) this.report();
     const grownBytes = appendedBytes + this.#payloadBytes;
     if (grownBytes - this.#weighedAtBytes < WEIGHED_EVERY * this.#ownBytes) return;
     this.#weighedAtBytes = grownBytes;
@@ -108,6 +116,7 @@ export class MemoryAccount {
   /** Tells the budget what the rows weigh. */
   report(): void {
     const { id, metrics } = this.#options;
+    this.#freedBytes = 0;
     metrics['memoryBytes'] = this.budget.note(id, this.#state);
   }
 
