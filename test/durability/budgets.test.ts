@@ -74,6 +74,17 @@ test('workers that return together get no more of a backlog than fits, and the r
   expect(held.length + (await completeAll(partition))).toBe(150);
 });
 
+test('a start after a crash pages out while it applies the log', async () => {
+  const first = await start(newRemains(), newBudgets(1_000 * MIB));
+  await first.pile(150, create);
+  const { disk } = first.remains;
+  const budgets = newBudgets();
+  const noted = vi.spyOn(budgets.memory, 'note');
+  const { partition } = await start({ disk, store: first.partition.store.crash(0), elapsedMs: first.partition.elapsedMs }, budgets);
+  expect(Math.max(...noted.mock.results.map(({ value }) => value))).toBeLessThan(BUDGET_BYTES);
+  expect(await completeAll(partition)).toBe(150);
+});
+
 test('the memory of jobs that have ended is free for new work before the store has written', async () => {
   const { partition, metrics, pile } = await start();
   await pile(40, create);

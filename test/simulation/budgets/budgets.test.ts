@@ -14,8 +14,8 @@ test('followers keep room for their stores in a burst that the leader has room f
   expect((await runSeed(9_400_031)).failure).toBe('');
 });
 
-test('replicas that apply a long log after a crash stay within a small memory', { timeout: 600_000 }, async () => {
-  expect((await runSeed(9_600_043)).failure).toBe('');
+test('leaders that give out a backlog at once leave room for their followers', { timeout: 600_000 }, async () => {
+  expect((await runSeed(1_028_166_257)).failure).toBe('');
 });
 
 testPlantedBugs(plantedBugs, runPlanted);

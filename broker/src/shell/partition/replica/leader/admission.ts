@@ -6,6 +6,7 @@ import { withoutDispensable } from '../../../../core/protocol/dispensable.ts';
 import type { AnyCommand, CommandOf } from '../../../../core/protocol/record.ts';
 import { job, ROOM_PAUSE_MS } from '../../../../core/protocol/values/job.ts';
 import { ALLOWANCES, type CommandEffect, dataBytes, effectOf } from '../budgets/command-effect.ts';
+import type { MemoryBudget } from '../budgets/memory-budget.ts';
 import { DISK_FULL_REASON } from '../disk-monitor.ts';
 import type { Answer, SubmitOptions } from '../partition.ts';
 import { ActivationQueue } from './activation-queue.ts';
@@ -21,6 +22,9 @@ const COMMAND_BYTES_MAX = 4 * 1024 * 1024;
 /** Heap of a call that waits for its answer, such as the result of an instance, in bytes. */
 const REQUEST_BYTES = 2 * 1024;
 
+/** Time for followers to read the jobs that their leader has given out, in milliseconds. */
+const FOLLOWERS_LAG_MS = 1_000;
+
 const QUIESCENT: Answer = {
   kind: 'unavailable',
   reason:
@@ -35,6 +39,8 @@ export class Admission {
   readonly #queues: LoopQueues;
   readonly #pacer: Pacer;
   readonly #activations: ActivationQueue | undefined;
+  /** The least that the instances in memory have weighed at an activation since a time. */
+  #lowest = { bytes: 0, sinceMs: Number.NEGATIVE_INFINITY };
 
   constructor(parts: PartitionLoopParts, queues: LoopQueues, pacer: Pacer) {
     this.#parts = parts;
@@ -157,7 +163,20 @@ export class Admission {
   /** Workers could otherwise bring a whole backlog into memory. Their demand is tried again. */
   #activationRefusal(command: AnyCommand): string | undefined {
     const budget = this.#parts.pages.memory?.budget;
-    return this.#readsJobs(command) && budget?.holdsJobsBack === true ? budget.refused() : undefined;
+    if (budget === undefined || !this.#readsJobs(command)) return undefined;
+    if (budget.holdsJobsBack) return budget.refused();
+    return this.#outrunsFollowers(budget) ? 'the replicas are still reading earlier jobs from the disk; retry later' : undefined;
+  }
+
+  /**
+   * A follower must read the same jobs, and shares its memory with other partitions. Their leaders see that only when it has, so all of them
+   * could fill the whole budget at once. The limit is on growth alone, because instances that cannot be paged out must not hold jobs back.
+   */
+  #outrunsFollowers(budget: MemoryBudget): boolean {
+    if (this.#parts.hasFollowers?.() !== true) return false;
+    const [{ bytes }, nowMs] = [this.#parts.engine.state.pages, this.#parts.monotonicMs()];
+    if (bytes < this.#lowest.bytes || nowMs - this.#lowest.sinceMs >= FOLLOWERS_LAG_MS) this.#lowest = { bytes, sinceMs: nowMs };
+    return bytes - this.#lowest.bytes > budget.bytes / budget.replicas;
   }
 
   /** Whether a command may activate jobs that are paged out. */

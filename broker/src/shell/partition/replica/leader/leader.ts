@@ -56,6 +56,7 @@ export function createLeader(
       metrics,
       build: parts.group.builds?.own,
       isOnlyPartition,
+      hasFollowers: () => !consensus.isAlone,
       holdsDueWork: options.fleetLink?.holdsDueWork,
     },
     contents.log.lastPosition,

@@ -42,6 +42,8 @@ export interface PartitionLoopParts {
   readonly build?: string | undefined;
   /** See {@link OpenPartitionOptions.isOnlyPartition}. */
   readonly isOnlyPartition?: (() => boolean) | undefined;
+  /** Default: it has none. */
+  readonly hasFollowers?: () => boolean;
   /** See {@link OpenPartitionOptions.fleetLink}. */
   readonly holdsDueWork?: ((known: FleetState) => boolean) | undefined;
 }
