@@ -196,7 +196,7 @@ test('other summaries for the same rows need a new VERSION', async () => {
   // A new field changes the size of a row, which is only an estimate.
   const text = JSON.stringify([sets, added], (name, value: unknown) => (name === 'rowBytesMax' ? undefined : value));
   expect([added.at(-1)?.row, createHash('sha256').update(text).digest('hex').slice(0, 16)]).toEqual([
-    { version: 1, position: 1 },
-    'bc9d977424cca620',
+    { version: 2, position: 1 },
+    '467dba508a2fd2d3',
   ]);
 });

@@ -16,7 +16,7 @@ const SUMMARIES = 2_000;
 /** No table of the state has the number 0. */
 const STAMP = { table: SUMMARIES, key: 0 };
 /** Raise it when a summary would differ for the same rows: by its form, or by the tables, dates and indexes that it has. */
-const VERSION = 1;
+const VERSION = 2;
 /** Rows, new or kept, whose summaries are changed before other work gets a turn: some milliseconds. */
 const ROWS_PER_TURN = 2_000;
 /** What a summary counts for the rows that it keeps. */
