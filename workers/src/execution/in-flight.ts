@@ -1,3 +1,12 @@
+/** A class, because V8 would pretenure the objects of a literal, and with them a value that the caller has just created. */
+class Slot<V> {
+  value: V | undefined;
+
+  constructor(value: V) {
+    this.value = value;
+  }
+}
+
 /**
  * A map for what lives as long as one job.
  *
@@ -6,7 +15,7 @@
  * which keeps too much when the values are as large as jobs.
  */
 export class InFlight<K extends string | number, V> {
-  readonly #slots = new Map<K, { value: V | undefined }>();
+  readonly #slots = new Map<K, Slot<V>>();
 
   get size(): number {
     return this.#slots.size;
@@ -17,7 +26,7 @@ export class InFlight<K extends string | number, V> {
   }
 
   set(key: K, value: V): void {
-    this.#slots.set(key, { value });
+    this.#slots.set(key, new Slot(value));
   }
 
   delete(key: K): void {

@@ -6,8 +6,9 @@ import { OutcomeQueue } from '../jobs/outcome-queue.ts';
 import { RunningCalls } from './running-calls.ts';
 
 const OPEN = 64;
-const REQUESTS = 5_000;
-/** All requests together have 20 MB. */
+/** Enough for V8 to optimize the code, which can then allocate in the old generation. */
+const REQUESTS = 20_000;
+/** All requests together have 80 MB. */
 const PROMOTED_BYTES_MAX = 5 * 1024 * 1024;
 
 /** Returns by how much the old generation grows. `begin` returns what ends a request. */

@@ -3,11 +3,20 @@
  */
 import { timerMs } from './cancellation.ts';
 
-interface RunningCall {
+/**
+ * A class, because V8 watches how long the objects of a literal live. These seem to live long, so optimized code would create them
+ * in the old generation, together with `cancel`. There, that keeps the request alive although it is removed.
+ */
+class RunningCall {
   /** Whether closing gives the call time to end by itself. */
   readonly hasGrace: boolean;
   /** Removed at the end of the call: a former table of the set would keep its request alive until the next full garbage collection. */
   cancel: (() => void) | undefined;
+
+  constructor(hasGrace: boolean, cancel: () => void) {
+    this.hasGrace = hasGrace;
+    this.cancel = cancel;
+  }
 }
 
 /** Calls under way, each with a way to cancel it. */
@@ -24,7 +33,7 @@ export class RunningCalls {
 
   /** Adds a call. The result removes it and must be called when the call has ended. */
   add(hasGrace: boolean, cancel: () => void): () => void {
-    const call: RunningCall = { hasGrace, cancel };
+    const call = new RunningCall(hasGrace, cancel);
     this.#calls.add(call);
     return () => {
       call.cancel = undefined;
