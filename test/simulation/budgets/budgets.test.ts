@@ -18,4 +18,8 @@ test('leaders that give out a backlog at once leave room for their followers', {
   expect((await runSeed(1_028_166_257)).failure).toBe('');
 });
 
+test('a follower whose disk became full within a step catches up', { timeout: 600_000 }, async () => {
+  expect((await runSeed(1_028_166_247)).failure).toBe('');
+});
+
 testPlantedBugs(plantedBugs, runPlanted);

@@ -129,6 +129,29 @@ test('a follower whose disk is full says so, the others go on, and it catches up
   expect(group.partition(full).status().health).toBe('healthy');
 });
 
+test('a follower whose disk became full within a step stores the state before it, so that its log can be deleted', async () => {
+  const group = await startGroup();
+  const leader = await group.leader();
+  await submit(group, leader, deploy);
+  await submit(group, leader, create);
+  const before = group.partition(leader).status().committedPosition;
+  const full = group.ids.find((id) => id !== leader) ?? 0;
+  // The command and the first packet of its events fit, but not all of them.
+  group.disk(full).capacityBytes -= group.disk(full).space('/').freeBytes - 2 * 1024 * 1024;
+  const variables = JSON.stringify(Object.fromEntries(Array.from({ length: 60_000 }, (_, index) => [`v${index}`, 1])));
+  const value = valueTypes.PROCESS_INSTANCE_CREATION.codec.complete({ bpmnProcessId: 'service-task', variables });
+  expect(await submit(group, leader, { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'CREATE', key: -1, value })).toBe('EVENT');
+  await group.scheduler.runFor(15_000);
+  const { committedPosition, snapshotPosition } = group.partition(full).status();
+  expect(committedPosition).toBeGreaterThan(before + 100);
+  expect(committedPosition).toBeLessThan(before + 60_000);
+  expect(snapshotPosition).toBeGreaterThan(0);
+  group.kill(full);
+  group.disk(full).capacityBytes = Number.MAX_SAFE_INTEGER;
+  await group.start(full);
+  expect(await states(group)).toHaveLength(1);
+});
+
 test('a leader whose disk fails says that it does not lead, and another one does', async () => {
   const group = await startGroup();
   const first = await group.leader();

@@ -261,7 +261,7 @@ export class Replica implements Partition, CommittedLog {
     await this.#contents.stop();
     // On a full disk the log may lack events of processed commands. A stored state with these
     // events would hide them from record readers.
-    const isWhole = loop === undefined ? this.#contents.machine.isWhole : loop.isFullyCommitted;
+    const isWhole = loop === undefined || loop.isFullyCommitted;
     if (isWhole && this.#state.failure === undefined) await this.#contents.finish(this.#processedPosition);
     await this.consensus.close();
     await this.sender.close();
@@ -329,7 +329,8 @@ export class Replica implements Partition, CommittedLog {
       await this.#contents.apply(entries, (entry) => {
         if (entry.kind === 'change') this.consensus.applyChange(entry);
       });
-      const mustPause = this.#contents.machine.isWhole && this.#stateCommitted(this.#contents.machine.processedPosition);
+      // Also while a step is incomplete: the state has nothing of it, and its rest may need the space that storing frees.
+      const mustPause = this.#stateCommitted(this.#contents.machine.processedPosition);
       this.consensus.applied(last);
       this.#leadIfDue();
       if (mustPause) await this.#contents.pause();

@@ -125,11 +125,6 @@ export class StateMachine {
     return this.#commands.length > 0;
   }
 
-  /** Whether no batch waits for its continuation, so the state can be stored. */
-  get isWhole(): boolean {
-    return this.#batches.isWhole;
-  }
-
   /**
    * Applies a committed entry. Entries come in the order of the log. Changes of the members have no record.
    * Other work gets turns meanwhile, and then the state has a part of the entry. Rejects when the store cannot be read.
@@ -137,7 +132,7 @@ export class StateMachine {
   async apply(entry: Entry, pieces: Pieces): Promise<void> {
     const lastRecord = entry.kind === 'change' ? undefined : lastEntryOf(entry.bytes);
     for (const { bytes } of this.#batches.add(entry, lastRecord)) await this.#applyBatch(bytes, pieces);
-    if (this.isWhole) this.#appliedPosition = entry.last;
+    if (this.#batches.isWhole) this.#appliedPosition = entry.last;
     // Commands are processed in order, so those with events are in front.
     const next = this.#commands.findIndex(({ lastCommandPosition }) => lastCommandPosition > this.#processedPosition);
     if (next !== 0) this.#commands.splice(0, next < 0 ? this.#commands.length : next);
