@@ -44,6 +44,12 @@ describe('the set-up', () => {
     expect(clone.takeCalls()).toBe('generate compile');
   });
 
+  it('bundles the program again after another command has compiled it, because it would ignore the old bundle', async () => {
+    clone.put('broker/dist/.tsbuildinfo', '');
+    expect((await clone.run(startOnce)).output).toContain('bundling the program');
+    expect((await clone.run(startOnce)).output).not.toContain('bundling the program');
+  });
+
   it('names the engine by its sources, so that brokers tell their builds apart', async () => {
     const nameAfter = async (path: string, text: string): Promise<string> => {
       clone.put(path, text);

@@ -1,7 +1,7 @@
 /**
  * Prepares a clone: installs packages, generates code and compiles. It skips what is up to date.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { requireNode } from './check-node.mjs';
 import { clearStamp, fingerprint, isFresh, isInstalled, leaveStamp, listFiles } from './freshness.mjs';
@@ -116,7 +116,10 @@ async function build() {
 /** Bundles the modules of the program `millrace`, so that it starts sooner. */
 async function bundleStart() {
   const inputs = ['.cache/build.stamp', 'tools/scripts/bundle-start.mjs', 'tools/scripts/bundle-packages.mjs'];
-  if (isFresh('start', inputs, ['broker/dist/start/program.js'])) return true;
+  const timeOf = (path) => statSync(join(root, 'broker', 'dist', path), { throwIfNoEntry: false })?.mtimeMs ?? -1;
+  // The rule of `broker/src/main.ts`: after any later compilation, such as that of `npm run check`, it ignores the bundle.
+  const isUsed = timeOf('start/program.js') >= Math.max(0, timeOf('.tsbuildinfo'), timeOf('core/.tsbuildinfo'));
+  if (isUsed && isFresh('start', inputs, [])) return true;
   clearStamp('start');
   if (!(await runStep('bundling the program', ['node', 'tools/scripts/bundle-start.mjs']))) return false;
   leaveStamp('start', inputs);
