@@ -4,8 +4,9 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 
 const program = `
-  import { tightenAllocator } from '${new URL('../../../dist/shell/platform/allocator.js', import.meta.url).href}';
-  const allocator = tightenAllocator();
+  import { openAllocator } from '${new URL('../../../dist/shell/platform/allocator.js', import.meta.url).href}';
+  const allocator = openAllocator();
+  allocator.tighten();
   globalThis.buffers = Array.from({ length: 2048 }, () => Buffer.alloc(32 * 1024, 1));
   buffers = buffers.filter((_, index) => index % 16 === 15);
   await new Promise(setImmediate);

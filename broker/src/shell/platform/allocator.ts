@@ -21,10 +21,12 @@ interface Ffi {
 export interface Allocator {
   /** Returns the free pages inside the arenas. It takes some milliseconds. */
   trim(): void;
+  /** Lowers the allocator's limits for the rest of the process. */
+  tighten(): void;
 }
 
-/** Lowers the allocator's limits for the rest of the process. On Linux the broker needs glibc; other systems are left as they are. */
-export function tightenAllocator(): Allocator | Problem | undefined {
+/** On Linux the broker needs glibc; other systems are left as they are. */
+export function openAllocator(): Allocator | Problem | undefined {
   if (process.platform !== 'linux') return undefined;
   try {
     // The package `ffi-rs` would choose the binary by a diagnostic report, which waits for all threads and asks DNS about each socket.
@@ -32,9 +34,13 @@ export function tightenAllocator(): Allocator | Problem | undefined {
     open({ library: LIBRARY, path: LIBRARY });
     // The results are plain numbers: freeing one aborts the process.
     const call = { library: LIBRARY, retType: DataType.I32, freeResultMemory: false };
-    for (const option of [M_TRIM_THRESHOLD, M_MMAP_THRESHOLD])
-      load({ ...call, funcName: 'mallopt', paramsType: [DataType.I32, DataType.I32], paramsValue: [option, KEPT_BYTES_MAX] });
-    return { trim: () => void load({ ...call, funcName: 'malloc_trim', paramsType: [DataType.U64], paramsValue: [0] }) };
+    return {
+      trim: () => void load({ ...call, funcName: 'malloc_trim', paramsType: [DataType.U64], paramsValue: [0] }),
+      tighten() {
+        for (const option of [M_TRIM_THRESHOLD, M_MMAP_THRESHOLD])
+          load({ ...call, funcName: 'mallopt', paramsType: [DataType.I32, DataType.I32], paramsValue: [option, KEPT_BYTES_MAX] });
+      },
+    };
   } catch (error) {
     return { problem: `free memory cannot be returned to the system (${String(error)}): reinstall the broker, or set MALLOC_ARENA_MAX=1` };
   }

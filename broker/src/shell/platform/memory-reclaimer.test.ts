@@ -1,4 +1,4 @@
-/** A process near its limit gives unused memory back, and one with room does nothing. */
+/** A process near its limit gives unused memory back, and one with room does so only at a new peak. */
 import { expect, test, vi } from 'vitest';
 import { processBytes } from './memory-limits.ts';
 import { type ProcessMemory, reclaimMemory } from './memory-reclaimer.ts';
@@ -22,7 +22,7 @@ function start(parts: Partial<ProcessMemory> = {}) {
     residentBytes: () => (sizes.used + sizes.free + sizes.deadBuffers) * MIB,
     bufferBytes: () => sizes.deadBuffers * MIB,
     collectGarbage: () => change('collect', { free: sizes.free + sizes.deadBuffers, deadBuffers: 0 }),
-    tightenAllocator: () => ({ trim: () => change('trim', { free: 0 }) }),
+    openAllocator: () => ({ trim: () => change('trim', { free: 0 }), tighten: () => change('tighten', {}) }),
     ...parts,
   });
   const callsAt = (mib: Partial<typeof sizes>): readonly string[] => {
@@ -36,15 +36,30 @@ function start(parts: Partial<ProcessMemory> = {}) {
 test('memory is reclaimed near the limit, and again only after it has grown', () => {
   const { callsAt } = start();
   expect(callsAt({ used: 100, free: 100, deadBuffers: 50 })).toEqual([]);
-  expect(callsAt({ used: 220 })).toEqual(['trim']);
+  expect(callsAt({ used: 220 })).toEqual(['tighten', 'trim']);
   expect(callsAt({ free: 10 })).toEqual([]);
   expect(callsAt({ used: 400 })).toEqual(['collect', 'trim']);
   expect(callsAt({ deadBuffers: 10 })).toEqual([]);
   expect(callsAt({ deadBuffers: 30 })).toEqual(['collect', 'trim']);
 });
 
+test('a process with room trims at a new peak, but not when it reaches the same size again', () => {
+  const { callsAt } = start();
+  expect(callsAt({ used: 100 })).toEqual([]);
+  expect(callsAt({ free: 10 })).toEqual([]);
+  expect(callsAt({ free: 90 })).toEqual(['trim']);
+  expect(callsAt({ free: 100 })).toEqual([]);
+  expect(callsAt({ free: 140 })).toEqual(['trim']);
+});
+
+test('a process with room does not warn that it lacks access to the allocator', () => {
+  const { callsAt, log } = start({ openAllocator: () => ({ problem: 'no library' }) });
+  for (const used of [100, 200]) callsAt({ used });
+  expect(log.warn).not.toHaveBeenCalled();
+});
+
 test('without access to the allocator, it warns once and still collects', () => {
-  const { callsAt, log } = start({ tightenAllocator: () => ({ problem: 'no library' }) });
+  const { callsAt, log } = start({ openAllocator: () => ({ problem: 'no library' }) });
   callsAt({ used: 300 });
   expect(callsAt({ used: 400, deadBuffers: 30 })).toEqual(['collect']);
   expect(log.warn).toHaveBeenCalledOnce();
