@@ -40,14 +40,19 @@ async function ended(client: Client, type: string, input: object, options: Enque
 /** Fills some small segments, so that the log is cut and the new history begins with the state. */
 async function loseHistory(cluster: Cluster<Broker>): Promise<Client> {
   const client = clientAt(cluster);
+  const status = () => cluster.broker(0).partitions[0]?.status();
+  const lostPosition = status()?.committedPosition ?? 0;
   for (let count = 0; count < 8; count++) await ended(client, 'padding', { text: 'x'.repeat(40_000) }, {}, 'complete');
   await client.runs.count();
   await cluster.restartAll();
+  // The history holds the whole log until its thread has started and told its position.
+  await expect.poll(() => status()?.exportedPosition, PATIENT).toBeGreaterThan(lostPosition);
   // Only a flush cuts the log, and a stop flushes only after a write.
   await ended(clientAt(cluster), 'padding', {}, {}, 'complete');
   await cluster.stopAll();
   rmSync(join(cluster.dataDir(0), 'exporters', 'read-model'), { recursive: true });
   await cluster.startAll();
+  expect(status()?.firstPosition).toBeGreaterThan(lostPosition);
   return clientAt(cluster);
 }
 
