@@ -12,12 +12,14 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from millrace import BpmnError, Client, Job, MillraceError, NonRetryableError, RetryableError, RunningStep, StepFailedError, Worker, api
+from millrace.codec import Codec, Encrypt, FolderKeys
 
 
 def env(name: str) -> str:
     return os.environ[f"MILLRACE_CONFORMANCE_{name}"]
 
 
+keys = os.environ.get("MILLRACE_CONFORMANCE_KEYS")
 worker = Worker(
     env("ADDRESS"),
     max_jobs=int(env("MAX")),
@@ -25,6 +27,7 @@ worker = Worker(
     long_poll=int(env("POLL_MS")) / 1_000,
     source=sys.argv[1] if len(sys.argv) > 1 else "auto",
     drain_timeout=5,
+    codec=Codec(encrypt=Encrypt(FolderKeys(keys), variables=["secret"], subject="customer", texts=True)) if keys else None,
     steps="strict" if os.environ.get("MILLRACE_CONFORMANCE_STEPS") == "strict" else None,
 )
 
