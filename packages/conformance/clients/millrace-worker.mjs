@@ -52,12 +52,19 @@ function handle(job, ctx) {
   return { done: true };
 }
 
+/** The package is imported only here, because the conformance kit does not depend on it. */
+async function sealingCodec(folder) {
+  const { createCodec, folderKeys } = await import('@millrace/codec');
+  return createCodec({ encrypt: { variables: ['secret'], subject: 'customer', keys: folderKeys(folder), texts: true } });
+}
+
 const builder = worker({
   address: env('ADDRESS'),
   max: Number(env('MAX')),
   lease: Number(env('LEASE_MS')),
   longPoll: Number(env('POLL_MS')),
   source,
+  ...(env('KEYS') && { codec: await sealingCodec(env('KEYS')) }),
   ...(env('STEPS') === 'strict' && { steps: 'strict' }),
 });
 const types = [...(env('IDLE_TYPES') ?? '').split(',').filter(Boolean), env('TYPE')];
