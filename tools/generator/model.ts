@@ -60,7 +60,7 @@ export interface Call {
   readonly pages: { readonly items: Field; readonly token: Field; readonly nextToken: Field } | undefined;
   /** A bulk call, which changes one page of things. It gets a second method, which goes through all pages and adds up `counts`. */
   readonly bulk: { readonly counts: readonly Field[]; readonly token: Field; readonly nextToken: Field } | undefined;
-  /** What selects the things of a bulk call. On the wire, an empty list in it is no condition, so clients refuse one or warn. */
+  /** What selects the things of a bulk call. On the wire, an empty list in it is no condition, so clients refuse one. */
   readonly selection: Selection | undefined;
 }
 
@@ -68,8 +68,6 @@ export interface Selection {
   /** Of the request. */
   readonly field: Field;
   readonly filter: Message;
-  /** Releases accept an empty list in this call, so it is refused only under the edition. */
-  readonly isLenient: boolean;
 }
 
 /** A server stream. Its method iterates over `items`. After a break it sends the request again, with the last `cursor` as `after`. */
@@ -106,12 +104,16 @@ export interface Field {
   readonly isRequired: boolean;
   /** A key or time without presence, whose 0 is shown as absent. */
   readonly zeroIsAbsent: boolean;
-  /** Sent for an int32 without presence that is left out. */
+  /** Sent for an int32 that is left out. With presence, an explicit 0 stays. */
   readonly defaultNumber: number | undefined;
+  /** A bool with presence, for which true is sent if it is left out. An explicit false stays. */
+  readonly defaultsToTrue: boolean;
   /** If it is sent empty, it gets the tenant of the client. */
   readonly isTenant: boolean;
-  /** A message with a tenant, such as a filter. If it is left out, an empty one is sent, so that the client's tenant applies. */
+  /** A message that is sent empty if it is left out, so that the client's tenant and the defaults of its fields apply. */
   readonly isSentEmpty: boolean;
+  /** The same, but only while the string field with this `name`, of the same message, is not empty. `isSentEmpty` is then false. */
+  readonly sentEmptyWith: string | undefined;
   /** The name of its oneof in the contract. Clients show the members as optional fields. */
   readonly oneof: string | undefined;
 }

@@ -16,6 +16,9 @@ export interface FieldOptions {
   readonly required: boolean;
   readonly zeroIsAbsent: boolean;
   readonly defaultNumber: number;
+  readonly defaultTrue: boolean;
+  readonly sentEmpty: boolean;
+  readonly sentEmptyWith: string;
 }
 
 export interface CallOptions {

@@ -76,7 +76,7 @@ function callOf(method: DescMethod, types: Types, options: Options): Call {
         }
       : undefined,
     bulk,
-    selection: bulk && selectionOf(request, method.name),
+    selection: bulk && selectionOf(request),
   };
 }
 
@@ -97,10 +97,9 @@ function bulkOf(request: Message, response: Message): Call['bulk'] {
   return token && nextToken && counts.every(isCount) ? { counts, token, nextToken } : undefined;
 }
 
-function selectionOf({ fields }: Message, method: string): Call['selection'] {
+function selectionOf({ fields }: Message): Call['selection'] {
   const field = fields.find(({ name }) => name === 'filter');
-  if (field?.type.kind !== 'message') return undefined;
-  return { field, filter: field.type.message, isLenient: method === 'CancelRuns' || method === 'RetryRuns' };
+  return field?.type.kind === 'message' ? { field, filter: field.type.message } : undefined;
 }
 
 function requestIdOf({ fields }: Message): Field | undefined {
@@ -164,11 +163,14 @@ class Types {
   }
 
   #field(field: DescField): Field {
-    const { meaning, required, zeroIsAbsent, defaultNumber } = this.#options.ofField(field);
+    const options = this.#options.ofField(field);
+    checkDefaults(field, options);
+    const { meaning, required, zeroIsAbsent, defaultNumber, defaultTrue, sentEmpty, sentEmptyWith } = options;
     const name = snake(field.name).replace(/_ms$/, '');
     const isTenant = name === 'tenant_id' && field.scalar === ScalarType.STRING && this.#sent.has(field.parent);
     const withDefault = (text: string): string => {
       if (defaultNumber !== 0) return `${text} Default: ${defaultNumber}.`.trim();
+      if (defaultTrue) return `${text} Default: true.`.trim();
       if (isTenant) return `${text} A client that has a tenant sends it by default.`.trim();
       if (name !== 'request_id' || !this.#requests.has(field.parent)) return text;
       return `${text.replace(/ Default \(empty\):.*/, '')} Default: a random id for a call, and for each item of a batch.`;
@@ -183,8 +185,10 @@ class Types {
       isRequired: required,
       zeroIsAbsent,
       defaultNumber: defaultNumber || undefined,
+      defaultsToTrue: defaultTrue,
       isTenant,
-      isSentEmpty: !required && this.#sent.has(field.parent) && holdsTenant(field),
+      isSentEmpty: sentEmpty || (!required && this.#sent.has(field.parent) && holdsTenant(field)),
+      sentEmptyWith: sentEmptyWith || undefined,
       oneof: field.oneof?.name,
     };
   }
@@ -224,6 +228,14 @@ function scalarTypeOf(field: DescField, { case: kind, value }: FieldOptions['mea
   if (scalar === 'int64' && /(^|_)keys?$/.test(name)) throw faultOf(field, 'mark it with (sdk).key');
   if (scalar === 'string' && name === 'variables') throw faultOf(field, 'mark it with (sdk).variables, or (sdk).json to bypass the codec');
   return { kind: 'scalar', scalar };
+}
+
+function checkDefaults(field: DescField, { defaultTrue, sentEmpty, sentEmptyWith }: FieldOptions): void {
+  if (defaultTrue && !(field.scalar === ScalarType.BOOL && field.proto.proto3Optional))
+    throw faultOf(field, '(sdk).default_true needs an optional bool, so that a caller can send false');
+  if ((sentEmpty || sentEmptyWith) && field.fieldKind !== 'message') throw faultOf(field, 'only a single message can be sent empty');
+  if (sentEmptyWith && !field.parent.fields.some(({ name, scalar }) => name === sentEmptyWith && scalar === ScalarType.STRING))
+    throw faultOf(field, `(sdk).sent_empty_with needs the string field ${sentEmptyWith} in the same message`);
 }
 
 /** The absence of an `optional` message has a meaning of its own. */

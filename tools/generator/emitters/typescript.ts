@@ -180,7 +180,9 @@ function fieldShapeOf(field: Field): string {
   const parts = [
     conversionOf(field.type),
     ...(name === wireName ? [] : [`wireName: '${wireName}'`]),
-    ...(field.defaultNumber ? [`defaultNumber: ${field.defaultNumber}`] : []),
+    ...(field.defaultNumber ? [`defaultValue: ${field.defaultNumber}`] : []),
+    ...(field.defaultsToTrue ? ['defaultValue: true'] : []),
+    ...(field.sentEmptyWith ? [`sentEmptyWith: '${camel(field.sentEmptyWith)}'`] : []),
     ...flags.map((flag) => `${flag}: true`),
   ];
   return `${name}: { ${parts.join(', ')} },`;
@@ -202,7 +204,7 @@ function callShapeOf(call: Call): string {
     `idempotent: ${(call.requestId ?? batch) === undefined ? call.idempotent : "'byRequestId'"}`,
     ...(batch === undefined ? [] : [`batch: '${camel(batch.items.name)}'`]),
     ...(wait === undefined ? [] : [`wait: { wireName: '${camel(wait.field.wireName)}', defaultMs: ${wait.defaultMs} }`]),
-    ...(call.selection ? [`selection: '${call.selection.isLenient ? 'lenient' : 'strict'}'`] : []),
+    ...(call.selection ? ['hasSelection: true'] : []),
     ...(hasTrailer(call) ? ['hasTrailer: true'] : []),
   ];
   return `${camel(call.name)}: call({ ${parts.join(', ')} }),`;

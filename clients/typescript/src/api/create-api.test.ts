@@ -1,6 +1,6 @@
 /** What the generated calls hand to the transport, and make of its answers. `test/runs/api` has them on a real broker. */
 import { ListRunsResponse } from '@millrace/proto/v1/runs';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import type { CallTraits, Method, Transport } from '../calls/transport.ts';
 import { createApi } from './create-api.ts';
 import type { Api } from './gen/api.ts';
@@ -27,22 +27,29 @@ test("the client's tenant applies also without a filter, and starts no run that 
   ]);
 });
 
-test.each([
-  ['cancelRuns', undefined, false],
-  ['retryRuns', undefined, false],
-  ['deleteRuns', undefined, true],
-  ['cancelRuns', 2027, true],
-  ['retryRuns', 2027, true],
-] as const)('%s with the edition %s refuses an empty list: %s', async (name, edition, isRefused) => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  const unary = async (method: Method<Members, object>) => method.responseDeserialize(Buffer.alloc(0));
-  const api = createApi({ tenantId: '', edition, unary } as unknown as Transport);
+test.each(['cancelRuns', 'retryRuns', 'deleteRuns'] as const)('%s refuses an empty list', async (name) => {
+  const { api, sent } = answering();
   await api[name]({ filter: { types: ['mail'] } });
   await api.countRuns({ filter: { tags: [] } });
-  const error = await api[name]({ filter: { types: ['mail'], tags: [] } }).then(() => undefined, String);
-  expect(error ?? warn.mock.calls[0]?.[0]).toContain("at least one value in 'tags'");
-  expect(warn).toHaveBeenCalledTimes(isRefused ? 0 : 1);
+  await expect(api[name]({ filter: { types: ['mail'], tags: [] } })).rejects.toThrow("at least one value in 'tags'");
+  expect(sent).toHaveLength(2);
+});
+
+test('a job fails after its last attempt unless the caller asks for an incident, also without options', async () => {
+  const { api, sent } = answering();
+  const options = { failWhenExhausted: true, edition: 2027 };
+  await api.enqueueJob({ type: 'pay' });
+  await api.enqueueJobs({ items: [{ type: 'pay', options: { attempts: 2 } }, { type: 'pay', options: { failWhenExhausted: false } }] });
+  await api.sendToRun({ ref: { type: 'pay', id: '7' }, name: 'go', orEnqueue: { type: 'pay' } });
+  await api.setSchedule({ id: 'a', settings: { jobType: 'pay', every: '1h' } });
+  await api.setSchedule({ id: 'b', settings: { processId: 'order', every: '1h' } });
+  expect(sent.map(({ request }) => request)).toMatchObject([
+    { options },
+    { items: [{ options }, { options: { failWhenExhausted: false } }] },
+    { orEnqueue: { options } },
+    { settings: { jobOptions: options } },
+    { settings: { jobOptions: undefined } },
+  ]);
 });
 
 test('the contract decides about retries and waits', async () => {

@@ -23,7 +23,7 @@ export function createApi(transport: Transport, codec?: ApiCodec): ClientApi {
   const open = codec === undefined ? openOver(transport) : codedStream(openOver(transport), codec);
   const check = (call: CallShape, request: object, options: object = {}): void => {
     checkMessage(call.request, request, 'request');
-    if (call.selection) checkLists((request as Members)['filter'] ?? {}, call.selection === 'lenient' && transport.edition === undefined);
+    if (call.hasSelection) checkLists((request as Members)['filter'] ?? {});
     checkNames('options of a call', options ?? {}, CALL_OPTION_NAMES);
   };
   const calls = apiOver(
@@ -45,12 +45,12 @@ export function createUncheckedApi(transport: Transport): Api {
 }
 
 /** On the wire an empty list is no condition, so it would widen a bulk call. */
-function checkLists(filter: object, isAllowed: boolean): void {
+function checkLists(filter: object): void {
   const [name] = Object.entries(filter).find(([, value]) => Array.isArray(value) && value.length === 0) ?? [];
   if (name === undefined) return;
-  const problem = `Expected at least one value in '${name}', but it is empty, which matches every run. Skip the call, or leave the condition out`;
-  if (!isAllowed) throw invalidArgument(problem);
-  process.emitWarning(problem, { code: 'millrace-empty-list' });
+  throw invalidArgument(
+    `Expected at least one value in '${name}', but it is empty, which matches every run. Skip the call, or leave the condition out`,
+  );
 }
 
 /** An empty id of the caller stays, and turns the retries off. */

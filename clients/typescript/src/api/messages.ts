@@ -47,7 +47,7 @@ export function messageToWire(shape: MessageShape, given: Members, tenantId: str
       field.value ? field.value.toWire(one, name) : messageToWire(field.message, one as Members, tenantId);
     const value = given[name];
     const isAbsent = value === undefined || (value === null && !NULL_IS_GIVEN.has(field.value));
-    message[field.wireName ?? name] = isAbsent ? defaultOf(field, tenantId) : mapField(field, value, convert);
+    message[field.wireName ?? name] = isAbsent ? defaultOf(field, given, tenantId) : mapField(field, value, convert);
   }
   return message;
 }
@@ -55,11 +55,11 @@ export function messageToWire(shape: MessageShape, given: Members, tenantId: str
 /** For these, null is a value or a mistake. For all others, the methods beside `api` take it as left out. */
 const NULL_IS_GIVEN: ReadonlySet<unknown> = new Set([VALUES.json, VALUES.variables, VALUES.key]);
 
-function defaultOf(field: FieldShape, tenantId: string): unknown {
+function defaultOf(field: FieldShape, siblings: Members, tenantId: string): unknown {
   if (field.isList) return [];
   if (field.isTenant) return tenantId;
-  if (field.message && field.isSentEmpty) return messageToWire(field.message, {}, tenantId);
-  return field.hasPresence ? undefined : (field.defaultNumber ?? field.value?.zero);
+  if (field.message && (field.isSentEmpty || (field.sentEmptyWith && siblings[field.sentEmptyWith]))) return messageToWire(field.message, {}, tenantId);
+  return field.defaultValue ?? (field.hasPresence ? undefined : field.value?.zero);
 }
 
 /** Converts a response from the wire. The caller names its generated type. */

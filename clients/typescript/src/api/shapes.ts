@@ -24,7 +24,9 @@ export type FieldShape = (
 ) & {
   /** Default: the name that programs use. */
   readonly wireName?: string;
-  readonly defaultNumber?: number;
+  /** Sent if the field is left out. */
+  readonly defaultValue?: number | true;
+  readonly sentEmptyWith?: string;
   readonly isList?: true;
   readonly hasPresence?: true;
   readonly isRequired?: true;
@@ -46,8 +48,8 @@ export interface CallShape<Request = never, Response = object> {
   readonly batch?: string;
   /** The field of the request for which the gateway waits on purpose. */
   readonly wait?: { readonly wireName: string; readonly defaultMs: number };
-  /** Of a bulk call: an empty list in its `filter` is refused; if lenient, only under the edition. */
-  readonly selection?: 'strict' | 'lenient';
+  /** Of a bulk call: an empty list in its `filter` is refused. */
+  readonly hasSelection?: true;
   /** The positions come as metadata. */
   readonly hasTrailer?: true;
 }

@@ -382,9 +382,10 @@ export interface Api {
    * Enqueues a job. The first job of a type deploys its process, which needs no permission to deploy.
    *
    * Errors: INVALID_ARGUMENT for a type or an option that is not valid; FAILED_PRECONDITION when a
-   * deployed process has the id of the generated one, at the limit of types or ids, and below feature
-   * level 3. A request id binds a job without an id to one partition. If every try has ended with the
-   * reason NOT_WRITTEN, the next one may have a new request id, and so reach another partition.
+   * deployed process has the id of the generated one, at the limit of types or ids, and when the type
+   * fills the limit of failed runs. A request id binds a job without an id to one partition. If every
+   * try has ended with the reason NOT_WRITTEN, the next one may have a new request id, and so reach
+   * another partition.
    *
    * It is retried after an unknown outcome.
    */
@@ -403,8 +404,7 @@ export interface Api {
    * operate its process; that of another instance, the permission to read.
    *
    * Errors: NOT_FOUND when the history has no such instance; UNIMPLEMENTED when the broker keeps no
-   * history; FAILED_PRECONDITION when the history has missed the end, and for a running instance below
-   * feature level 3.
+   * history; FAILED_PRECONDITION when the history has missed the end.
    *
    * It is retried after an unknown outcome.
    */
@@ -443,8 +443,7 @@ export interface Api {
    */
   readonly reportProgress: (request: Api.ReportProgressRequest, options?: CallOptions) => Promise<Api.ReportProgressResponse>;
   /**
-   * Adds output to the run or process instance of a job. A repeated call adds nothing. From feature
-   * level 5.
+   * Adds output to the run or process instance of a job. A repeated call adds nothing.
    *
    * Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
    * INVALID_ARGUMENT without a lease token, or past a limit.
@@ -525,8 +524,7 @@ export interface Api {
    */
   readonly retryRun: (request: Api.RetryRunRequest, options?: CallOptions) => Promise<Api.RetryRunResponse>;
   /**
-   * Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
-   * own so that an older gateway refuses it.
+   * Does RetryRun with a new input, or only from given states.
    *
    * Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
    * run is waiting, running, sleeping or being undone.
@@ -536,7 +534,7 @@ export interface Api {
   readonly retryRunWith: (request: Api.RetryRunWithRequest, options?: CallOptions) => Promise<Api.RetryRunWithResponse>;
   /**
    * Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
-   * stays taken as long as it would have. From feature level 5.
+   * stays taken as long as it would have.
    *
    * Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
    *
@@ -573,7 +571,7 @@ export interface Api {
   readonly retryRuns: (request?: Api.RetryRunsRequest, options?: CallOptions) => Promise<Api.RetryRunsResponse>;
   /**
    * Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
-   * next page. From feature level 5.
+   * next page.
    *
    * Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
    *
@@ -964,7 +962,7 @@ export interface Api {
   /**
    * Streams the output, the state and the progress of a run, and ends with the run. Each output comes
    * once and in order. Of states and progress the present ones come, so a short one can be left out. A
-   * key may also be that of a process instance. It needs the permission to read. From feature level 5.
+   * key may also be that of a process instance. It needs the permission to read.
    *
    * Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
    *
@@ -973,7 +971,7 @@ export interface Api {
   readonly followRun: (request: Api.FollowRunRequest, options?: CallOptions) => AsyncIterableIterator<Api.RunEvent>;
   /**
    * Streams the matching runs that have not ended, and then each one whose state, attempt or progress
-   * changes. A short state can be left out. It needs the permission to read. From feature level 5.
+   * changes. A short state can be left out. It needs the permission to read.
    *
    * It reconnects, and continues where it was. `signal` ends the loop without an error.
    */
@@ -1073,7 +1071,7 @@ export declare namespace Api {
    * - 'keep': It gets that run, and starts nothing.
    * - 'replace': It cancels that run unless it has ended, and starts a new one.
    * - 'fail': It is refused with ALREADY_EXISTS.
-   * - 'after': Its run starts when that one has ended. If a run already waits for that, it gets the new input.
+   * - 'after': Its run starts when that one has ended. If a run already waits for that, it gets the input, the time and the options of this call.
    * - 'unrecognized': A value of a newer broker. It cannot be sent.
    */
   export type IfExists = 'unspecified' | 'keep' | 'replace' | 'fail' | 'after' | 'unrecognized';
@@ -1086,7 +1084,7 @@ export declare namespace Api {
    * - 'completed': It has a result.
    * - 'canceled': It was canceled or terminated.
    * - 'incident': It, or an instance that it has called, has an open incident.
-   * - 'failed': A run has ended as failed. Only for a request with `acceptsFailed`.
+   * - 'failed': A run has ended as failed.
    * - 'unrecognized': A value of a newer broker. It cannot be sent.
    */
   export type ResultState = 'unspecified' | 'running' | 'completed' | 'canceled' | 'incident' | 'failed' | 'unrecognized';
@@ -1119,8 +1117,8 @@ export declare namespace Api {
   export type RunState = 'unspecified' | 'delayed' | 'waiting' | 'running' | 'sleeping' | 'retrying' | 'completed' | 'failed' | 'canceled' | 'unrecognized';
 
   /**
-   * What happens at a time while the run before has not ended. From feature level 4 on, a run with an
-   * incident holds no time up, and a time that comes during a backfill waits for it.
+   * What happens at a time while the run before has not ended. A run with an incident holds no time up,
+   * and a time that comes during a backfill waits for it.
    *
    * - 'unspecified': The same as SKIP.
    * - 'skip': The time does not start.
@@ -1547,7 +1545,7 @@ export declare namespace Api {
     readonly tenantId?: string | undefined;
     /**
      * Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
-     * This field belongs to Millrace, and has no effect below feature level 3.
+     * This field belongs to Millrace.
      */
     readonly onlyChanged?: boolean | undefined;
   }
@@ -1942,7 +1940,7 @@ export declare namespace Api {
     readonly variables: object;
     /**
      * They belong to the durable step that runs, and get their earlier values back when a step ends for
-     * good. From feature level 5.
+     * good.
      */
     readonly inStep?: boolean | undefined;
   }
@@ -2536,7 +2534,7 @@ export declare namespace Api {
 
   /** How a job is tried. */
   export interface JobOptionsInput {
-    /** Attempts before an incident, at least 1. Default (absent): 20. */
+    /** How often the job is tried, at least 1. Default (absent): 20. */
     readonly attempts?: number | undefined;
     /**
      * The wait after the first failure. It doubles with each further one. Default (absent): 1 s, or
@@ -2548,8 +2546,8 @@ export declare namespace Api {
     /** Jobs of a type with a higher number are activated first. Default: 0. */
     readonly priority?: number | undefined;
     /**
-     * true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
-     * are the following fields.
+     * true: after its last attempt the run ends as failed. false, or absent on the wire: it stays open
+     * with an incident. Default: true.
      */
     readonly failWhenExhausted?: boolean | undefined;
     /**
@@ -2560,17 +2558,16 @@ export declare namespace Api {
     /** The same after it has ended as failed. */
     readonly keepFailed?: Duration | undefined;
     /**
-     * The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
-     * runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
-     * fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
-     * none.
+     * The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
+     * value has the member `millrace:kind`, and the limit of failed runs never drops the run. 0, or absent
+     * on the wire: none of that holds. Default: 2027.
      */
     readonly edition?: number | undefined;
   }
 
   /** How a job is tried. */
   export interface JobOptions {
-    /** Attempts before an incident, at least 1. Default (absent): 20. */
+    /** How often the job is tried, at least 1. Default (absent): 20. */
     readonly attempts?: number | undefined;
     /**
      * The wait after the first failure. It doubles with each further one. Default (absent): 1 s, or
@@ -2586,8 +2583,8 @@ export declare namespace Api {
     /** Jobs of a type with a higher number are activated first. Default: 0. */
     readonly priority: number;
     /**
-     * true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
-     * are the following fields.
+     * true: after its last attempt the run ends as failed. false, or absent on the wire: it stays open
+     * with an incident. Default: true.
      */
     readonly failWhenExhausted?: boolean | undefined;
     /**
@@ -2602,20 +2599,16 @@ export declare namespace Api {
      */
     readonly keepFailed?: number | undefined;
     /**
-     * The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
-     * runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
-     * fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
-     * none.
+     * The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
+     * value has the member `millrace:kind`, and the limit of failed runs never drops the run. 0, or absent
+     * on the wire: none of that holds. Default: 2027.
      */
     readonly edition?: number | undefined;
   }
 
   /** The tags of a run. */
   export interface RunTags {
-    /**
-     * At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
-     * letters, digits, '_', '-', ':' and '.', beginning with a letter.
-     */
+    /** At most 10, each of 1 to 100 characters without control characters. */
     readonly values?: readonly string[] | undefined;
   }
 
@@ -2623,7 +2616,7 @@ export declare namespace Api {
   export interface EnqueueJobRequest {
     /** The job type: 1 to 128 characters. Required. */
     readonly type: string;
-    /** The input: an object. Default (empty): `{}`. */
+    /** The input: an object, at most 4,096,000 bytes. Default (empty): `{}`. */
     readonly variables?: object | undefined;
     /** Default: "<default>". A client that has a tenant sends it by default. */
     readonly tenantId?: string | undefined;
@@ -2643,22 +2636,18 @@ export declare namespace Api {
     readonly delay?: Duration | undefined;
     /**
      * Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
-     * replaces its input and options, and the wait begins anew. Later, such a call starts a new run.
-     * Default: 0, no debounce.
+     * replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
+     * run that follows it. Default: 0, no debounce.
      */
     readonly debounce?: Duration | undefined;
     /** Default (absent): the defaults of all options. */
     readonly options?: JobOptionsInput | undefined;
     /**
      * Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
-     * tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
-     * that an older gateway, which would ignore the field, refuses it.
+     * tells them apart: 0 to 99. The gateway ignores an added 1000 or 2000. Default: 0.
      */
     readonly requestPart?: number | undefined;
-    /**
-     * Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
-     * debounce: the id then has one pending run, whose input, time and options the latest call sets.
-     */
+    /** Needs an id. With a debounce, KEEP counts as AFTER. */
     readonly ifExists?: IfExists | undefined;
     /** When workers get the job. A time in the past means now. With `delay`, the later time counts. */
     readonly at?: Date | number | string | undefined;
@@ -2666,12 +2655,12 @@ export declare namespace Api {
     readonly tags?: RunTags | undefined;
     /**
      * Runs of a tenant with the same value, of any type, run one at a time in the order of their
-     * confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
+     * confirmation. 1 to 200 characters. It can have an id, with KEEP or FAIL.
      */
     readonly sequence?: string | undefined;
     /**
-     * Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
-     * with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+     * Further calls delay the job until at most so long after the first. Needs a debounce, except that
+     * AFTER accepts 0.
      */
     readonly debounceMax?: Duration | undefined;
     /**
@@ -2681,8 +2670,7 @@ export declare namespace Api {
     readonly queue?: string | undefined;
     /**
      * true: the cluster remembers the request id for 24 hours, together with the type, the id and the
-     * sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
-     * and not 1000.
+     * sequence. It must be one that the caller keeps.
      */
     readonly lastingRequest?: boolean | undefined;
     /**
@@ -2744,7 +2732,10 @@ export declare namespace Api {
     readonly processInstanceKey: KeyInput<'processInstance'>;
     /** How long to wait while it runs. More than 50 s count as 50 s. Default: 0. */
     readonly wait?: Duration | undefined;
-    /** true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION. */
+    /**
+     * false: a failed run is refused with FAILED_PRECONDITION, as a gateway up to 4080aca02 also does if
+     * the field is absent. Default: true.
+     */
     readonly acceptsFailed?: boolean | undefined;
     /**
      * true: a response with the state RUNNING has an `explanation`. That takes queries and up to 2 s more,
@@ -2775,7 +2766,8 @@ export declare namespace Api {
     readonly state: ResultState;
     /**
      * Of a completed instance, as an object: what the handler of a job returned, or the variables of
-     * another instance. Empty in other states.
+     * another instance. Empty in other states. With the member `millrace:kind`, the handler has returned
+     * "nothing", or the "value" in the member `value`.
      */
     readonly result: Variables;
     /** Only in the state INCIDENT. */
@@ -3273,7 +3265,7 @@ export declare namespace Api {
     readonly hasIncident: boolean;
     /** What its handler has reported last. */
     readonly progress?: RunProgress | undefined;
-    /** It can be absent for a run from before feature level 4. */
+    /** It can be absent for a run that was stored before 0.5.0. */
     readonly enqueuedAt?: Date | undefined;
     /** When a delayed run is offered; outside of lists, also a retrying one. */
     readonly dueAt?: Date | undefined;
@@ -3393,7 +3385,7 @@ export declare namespace Api {
     readonly changedSince?: Date | number | string | undefined;
     /**
      * true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
-     * least one run. An older gateway returns runs without an input.
+     * least one run.
      */
     readonly withData?: boolean | undefined;
   }
@@ -3492,7 +3484,10 @@ export declare namespace Api {
     readonly nextPageToken: string;
   }
 
-  /** A message for a run. */
+  /**
+   * A message for a run. One that has ended as failed takes it for its retry, and `orEnqueue` then
+   * starts none.
+   */
   export interface SendToRunRequest {
     /** Required. */
     readonly ref: RunRef;
@@ -3508,9 +3503,8 @@ export declare namespace Api {
      */
     readonly orEnqueue?: EnqueueJobRequest | undefined;
     /**
-     * The name, from a caller with an edition: a run that has ended as failed then takes the message for
-     * its retry, and `orEnqueue` starts none. From feature level 5. It replaces `name`, so that an older
-     * gateway refuses the call.
+     * The same as `name`, and in its place. Gateways up to 4080aca02 let only such a message reach a
+     * failed run.
      */
     readonly nameUnderEdition?: string | undefined;
   }
@@ -3563,10 +3557,7 @@ export declare namespace Api {
     readonly missed?: ScheduleMissed | undefined;
     /** Each run starts up to so much later than its time, but before the next time. Default: 0. */
     readonly jitter?: Duration | undefined;
-    /**
-     * No time is earlier, also in a backfill. `every` counts from it. This and the following fields need
-     * feature level 4. Default (absent): none.
-     */
+    /** No time is earlier, also in a backfill. `every` counts from it. Default (absent): none. */
     readonly startAt?: Date | number | string | undefined;
     /** No time is later. Default (absent): none. */
     readonly endAt?: Date | number | string | undefined;
@@ -3581,11 +3572,11 @@ export declare namespace Api {
     readonly pauseOnFailure?: boolean | undefined;
     /** Only with `jobType`: the queue of its runs, as in EnqueueJobRequest. */
     readonly queue?: string | undefined;
-    /** Only with `jobType`: the tags of its runs. From feature level 5. Default (absent): none. */
+    /** Only with `jobType`: the tags of its runs. Default (absent): none. */
     readonly tags?: ScheduleTagsInput | undefined;
     /**
      * Only with `jobType`. true: while that type or its queue is suspended, a run starts and waits like
-     * an enqueued one. From feature level 5. Default: the time is dropped.
+     * an enqueued one. false: the time is dropped. Default (absent): true.
      */
     readonly waitWhenSuspended?: boolean | undefined;
   }
@@ -3624,10 +3615,7 @@ export declare namespace Api {
      * In milliseconds.
      */
     readonly jitter: number;
-    /**
-     * No time is earlier, also in a backfill. `every` counts from it. This and the following fields need
-     * feature level 4. Default (absent): none.
-     */
+    /** No time is earlier, also in a backfill. `every` counts from it. Default (absent): none. */
     readonly startAt?: Date | undefined;
     /** No time is later. Default (absent): none. */
     readonly endAt?: Date | undefined;
@@ -3642,11 +3630,11 @@ export declare namespace Api {
     readonly pauseOnFailure?: boolean | undefined;
     /** Only with `jobType`: the queue of its runs, as in EnqueueJobRequest. */
     readonly queue?: string | undefined;
-    /** Only with `jobType`: the tags of its runs. From feature level 5. Default (absent): none. */
+    /** Only with `jobType`: the tags of its runs. Default (absent): none. */
     readonly tags?: ScheduleTags | undefined;
     /**
      * Only with `jobType`. true: while that type or its queue is suspended, a run starts and waits like
-     * an enqueued one. From feature level 5. Default: the time is dropped.
+     * an enqueued one. false: the time is dropped. Default (absent): true.
      */
     readonly waitWhenSuspended?: boolean | undefined;
   }
@@ -3831,10 +3819,7 @@ export declare namespace Api {
     readonly from: Date | number | string;
     /** Its end, included. Times in the future are left out. */
     readonly to: Date | number | string;
-    /**
-     * `from` stands for its date in UTC, and the span begins with that day in the zone of the schedule.
-     * Below feature level 4, `from` counts as it is.
-     */
+    /** `from` stands for its date in UTC, and the span begins with that day in the zone of the schedule. */
     readonly fromIsDate?: boolean | undefined;
     /** The same for `to` and the end of its day. */
     readonly toIsDate?: boolean | undefined;

@@ -93,7 +93,7 @@ const ProcessInstanceCreationRuntimeInstruction: MessageShape = {
 const CreateProcessInstanceRequest: MessageShape = {
   processDefinitionKey: { value: VALUES.key },
   bpmnProcessId: { value: VALUES.string },
-  version: { value: VALUES.int32, defaultNumber: -1 },
+  version: { value: VALUES.int32, defaultValue: -1 },
   variables: { value: VALUES.variables },
   startInstructions: { message: ProcessInstanceCreationStartInstruction, isList: true },
   tenantId: { value: VALUES.string, isTenant: true },
@@ -686,10 +686,10 @@ const JobOptions: MessageShape = {
   backoffFrom: { value: VALUES.duration, wireName: 'backoffFromMs', hasPresence: true },
   backoffTo: { value: VALUES.duration, wireName: 'backoffToMs', hasPresence: true },
   priority: { value: VALUES.int32 },
-  failWhenExhausted: { value: VALUES.bool, hasPresence: true },
+  failWhenExhausted: { value: VALUES.bool, defaultValue: true, hasPresence: true },
   keepCompleted: { value: VALUES.duration, wireName: 'keepCompletedMs', hasPresence: true },
   keepFailed: { value: VALUES.duration, wireName: 'keepFailedMs', hasPresence: true },
-  edition: { value: VALUES.int32, hasPresence: true },
+  edition: { value: VALUES.int32, defaultValue: 2027, hasPresence: true },
 };
 const RunTags: MessageShape = {
   values: { value: VALUES.string, isList: true },
@@ -703,7 +703,7 @@ const EnqueueJobRequest: MessageShape = {
   keepId: { value: VALUES.duration, wireName: 'keepIdMs', hasPresence: true },
   delay: { value: VALUES.duration, wireName: 'delayMs' },
   debounce: { value: VALUES.duration, wireName: 'debounceMs' },
-  options: { message: JobOptions, hasPresence: true },
+  options: { message: JobOptions, hasPresence: true, isSentEmpty: true },
   requestPart: { value: VALUES.int32 },
   ifExists: { value: IfExists, hasPresence: true },
   at: { value: VALUES.time, wireName: 'atMs', hasPresence: true },
@@ -737,7 +737,7 @@ const EnqueueJobsResponse: MessageShape = {
 const GetResultRequest: MessageShape = {
   processInstanceKey: { value: VALUES.key, isRequired: true },
   wait: { value: VALUES.duration, wireName: 'waitMs' },
-  acceptsFailed: { value: VALUES.bool, hasPresence: true },
+  acceptsFailed: { value: VALUES.bool, defaultValue: true, hasPresence: true },
   explain: { value: VALUES.bool, hasPresence: true },
 };
 const ResultIncident: MessageShape = {
@@ -1100,7 +1100,7 @@ const ScheduleTags: MessageShape = {
 };
 const ScheduleSettings: MessageShape = {
   jobType: { value: VALUES.string },
-  jobOptions: { message: JobOptions, hasPresence: true },
+  jobOptions: { message: JobOptions, sentEmptyWith: 'jobType', hasPresence: true },
   processId: { value: VALUES.string },
   cron: { value: VALUES.string },
   timeZone: { value: VALUES.string },
@@ -2148,9 +2148,9 @@ export const CALLS = {
   deleteRun: call({ method: RunsService.deleteRun, request: DeleteRunRequest, response: DeleteRunResponse, idempotent: false }),
   listRuns: call({ method: RunsService.listRuns, request: ListRunsRequest, response: ListRunsResponse, idempotent: true }),
   countRuns: call({ method: RunsService.countRuns, request: CountRunsRequest, response: CountRunsResponse, idempotent: true }),
-  cancelRuns: call({ method: RunsService.cancelRuns, request: CancelRunsRequest, response: CancelRunsResponse, idempotent: false, selection: 'lenient' }),
-  retryRuns: call({ method: RunsService.retryRuns, request: RetryRunsRequest, response: RetryRunsResponse, idempotent: false, selection: 'lenient' }),
-  deleteRuns: call({ method: RunsService.deleteRuns, request: DeleteRunsRequest, response: DeleteRunsResponse, idempotent: false, selection: 'strict' }),
+  cancelRuns: call({ method: RunsService.cancelRuns, request: CancelRunsRequest, response: CancelRunsResponse, idempotent: false, hasSelection: true }),
+  retryRuns: call({ method: RunsService.retryRuns, request: RetryRunsRequest, response: RetryRunsResponse, idempotent: false, hasSelection: true }),
+  deleteRuns: call({ method: RunsService.deleteRuns, request: DeleteRunsRequest, response: DeleteRunsResponse, idempotent: false, hasSelection: true }),
   sendToRun: call({ method: RunsService.sendToRun, request: SendToRunRequest, response: SendToRunResponse, idempotent: 'byRequestId' }),
   setSchedule: call({ method: SchedulesService.setSchedule, request: SetScheduleRequest, response: SetScheduleResponse, idempotent: true }),
   getSchedule: call({ method: SchedulesService.getSchedule, request: GetScheduleRequest, response: GetScheduleResponse, idempotent: true }),
