@@ -113,10 +113,10 @@ describe('the set-up', () => {
   it('says which Node it wants', async () => {
     const { problemWithNode } = (await import(`${top}/tools/scripts/check-node.mjs`)) as { problemWithNode: (version: string) => string };
     expect(problemWithNode('18.20.4')).toBe(
-      'Expected Node 20.19 or newer, but this is Node 18.20.4. Install a current one from https://nodejs.org and run the command again.',
+      'Expected Node 26 or newer, but this is Node 18.20.4. Install a current one from https://nodejs.org and run the command again.',
     );
-    expect(problemWithNode('20.18.3')).toContain('20.18.3');
-    expect(['20.19.0', '22.0.0', '24.1.0'].map(problemWithNode)).toEqual(['', '', '']);
+    expect(problemWithNode('25.9.0')).toContain('25.9.0');
+    expect(['26.0.0', '26.15.1', '100.1.0'].map(problemWithNode)).toEqual(['', '', '']);
   });
 });
 

@@ -62,7 +62,7 @@ const trees = new WeakMap<SourceFile, ts.SourceFile>();
 export function parse(file: SourceFile): ts.SourceFile {
   const known = trees.get(file);
   if (known) return known;
-  const tree = ts.createSourceFile(file.path, file.text, ts.ScriptTarget.ES2023, true);
+  const tree = ts.createSourceFile(file.path, file.text, ts.ScriptTarget.ESNext, true);
   trees.set(file, tree);
   return tree;
 }

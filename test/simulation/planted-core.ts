@@ -18,7 +18,7 @@ export interface PlantedBug extends Bug {
 }
 
 const compilerOptions = {
-  target: typescript.ScriptTarget.ES2023,
+  target: typescript.ScriptTarget.ESNext,
   module: typescript.ModuleKind.ESNext,
   verbatimModuleSyntax: true,
   rewriteRelativeImportExtensions: true,

@@ -46,7 +46,7 @@ export async function buildEsm(folder) {
     platform: 'neutral',
     treeshake: false,
     tsconfig: false,
-    transform: { target: 'es2023', typescript: { onlyRemoveTypeImports: true } },
+    transform: { target: 'esnext', typescript: { onlyRemoveTypeImports: true } },
     // A development dependency is bundled: the builder reads durations, but its users need not install the contract and gRPC.
     external: (id) => !/^[.\0]/.test(id) && !isAbsolute(id) && !Object.keys(devDependencies).some((name) => id.startsWith(`${name}/`)),
     plugins: [requireApart(dist)],

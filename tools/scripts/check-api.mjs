@@ -52,7 +52,7 @@ function showErrors(message) {
 
 function configOf({ folder, name, file }) {
   const quiet = { default: { logLevel: 'none' } };
-  const compilerOptions = { target: 'ES2023', module: 'NodeNext', types: ['node'], strict: true, skipLibCheck: true };
+  const compilerOptions = { target: 'ESNext', module: 'NodeNext', types: ['node'], strict: true, skipLibCheck: true };
   return ExtractorConfig.prepare({
     packageJsonFullPath: join(root, folder, 'package.json'),
     configObjectFullPath: undefined,

@@ -15,10 +15,10 @@ const pages = [
   ...guides,
 ].filter((page) => page.endsWith('.md'));
 const options = {
-  target: typescript.ScriptTarget.ES2023,
+  target: typescript.ScriptTarget.ESNext,
   module: typescript.ModuleKind.NodeNext,
   moduleResolution: typescript.ModuleResolutionKind.NodeNext,
-  lib: ['lib.es2023.d.ts', 'lib.esnext.disposable.d.ts'],
+  lib: ['lib.esnext.d.ts'],
   types: ['node'],
   strict: true,
   noEmit: true,
