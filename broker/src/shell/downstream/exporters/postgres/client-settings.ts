@@ -25,8 +25,8 @@ export function waysOf({ hosts, settings }: PostgresAddress): readonly Way[] {
 
 /** Reads the certificates, so a renewed one counts from the next call on. Throws if one cannot be read. */
 export function clientSettingsOf({ host, hasTls }: Way, settings: Settings): Postgres.ClientConfig {
-  const { user, password, dbname, options, application_name: name = 'millrace', sslnegotiation = 'postgres' } = settings;
-  const driver = {
+  const { user, password, dbname, options, application_name: name = 'millrace', sslnegotiation } = settings;
+  return {
     host: host.host,
     port: host.port,
     ...(user !== undefined && { user }),
@@ -35,12 +35,11 @@ export function clientSettingsOf({ host, hasTls }: Way, settings: Settings): Pos
     ...(options !== undefined && { options }),
     application_name: name,
     ssl: hasTls && tlsOf(host, settings),
-    sslnegotiation: hasTls ? sslnegotiation : 'postgres',
+    sslnegotiation: hasTls && sslnegotiation === 'direct' ? 'direct' : 'postgres',
     enableChannelBinding: hasTls && settings.channel_binding === 'require',
     connectionTimeoutMillis: Number(settings.connect_timeout) > 0 ? Number(settings.connect_timeout) * 1_000 : CONNECT_MS_DEFAULT,
     keepAlive: true,
   };
-  return driver;
 }
 
 /** Whoever names a certificate does not want to fall back to plain text. */
