@@ -6,7 +6,7 @@ import { type Client, type ClientOptions, createClient } from '@millrace/client'
 import { GetResultResponse, type JobsServer, JobsService, ResultState } from '@millrace/proto/v1/jobs';
 import { expect, onTestFinished, test } from 'vitest';
 
-const QUICK = { backoffMin: '1ms', backoffMax: '1ms' } as const;
+const QUICK = { backoff: { from: '1ms', to: '1ms' } } as const;
 
 /** Returns the client of a gateway that is unavailable for so many calls. */
 async function afterOutage(failures: number, retry: NonNullable<ClientOptions['retry']>): Promise<Client> {

@@ -68,7 +68,7 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
   const warn = (warning: Error): void => void warnings.push(warning.message);
   process.on('warning', warn);
   const broker = await startBroker('system');
-  const client = createClient({ address: broker.gatewayAddress, env: {}, deadline: '60s', retry: { attemptsMax: 50, budget: '2m' } });
+  const client = createClient({ address: broker.gatewayAddress, env: {}, deadline: '60s', retry: { attempts: 50, budget: '2m' } });
   for (const source of sources) await client.deploy({ name: `${source}.bpmn`, content: taskProcess(source) });
   const totals = { created: 0, completed: 0, otherwise: 0, left: 0, drains: 0, kills: 0 };
   const start = (source: SourceChoice): RunningWorker => {

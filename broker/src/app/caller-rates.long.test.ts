@@ -47,7 +47,7 @@ test.each(['broker', 'proxy'])('a %s refuses a caller who is too fast, and names
   if (own !== fleet) onTestFinished(() => own.stop());
   const broker = await own.addCluster({ readModel: 'off', ...(kind === 'broker' ? { access } : {}) });
   const { gatewayAddress, restAddress } = kind === 'broker' ? broker : await own.addProxy({ access });
-  const fast = connectAs(gatewayAddress, 'fast', { retry: { attemptsMax: 2, backoffMax: '50ms' } });
+  const fast = connectAs(gatewayAddress, 'fast', { retry: { attempts: 2, backoff: { to: '50ms' } } });
   await connectAs(broker.gatewayAddress, 'fast').deploy([{ name: 'p.bpmn', content: file(between('work', serviceTask('work'))) }]);
   expect(await Promise.all(Array.from({ length: 15 }, () => fast.createInstance({ processId: 'process' })))).toHaveLength(15);
 

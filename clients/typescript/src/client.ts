@@ -28,7 +28,6 @@ import { GatewayList } from './connection/gateway-list.ts';
 import { GatewaySilence } from './connection/gateway-silence.ts';
 import { credentialsSource, type TlsOptions } from './connection/tls.ts';
 import { createFetch } from './connection/tls-fetch.ts';
-import { type DeprecatedClientMembers, withDeprecatedMembers } from './deprecated.ts';
 import { type Edition, resolveEdition } from './edition.ts';
 import { optionsFromEnvironment } from './environment.ts';
 import { GATEWAY_BYTES_MAX } from './errors/error-texts.ts';
@@ -53,7 +52,6 @@ import { runCalls } from './runs/run-calls.ts';
 import type { Runs } from './runs/runs.ts';
 import { scheduleCalls } from './runs/schedule-calls.ts';
 import type { Schedules } from './runs/schedules.ts';
-import { applyCodec } from './values/apply-codec.ts';
 import type { VariableCodec } from './values/codec.ts';
 import { type Duration, parseDuration } from './values/duration.ts';
 import { checkNames, checkNamesOfCall, type NamesOf } from './values/known-names.ts';
@@ -79,7 +77,6 @@ export interface Client
     SuspensionCommands,
     LimitCommands,
     WorkerCommands,
-    DeprecatedClientMembers,
     Questions {
   /** The gateways of the client, host:port. */
   readonly addresses: readonly string[];
@@ -99,12 +96,12 @@ export interface Client
   readonly api: ClientApi;
   /** Start a job or a process at given times. Millrace only. */
   readonly schedules: Schedules;
-  /** Finds, cancels and retries enqueued, scheduled and called jobs. Millrace only, from feature level 4. */
+  /** Finds, cancels and retries enqueued, scheduled and called jobs. Millrace only. */
   readonly runs: Runs;
   /**
    * Cancels and deletes the instances, messages and schedules that have a value in a variable, and waits until no file of the history
-   * has their bytes. Look at `uncovered` and `sharedInstanceKeys` in the result. After a failure, repeat it. Millrace only, from feature
-   * level 3. INVALID_ARGUMENT if several tenants have the value; FAILED_PRECONDITION if an instance does not end.
+   * has their bytes. Look at `uncovered` and `sharedInstanceKeys` in the result. After a failure, repeat it. Millrace only.
+   * INVALID_ARGUMENT if several tenants have the value; FAILED_PRECONDITION if an instance does not end.
    *
    * @example
    * const { instances, uncovered } = await client.erase({ variable: 'customerId', value: 17 });
@@ -112,7 +109,7 @@ export interface Client
   erase(request: ErasureRequest): Promise<Erasure>;
   /**
    * Finds the codec's objects that running work refers to, or has referred to `within` the past time. Each partition reads its
-   * whole state for it. Millrace only, from feature level 4. It never gives a part: PERMISSION_DENIED unless the caller may read everything,
+   * whole state for it. Millrace only. It never gives a part: PERMISSION_DENIED unless the caller may read everything,
    * FAILED_PRECONDITION without all clusters of a fleet, and UNAVAILABLE without all partitions.
    */
   referencedObjects(within: Duration): Promise<ReferencedObjects>;
@@ -219,7 +216,6 @@ export function createClient(options: ClientOptions = {}): Client {
     retry: retryPolicy(options.retry),
     deadlineMs,
     tenantId: options.tenantId ?? env.tenantId ?? '',
-    edition: resolveEdition(options.edition, options.env),
   });
   const closing = new AbortController();
   allowManyListeners(closing.signal);
@@ -239,7 +235,13 @@ export function createClient(options: ClientOptions = {}): Client {
     deadlineMs,
     closing: closing.signal,
   };
-  const shared = { codec: options.codec, addresses: gateways.map(({ target }) => target), close, [Symbol.asyncDispose]: () => close() };
+  const shared = {
+    edition: resolveEdition(options.edition, options.env),
+    codec: options.codec,
+    addresses: gateways.map(({ target }) => target),
+    close,
+    [Symbol.asyncDispose]: () => close(),
+  };
   return clientOver(transport, rest, shared);
 }
 
@@ -249,10 +251,10 @@ export function createClient(options: ClientOptions = {}): Client {
 function clientOver(
   transport: Transport,
   rest: RestSettings,
-  shared: Pick<Client, 'codec' | 'addresses' | 'close' | typeof Symbol.asyncDispose>,
+  shared: Pick<Client, 'edition' | 'codec' | 'addresses' | 'close' | typeof Symbol.asyncDispose>,
 ): Client {
   const [api, unchecked] = [createApi(transport), createUncheckedApi(transport)];
-  const client: Omit<Client, 'command'> = {
+  const client: Client = {
     ...shared,
     api,
     ...createQuestions(rest),
@@ -273,7 +275,6 @@ function clientOver(
       ...createWorkerCommands(unchecked),
     }),
     tenantId: transport.tenantId,
-    edition: transport.edition,
     schedules: scheduleCalls(transport, unchecked),
     runs: runCalls(transport, api),
     erase: async (request) => await erase({ ...request, tenantId: request.tenantId ?? transport.tenantId }, rest),
@@ -285,7 +286,7 @@ function clientOver(
       return clientOver(withCallDefaults(transport, defaults), withQuestionDefaults(rest, defaults), shared);
     },
   };
-  return withDeprecatedMembers(shared.codec ? applyCodec(client, shared.codec) : client);
+  return shared.codec?.wrapClient(client) ?? client;
 }
 
 const CLOSE_OPTION_NAMES: NamesOf<CloseOptions> = { grace: true };

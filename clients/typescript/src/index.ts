@@ -52,7 +52,6 @@ export type { Batches } from './calls/iterate-stream.ts';
 export { type Client, createClient } from './client.ts';
 export type { TlsOptions } from './connection/tls.ts';
 export { createFetch } from './connection/tls-fetch.ts';
-export type { AwaitStep, Command, CommandName, CommandOf, CommandSettings } from './deprecated.ts';
 export { type Edition, resolveEdition } from './edition.ts';
 export { type ErrorCode, type ErrorDetails, MillraceError } from './errors/errors.ts';
 export { failureBackoff } from './jobs/failure-backoff.ts';

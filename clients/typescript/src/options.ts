@@ -3,7 +3,6 @@
 import type { AuthOptions } from './auth/auth.ts';
 import type { Interceptor } from './calls/interceptor.ts';
 import type { TlsOptions } from './connection/tls.ts';
-import type { Edition } from './edition.ts';
 import type { VariableCodec } from './values/codec.ts';
 import type { Duration } from './values/duration.ts';
 
@@ -21,12 +20,6 @@ export interface RetryOptions {
   readonly attempts?: number | undefined;
   /** Each wait is a random part of a bound that begins at `from` and doubles up to `to`. Default: from 100 ms to 5 s. */
   readonly backoff?: { readonly from?: Duration | undefined; readonly to?: Duration | undefined } | undefined;
-  /** Stands for `attempts`, unless that is set. */
-  readonly attemptsMax?: number | undefined;
-  /** Stands for `backoff.from`, unless that is set. */
-  readonly backoffMin?: Duration | undefined;
-  /** Stands for `backoff.to`, unless that is set. */
-  readonly backoffMax?: Duration | undefined;
   /** No attempt begins later than this after the first one. Default: 60 s. */
   readonly budget?: Duration | undefined;
   /**
@@ -103,8 +96,8 @@ export interface ClientOptions {
   readonly messageBytesMax?: number | undefined;
   /** Tenant of requests that name none. Default: the default tenant of the cluster. */
   readonly tenantId?: string | undefined;
-  /** With 2027, `onExhausted` is `fail` by default. Default: `MILLRACE_EDITION`, else none. */
-  readonly edition?: Edition | undefined;
+  /** Has no effect. */
+  readonly edition?: 2027 | undefined;
   /** Name of the program in the user agent of its calls. Default: 'millrace-client'. */
   readonly userAgent?: string | undefined;
   /**

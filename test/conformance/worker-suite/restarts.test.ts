@@ -32,7 +32,7 @@ afterAll(() => broker?.stop());
 test(`a broker killed ${RESTARTS} times: no job is lost, none is completed twice`, { timeout: 120_000 + RESTARTS * 45_000 }, async () => {
   const opened = await startBroker('system');
   broker = opened;
-  const retry = { attemptsMax: 50, budget: '2m', unsentBudget: '2m' } as const;
+  const retry = { attempts: 50, budget: '2m', unsentBudget: '2m' } as const;
   const client = createClient({ address: opened.gatewayAddress, env: {}, deadline: '2m', retry });
   await client.deploy({ name: 'restarts.bpmn', content: taskProcess('restarts') });
   const handled = new Map<string, number>();

@@ -92,7 +92,7 @@ export interface ClusterState {
   readonly messageMove: MessageMove | undefined;
   /** The archive of each partition. Empty if no broker has one. */
   readonly archive?: readonly ArchiveHealth[];
-  /** The feature level in force; 0 from releases without levels. */
+  /** The feature level in force. */
   readonly featureLevel?: number;
   /** The software of all brokers and gateways. */
   readonly builds?: readonly MemberBuild[];

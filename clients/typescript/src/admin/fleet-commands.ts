@@ -91,7 +91,7 @@ export interface ClusterRequest {
 
 /** Options of a change that can lose or repeat work. */
 export interface RiskyChangeOptions extends CallOptions {
-  /** Is told of the risks after the change has succeeded, if it has any. Brokers log the same text; those of earlier releases send none. */
+  /** Is told of the risks after the change has succeeded, if it has any. Brokers log the same text. */
   readonly onWarning?: ((warning: string) => void) | undefined;
 }
 

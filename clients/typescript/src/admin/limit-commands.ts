@@ -39,7 +39,7 @@ export interface JobLimitUse extends JobLimit {
   readonly differsBetweenClusters: boolean;
 }
 
-/** These need a cluster at feature level 2. Changes need the permission `administer`. */
+/** Changes need the permission `administer`. */
 export interface LimitCommands {
   /**
    * Sets the limit of a job type, in place of the one that it has. It also holds for jobs that wait or run already.

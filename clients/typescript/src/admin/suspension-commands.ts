@@ -65,7 +65,7 @@ export interface Suspension {
   readonly differsBetweenClusters: boolean;
 }
 
-/** `suspend` and `resume` need the permission `operate`, and a cluster at feature level 2. */
+/** `suspend` and `resume` need the permission `operate`. */
 export interface SuspensionCommands {
   /**
    * Suspends an instance, a process or a job type. Timers, messages, signals and the outcomes of running jobs are kept

@@ -34,7 +34,7 @@ beforeAll(async () => {
       failJob: () => new Promise(() => {}),
     },
   });
-  client = createClient({ address: stub.address, env: {}, retry: { backoffMin: 1, backoffMax: 2, attemptsMax: 3 } });
+  client = createClient({ address: stub.address, env: {}, retry: { backoff: { from: 1, to: 2 }, attempts: 3 } });
 });
 afterAll(async () => {
   await client.close();

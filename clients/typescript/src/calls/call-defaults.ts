@@ -14,7 +14,6 @@ export function withCallDefaults(transport: Transport, defaults: CallOptions): T
   };
   return {
     tenantId: transport.tenantId,
-    edition: transport.edition,
     hasInterceptors: transport.hasInterceptors,
     deadline: defaults.deadline ?? transport.deadline,
     unary: (method, request, traits, options) => transport.unary(method, request, traits, merged(options)),

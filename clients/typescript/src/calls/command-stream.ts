@@ -48,7 +48,7 @@ export class CommandStream {
   readonly #onEnd: (hasWorked: boolean) => void;
   readonly #timer = setInterval(() => this.#tick(), TICK_MS).unref();
   readonly #open = new Map<number, OpenCommand>();
-  /** Methods that an older gateway may serve only as calls of their own. */
+  /** Methods that the gateway has sent back to be calls of their own, as it does for a large answer. */
   readonly #refused = new Set<StreamedMethod>();
   #unsent: OpenCommand[] = [];
   #bytes = 0;

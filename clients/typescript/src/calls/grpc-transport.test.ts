@@ -14,7 +14,7 @@ import type { Interceptor } from './interceptor.ts';
 
 const clients: Client[] = [];
 const stubs: StubGateway[] = [];
-const quick = { backoffMin: 1, backoffMax: 2 } as const;
+const quick = { backoff: { from: 1, to: 2 } } as const;
 const created = { processDefinitionKey: 1n, bpmnProcessId: 'p', version: 1, processInstanceKey: 2n, tenantId: '', tags: [] };
 const topology = { brokers: [], clusterSize: 1, partitionsCount: 1, replicationFactor: 1, gatewayVersion: '8.6.0', clusterId: '' };
 
@@ -65,7 +65,7 @@ describe('repetition', () => {
     };
     process.on('warning', note);
     const gateway = await stub({ unary: { completeJob: failing(60, fault('RESOURCE_EXHAUSTED'), {}) } });
-    const one = client({ address: gateway.address, retry: { attemptsMax: 20, backoffMin: 1, backoffMax: 20 } });
+    const one = client({ address: gateway.address, retry: { attempts: 20, backoff: { from: 1, to: 20 } } });
     const { signal } = new AbortController();
     const jobs = Array.from({ length: 40 }, (_, index) => key<'job'>(String(index + 1)));
     await Promise.all(jobs.map((jobKey, index) => one.completeJob({ jobKey }, index % 2 === 0 ? { signal } : {})));
@@ -99,9 +99,9 @@ describe('repetition', () => {
     expect(gateway.calls.get('completeJob')).toBe(1);
   });
 
-  it('gives up after attemptsMax and says how often it tried', async () => {
+  it('gives up after its attempts and says how often it tried', async () => {
     const gateway = await stub({ unary: { topology: () => Promise.reject(fault('UNAVAILABLE')) } });
-    const call = client({ address: gateway.address, retry: { ...quick, attemptsMax: 3 } }).topology();
+    const call = client({ address: gateway.address, retry: { ...quick, attempts: 3 } }).topology();
     await expect(call).rejects.toMatchObject({ code: 'UNAVAILABLE', retryable: true, details: { attempts: 3, method: 'Topology' } });
     expect(gateway.calls.get('topology')).toBe(3);
   });
@@ -116,7 +116,7 @@ describe('repetition', () => {
 
   it('repeats a message only when its id protects it', async () => {
     const gateway = await stub({ unary: { publishMessage: () => Promise.reject(fault('UNAVAILABLE')) } });
-    const { publishMessage } = client({ address: gateway.address, retry: { ...quick, attemptsMax: 2 } });
+    const { publishMessage } = client({ address: gateway.address, retry: { ...quick, attempts: 2 } });
     await publishMessage({ name: 'paid' }).catch(() => {});
     expect(gateway.calls.get('publishMessage')).toBe(1);
     await publishMessage({ name: 'paid', messageId: 'm', timeToLive: '1m' }).catch(() => {});
@@ -146,7 +146,7 @@ describe('deadlines and signals', () => {
 
   it('ends a command by its signal, also between attempts', async () => {
     const gateway = await stub({ unary: { completeJob: never, topology: () => Promise.reject(fault('UNAVAILABLE')) } });
-    const made = client({ address: gateway.address, retry: { backoffMin: '1h', backoffMax: '1h' } });
+    const made = client({ address: gateway.address, retry: { backoff: { from: '1h', to: '1h' } } });
     const early = new AbortController();
     const asked = made.completeJob({ jobKey: key('1') }, { signal: early.signal });
     const waiting = made.topology({ signal: early.signal });
@@ -270,7 +270,7 @@ describe('several gateways', () => {
     const working = await stub({ unary: { topology: () => topology } });
     // Each client begins with a random gateway.
     for (let round = 0; round < 10; round += 1) {
-      const { topology: ask } = client({ addresses: [refusing.address, working.address], retry: { ...quick, attemptsMax: 2 } });
+      const { topology: ask } = client({ addresses: [refusing.address, working.address], retry: { ...quick, attempts: 2 } });
       await Promise.all([ask(), ask(), ask()]);
     }
     expect(working.calls.get('topology')).toBe(30);
@@ -279,7 +279,7 @@ describe('several gateways', () => {
   it('asks another gateway when one does not answer', async () => {
     const silent = await stub({ unary: { topology: () => new Promise<never>(() => undefined) } });
     const working = await stub({ unary: { topology: () => topology } });
-    const settings = { addresses: [silent.address, working.address], deadline: '500ms', retry: { ...quick, attemptsMax: 2 } } as const;
+    const settings = { addresses: [silent.address, working.address], deadline: '500ms', retry: { ...quick, attempts: 2 } } as const;
     await Promise.all(Array.from({ length: 10 }, () => client(settings).topology()));
     expect(working.calls.get('topology')).toBe(10);
   });
@@ -325,7 +325,7 @@ describe('several gateways', () => {
   it('tries what never left until its deadline, however many attempts that takes', async () => {
     const gone = await stub({ unary: { createProcessInstance: () => created } });
     gone.stop();
-    const made = client({ address: gone.address, retry: { ...quick, attemptsMax: 2 }, deadline: '10s' });
+    const made = client({ address: gone.address, retry: { ...quick, attempts: 2 }, deadline: '10s' });
     const start = made.createInstance({ processId: 'p' });
     await pause(1_500);
     await stub({ unary: { createProcessInstance: () => created } }, { port: gone.port });
@@ -335,7 +335,7 @@ describe('several gateways', () => {
 
   it('finds a gateway that comes back', async () => {
     const first = await stub({ unary: { topology: () => topology } });
-    const { topology: ask } = client({ address: first.address, retry: { backoffMin: '20ms', backoffMax: '200ms', attemptsMax: 50 } });
+    const { topology: ask } = client({ address: first.address, retry: { backoff: { from: '20ms', to: '200ms' }, attempts: 50 } });
     await ask();
     first.stop();
     const asked = ask();
@@ -451,7 +451,7 @@ describe('close', () => {
 
   it('ends a command that waits between attempts', async () => {
     const gateway = await stub({ unary: { topology: () => Promise.reject(fault('UNAVAILABLE')) } });
-    const waiting = client({ address: gateway.address, retry: { backoffMin: '1h', backoffMax: '1h' } });
+    const waiting = client({ address: gateway.address, retry: { backoff: { from: '1h', to: '1h' } } });
     const ended = Promise.allSettled([waiting.topology()]);
     await vi.waitFor(() => expect(gateway.calls.get('topology')).toBe(1), 5_000);
     await waiting.close();

@@ -9,7 +9,6 @@ import type { Authenticator } from '../auth/authenticator.ts';
 import type { Connections } from '../connection/connections.ts';
 import type { Endpoint } from '../connection/endpoint.ts';
 import type { GatewayList } from '../connection/gateway-list.ts';
-import type { Edition } from '../edition.ts';
 import { closedError, type ErrorDetails, invalidArgument, MillraceError } from '../errors/errors.ts';
 import type { CallOptions, Headers } from '../options.ts';
 import { parseDuration } from '../values/duration.ts';
@@ -32,7 +31,6 @@ export interface GrpcTransportOptions {
   /** How long one attempt may take, ms. */
   readonly deadlineMs: number;
   readonly tenantId: string;
-  readonly edition: Edition | undefined;
 }
 
 /** What one attempt sends beside its message. */
@@ -57,7 +55,6 @@ type StreamOpener<S> = (client: Client, metadata: Metadata, deadline: { deadline
 export class GrpcTransport implements Transport {
   readonly tenantId: string;
   readonly deadline = undefined;
-  readonly edition: Edition | undefined;
   readonly hasInterceptors: boolean;
   readonly #options: GrpcTransportOptions;
   readonly #metadata: CallMetadata;
@@ -68,7 +65,6 @@ export class GrpcTransport implements Transport {
 
   constructor(options: GrpcTransportOptions) {
     this.tenantId = options.tenantId;
-    this.edition = options.edition;
     this.hasInterceptors = options.interceptor !== undefined;
     this.#options = options;
     this.#metadata = new CallMetadata(options.headers, options.authenticator, options.deadlineMs);

@@ -62,7 +62,7 @@ const table: readonly (readonly [string, string, (asked: Client) => Promise<unkn
 
 beforeAll(async () => {
   stub = await startStubGateway({ unary: Object.fromEntries(table.map(([, rpc]) => [rpc, refuse])) });
-  client = createClient({ address: stub.address, env: {}, retry: { attemptsMax: 3, backoffMin: 1, backoffMax: 2 } });
+  client = createClient({ address: stub.address, env: {}, retry: { attempts: 3, backoff: { from: 1, to: 2 } } });
 });
 afterAll(async () => {
   await client.close();

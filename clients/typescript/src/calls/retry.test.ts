@@ -43,7 +43,7 @@ describe('retry', () => {
     const waits = [900, 900, 900, 61_000];
     const attempt = (): Promise<never> => Promise.reject(new MillraceError('RESOURCE_EXHAUSTED', `retry after ${waits.shift()} ms`));
     const pause = vi.fn<(spanMs: number) => Promise<void>>(async () => {});
-    const limits = { policy: retryPolicy({ attemptsMax: 2, backoffMax: 1 }), deadlineMs: 50, idempotent: false, pause };
+    const limits = { policy: retryPolicy({ attempts: 2, backoff: { to: 1 } }), deadlineMs: 50, idempotent: false, pause };
     await expect(callWithRetries(attempt, limits)).rejects.toMatchObject({ retryable: true, details: { retryAfterMs: 61_000 } });
     expect(pause.mock.calls).toEqual([[901], [901], [901]]);
   });

@@ -48,9 +48,6 @@ const NO_RETRY: RetryPolicy = { attemptsMax: 1, backoffMinMs: 0, backoffMaxMs: 0
 const OPTION_NAMES: NamesOf<RetryOptions> = {
   attempts: true,
   backoff: true,
-  attemptsMax: true,
-  backoffMin: true,
-  backoffMax: true,
   budget: true,
   unsentBudget: true,
 };
@@ -63,9 +60,9 @@ export function retryPolicy(options: RetryOptions | false | undefined): RetryPol
   if (options === false) return NO_RETRY;
   checkOptions(options ?? {});
   return {
-    attemptsMax: Math.max(1, Math.trunc(options?.attempts ?? options?.attemptsMax ?? 7)),
-    backoffMinMs: Math.max(1, parseDuration(options?.backoff?.from ?? options?.backoffMin ?? '100ms')),
-    backoffMaxMs: Math.max(1, parseDuration(options?.backoff?.to ?? options?.backoffMax ?? '5s')),
+    attemptsMax: Math.max(1, Math.trunc(options?.attempts ?? 7)),
+    backoffMinMs: Math.max(1, parseDuration(options?.backoff?.from ?? '100ms')),
+    backoffMaxMs: Math.max(1, parseDuration(options?.backoff?.to ?? '5s')),
     budgetMs: parseDuration(options?.budget ?? '60s'),
     unsentBudgetMs: options?.unsentBudget === undefined ? undefined : parseDuration(options.unsentBudget),
   };

@@ -5,7 +5,6 @@
 import type { ClientDuplexStream, ClientReadableStream } from '@grpc/grpc-js';
 import type { Endpoint } from '../connection/endpoint.ts';
 import type { GatewayList } from '../connection/gateway-list.ts';
-import type { Edition } from '../edition.ts';
 import type { MillraceError } from '../errors/errors.ts';
 import type { CallOptions } from '../options.ts';
 import type { Duration } from '../values/duration.ts';
@@ -68,7 +67,6 @@ export interface Transport {
   bidiStream<Q, A>(method: Method<Q, A>, options?: CallOptions): Promise<OpenStream<ClientDuplexStream<Q, A>>>;
   /** Tenant of requests that name none; '' is the default tenant of the cluster. */
   readonly tenantId: string;
-  readonly edition: Edition | undefined;
   /** Whether interceptors see each call. */
   readonly hasInterceptors: boolean;
   /** Deadline that `client.with` sets for every call; undefined when it sets none. */

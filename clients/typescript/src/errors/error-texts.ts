@@ -1,4 +1,4 @@
-/** Reads the texts of errors that have no typed reason: those of Zeebe, of older brokers, and of grpc-js. */
+/** Reads the texts of errors that have no typed reason: those of Zeebe and of grpc-js. */
 import type { ErrorCode, ErrorDetails } from './errors.ts';
 
 interface Explanation {
@@ -57,23 +57,10 @@ export function explainMessageSize(details: string): string {
   return details;
 }
 
-const NEEDS_RUNS =
-  "Runs and their options need Millrace at feature level 4: upgrade all brokers, gateways and proxies, then run 'millrace admin finalize'";
-
-const NEEDS_LEVEL_5 =
-  "An option of this job needs Millrace at feature level 5: upgrade all brokers, gateways and proxies, then run 'millrace admin finalize'";
-
-/** Adds the cure if a gateway lacks the calls of jobs, runs, steps or schedules; returns all other texts as they are. */
+/** Adds the cause if a gateway lacks the calls of jobs, runs, steps or schedules; returns all other texts as they are. */
 export function explainMissingMethod(details: string): string {
-  if (/method.*millrace\.v1\.Runs\/(?:RetryRunWith|DeleteRun)/i.test(details))
-    return NEEDS_RUNS.replace('Runs and their options', 'Deleting runs, and the options input and ifState,').replace('level 4', 'level 5');
-  if (/method.*millrace\.v1\.Runs\/|^Expected a request part from 0 to 99, but it is 10\d\d$/i.test(details)) return NEEDS_RUNS;
-  if (/^Expected 'ifExists' or a debounce|longest wait of 0 ms, but it is missing$/.test(details))
-    return `${details}. With 'after' or the edition, it needs feature level 5: upgrade all brokers, gateways and proxies, then run 'millrace admin finalize'`;
-  if (/^Expected a request part from 0 to 99, but it is 20\d\d$/.test(details)) return NEEDS_LEVEL_5;
-  if (details.endsWith('a call needs either a job type or a process id')) return `${details}. If it has one: ${NEEDS_RUNS}`;
-  return /method.*millrace\.v1\.(?:Jobs|Journal|Progress|Schedules)\//i.test(details)
-    ? `${details}. It needs Millrace at feature level 3: upgrade all brokers, gateways and proxies, then run 'millrace admin finalize'`
+  return /method.*millrace\.v1\.(?:Jobs|Journal|Progress|Runs|Schedules)\//i.test(details)
+    ? `${details}. Only Millrace has this call: connect to a broker or a proxy of Millrace`
     : details;
 }
 

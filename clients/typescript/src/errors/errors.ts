@@ -20,7 +20,7 @@ export interface ErrorDetails {
   readonly reason?: string | undefined;
   /**
    * Which of several causes of the code it is, such as 'RATE_LIMITED' or 'DEFINITION_NOT_FOUND'. Later versions may add more.
-   * Undefined if the code says all, and for most refusals of Zeebe and of older brokers.
+   * Undefined if the code says all, and for most refusals of Zeebe.
    */
   readonly typedReason?: string | undefined;
   /** Size of the request, bytes. */

@@ -25,7 +25,7 @@ export interface JobRequest {
    * without an outcome. A whole number; 0: tokens, but no incident. Default: neither.
    */
   readonly maxLostLeases?: number | undefined;
-  /** With `maxLostLeases`: the latest edition whose journals the caller can serve. It gets no job with a later one. Default: none. */
+  /** With `maxLostLeases`: the latest format of journals that the caller can serve. It gets no job with a later one. Default: 0. */
   readonly journalEdition?: number | undefined;
 }
 

@@ -76,7 +76,7 @@ export interface Job<V extends object = Variables> {
   readonly worker: string;
   /**
    * Counts the attempts of the job over all workers, from 1: a failure that uses a retry and a lost lease end one. It is always 1
-   * without a `leaseToken`, as from Zeebe and below feature level 3.
+   * without a `leaseToken`, as from Zeebe.
    * Only a job that a test has made can lack it.
    */
   readonly attempt?: number;
@@ -102,13 +102,13 @@ export interface Job<V extends object = Variables> {
   readonly tags: readonly string[];
   /** Names this activation in commands; undefined unless the request had `maxLostLeases` and the broker gives tokens. */
   readonly leaseToken?: string | undefined;
-  /** Of an enqueued, scheduled or called job with a `leaseToken`, from feature level 4. */
+  /** Of an enqueued, scheduled or called job with a `leaseToken`. */
   readonly run?: RunOfJob | undefined;
-  /** With `run`: whether it ends as failed after its last attempt. Older brokers send neither this nor `runQueue`. */
+  /** With `run`: whether it ends as failed after its last attempt. */
   readonly runFailsWhenExhausted?: boolean | undefined;
   /** With `run`: its queue, if it is in one. */
   readonly runQueue?: string | undefined;
-  /** The edition of the program that started the run; 0 for none. Undefined if the broker does not say. */
+  /** With `run`: the format of its input and result, 2027 or 0. */
   readonly runEdition?: number | undefined;
 }
 

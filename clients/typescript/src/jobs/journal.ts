@@ -47,17 +47,17 @@ export interface JobJournal {
   readonly settled: readonly JournalEntry[];
   /** How long its handler must be idle before the job is parked, in milliseconds. */
   readonly parkDelayMs: number;
-  /** Entries that have not settled. A job brings only its calls, unless the journal has an edition. */
+  /** Entries that have not settled. A job with a journal of format 0 brings only its calls. */
   readonly open?: readonly JournalEntry[] | undefined;
   /** The run was canceled or has failed for good, so its steps are to be undone. */
   readonly isUndoing?: boolean | undefined;
-  /** The edition whose rules the journal keeps; 0 for none. Undefined if it has no entry, and below feature level 5. */
+  /** The format of the journal: 2027 or 0. Undefined if it has no entry. */
   readonly edition?: number | undefined;
 }
 
 /** A step that has ended, or a sleep, wait or call that begins. `value` and `variables` are JSON text; times are whole milliseconds. */
 export type NewJournalEntry = Pick<JournalEntry, 'name' | 'occurrence'> & {
-  /** The edition whose rules the worker follows. That of the first entry stays with the journal. From feature level 5. */
+  /** The format that the worker writes. That of the first entry stays with the journal. Default: 0. */
   readonly edition?: number | undefined;
   /** The races that it is inside, the outermost first, and whether it decides the last of them when it settles. */
   readonly race?: { readonly names: readonly string[]; readonly decides: boolean } | undefined;
@@ -120,9 +120,9 @@ export interface WriteJournalRequest extends HandOverJobRequest {
   readonly resumeWithParkDelayMs?: number | undefined;
   /** With `park`: the broker may first wait so long for an entry to settle, up to 5,000 ms. Default: not at all. */
   readonly stayMs?: number | undefined;
-  /** Steps without an entry: those with an undo that are about to run, and those that have failed. Ignored below feature level 5. */
+  /** Steps without an entry: those with an undo that are about to run, and those that have failed. */
   readonly marks?: Readonly<Record<'started' | 'failed', readonly Pick<JournalEntry, 'name' | 'occurrence'>[]>> | undefined;
-  /** Why the handler cannot account for a journal of an edition. The job is parked, and offered again after a growing pause. */
+  /** Why the handler cannot account for the journal. The job is parked, and offered again after a growing pause. */
   readonly handBack?: string | undefined;
 }
 
@@ -134,7 +134,7 @@ export interface WrittenJournal {
   readonly parked: boolean;
   /** Time until the next open sleep or time-out is due; undefined if there is none. */
   readonly nextDueInMs?: number | undefined;
-  /** The edition whose rules the journal keeps; 0 for none. Undefined below feature level 5. */
+  /** The format of the journal, unless that is 0. */
   readonly edition?: number | undefined;
 }
 
@@ -243,9 +243,15 @@ function kindToWire(entry: NewJournalEntry): NewEntry {
 
 function callToWire(entry: Extract<NewJournalEntry, { readonly kind: 'call' }>): CallEntry {
   const { jobType, processId, variables, attempts = 0, priority = 0 } = entry;
-  const backoff = { backoffFromMs: int64(entry.backoffFromMs) ?? 0n, backoffToMs: int64(entry.backoffToMs) ?? 0n };
-  const newer = {
-    failWhenExhausted: entry.failWhenExhausted || undefined,
+  return {
+    jobType,
+    processId,
+    variables,
+    attempts,
+    priority,
+    backoffFromMs: int64(entry.backoffFromMs) ?? 0n,
+    backoffToMs: int64(entry.backoffToMs) ?? 0n,
+    failWhenExhausted: entry.failWhenExhausted,
     queue: entry.queue,
     delayMs: int64(entry.delayMs),
     atMs: int64(entry.atMs),
@@ -254,8 +260,6 @@ function callToWire(entry: Extract<NewJournalEntry, { readonly kind: 'call' }>):
     keepFailedMs: int64(entry.keepFailedMs),
     timeoutMs: int64(entry.timeoutMs),
   };
-  const target = Object.values(newer).some((value) => value !== undefined) ? { newerJobType: jobType } : { jobType };
-  return { ...target, processId, variables, attempts, priority, ...backoff, ...newer };
 }
 
 function int64(milliseconds: number | undefined): bigint | undefined {

@@ -48,7 +48,7 @@ export async function awaitResult<Out>(transport: Transport, key: KeyInput, opti
       },
     );
     if (answer === undefined) continue;
-    if (answer.state === ResultState.RESULT_STATE_COMPLETED) return readRunResult(decodeVariables(answer.result), transport.edition) as Out;
+    if (answer.state === ResultState.RESULT_STATE_COMPLETED) return readRunResult(decodeVariables(answer.result)) as Out;
     if (answer.incident !== undefined) throw incidentError(key, answer.incident);
     const { failure } = answer;
     if (failure !== undefined)

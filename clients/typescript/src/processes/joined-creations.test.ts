@@ -78,7 +78,7 @@ it.each([
     {},
     [7, 1],
   ],
-  ['of an earlier version', {}, true, {}, [7, 0]],
+  ['that lacks such calls', {}, true, {}, [7, 0]],
   ['that an interceptor watches', { createProcessInstances: createAll }, true, { interceptors: [(call, next) => next(call)] }, [4, 0]],
 ] satisfies [string, Record<string, UnaryStub>, boolean, ClientOptions, number[]][])(
   'each instance has its own call with a gateway %s',

@@ -122,7 +122,7 @@ export interface ResourceCommands {
   /**
    * Deploys resources together: all of them or none. INVALID_ARGUMENT when a file cannot be read or
    * is invalid; the message names all problems. If one has changed, all get a new version; with `onlyChanged`, just that one
-   * and those that are bound to its deployment. Zeebe and clusters below feature level 3 ignore this option.
+   * and those that are bound to its deployment. Zeebe ignores this option.
    *
    * @example
    * await client.deploy(['order.bpmn', 'price.dmn']);

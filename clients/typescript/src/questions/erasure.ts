@@ -48,17 +48,17 @@ export interface Erasure {
   readonly sameIdCount: number;
   /** Longer or differently spelled paths at which others have the value, such as `order.customerId`. They stay. */
   readonly otherPaths: readonly string[];
-  /** Paths whose value differs only in case, or in the white space around it. They stay. Absent with earlier brokers. */
+  /** Paths whose value differs only in case, or in the white space around it. They stay. */
   readonly similarValuePaths?: readonly string[] | undefined;
-  /** Whether the access rules let the caller read all tenants. Absent with earlier brokers. */
+  /** Whether the access rules let the caller read all tenants. */
   readonly seesAllTenants?: boolean | undefined;
   /** The tenant that was named, or else the one that had the matches. */
   readonly tenantId?: string | undefined;
-  /** What `clusterIdentity` gives for the searched clusters and their fleet. Absent with earlier brokers. */
+  /** What `clusterIdentity` gives for the searched clusters and their fleet. */
   readonly clusterIdentities?: readonly string[] | undefined;
-  /** Instances that stay, and have a value that the codec has sealed for this id. Absent with earlier brokers. */
+  /** Instances that stay, and have a value that the codec has sealed for this id. */
   readonly sealedInstanceKeys?: readonly ProcessInstanceKey[] | undefined;
-  /** Names each kind of data that exists and could not be searched, such as offloaded values. Absent with earlier brokers. */
+  /** Names each kind of data that exists and could not be searched, such as offloaded values. */
   readonly unsearched?: readonly string[] | undefined;
   /** A sentence for each history that may still have the data, and for the shared messages, shared schedules and mentions that stay. */
   readonly uncovered: readonly string[];

@@ -29,7 +29,7 @@ export interface ProcessInstance {
   readonly endDate: string | null;
   /** A suspended instance is ACTIVE, and has a {@link suspendedDate}. */
   readonly state: 'ACTIVE' | 'COMPLETED' | 'TERMINATED';
-  /** Since when the instance, its process or a caller is suspended. Older gateways do not send it. */
+  /** Since when the instance, its process or a caller is suspended. */
   readonly suspendedDate?: string | null;
   /** Only after a move: it runs on with this key, and is TERMINATED under the present one. `get` follows it there. */
   readonly movedToKey?: ProcessInstanceKey;

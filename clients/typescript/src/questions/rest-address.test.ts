@@ -28,7 +28,7 @@ function open(addresses: readonly string[]): { readonly client: Client; readonly
   const client = createClient({
     addresses,
     env: {},
-    retry: { backoffMin: 1, backoffMax: 2 },
+    retry: { backoff: { from: 1, to: 2 } },
     fetch: async (url) => {
       const { origin } = new URL(String(url));
       asked.push(origin);

@@ -74,7 +74,7 @@ test.each(['CANCELLED', 'CLOSED'])('a question that waits for its next attempt e
     setImmediate(() => (code === 'CLOSED' ? void client.close() : stop.abort()));
     return Response.json({}, { status: 503 });
   });
-  const asked = client.with({ signal: stop.signal, retry: { backoffMin: '1h', backoffMax: '1h', budget: '2h' } }).instances.get('1');
+  const asked = client.with({ signal: stop.signal, retry: { backoff: { from: '1h', to: '1h' }, budget: '2h' } }).instances.get('1');
   await expect(asked).rejects.toMatchObject({ name: 'MillraceError', code });
   expect(requests).toHaveLength(1);
 });

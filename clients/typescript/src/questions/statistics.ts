@@ -27,7 +27,7 @@ export interface Statistics {
       readonly lastCompletionTime: string | null;
       /** The message with a # for each number and each hexadecimal id. */
       readonly errorPattern: string;
-      /** The message with a # only for the numbers and ids that differ in the group. Missing from older brokers. */
+      /** The message with a # only for the numbers and ids that differ in the group. */
       readonly commonErrorMessage?: string;
       /** The same for all messages with this pattern. */
       readonly errorHashCode: number;
@@ -55,7 +55,7 @@ export interface Statistics {
       readonly retrying: number;
       /** Jobs without retries: each has an incident. */
       readonly failed: number;
-      /** Jobs that do not count as waiting, because their instance or type is suspended. Older gateways do not send it. */
+      /** Jobs that do not count as waiting, because their instance or type is suspended. */
       readonly suspended?: number;
       /** Jobs that sleep, or wait for a message or a call. They are in no other number. Absent: none. */
       readonly parked?: number;
@@ -104,7 +104,7 @@ export interface Statistics {
       readonly tenantId: string;
       readonly activeInstancesWithIncidentCount: number;
       readonly activeInstancesWithoutIncidentCount: number;
-      /** They are in neither of the other counts. Older gateways do not send it. */
+      /** They are in neither of the other counts. */
       readonly suspendedInstancesCount?: number;
     };
   };

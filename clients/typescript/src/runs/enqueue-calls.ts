@@ -15,9 +15,8 @@ import { sendCall, withFastWire } from '../api/send-call.ts';
 import { groupsOf } from '../calls/groups.ts';
 import { mayRetry } from '../calls/retry.ts';
 import type { Transport } from '../calls/transport.ts';
-import type { Edition } from '../edition.ts';
-import { explainMissingMethod } from '../errors/error-texts.ts';
 import { invalidArgument, MillraceError, withRetryable } from '../errors/errors.ts';
+import { FORMAT, FORMAT_OF_JOB } from '../format.ts';
 import type { CallOptions } from '../options.ts';
 import { itemError } from '../processes/instance-creation.ts';
 import { awaitResult } from '../processes/instance-result.ts';
@@ -46,10 +45,8 @@ const ENQUEUE_MANY = withFastWire(CALLS.enqueueJobs, EnqueueJobsRequest, Enqueue
 
 /** In the order of the contract. */
 const IF_EXISTS = ['keep', 'replace', 'fail', 'after'];
-/** Is added to the request part of a job with options of feature level 4. An older gateway then refuses it, and does not ignore them. */
-const NEWER_PARTS = 1_000;
-/** The same for options of level 5. */
-const LEVEL_5_PARTS = 2_000;
+/** The request part of a job whose request id is the program's. */
+const LASTING_PART = 2_000;
 /** Groups of up to 100 jobs in one call of a list. Each call waits for a commit. */
 const GROUPS_PER_CALL_MAX = 5;
 
@@ -61,11 +58,17 @@ const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, req
 const OPTION_NAMES = { ...OWN_NAMES, ...CALL_OPTION_NAMES };
 const ITEM_NAMES = { ...OWN_NAMES, job: true, variables: true };
 const NO_OPTIONS: EnqueueOptions = {};
-/** An option by which a worker or a relay sets the edition of a job, or none, whatever its client has. */
-const EDITION = Symbol.for('millrace.editionOfJob');
+const ENDS = ['fail', 'incident'];
+const NESTED = {
+  backoff: { members: { from: true, to: true }, expected: "a backoff such as { from: '1s', to: '1h' }" },
+  keep: { members: { completed: true, failed: true }, expected: "keep to be like { completed: '1h', failed: '7d' }" },
+};
 /** Under this key, the options of `ctx.enqueue` name the job of its handler. */
 const CALLER: unique symbol = Symbol.for('millrace.callerOfJob');
-type OfHandler = { readonly [CALLER]?: Pick<EnqueueJobRequest, 'callerJobKey' | 'callerLeaseToken'> };
+type OfHandler = {
+  readonly [CALLER]?: Pick<EnqueueJobRequest, 'callerJobKey' | 'callerLeaseToken'>;
+  readonly [FORMAT_OF_JOB]?: number;
+};
 
 type Job = EnqueueItem['job'];
 type Run = JobRun<never>;
@@ -196,7 +199,7 @@ async function sendGroups(transport: Transport, groups: readonly (readonly Waiti
           resolve(runOf(request, result.run, positions));
           continue;
         }
-        const error = itemError('EnqueueJob', { ...result, message: explainMissingMethod(result.message) });
+        const error = itemError('EnqueueJob', result);
         if (!mayRetry(error, true)) reject(error);
         else retries.push(sendAlone(transport, request, options, isUnwritten && mayRetry(error, false)).then(resolve, reject));
       }
@@ -229,7 +232,7 @@ async function sendAlone(transport: Transport, request: EnqueueJobRequest, optio
 /** A job with a request id of the program keeps it, and is its only part. */
 function identify(request: EnqueueJobRequest, requestId: string, part: number): void {
   if (request.lastingRequest !== true) request.requestId = requestId;
-  request.requestPart = firstPartOf(request) + (request.lastingRequest === true ? 0 : part);
+  request.requestPart = request.lastingRequest === true ? LASTING_PART : part;
 }
 
 /** A new call of the program has a new request id. So only an id, or a request id of its own, makes it harmless after an unknown outcome. */
@@ -238,14 +241,6 @@ function finalError(thrown: unknown, request: EnqueueJobRequest, isUnwritten: bo
   return isUnwritten || request.lastingRequest === true || (request.id !== '' && !overridesId(request)) || !error.retryable
     ? error
     : withRetryable(error, false, { maybeWritten: true });
-}
-
-function firstPartOf(request: EnqueueJobRequest): number {
-  if (request.lastingRequest === true) return LEVEL_5_PARTS;
-  const { options, atMs, tags, sequence, queue, debounceMaxMs } = request;
-  const newer =
-    atMs ?? tags ?? sequence ?? queue ?? debounceMaxMs ?? options?.failWhenExhausted ?? options?.keepCompletedMs ?? options?.keepFailedMs;
-  return newer !== undefined || overridesId(request) ? NEWER_PARTS : 0;
 }
 
 function runOf(request: EnqueueJobRequest, answer: EnqueueJobResponse, positions: readonly PositionToken[]): Run {
@@ -268,13 +263,7 @@ export function checkInput(job: string | JobDefinition<unknown, unknown, unknown
   return 'then' in checked ? checked.then(judge) : judge(checked);
 }
 
-export function requestOf(
-  job: Job,
-  variables: object | undefined,
-  own: EnqueueOptions,
-  { tenantId, edition: ofClient }: Transport,
-): EnqueueJobRequest {
-  const edition = EDITION in own ? (own[EDITION] as Edition | undefined) : ofClient;
+export function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions, { tenantId }: Transport): EnqueueJobRequest {
   const [type, defaults = NO_OPTIONS] = typeof job === 'string' ? [job] : [job?.type, job?.defaults];
   if (typeof type !== 'string') throw invalidArgument(`Expected a job type or a definition of defineJob, but got ${typeof job}`);
   const id = optionalText('an id', own.id);
@@ -295,7 +284,7 @@ export function requestOf(
     keepIdMs: msOf(own.keepId ?? defaults.keepId),
     delayMs,
     debounceMs,
-    options: jobOptionsToWire(own, defaults, edition),
+    options: jobOptionsToWire(own, defaults, (own as OfHandler)[FORMAT_OF_JOB]),
     ifExists: ifExistsToWire(own, defaults),
     atMs,
     tags: own.tags === undefined ? undefined : { values: textsOf('tags', own.tags) },
@@ -303,7 +292,7 @@ export function requestOf(
     queue: checkedQueue(own.queue ?? defaults.queue),
     debounceMaxMs: msOf(own.maxDebounce ?? (debounceMs > 0n ? defaults.maxDebounce : undefined)),
   };
-  return edition ? withLatestWinning(request) : request;
+  return withLatestWinning(request);
 }
 
 /** The wire has an empty text for none, so an empty one is refused. */
@@ -346,36 +335,38 @@ function ifExistsToWire(own: EnqueueOptions, defaults: EnqueueOptions): IfExists
   return rule === undefined ? undefined : (numberOf('ifExists', IF_EXISTS, rule) as IfExists);
 }
 
-/** Undefined if all have their defaults. */
-export function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions, edition: Edition | undefined): JobOptions | undefined {
-  const [attempts, priority] = [own.attempts ?? defaults.attempts, own.priority ?? defaults.priority];
-  const end = endToWire(own, defaults, edition);
-  if (attempts === undefined && priority === undefined && (own.backoff ?? defaults.backoff ?? end) === undefined) return undefined;
-  for (const [name, value = 0] of Object.entries({ attempts, priority }))
-    if ((value | 0) !== value) throw invalidArgument(`Expected ${name} to be a whole number of 32 bits, but got ${value}`);
-  for (const backoff of [own.backoff ?? {}, defaults.backoff ?? {}]) {
-    if (typeof backoff !== 'object')
-      throw invalidArgument(`Expected a backoff such as { from: '1s', to: '1h' }, but got a ${typeof backoff}`);
-    checkNames('options of backoff', backoff, { from: true, to: true });
-  }
-  const [from, to] = [own.backoff?.from ?? defaults.backoff?.from, own.backoff?.to ?? defaults.backoff?.to];
-  return { attempts, priority: priority ?? 0, backoffFromMs: msOf(from), backoffToMs: msOf(to), ...end };
+/** The end is always explicit, because the wire takes an absent one for an incident. */
+export function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions, format = FORMAT): JobOptions {
+  const onExhausted = own.onExhausted ?? defaults.onExhausted ?? (format === 0 ? 'incident' : 'fail');
+  const backoff = merged('backoff', own.backoff, defaults.backoff);
+  const keep = merged('keep', own.keep, defaults.keep);
+  return {
+    attempts: int32Of('attempts', own.attempts ?? defaults.attempts),
+    priority: int32Of('priority', own.priority ?? defaults.priority) ?? 0,
+    backoffFromMs: msOf(backoff?.from),
+    backoffToMs: msOf(backoff?.to),
+    failWhenExhausted: numberOf('onExhausted', ENDS, onExhausted) === 1,
+    keepCompletedMs: msOf(keep?.completed),
+    keepFailedMs: msOf(keep?.failed),
+    edition: format,
+  };
 }
 
-function endToWire(own: EnqueueOptions, defaults: EnqueueOptions, edition: Edition | undefined): Omit<JobOptions, 'priority'> | undefined {
-  const onExhausted = own.onExhausted ?? defaults.onExhausted ?? (edition && 'fail');
-  if ((onExhausted ?? own.keep ?? defaults.keep) === undefined) return undefined;
-  for (const keep of [own.keep ?? {}, defaults.keep ?? {}]) {
-    if (typeof keep !== 'object')
-      throw invalidArgument(`Expected keep to be like { completed: '1h', failed: '7d' }, but got a ${typeof keep}`);
-    checkNames('options of keep', keep, { completed: true, failed: true });
+function int32Of(name: string, value: number | undefined): number | undefined {
+  if (value === undefined || (value | 0) === value) return value;
+  throw invalidArgument(`Expected ${name} to be a whole number of 32 bits, but got ${value}`);
+}
+
+/** The members of the call override those of the definition one by one. */
+function merged<T extends object>(name: keyof typeof NESTED, own: T | undefined, ofJob: T | undefined): T | undefined {
+  if ((own ?? ofJob) === undefined) return undefined;
+  const { members, expected } = NESTED[name];
+  for (const given of [own ?? {}, ofJob ?? {}]) {
+    if (typeof given !== 'object') throw invalidArgument(`Expected ${expected}, but got a ${typeof given}`);
+    checkNames(`options of ${name}`, given, members);
   }
-  return {
-    failWhenExhausted: numberOf('onExhausted', ['fail', 'incident'], onExhausted) === 1 || undefined,
-    keepCompletedMs: msOf(own.keep?.completed ?? defaults.keep?.completed),
-    keepFailedMs: msOf(own.keep?.failed ?? defaults.keep?.failed),
-    edition,
-  };
+  const names = Object.keys(members) as (keyof T)[];
+  return Object.fromEntries(names.map((member) => [member, own?.[member] ?? ofJob?.[member]])) as T;
 }
 
 export function msOf(duration: Duration | undefined): bigint | undefined {

@@ -29,8 +29,7 @@ export interface JobDefaults {
   /** Needs a `debounce`. Further calls delay the job until at most so long after the first. Default: no limit. */
   readonly maxDebounce?: Duration | undefined;
   /**
-   * After the last attempt, `fail` ends the run and frees its id; with `incident` it waits for a person. Default: `fail` under the
-   * caller's `edition`, else `incident`.
+   * After the last attempt, `fail` ends the run and frees its id; with `incident` it waits for a person. Default: `fail`.
    */
   readonly onExhausted?: 'incident' | 'fail' | undefined;
   /** How long the history keeps the run after it has ended so. Default, and at most: the broker's `--keep`. */
@@ -52,7 +51,7 @@ export interface EnqueueOptions extends JobDefaults {
   readonly id?: string | undefined;
   /**
    * For 24 hours, a call with this request id and the same type, `id` and `sequence` gets the first answer and changes nothing, whatever
-   * has become of the run. At most 128 characters. Needs feature level 5. Default: only the client's own retries are recognized.
+   * has become of the run. At most 128 characters. Default: only the client's own retries are recognized.
    */
   readonly requestId?: string | undefined;
   /** When workers get the job: a date, ms since the epoch, or ISO 8601 text with an offset. A time in the past means now. */
@@ -122,8 +121,8 @@ export interface EnqueueCommands {
     options?: CallOptions,
   ): Promise<readonly (JobRun<Out> | MillraceError)[]>;
   /**
-   * Resolves with the JSON of what the handler of a job returned, or with the variables of another instance at its end. Under the
-   * edition, nothing is `undefined`; without it, it is `{}`, and any other result that is no object is `{ value }`. Errors:
+   * Resolves with the JSON of what the handler of a job returned, or with the variables of another instance at its end.
+   * Nothing is `undefined`. Errors:
    * FAILED_PRECONDITION with `details.incident` or `details.failure`; ABORTED after a cancellation; DEADLINE_EXCEEDED after `timeout`,
    * with what it waits for; NOT_FOUND when the history does not have it; UNIMPLEMENTED when the broker keeps no history.
    *

@@ -8,7 +8,7 @@ import type { Api } from '../api/gen/api.ts';
 import { CALLS } from '../api/gen/calls.ts';
 import { sendCall } from '../api/send-call.ts';
 import type { Method, Transport } from '../calls/transport.ts';
-import { invalidArgument, MillraceError } from '../errors/errors.ts';
+import { invalidArgument } from '../errors/errors.ts';
 import { stateFromWire } from '../jobs/journal.ts';
 import type { CallOptions } from '../options.ts';
 import { keyFromWire, keyToWire, type ProcessInstanceKey } from '../values/keys.ts';
@@ -20,7 +20,6 @@ import { checkInput, requestOf } from './enqueue-calls.ts';
 import type { EnqueueItem } from './job-definition.ts';
 import { checkedQueue } from './queue-names.ts';
 import { readRunResult } from './run-result.ts';
-import { watchRuns } from './run-watch.ts';
 import type { ChangedRuns, ChangeRunsOptions, Run, RunFilter, RunRef, RunState, RunSummary, Runs, SendOptions } from './runs.ts';
 
 const { RunsService: service } = wire;
@@ -29,10 +28,6 @@ const { RunsService: service } = wire;
 const STATES: readonly RunState[] = ['delayed', 'waiting', 'running', 'sleeping', 'retrying', 'completed', 'failed', 'canceled'];
 const FILTER_NAMES: NamesOf<RunFilter> = { job: true, queue: true, state: true, tags: true, before: true, tenantId: true };
 const PAGE_SIZE = 250;
-const NAME_LENGTH_MAX = 100;
-const NO_NAME = /the name of a message must have/;
-const NEEDS_LEVEL_5 =
-  "Under the edition, 'send' needs Millrace at feature level 5: upgrade all brokers, gateways and proxies, then run 'millrace admin finalize'";
 
 export function runCalls(transport: Transport, api: Api): Runs {
   const read = <Q, A>(method: Method<Q, A>, request: Q, options: CallOptions | undefined): Promise<A> => {
@@ -63,21 +58,21 @@ export function runCalls(transport: Transport, api: Api): Runs {
       }
     };
   return {
-    get: async (ref, options) => runOf(await api.getRun({ ref: refToWire(ref, transport) }, options), transport) as never,
-    cancel: async (ref, options) => runOf(await api.cancelRun({ ref: refToWire(ref, transport) }, options), transport) as never,
+    get: async (ref, options) => runOf(await api.getRun({ ref: refToWire(ref, transport) }, options)) as never,
+    cancel: async (ref, options) => runOf(await api.cancelRun({ ref: refToWire(ref, transport) }, options)) as never,
     async retry(ref, given = {}) {
       checkNames('options of retry', given, { fromStep: true, input: true, ifState: true, ...CALL_OPTION_NAMES });
       const { fromStep, input, ifState, ...options } = given;
       if (fromStep !== undefined && (typeof fromStep !== 'string' || fromStep === ''))
         throw invalidArgument("Expected the name of a step in 'fromStep'");
       const request = { ref: refToWire(ref, transport), fromStep };
-      if (input === undefined && ifState === undefined) return runOf(await api.retryRun(request, options), transport) as never;
+      if (input === undefined && ifState === undefined) return runOf(await api.retryRun(request, options)) as never;
       const ifStates = ifState === undefined ? [] : statesOf('ifState', ifState);
       if (ifState !== undefined && ifStates.length === 0)
         throw invalidArgument("Expected at least one value in 'ifState', but the list is empty");
       if (input === null) throw invalidArgument("Expected an object in 'input', but got null");
       if (input !== undefined && typeof ref === 'object' && 'job' in ref) await checkInput(ref.job, encodeVariables(input));
-      return runOf(await api.retryRunWith({ ...request, input, ifStates }, options), transport) as never;
+      return runOf(await api.retryRunWith({ ...request, input, ifStates }, options)) as never;
     },
     delete: async (ref, options) => (await api.deleteRun({ ref: refToWire(ref, transport) }, options)).deleted,
     send: (ref, name, data, options) => send(transport, ref, name, data, options),
@@ -111,14 +106,7 @@ async function* watch(
   { after, ...options }: NonNullable<Parameters<Runs['watch']>[1]>,
 ): ReturnType<Runs['watch']> {
   const filter = filterOf(given, transport);
-  try {
-    for await (const { run, cursor } of api.watchRuns({ filter, after }, options)) yield { ...summaryOf(run), cursor };
-  } catch (error) {
-    // A broker below feature level 5 has no such stream.
-    if (after || !MillraceError.is(error) || !['UNIMPLEMENTED', 'FAILED_PRECONDITION'].includes(error.code)) throw error;
-    const pages = (request: Api.ListRunsRequest) => api.listRunsAll({ pageSize: PAGE_SIZE, ...request }, options);
-    for await (const run of watchRuns(filter, pages, options.signal)) yield summaryOf(run);
-  }
+  for await (const { run, cursor } of api.watchRuns({ filter, after }, options)) yield { ...summaryOf(run), cursor };
 }
 
 async function* list(
@@ -137,12 +125,7 @@ async function* list(
     { filter: filterOf(filter, transport), pageSize: Math.min(limit, PAGE_SIZE), withData },
     options,
   )) {
-    if (withData && run.input === undefined)
-      throw new MillraceError(
-        'UNIMPLEMENTED',
-        "Expected a gateway that knows 'withData', but it has listed a run without its input: upgrade it",
-      );
-    yield withData ? { ...summaryOf(run), ...valuesOf(run, transport) } : summaryOf(run);
+    yield withData ? { ...summaryOf(run), ...valuesOf(run) } : summaryOf(run);
     if (++count === limit) return;
   }
 }
@@ -157,18 +140,15 @@ async function send(
   checkNames('options of send', given, { ...CALL_OPTION_NAMES, orEnqueue: true, requestId: true });
   const { orEnqueue, requestId = randomUUID(), ...options } = given;
   if (typeof name !== 'string') throw invalidArgument(`Expected the name of the message before its data, but got ${typeof name}`);
-  const names = transport.edition === undefined ? { name } : { name: '', nameUnderEdition: name };
+  // A gateway of 4080aca02 lets only this field reach a failed run.
+  const names = { name: '', nameUnderEdition: name };
   const request: wire.SendToRunRequest = { ref: refToWire(ref, transport), ...names, data: encodeVariables(data), requestId };
   if (orEnqueue !== undefined) {
     if (typeof ref !== 'object' || 'key' in ref) throw invalidArgument("Expected { job, id } with 'orEnqueue', but got the key of a run");
     request.orEnqueue = requestOf(ref.job as EnqueueItem['job'], orEnqueue as object, { id: ref.id, tenantId: ref.tenantId }, transport);
     await checkInput(ref.job, request.orEnqueue.variables);
   }
-  const { key, enqueued } = await sendCall(transport, CALLS.sendToRun, request, { options }).catch((error: unknown) => {
-    // Only a gateway that lacks the field misses a name that fits.
-    const isUnread = request.nameUnderEdition && name.length <= NAME_LENGTH_MAX && MillraceError.is(error) && NO_NAME.test(error.message);
-    throw isUnread ? new MillraceError('UNIMPLEMENTED', NEEDS_LEVEL_5, { cause: error }) : error;
-  });
+  const { key, enqueued } = await sendCall(transport, CALLS.sendToRun, request, { options });
   return { key: keyFromWire<'processInstance'>(key), enqueued };
 }
 
@@ -239,11 +219,11 @@ function summaryOf(run: Api.Run): RunSummary {
   };
 }
 
-function runOf({ run }: Api.GetRunResponse, transport: Transport): Run | undefined {
+function runOf({ run }: Api.GetRunResponse): Run | undefined {
   const outputs = run?.outputs && { outputs: Object.fromEntries(run.outputs.items.map(({ name, data }) => [name, data])) };
-  return run && { ...summaryOf(run), ...valuesOf(run, transport), isUndoing: run.undoing, unreadMessages: run.unreadMessages, ...outputs };
+  return run && { ...summaryOf(run), ...valuesOf(run), isUndoing: run.undoing, unreadMessages: run.unreadMessages, ...outputs };
 }
 
-function valuesOf({ input, result }: Api.Run, { edition }: Transport): Pick<Run, 'input' | 'result'> {
-  return { input, result: readRunResult(result, edition) as Run['result'] };
+function valuesOf({ input, result }: Api.Run): Pick<Run, 'input' | 'result'> {
+  return { input, result: readRunResult(result) as Run['result'] };
 }

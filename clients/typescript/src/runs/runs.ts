@@ -1,4 +1,4 @@
-/** The types of `client.runs`. Millrace only, from feature level 4. */
+/** The types of `client.runs`. Millrace only. */
 
 import type { JobJournal, JournalEntry } from '../jobs/journal.ts';
 import type { CallOptions } from '../options.ts';
@@ -168,7 +168,7 @@ export interface Runs {
   delete(ref: RunRef<unknown, unknown>, options?: CallOptions): Promise<boolean>;
   /**
    * Adds a message to the mailbox of a run, where it stays until `ctx.receive` takes it. `enqueued` says whether `orEnqueue` has started
-   * the run. Errors: NOT_FOUND when no such run is open; FAILED_PRECONDITION when the mailbox is full. Under the edition, a run that has
+   * the run. Errors: NOT_FOUND when no such run is open; FAILED_PRECONDITION when the mailbox is full. A run that has
    * ended as failed takes the message for its retry.
    *
    * @example

@@ -1,13 +1,12 @@
 /** Sends the commands of schedules. The broker checks their values. */
 
-import * as wire from '@millrace/proto/v1/schedules';
+import type * as wire from '@millrace/proto/v1/schedules';
 import type { Api } from '../api/gen/api.ts';
 import { CALLS } from '../api/gen/calls.ts';
 import { responseOf } from '../api/messages.ts';
 import { sendCall } from '../api/send-call.ts';
 import type { Transport } from '../calls/transport.ts';
-import type { Edition } from '../edition.ts';
-import { invalidArgument, MillraceError } from '../errors/errors.ts';
+import { invalidArgument } from '../errors/errors.ts';
 import type { CallOptions } from '../options.ts';
 import { checkNames, type NamesOf } from '../values/known-names.ts';
 import { CALL_OPTION_NAMES } from '../values/request-fields.ts';
@@ -21,6 +20,7 @@ import type { Schedule, ScheduleChange, ScheduleList, ScheduleName, ScheduleRun,
 const OVERLAPS = ['skip', 'allow', 'queue', 'replace'] as const;
 const MISSED = ['once', 'skip', 'all'] as const;
 const STATES = ['unknown', 'running', 'incident', 'completed', 'canceled', 'notStarted'] as const;
+const JOB_OPTIONS = ['attempts', 'backoff', 'priority', 'onExhausted', 'keep'] as const;
 const PAGE_SIZE = 500;
 /** Different warnings that a process emits. */
 const WARNINGS_MAX = 100;
@@ -44,12 +44,11 @@ export function scheduleCalls(transport: Transport, api: Api): Schedules {
   return {
     async set(given, options) {
       const name = nameOf(given, SETTINGS_FIELDS, typeof given?.job === 'object' ? given.job.defaults?.tenantId : undefined);
-      const settings = settingsToWire(given, transport.edition);
+      const settings = settingsToWire(given);
       if (given.job !== undefined) await checkInput(given.job, encodeVariablesLeniently({ ...given.variables, scheduledAt: new Date(0) }));
       const { onWarning = (warning: string) => warnOnce(name.id, warning), ...callOptions } = options ?? {};
       // The settings were encoded before the wait for the schema, during which a program may change them.
       const answer = await sendCall(transport, CALLS.setSchedule, { ...name, settings }, { options: checked(callOptions) });
-      checkUnderstood(settings, answer.schedule?.settings);
       const response = responseOf<Api.SetScheduleResponse>(CALLS.setSchedule, answer);
       for (const warning of response.warnings) onWarning(warning);
       return {
@@ -69,7 +68,7 @@ export function scheduleCalls(transport: Transport, api: Api): Schedules {
       const { from, to } = request;
       const span = {
         from: Number(timeToWire(from, 'from')),
-        to: Number(endToWire(to, 'to')),
+        to: Number(timeToWire(to, 'to')),
         fromIsDate: isDay(from),
         toIsDate: isDay(to),
       };
@@ -92,34 +91,6 @@ function warnOnce(id: string, warning: string): void {
   process.emitWarning(`Schedule '${id}': ${warning}`, { code: 'millrace-schedule' });
 }
 
-/** An earlier gateway drops the settings that it does not know. */
-function checkUnderstood(sent: wire.ScheduleSettings, stored: wire.ScheduleSettings | undefined): void {
-  const kept = newerSettings(stored);
-  const lost = newerSettings(sent).filter((name) => !kept.includes(name));
-  if (lost.length > 0)
-    throw new MillraceError(
-      'UNIMPLEMENTED',
-      `Expected a gateway that knows ${lost.join(', ')}, but it has set the schedule without that. Pause it, and upgrade`,
-    );
-}
-
-/** The names of those that need feature level 4 or 5. */
-function newerSettings(settings = wire.ScheduleSettings.create()): readonly string[] {
-  const { startAtMs: startAt, endAtMs: endAt, pauseOnFailure, queue, jobOptions } = settings;
-  const keep = (jobOptions?.keepCompletedMs ?? jobOptions?.keepFailedMs) !== undefined;
-  const all = {
-    startAt,
-    endAt,
-    pauseOnFailure,
-    queue,
-    onExhausted: jobOptions?.failWhenExhausted,
-    keep,
-    tags: settings.tags?.values.length,
-    'the edition': settings.waitWhenSuspended,
-  };
-  return Object.entries(all).flatMap(([name, value]) => (value ? name : []));
-}
-
 async function list(api: Api, request: NonNullable<Parameters<Schedules['list']>[0]>, options?: CallOptions): Promise<ScheduleList> {
   checkNames('fields of schedules.list', request, { tenantId: true, failing: true, limit: true });
   const { tenantId, failing: onlyFailing = false, limit = Number.MAX_SAFE_INTEGER } = request;
@@ -138,7 +109,7 @@ async function list(api: Api, request: NonNullable<Parameters<Schedules['list']>
   return { schedules, hasMore: pageToken !== '', startTimers: timers, gaps: [...gaps] };
 }
 
-function settingsToWire(given: ScheduleSettings, edition: Edition | undefined): wire.ScheduleSettings {
+function settingsToWire(given: ScheduleSettings): wire.ScheduleSettings {
   const { job = '', process: processId = '', cron = '', timeZone = '', startAt, endAt, pauseOnFailure } = given;
   if (pauseOnFailure !== undefined && typeof pauseOnFailure !== 'boolean')
     throw invalidArgument(`Expected 'pauseOnFailure' to be true or false, but got ${typeof pauseOnFailure}`);
@@ -147,7 +118,8 @@ function settingsToWire(given: ScheduleSettings, edition: Edition | undefined): 
     if (typeof value !== 'string') throw invalidArgument(`Expected '${name}' of a schedule to be a text, but got ${typeof value}`);
   return {
     jobType,
-    jobOptions: jobOptionsToWire(given, defaults, jobType === '' ? undefined : edition),
+    // The gateway refuses the options of a job for a process.
+    jobOptions: jobType !== '' || JOB_OPTIONS.some((name) => given[name] !== undefined) ? jobOptionsToWire(given, defaults) : undefined,
     processId,
     cron,
     timeZone,
@@ -157,17 +129,12 @@ function settingsToWire(given: ScheduleSettings, edition: Edition | undefined): 
     missed: numberOf('missed', MISSED, given.missed) as wire.ScheduleMissed,
     jitterMs: msOf(given.jitter) ?? 0n,
     ...(startAt !== undefined && { startAtMs: timeToWire(startAt, 'startAt'), startIsDate: isDay(startAt) }),
-    ...(endAt !== undefined && { endAtMs: endToWire(endAt, 'endAt'), endIsDate: isDay(endAt) }),
+    ...(endAt !== undefined && { endAtMs: timeToWire(endAt, 'endAt'), endIsDate: isDay(endAt) }),
     pauseOnFailure,
     queue: checkedQueue(given.queue ?? defaults.queue),
     ...(given.tags !== undefined && { tags: { values: textsOf('tags', given.tags) } }),
-    waitWhenSuspended: edition && jobType !== '' ? true : undefined,
+    waitWhenSuspended: jobType === '' ? undefined : true,
   };
-}
-
-/** A broker that does not know dates takes the whole day in UTC. */
-function endToWire(time: Date | number | string, name: string): bigint {
-  return timeToWire(time, name) + (isDay(time) ? 86_399_999n : 0n);
 }
 
 function isDay(time: Date | number | string): boolean {
@@ -187,7 +154,10 @@ function endOf({
   keepCompleted: completed,
   keepFailed: failed,
 }: Api.JobOptions): Pick<Schedule, 'onExhausted' | 'keep'> {
-  return { ...(failWhenExhausted && { onExhausted: 'fail' }), ...((completed ?? failed) !== undefined && { keep: { completed, failed } }) };
+  return {
+    onExhausted: failWhenExhausted ? 'fail' : 'incident',
+    ...((completed ?? failed) !== undefined && { keep: { completed, failed } }),
+  };
 }
 
 /** The first word is the default. Undefined for a word of a newer broker. */

@@ -38,14 +38,14 @@ export interface ScheduleSettings
   readonly jitter?: Duration | undefined;
   /**
    * No time is earlier, also in a backfill: a `Date`, milliseconds since 1970, or ISO 8601 text with an offset. A date alone, such as
-   * '2027-03-01', is that whole day in `timeZone`. Needs feature level 4. Default: none.
+   * '2027-03-01', is that whole day in `timeZone`. Default: none.
    */
   readonly startAt?: Date | number | string | undefined;
   /** No time is later. It has the forms of `startAt`. The schedule stays listed after its end. Default: none. */
   readonly endAt?: Date | number | string | undefined;
-  /** Pauses the schedule when a run fails for good, until `resume`. Needs feature level 4. Default: false. */
+  /** Pauses the schedule when a run fails for good, until `resume`. Default: false. */
   readonly pauseOnFailure?: boolean | undefined;
-  /** Only with `job`: the tags of its runs, as in `enqueue`. Needs feature level 5. Default: none. */
+  /** Only with `job`: the tags of its runs, as in `enqueue`. Default: none. */
   readonly tags?: readonly string[] | undefined;
 }
 
@@ -124,7 +124,7 @@ export interface ScheduleList {
 }
 
 /**
- * All calls are repeated after an unknown outcome, and need feature level 3. Those that name a schedule reject with NOT_FOUND if there
+ * All calls are repeated after an unknown outcome. Those that name a schedule reject with NOT_FOUND if there
  * is none, except for `set` and `remove`.
  */
 export interface Schedules {

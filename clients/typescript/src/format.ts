@@ -1,0 +1,14 @@
+/** The format of what this SDK stores, and the option that once selected it. */
+import { invalidArgument } from './errors/errors.ts';
+
+/** Names the format of runs, journals and outbox rows, in their field `edition`. Older data has the format 0. */
+export const FORMAT = 2027;
+
+/** The key of an option of `enqueue`. With 0, the job has that format, and by default an incident after its last attempt. */
+export const FORMAT_OF_JOB: unique symbol = Symbol.for('millrace.editionOfJob');
+
+/** The option `edition` has no effect. Throws MillraceError INVALID_ARGUMENT for another value than 2027. */
+export function checkEdition(option: unknown): void {
+  if (option !== undefined && option !== FORMAT)
+    throw invalidArgument(`Expected edition to be ${FORMAT}, but got ${JSON.stringify(option)}. Remove the option, which has no effect`);
+}
