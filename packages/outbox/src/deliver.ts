@@ -1,13 +1,14 @@
 /** Sends one row, so that it takes effect once however often it was tried before. */
-import { type Client, type EnqueueOptions, exponentialBackoffMs, MillraceError } from '@millrace/client';
+import { type Client, type EnqueueOptions, MillraceError } from '@millrace/client';
+import { exponentialBackoffMs, FORMAT_OF_JOB } from '@millrace/client/internal';
 import { hasStartedInstance, InDoubt, MARGIN_MS, tagOf } from './earlier-tries.ts';
-import { hasStartedRun } from './legacy/tag-search.ts';
 import { checkedOptions, isKnownByTag, KEEP_MS_DEFAULT, type RowOptions } from './row-options.ts';
 import { RowVariables } from './row-variables.ts';
 import type { Failure, Row } from './table.ts';
+import { hasStartedRun } from './tag-search.ts';
 
 export type Commands = Pick<Client, 'enqueue' | 'createInstance' | 'publishMessage' | 'instances' | 'processDefinitions'> &
-  Partial<Pick<Client, 'runs' | 'edition'>>;
+  Partial<Pick<Client, 'runs'>>;
 
 /** Half of the time for which the broker remembers a request id. After it, the history is asked too. */
 const REQUEST_ID_TRUSTED_MS = 300_000;
@@ -19,7 +20,7 @@ const ERROR_LENGTH_MAX = 2_000;
 const REFUSALS = new Set(['INVALID_ARGUMENT', 'NOT_FOUND', 'ALREADY_EXISTS', 'FAILED_PRECONDITION', 'RESOURCE_EXHAUSTED']);
 const DENIALS = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED', 'UNIMPLEMENTED']);
 
-/** The broker, or the client, may not know lasting request ids, or has no room for one. The row needs a try without it. */
+/** The broker may have no room for a lasting request id. The row needs a try without it. */
 export const REFUSED_REQUEST_ID = Symbol('refused request id');
 
 /** Resolves with undefined when the row has taken effect. Nothing is sent after `untilMs`, a time of `Date.now`. */
@@ -35,7 +36,7 @@ export async function deliver(client: Commands, row: Row, untilMs: number): Prom
     return undefined;
   } catch (error) {
     const { code } = MillraceError.from(error);
-    return isLasting && (code === 'INVALID_ARGUMENT' || code === 'FAILED_PRECONDITION') ? REFUSED_REQUEST_ID : failureOf(row, error);
+    return isLasting && code === 'FAILED_PRECONDITION' ? REFUSED_REQUEST_ID : failureOf(row, error);
   }
 }
 
@@ -68,10 +69,8 @@ async function send(client: Commands, row: Row, options: RowOptions, untilMs: nu
       ...((sequence === undefined || 'id' in options) && { id, keepId: keepMs }),
     };
     await client.enqueue(row.name, variables, {
-      // The writer's edition has decided the row's options.
-      ...((options.edition ?? client.edition) && { onExhausted: 'incident', [Symbol.for('millrace.editionOfJob')]: options.edition }),
       ...jobOptionsOf(row, options),
-      ...runOptionsOf(row, options),
+      ...{ [FORMAT_OF_JOB]: options.edition ?? 0 },
       ...name,
       ...(isLasting && { requestId: row.id }),
       tenantId,
@@ -94,18 +93,22 @@ function variablesOf(client: Commands): RowVariables {
   return variables;
 }
 
-function jobOptionsOf(row: Row, { attempts, priority, backoffFromMs: from, backoffToMs: to, delayMs = 0 }: RowOptions) {
-  const backoff = (from ?? to) === undefined ? undefined : { from, to };
-  return { attempts, priority, backoff, delay: Math.max(0, Math.min(delayMs, delayMs - row.age_ms)) };
-}
-
-/** Names only what the row has, because the client of an earlier release refuses these names. */
-function runOptionsOf(row: Row, options: RowOptions): EnqueueOptions {
-  const { onExhausted, ifExists, queue, atMs: at, keepCompletedMs: completed, keepFailedMs: failed } = options;
-  // Also with a lasting request id: a relay of an earlier release may get the row next.
-  const tags = isKnownByTag(options) ? [...(options.tags ?? []), tagOf(row)] : options.tags;
-  const keep = (completed ?? failed) === undefined ? undefined : { completed, failed };
-  return Object.fromEntries(Object.entries({ onExhausted, ifExists, queue, at, tags, keep }).filter(([, value]) => value !== undefined));
+function jobOptionsOf(row: Row, options: RowOptions): EnqueueOptions {
+  const { attempts, priority, ifExists, queue, delayMs = 0 } = options;
+  return {
+    attempts,
+    priority,
+    backoff: { from: options.backoffFromMs, to: options.backoffToMs },
+    // Writers name 'fail'. A row without the option has always meant an incident.
+    onExhausted: options.onExhausted ?? 'incident',
+    keep: { completed: options.keepCompletedMs, failed: options.keepFailedMs },
+    ifExists,
+    queue,
+    delay: Math.max(0, Math.min(delayMs, delayMs - row.age_ms)),
+    at: options.atMs,
+    // Also with a lasting request id, which does not cover a try after more than a day.
+    tags: isKnownByTag(options) ? [...(options.tags ?? []), tagOf(row)] : options.tags,
+  };
 }
 
 /** A relay that has stood still must not send: another one may have finished the row long ago. */

@@ -1,38 +1,28 @@
 /** Writes commands into the table, in the transaction of the application. */
 import { randomUUID } from 'node:crypto';
-import {
-  checkNames,
-  type Duration,
-  describeIssues,
-  type Edition,
-  type EnqueueOptions,
-  encodeVariables,
-  type JobDefinition,
-  type NamesOf,
-  parseDuration,
-  parseJson,
-  resolveEdition,
-} from '@millrace/client';
+import { type Duration, type EnqueueOptions, type JobDefinition, parseDuration } from '@millrace/client';
+import { checkEdition, checkNames, describeIssues, encodeVariables, FORMAT, type NamesOf, parseJson } from '@millrace/client/internal';
 import { insertSql } from './gen/sql.ts';
 import { asQueryable, type Database } from './libraries.ts';
 import { checkedOptions, checkLengths, type RowOptions } from './row-options.ts';
 import { markStoredValues } from './stored-values.ts';
 import { invalid, type TableOptions, tableOf } from './table.ts';
-import { insertChecked, requirementOf } from './transaction.ts';
+import { checkIsNoPool, insertInTransaction } from './transaction.ts';
 
 export interface OutboxOptions extends TableOptions {
   /**
    * True: a command outside of a transaction is refused with INVALID_ARGUMENT; await each one before the COMMIT. False: nothing is
-   * checked. Default: true, but an object with `query` writes such a row, and causes a process warning.
+   * checked. Default: true.
    */
   readonly requireTransaction?: boolean | undefined;
-  /** As for a client. The edition of the relay has no effect on a row. Default: `MILLRACE_EDITION`, else none. */
-  readonly edition?: Edition | undefined;
+  /** Has no effect. */
+  readonly edition?: 2027 | undefined;
 }
 
 /**
  * As for the client's `enqueue`. `delay` counts from this call, `id` is by default that of the row, and `keepId` at least '10m'.
- * With `onExhausted: 'fail'`, a `sequence`, or another `ifExists` than 'keep', one of the run's 10 tags is `outbox:<id of the row>`.
+ * A job can have 9 tags, because the relay adds `outbox:<id of the row>`. It adds none to a job with `onExhausted: 'incident'`, no
+ * `sequence`, and `ifExists: 'keep'`.
  */
 export type OutboxJobOptions = Pick<
   EnqueueOptions,
@@ -110,23 +100,19 @@ const MESSAGE_NAMES = { name: true, correlationKey: true, variables: true, messa
 /** Returns commands that take effect if `transaction` commits. Throws MillraceError INVALID_ARGUMENT for a pool. */
 export function outbox(transaction: Database, settings: OutboxOptions = {}): Outbox {
   checkNames('options of outbox', settings, { table: true, requireTransaction: true, edition: true });
-  const edition = resolveEdition(settings.edition);
+  checkEdition(settings.edition);
   const database = asQueryable(transaction);
-  const requireTransaction = requirementOf(transaction, settings.requireTransaction);
+  const requireTransaction = settings.requireTransaction ?? true;
+  checkIsNoPool(transaction, requireTransaction);
   const sql = insertSql(tableOf(settings));
   async function insert(kind: string, name: string, variables: string, options: RowOptions): Promise<string> {
     if (typeof name !== 'string' || name === '') throw invalid(`Expected the name of the ${kind} to be a text that is not empty`);
-    // Without it, the transaction commits and the row fails, as released.
-    if (edition !== undefined) checkLengths(kind, name, options);
+    checkLengths(kind, name, options);
     // It is awaited later, so that the row is written before a COMMIT that follows.
     const marked = markStoredValues(variables);
     const id = randomUUID();
-    await insertChecked(
-      database,
-      sql,
-      [id, kind, name, variables || '{}', JSON.stringify(checkedOptions(kind, options))],
-      requireTransaction,
-    );
+    const values = [id, kind, name, variables || '{}', JSON.stringify(checkedOptions(kind, options))];
+    await (requireTransaction ? insertInTransaction(database, sql, values) : database.query(sql, values));
     await marked;
     return id;
   }
@@ -142,8 +128,7 @@ export function outbox(transaction: Database, settings: OutboxOptions = {}): Out
       // Without a schema nothing is awaited, so the row is written before a COMMIT that follows.
       const issues = input && (await input['~standard'].validate(parseJson(text || '{}'))).issues;
       if (issues) throw invalid(`Expected variables whose JSON fits the input schema of '${type}', but ${describeIssues(issues)}`);
-      const row = jobOptionsOf(options, { ...defaults, onExhausted: defaults.onExhausted ?? (edition && 'fail') });
-      return insert('job', type ?? '', text, { ...row, edition });
+      return insert('job', type ?? '', text, { ...jobOptionsOf(options, defaults), edition: FORMAT });
     },
     async createInstance(request) {
       checkNames('members of createInstance in an outbox', request, INSTANCE_NAMES);
@@ -175,13 +160,12 @@ function jobOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptio
   };
 }
 
-/** Defaults are left out, so that relays which refuse these options can send the row. */
 function runOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptions {
-  const onExhausted = own.onExhausted ?? defaults.onExhausted;
   // The rule of a definition is for those of its jobs that have an id.
   const ifExists = own.ifExists ?? (own.id === undefined ? undefined : defaults.ifExists);
   return {
-    onExhausted: onExhausted === 'incident' ? undefined : onExhausted,
+    onExhausted: own.onExhausted ?? defaults.onExhausted ?? 'fail',
+    // The relay orders the rows that name this option.
     ifExists: ifExists === 'keep' ? undefined : ifExists,
     ...keptTimesOf(own.keep ?? {}, defaults.keep ?? {}),
     atMs: own.at === undefined ? undefined : timeOf(own.at),

@@ -1,6 +1,7 @@
 /** The column `options`, which programs in other languages write too. */
 
-import { checkNames, type Edition, type EnqueueOptions } from '@millrace/client';
+import type { EnqueueOptions } from '@millrace/client';
+import { checkNames, FORMAT } from '@millrace/client/internal';
 import {
   ID_LENGTH_MAX,
   JOB_TYPE_LENGTH_MAX,
@@ -28,8 +29,8 @@ export interface RowOptions extends Pick<EnqueueOptions, 'onExhausted' | 'ifExis
   readonly atMs?: number | undefined;
   readonly keepCompletedMs?: number | undefined;
   readonly keepFailedMs?: number | undefined;
-  /** That of the writer, which has filled in `onExhausted` itself. */
-  readonly edition?: Edition | undefined;
+  /** The format of the job's values. Default: 0. */
+  readonly edition?: typeof FORMAT | undefined;
   readonly version?: number | undefined;
   readonly businessId?: string | undefined;
   readonly correlationKey?: string | undefined;
@@ -54,7 +55,7 @@ const nameOf = (lengthMax: number): Type => [
 const RUN: Readonly<Record<string, Type>> = {
   onExhausted: oneOf('incident', 'fail'),
   ifExists: oneOf('keep', 'replace', 'fail', 'after'),
-  edition: ['2027', (value) => value === 2027],
+  edition: [String(FORMAT), (value) => value === FORMAT],
   keepCompletedMs: NUMBER,
   keepFailedMs: NUMBER,
   atMs: NUMBER,

@@ -1,11 +1,11 @@
 /**
- * Looks for the run of a job whose earlier try no lasting request id covers: a relay of an earlier release has made it, the broker was
- * below feature level 5, or it is more than a day old.
+ * Looks for the run of a job whose earlier try no lasting request id covers: a relay of an old release has made it, the broker had
+ * no room for the request id, or it is more than a day old.
  */
 import type { Client } from '@millrace/client';
-import { type History, hasInstance, InDoubt, isVisible, MARGIN_MS, tagOf } from '../earlier-tries.ts';
-import type { RowOptions } from '../row-options.ts';
-import type { Row } from '../table.ts';
+import { type History, hasInstance, InDoubt, isVisible, MARGIN_MS, tagOf } from './earlier-tries.ts';
+import type { RowOptions } from './row-options.ts';
+import type { Row } from './table.ts';
 
 /** For a row that was last sent when it became unsure. Undefined: that call may still be under way. */
 export async function hasStartedRun(
