@@ -72,7 +72,12 @@ function payloadOf({ bytes }: Kind, number: number): Payload {
 
 function jobOf(kind: Kind, number: number): EnqueueItem {
   const variables = kind === mail ? { number } : payloadOf(kind, number);
-  return { job: kind.name, variables, ...(kind === small && { id: `order-${number}` }), ...(kind === failing && { attempts: 1 }) };
+  return {
+    job: kind.name,
+    variables,
+    ...(kind === small && { id: `order-${number}` }),
+    ...(kind === failing && { attempts: 1, onExhausted: 'incident' }),
+  };
 }
 
 /** Calls `send` with the numbers of a range, and again with those for which it has returned RESOURCE_EXHAUSTED. */

@@ -193,7 +193,7 @@ it.each<[string, (flow: Any) => unknown]>([
   ['wait for ever', (flow) => flow.eventSubProcess('e', { duration: '1h' }, mayEnd)],
   ['wait for ever', (flow) => flow.userTask('t').onCompensate('u', mayEnd).compensate('c')],
 ])('refuses a mistake: %s', (message, body) => {
-  expect(() => defineProcess('p', { ...anything, endlessJoins: 'refuse' }, body as never)).toThrow(message);
+  expect(() => defineProcess('p', anything, body as never)).toThrow(message);
 });
 
 it.each<[string, (flow: Any) => unknown]>([

@@ -73,7 +73,7 @@ describe('through a proxy', () => {
       const url = `http://${fleet.proxy.restAddress}/millrace/v1/schedules${path}`;
       return (await fetch(url, { method, headers, body: body === undefined ? null : JSON.stringify(body) })).json();
     };
-    const settings = { cron: '0 0 1 1 *', timeZone: 'Europe/Berlin' };
+    const settings = { cron: '0 0 1 1 *', timeZone: 'Europe/Berlin', onExhausted: 'incident' };
     expect(await command('schedule', ['set', 'report'], { job: 'report', ...settings })).toMatch(
       /is set. Its next run is at \d+-12-31T23:00/,
     );

@@ -77,7 +77,7 @@ export class WaitingJobs {
     results.finally(() => (hasEnded = true)).catch(() => undefined);
     // The clock must go on, because requests between partitions are repeated by it.
     await until(() => client.pinClock({ time: Date.now() + HOUR_MS }).then(() => hasEnded), LIMIT_MS);
-    expect(await results).toEqual(IDS.map((id) => ({ value: [{ id }, { n: 1 }, { value: id }] })));
+    expect(await results).toEqual(IDS.map((id) => [{ id }, { n: 1 }, id]));
     expect(this.#steps.sort()).toEqual(IDS);
     expect([...this.#ticks].filter(([, jobs]) => jobs.size > 1)).toEqual([]);
   }

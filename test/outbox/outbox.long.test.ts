@@ -18,6 +18,7 @@ let pool: Postgres.Pool;
 let broker: TestBroker;
 let before = 0;
 const direct: Queryable = { query: (text, values) => pool.query(text, values) };
+const AT_ONCE = { requireTransaction: false };
 
 const rows = async () => (await pool.query('SELECT * FROM millrace_outbox ORDER BY created_at')).rows as Record<string, unknown>[];
 const newEffects = async () => (await effects(broker.client)).slice(before);
@@ -106,9 +107,9 @@ describe.skipIf(postgresPrograms === undefined)('with PostgreSQL', () => {
     await relay.stop();
   });
 
-  test('a row carries the options of a run and of its definition, and leaves out their defaults', async () => {
+  test('a row carries the options of a run and of its definition', async () => {
     const job = defineJob('report', { onExhausted: 'fail', ifExists: 'replace', keep: { failed: '1h' }, queue: 'reports' });
-    const id = await outbox(direct).enqueue(job, {}, { id: 'r', at: '2999-01-01', tags: ['sequence'], keep: { completed: 5 } });
+    const id = await outbox(direct, AT_ONCE).enqueue(job, {}, { id: 'r', at: '2999-01-01', tags: ['sequence'], keep: { completed: 5 } });
     let sent = {};
     const enqueue = (type: string, variables: object, options: object) => broker.client.enqueue(type, variables, (sent = options));
     await relayOnce({ client: { ...broker.client, enqueue: enqueue as never } });
@@ -118,12 +119,12 @@ describe.skipIf(postgresPrograms === undefined)('with PostgreSQL', () => {
       queue: 'reports',
       tags: ['sequence', `outbox:${id}`],
     });
-    await outbox(direct).enqueue('report', {}, { onExhausted: 'incident', ifExists: 'keep' });
-    expect((await rows()).map(({ options }) => options)).toEqual([{}]);
+    await outbox(direct, AT_ONCE).enqueue('report', {}, { onExhausted: 'incident', ifExists: 'keep' });
+    expect((await rows()).map(({ options }) => options)).toEqual([{ onExhausted: 'incident', edition: 2027 }]);
   });
 
   test('what cannot work is refused before a row is written', async () => {
-    const box = outbox(direct);
+    const box = outbox(direct, AT_ONCE);
     expect(() => outbox(pool)).toThrow('pool.connect()');
     expect(() => outbox(direct, { table: 'a"; --' })).toThrow('Expected a table');
     await expect(box.enqueue(defineJob('mail', { debounce: '1s' }))).rejects.toThrow('debounce');

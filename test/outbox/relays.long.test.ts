@@ -8,13 +8,8 @@ import { type OutboxJobOptions, outbox, outboxSchema, type Queryable } from '@mi
 import { createTestBroker, type TestBroker } from '@millrace/worker/testing';
 import Postgres from 'pg';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
-import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 import { straightProcess } from '../bench/load/straight-process.ts';
 import { startBrokerProcess } from '../broker-process.ts';
-import { startCluster } from '../cluster/cluster.ts';
-import { connect } from '../cluster/connect.ts';
-import { inProcess } from '../cluster/in-process.ts';
 import { freePort } from '../exporters/target.ts';
 import { type PostgresServer, postgresPrograms, startPostgres } from '../postgres-server.ts';
 import { hasPython, pythonRelays, type Relays, typescriptRelays } from './relays.ts';
@@ -48,7 +43,8 @@ async function pass(hours: number): Promise<void> {
 }
 
 /** The `at` of each run of a type, in the order in which the runs began. */
-async function inputsOf(job: string, client: Client = broker.client): Promise<unknown[]> {
+async function inputsOf(job: string): Promise<unknown[]> {
+  const { client } = broker;
   const keys: bigint[] = [];
   for await (const { key } of client.runs.list({ job })) keys.push(BigInt(key));
   const runs = await Promise.all(keys.sort((a, b) => Number(a - b)).map((key) => client.runs.get(String(key))));
@@ -62,8 +58,8 @@ const LANGUAGES = [
 
 /** With each of these, the id of the run does not tell a repeat, or not for long. */
 const KINDS: Readonly<Record<string, (id: string) => OutboxJobOptions>> = {
-  plain: () => ({}),
-  fail: () => ({ onExhausted: 'fail' }),
+  incident: () => ({ onExhausted: 'incident' }),
+  fail: () => ({}),
   sequence: (sequence) => ({ sequence }),
   'short-keep': () => ({ onExhausted: 'fail', keep: { completed: '1m' } }),
   'short-id': (id) => ({ id, keepId: '10m' }),
@@ -149,8 +145,10 @@ describe.skipIf(postgresPrograms === undefined).each(LANGUAGES)('the relay of $l
     const started = async () => (await effects(broker.client)).filter((n) => n >= 40);
     await writeAll(40);
     // Such a relay has only the tag.
-    for (const { id, variables, options } of (await rows()) as { id: string; variables: object; options: object }[])
-      await broker.client.enqueue('once', variables, { ...options, tags: [`outbox:${id}`] });
+    for (const { id, variables, options } of (await rows()) as { id: string; variables: object; options: { edition: number } }[]) {
+      const { edition: _format, ...ofRun } = options;
+      await broker.client.enqueue('once', variables, { ...ofRun, tags: [`outbox:${id}`] });
+    }
     for await (const { key } of broker.client.activateJobs({ type: 'once', max: 3, lease: '1m' }))
       await broker.client.failJob({ jobKey: key, retries: 0 });
     await writeAll(43);
@@ -188,21 +186,6 @@ describe.skipIf(postgresPrograms === undefined).each(LANGUAGES)('the relay of $l
     await broker.client.enqueue('mixed', { at: 1 }, { sequence: 'mixed', tags: [`outbox:${id}`] });
     await relayOnce();
     expect([await rows(), await inputsOf('mixed')]).toEqual([[], [1]]);
-  });
-
-  test('below feature level 5, rows are sent in their first batch, and no later one relies on a request id', async () => {
-    const build = { id: 'old', levels: { ...LEVELS, max: 4 } };
-    const cluster = await startCluster(inProcess({ platform: { ...systemPlatform, build } }));
-    onTestFinished(() => cluster.stop());
-    const [client, address] = [connect(cluster.broker(0)), cluster.broker(0).gatewayAddress];
-    await expect(client.enqueue('older', {}, { requestId: 'r' })).rejects.toThrow('finalize');
-    await box.enqueue('older', { at: 1 }, { sequence: 'older' });
-    await relayOnce('die', address);
-    expect(await inputsOf('older', client)).toEqual([1]);
-    // This stands for the same broker after its upgrade: it has the run, and no request id.
-    await broker.client.enqueue('older', { at: 1 }, { sequence: 'older', tags: [`outbox:${(await rows())[0]?.['id']}`] });
-    await relayOnce();
-    expect([await rows(), await inputsOf('older')]).toEqual([[], [1]]);
   });
 
   test('a killed broker makes no row late, doubtful or reversed', { timeout: 300_000 }, async () => {

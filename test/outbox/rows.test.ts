@@ -21,14 +21,14 @@ test.each([
   [{ keep: '1h' }, 'Expected keep'],
   [{ at: '2030-01-01T00:00' }, "'at'"],
   [{ tags: ['a\nb'] }, 'Expected tags'],
-  [{ tags: Array(10).fill('a'), onExhausted: 'fail' }, 'at most 9 tags'],
+  [{ tags: Array(10).fill('a') }, 'at most 9 tags'],
   [{ queue: '' }, '1 to 100'],
 ])('the options %j of a run are refused before the commit', async (options, text) => {
   await expect(outbox({ query: async () => ({ rows: [] }) }).enqueue('mail', {}, options as never)).rejects.toThrow(text);
 });
 
-test('under the edition, an overlong job type, id or business id is refused before the commit', async () => {
-  const box = outbox({ query: async () => ({ rows: [] }) }, { edition: 2027, requireTransaction: false });
+test('an overlong job type, id or business id is refused before the commit', async () => {
+  const box = outbox({ query: async () => ({ rows: [] }) }, { requireTransaction: false });
   await box.enqueue('m'.repeat(128), {}, { id: '😀'.repeat(128) });
   await expect(box.enqueue('m'.repeat(129))).rejects.toThrow('a job type of at most 128');
   await expect(box.enqueue('mail', {}, { id: `${'😀'.repeat(128)}a` })).rejects.toThrow('an id of at most 256');

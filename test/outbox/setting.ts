@@ -20,9 +20,11 @@ export async function deployProcesses(client: Client): Promise<void> {
 
 /** The kinds take turns: an instance for 0, a message for 1, a job for 2. */
 export function write(transaction: Queryable, n: number): Promise<string> {
-  const [box, variables] = [outbox(transaction), { n }];
+  const [box, variables] = [outbox(transaction, { requireTransaction: false }), { n }];
   if (n % 3 === 0) return box.createInstance({ processId: 'instant', variables });
-  return n % 3 === 1 ? box.publishMessage({ name: 'go', variables }) : box.enqueue('mail', variables);
+  return n % 3 === 1
+    ? box.publishMessage({ name: 'go', variables })
+    : box.enqueue('mail', variables, { onExhausted: n % 2 === 0 ? 'fail' : 'incident' });
 }
 
 /** The `n` of each instance, sorted. The broker must have one partition. */

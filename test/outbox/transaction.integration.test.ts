@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { outbox, outboxSchema, type Queryable } from '@millrace/outbox';
 import Postgres from 'pg';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { claim } from '../../packages/outbox/src/table.ts';
 import { postgresPrograms, startPostgres } from '../postgres-server.ts';
 
@@ -12,9 +12,7 @@ test.runIf(postgresPrograms !== undefined)('no row outlives a rollback in silenc
   const folder = mkdtempSync(join(tmpdir(), 'millrace-outbox-'));
   const server = await startPostgres(folder, { fsync: 'off' });
   const connection = new Postgres.Client({ connectionString: server.url });
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(async () => {
-    warn.mockRestore();
     await connection.end();
     await server.stop();
     rmSync(folder, { recursive: true, force: true });
@@ -27,18 +25,18 @@ test.runIf(postgresPrograms !== undefined)('no row outlives a rollback in silenc
 
   for (const driver of [connection, orm]) {
     await connection.query('BEGIN');
-    for (const requireTransaction of [undefined, true]) await outbox(driver, { requireTransaction }).enqueue('undone');
+    await outbox(driver).enqueue('undone');
     await connection.query('ROLLBACK');
-    await expect(outbox(driver, { requireTransaction: true }).enqueue('refused')).rejects.toThrow('PostgreSQL is in none');
+    await expect(outbox(driver).enqueue('refused')).rejects.toThrow('PostgreSQL is in none');
   }
   expect(() => outbox({ ...orm, createQueryRunner: () => undefined } as Queryable)).toThrow('DataSource');
   await outbox(connection, { requireTransaction: false }).enqueue('meant');
-  expect(warn).not.toHaveBeenCalled();
-  for (const name of ['first', 'second']) await outbox(orm).enqueue(name);
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('outside of a transaction'), expect.anything()]]);
+  await connection.query('BEGIN');
+  await outbox(orm).enqueue('kept');
+  await connection.query('COMMIT');
 
   const renamed = (row: object): object => Object.fromEntries(Object.entries(row).map(([name, value]) => [name.replace('_m', 'M'), value]));
   const camelCase: Queryable = { query: async (text) => ({ rows: (await connection.query<object>(text)).rows.map(renamed) }) };
   const claimed = await claim(camelCase, 'millrace_outbox', 10, 1_000);
-  expect(claimed).toMatchObject(['meant', 'first', 'second'].map((name) => ({ name, unsure_ms: null })));
+  expect(claimed).toMatchObject(['meant', 'kept'].map((name) => ({ name, unsure_ms: null })));
 });

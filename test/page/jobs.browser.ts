@@ -120,7 +120,7 @@ test('a job is enqueued once, with all digits of its input, and its type tells t
 test('a schedule is run, paused, backfilled in the time zone of the browser, and resumed', async () => {
   const page = await operator.open('/schedules', { timezoneId: 'Asia/Shanghai', colorScheme: 'dark' });
   await page.getByText('There are no schedules yet.').waitFor();
-  const schedule = { id: '<b>leap', jobType: 'ledger', cron: '0 0 29 2 *', timeZone: 'UTC', overlap: 'skip', missed: 'once' };
+  const schedule = { id: '<b>leap', jobType: 'ledger', cron: '0 0 29 2 *', timeZone: 'UTC', overlap: 'skip', onExhausted: 'incident' };
   const set = await fetch(new URL('/millrace/v1/schedules', page.url()), { method: 'PUT', body: JSON.stringify(schedule) });
   expect(set.status).toBe(200);
   await page.reload();

@@ -21,7 +21,7 @@ import { worker } from '@millrace/worker';
 const [name, lease, ...addresses] = process.argv.slice(1);
 let allowed = 0;
 process.on('message', (count) => (allowed = count));
-worker({ client: createClient({ addresses, env: {}, edition: 2027 }) })
+worker({ client: createClient({ addresses, env: {} }) })
   .task('story', { lease }, async (job, ctx) => {
     for (let n = 0; n < ${TOKENS}; n++) {
       do await setTimeout(5); while (n >= allowed);
@@ -37,7 +37,7 @@ test('400 of 400 tokens arrive over a reload and a killed leader, and a killed w
   const cluster = await startCluster(asProcesses(), { brokers: 3, flags: { partitions: 1 } });
   onTestFinished(() => cluster.stop());
   const addresses = cluster.brokers.map(({ gateway }) => gateway);
-  const clientOf = (all: readonly string[]) => createClient({ addresses: all, env: {}, deadline: '1m', edition: 2027 });
+  const clientOf = (all: readonly string[]) => createClient({ addresses: all, env: {}, deadline: '1m' });
   const probe = clientOf(addresses);
   await probe.enqueue('probe');
   const { nodeId } = await until(async () => (await probe.topology()).brokers.find(({ partitions }) => partitions[0]?.role === 'leader'));

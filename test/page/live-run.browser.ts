@@ -30,7 +30,7 @@ beforeAll(async () => {
 });
 afterAll(() => operator.close());
 
-const ownClient = (): Client => connect(cluster.broker(0), { deadline: '1m', edition: 2027 });
+const ownClient = (): Client => connect(cluster.broker(0), { deadline: '1m' });
 const shown = (page: Page, selector: string) => expect.poll(() => page.locator(selector).allTextContents(), WAIT);
 const output = (page: Page) => shown(page, '.run-output code');
 const state = (page: Page) => expect.poll(() => page.locator('.lead > .state').innerText(), WAIT);

@@ -11,7 +11,8 @@ import { findBarriers, type Operator, startOperator, startOwnBroker } from './op
 
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true };
 const WAIT = { timeout: 60_000, interval: 200 };
-const FOR_GOOD = { attempts: 1, onExhausted: 'fail' } as const;
+const FOR_GOOD = { attempts: 1 };
+const STOPS = { attempts: 1, onExhausted: 'incident' } as const;
 const folder = mkdtempSync(join(tmpdir(), 'millrace-runs-'));
 let operator: Operator;
 let client: Client;
@@ -74,7 +75,7 @@ test('three clicks lead from the overview to the cause of an outage, and to a re
   onTestFinished(async () => void (await running.drain()));
   // More than one call retries, and some wait with an incident.
   const names = ['', ...Array.from({ length: 102 }, (_, at) => `${['ada', 'ben', 'cleo'][at % 3]}${at}`)];
-  await Promise.all(names.map((to, at) => client.enqueue('mail', { to }, at < 10 ? FOR_GOOD : { attempts: 1 })));
+  await Promise.all(names.map((to, at) => client.enqueue('mail', { to }, at < 10 ? FOR_GOOD : STOPS)));
   await counts('mail').toMatchObject({ failed: 103 });
   isDown = false;
   const page = await open('/');
@@ -190,7 +191,7 @@ test('a failed run is corrected and retried, and others are dismissed, alone and
   onTestFinished(async () => void (await running.drain()));
   const keys: string[] = [];
   for (const no of [1, 2, 3, 4]) keys.push((await client.enqueue('invoice', { no, address: '' }, FOR_GOOD)).key);
-  await client.enqueue('invoice', { no: 5, address: '' }, { attempts: 1 });
+  await client.enqueue('invoice', { no: 5, address: '' }, STOPS);
   await counts('invoice').toMatchObject({ failed: 5 });
   const page = await open(`/runs/${keys[0]}`);
   await page.getByRole('button', { name: 'Retry…' }).click();

@@ -70,11 +70,8 @@ test('variables are copied during the call', async () => {
   expect((await api.getRun({ ref: { key: (await enqueued).processInstanceKey } })).run?.input).toEqual(variables);
 });
 
-test.each([
-  [2027, 'second'],
-  [undefined, 'first'],
-] as const)('with the edition %s, the key of a completed run has the %s result after a retry', async (edition, expected) => {
-  const broker = await createTestBroker({ timeout: '50s', history: true, edition });
+test('the key of a completed run has the result of its retry', async () => {
+  const broker = await createTestBroker({ timeout: '50s', history: true });
   onTestFinished(broker.close);
   const { client } = broker;
   const running = broker
@@ -85,5 +82,5 @@ test.each([
   const { key } = await client.enqueue('echo', { round: 'first' });
   expect(await client.result(key)).toEqual({ round: 'first' });
   await client.runs.retry(key, { input: { round: 'second' } });
-  expect(await client.result(key)).toEqual({ round: expected });
+  expect(await client.result(key)).toEqual({ round: 'second' });
 });

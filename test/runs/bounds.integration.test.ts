@@ -159,15 +159,15 @@ test('an input of 4,000 KiB reaches a worker with the longest names', async () =
   expect((await offered(client, type)).map(({ variables }) => JSON.stringify(variables).length)).toEqual([LONG_INPUT]);
 });
 
-test('a larger input is refused under the edition and by a retry', async () => {
-  const [client, ofEdition] = [open(), connect(cluster.broker(0), { deadline: '1m', edition: 2027 })];
+test('a larger input is refused, also by a retry', async () => {
+  const client = open();
   const inputOf = (more: number) => ({ text: 'x'.repeat(LONG_INPUT + more - '{"text":""}'.length) });
   const later = { delay: '1h' } as const;
-  const { key } = await client.enqueue('large', inputOf(1), later);
-  const codes = [await codeOf(ofEdition.enqueue('large', inputOf(0), later)), await codeOf(ofEdition.enqueue('large', inputOf(1), later))];
-  codes.push(await codeOf(ofEdition.runs.send({ job: 'large', id: 'a' }, 'm', {}, { orEnqueue: inputOf(1) })));
+  const { key } = await client.enqueue('large', inputOf(0), later);
+  const codes = [await codeOf(client.enqueue('large', inputOf(1), later))];
+  codes.push(await codeOf(client.runs.send({ job: 'large', id: 'a' }, 'm', {}, { orEnqueue: inputOf(1) })));
   codes.push(await codeOf(client.runs.retry(key, { input: inputOf(1) })));
-  expect(codes).toEqual(['OK', ...Array(3).fill('INVALID_ARGUMENT')]);
+  expect(codes).toEqual(Array(3).fill('INVALID_ARGUMENT'));
 });
 
 test.each([{}, { id: 'a', keepId: 0, ifExists: 'fail' } as const])(

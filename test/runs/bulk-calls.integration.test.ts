@@ -7,7 +7,7 @@ import { millraceAt } from '../../broker/src/cli/clusters/printed.suite.ts';
 import { runCommand } from '../../broker/src/cli/run-command.ts';
 import { Fleet } from '../cluster/fleet.ts';
 import { inProcess } from '../cluster/in-process.ts';
-import { all, codeOf } from './calls.ts';
+import { all, codeOf, FORMAT_0 } from './calls.ts';
 
 const PATIENT = { timeout: 50_000, interval: 200 };
 
@@ -143,7 +143,7 @@ describe('a bulk retry', () => {
     ['failed waiting', 'failed', 0, [1]],
     ['completed failed', 'failed', 1, [1]],
     ['incident waiting', 'failed', 1, [0, 1]],
-    ['incident completed', 'failed', 0, [], { id: 'x', debounce: 1 }],
+    ['incident completed', 'failed', 0, [], { id: 'x', debounce: 1, ...FORMAT_0 }],
     ['failed failed completed', 'failed', 2, [0, 1], { sequence: 's' }],
     ['failed failed completed', 'failed', 0, [], IN_SEQUENCE],
     ['failed failed canceled', 'failed', 1, [1], IN_SEQUENCE],

@@ -1,5 +1,9 @@
 /** Calls that the tests of runs share. */
-import type { Client, Job, MillraceError } from '@millrace/client';
+import type { Client, EnqueueOptions, Job, MillraceError } from '@millrace/client';
+import { FORMAT_OF_JOB } from '@millrace/client/internal';
+
+/** Enqueues as an old journal does: `after` then always adds a successor, and debounced runs can overlap. */
+export const FORMAT_0: EnqueueOptions = { [FORMAT_OF_JOB]: 0 } as EnqueueOptions;
 
 export async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   const found: T[] = [];

@@ -9,7 +9,7 @@ import { connect } from '../cluster/connect.ts';
 import { Fleet } from '../cluster/fleet.ts';
 import { inProcess } from '../cluster/in-process.ts';
 import { until } from '../cluster/until.ts';
-import { offered } from './calls.ts';
+import { FORMAT_0, offered } from './calls.ts';
 
 const WAIT_MS = 60_000;
 const TEXTS = Array.from({ length: 40 }, (_, index) => `text-${index}`);
@@ -169,24 +169,24 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   expect(await client.enqueue('debounced', { n: 2 }, { id, debounce: 1 })).toMatchObject({ key: debounced?.key, repeated: true });
   expect(await workOff(client, 'debounced', 1)).toEqual([2]);
 
-  // A debounce does not take the id from a run that keeps it.
+  // A debounce of format 0 does not take the id from a run that keeps it.
   const kept = await client.enqueue('kept', {}, { id });
-  await client.enqueue('kept', { n: 2 }, { id, debounce: '300d' });
+  await client.enqueue('kept', { n: 2 }, { id, debounce: '300d', ...FORMAT_0 });
   expect(await client.enqueue('kept', {}, { id })).toMatchObject({ key: kept.key, repeated: true });
-  await client.enqueue('paid', { n: 2 }, { id, debounce: 1 });
+  await client.enqueue('paid', { n: 2 }, { id, debounce: 1, ...FORMAT_0 });
   expect(await workOff(client, 'paid', 1)).toEqual([2]);
   expect(await client.enqueue('paid', {}, { id })).toMatchObject({ key: paid.key, repeated: true });
-  const indexed = await client.enqueue('indexed', { n: 2 }, { id, debounce: 1, ifExists: 'after' });
+  const indexed = await client.enqueue('indexed', { n: 2 }, { id, debounce: 1 });
   expect(await workOff(client, 'indexed', 1)).toEqual([2]);
   expect(await client.enqueue('indexed', {}, { id })).toMatchObject({ key: indexed.key, repeated: true });
 
   // The earlier run that keeps the id does not hide a debounced one that has failed.
-  const reminded = await client.enqueue('reminded', {}, { id, debounce: 1, onExhausted: 'fail' });
+  const reminded = await client.enqueue('reminded', {}, { id, debounce: 1, onExhausted: 'fail', ...FORMAT_0 });
   const reminder = await next(client, 'reminded');
   await client.failJob({ jobKey: reminder.key, leaseToken: reminder.leaseToken, retries: 0 });
-  expect(await connect({ edition: 2027 }).runs.send({ job: 'reminded', id }, 'add', {})).toMatchObject({ key: reminded.key });
+  expect(await patient.runs.send({ job: 'reminded', id }, 'add', {})).toMatchObject({ key: reminded.key });
 
-  await client.enqueue('canceled', { n: 2 }, { id, ifExists: 'after' });
+  await client.enqueue('canceled', { n: 2 }, { id, ifExists: 'after', ...FORMAT_0 });
   await client.runs.cancel({ job: 'canceled', id });
   expect(await client.runs.count({ job: 'canceled' })).toMatchObject({ canceled: 2, waiting: 0 });
   expect(await client.enqueue('canceled', {}, { id })).toMatchObject({ repeated: false });
@@ -194,7 +194,7 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   // A message goes to the run whose turn it is, and a repeat finds its request there after the runs have ended.
   const ref = { job: 'mailbox', id };
   const first = await client.runs.get(ref);
-  await client.enqueue('mailbox', { n: 2 }, { id, ifExists: 'after' });
+  await client.enqueue('mailbox', { n: 2 }, { id, ifExists: 'after', ...FORMAT_0 });
   const send = (): Promise<unknown> => client.runs.send(ref, 'add', {}, { orEnqueue: {}, requestId: 'click' });
   expect([await send(), await send()]).toEqual(Array(2).fill({ key: first?.key, enqueued: false }));
   expect(await client.runs.get(first ?? latest)).toMatchObject({ unreadMessages: 1 });
@@ -203,7 +203,7 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   expect(await client.runs.send(ref, 'add', {}, { orEnqueue: {} })).toMatchObject({ enqueued: true });
 
   // A failed run takes messages until a later run has its id, also one that is canceled.
-  const mail = (): Promise<unknown> => connect({ edition: 2027 }).runs.send({ job: 'failed', id }, 'add', {});
+  const mail = (): Promise<unknown> => patient.runs.send({ job: 'failed', id }, 'add', {});
   expect(await mail()).toMatchObject({ key: failed.processInstanceKey });
   const later = await client.enqueue('failed', {}, { id });
   expect(await mail()).toMatchObject({ key: later.key });
@@ -272,10 +272,10 @@ test('a retry takes an id in a sequence from the former owner, so its cancellati
   expect((await enqueue()).repeated).toBe(false);
 });
 
-test('a cluster is not removed while it keeps a failed run of the edition', { timeout: 240_000 }, async () => {
+test('a cluster is not removed while it keeps a failed run', { timeout: 240_000 }, async () => {
   const fleet = await Fleet.start(inProcess(), 2);
   onTestFinished(() => fleet.stop());
-  const client = connect(fleet.proxy, { deadline: '1m', edition: 2027 });
+  const client = connect(fleet.proxy, { deadline: '1m' });
   const run = await until(async () => {
     const enqueued = await client.enqueue('work', {});
     const { key: jobKey, leaseToken } = await next(client, 'work');

@@ -7,10 +7,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { millraceAt } from '../../broker/src/cli/clusters/printed.suite.ts';
 import { Engine } from '../../broker/src/core/engine/engine.ts';
-import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import { partitionOfMessage } from '../../broker/src/core/protocol/partition-of-message.ts';
 import { openPartition } from '../../broker/src/shell/partition/replica/open-partition.ts';
-import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 import { deliver } from '../../packages/outbox/src/deliver.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { clientOf, PATIENT, SLOW, started } from '../history/customers.ts';
@@ -181,8 +179,6 @@ test('a run of the new owner of an id supersedes a failed one, also without a hi
   expect((await offered(client, 'a')).map(({ variables }) => variables['id']).sort()).toEqual([left, 'later'].sort());
 });
 
-const editionAt = (cluster: Cluster<Broker>): Client => clientOf(cluster.broker(0), { deadline: '1m', edition: 2027 });
-
 /** Serves a type until its handler has received `count` messages, and resolves with their numbers. */
 async function received(client: Client, type: string, count: number): Promise<unknown[]> {
   let numbers: unknown[] = [];
@@ -198,48 +194,41 @@ async function received(client: Client, type: string, count: number): Promise<un
   return numbers;
 }
 
-test.each(['sqlite', 'off'])('under the edition, a retry gets the mail of its failed run in order: history %s', SLOW, async (history) => {
+test.each(['sqlite', 'off'])('a retry gets the mail of its failed run in order: history %s', SLOW, async (history) => {
   const cluster = await started({ flags: { partitions: '1', 'read-model': history } });
-  const [plain, client] = [clientAt(cluster), editionAt(cluster)];
+  const client = clientAt(cluster);
   const [id = '', other = ''] = 'abcdefghijkl'.split('').filter((one) => partitionOfMessage(one, 2) === 2);
   const ref = { job: 'a', id };
   const { key } = await client.runs.send(ref, 'note', { n: 0 }, { orEnqueue: {} });
   await endNext(client, 'a');
   await ended(client, 'b', {}, { id: other });
-  expect(await codeOf(plain.runs.send(ref, 'note', {}))).toBe('NOT_FOUND');
   let n = 1;
   for (const isAway of [false, true]) {
-    if (isAway) await addPartition(plain, id);
+    if (isAway) await addPartition(client, id);
     for (const [to, options] of [[key], [ref], [ref, { orEnqueue: {} }]] as const) {
       const once = { ...options, requestId: `note-${n}` };
       for (const _ of [1, 2]) expect(await client.runs.send(to, 'note', { n }, once)).toEqual({ key, enqueued: false });
       n++;
     }
   }
-  expect(await plain.runs.send({ job: 'b', id: other }, 'note', {}, { orEnqueue: {} })).toMatchObject({ enqueued: true });
+  await client.enqueue('b', {}, { id: other });
   await endNext(client, 'b', 'complete');
   expect(await client.runs.send({ job: 'b', id: other }, 'note', {}, { orEnqueue: {} })).toMatchObject({ enqueued: true });
   const retried = client.runs.retryAll({ job: 'a' });
   for (; n < 20; n++) await client.runs.send(n % 2 === 0 ? key : ref, 'note', { n });
   expect(await retried).toEqual({ count: 1, skipped: 0 });
-  expect(await received(plain, 'a', n)).toEqual(Array.from({ length: n }, (_, index) => index));
-});
-
-test('below feature level 5, the edition enqueues, and its send is refused with the cure', SLOW, async () => {
-  const client = editionAt(await started({}, { platform: { ...systemPlatform, build: { id: 'old', levels: { ...LEVELS, max: 4 } } } }));
-  const run = await client.enqueue('a');
-  await expect(client.runs.send(run, 'note', {})).rejects.toThrow(/level 5.*finalize/);
+  expect(await received(client, 'a', n)).toEqual(Array.from({ length: n }, (_, index) => index));
 });
 
 test('an erasure sees the messages that a run has got after its failure', SLOW, async () => {
-  const client = editionAt(await started({}));
+  const client = clientAt(await started({}));
   const run = await ended(client, 'a', {});
   await client.runs.send(run, 'note', { customerId: 17 });
   await client.erase({ variable: 'customerId', value: 17, includesMentions: true });
   expect(await client.runs.get(run)).toBeUndefined();
 });
 
-test('past the limit of failed runs, each entrance of the edition is refused, and a retry is the cure', SLOW, async () => {
+test('past the limit of failed runs, each entrance is refused, and a retry is the cure', SLOW, async () => {
   const { process: real } = Engine.prototype;
   const limited = vi.spyOn(Engine.prototype, 'process').mockImplementation(function (this: Engine, ...given) {
     Object.assign(this.config, { failedRunBytesMax: 1_000 });
@@ -247,7 +236,7 @@ test('past the limit of failed runs, each entrance of the edition is refused, an
   });
   onTestFinished(() => limited.mockRestore());
   const cluster = await started({ flags: { partitions: '1' } });
-  const [plain, client] = [clientAt(cluster), editionAt(cluster)];
+  const client = clientAt(cluster);
   await client.schedules.set({ id: 'nightly', job: 'a', every: '1d' });
   await ended(client, 'a', {}, { sequence: 's' });
   const metrics = await (await fetch(`http://${cluster.broker(0).managementAddress}/metrics`)).text();
@@ -256,21 +245,20 @@ test('past the limit of failed runs, each entrance of the edition is refused, an
   await expect(client.enqueue('a')).rejects.toThrow(cure);
   await expect(client.runs.send({ job: 'a', id: 'new' }, 'note', {}, { orEnqueue: {} })).rejects.toThrow(cure);
   await expect(client.schedules.run('nightly')).rejects.toThrow(cure);
-  const row = { id: 'r', kind: 'job', name: 'a', variables: '{}', options: '{"edition":2027}', age_ms: 0, unsure_ms: null, tries: 1 };
-  expect(await deliver(plain, row, Date.now() + 60_000)).toMatchObject({ error: expect.stringMatching(cure), is_final: false });
-  const running = worker({ client: plain, edition: 2027 })
+  const row = { id: 'r', kind: 'job', name: 'a', variables: '{}', options: '{}', age_ms: 0, unsure_ms: null, tries: 1 };
+  expect(await deliver(client, row, Date.now() + 60_000)).toMatchObject({ error: expect.stringMatching(cure), is_final: false });
+  const running = worker({ client })
     .task('parent', async (_, ctx) => void (await ctx.enqueue('next', 'a', {})))
     .run();
-  await expect(plain.result((await plain.enqueue('parent', {}, FAILS)).key)).rejects.toThrow(cure);
+  await expect(client.result((await client.enqueue('parent', {}, FAILS)).key)).rejects.toThrow(cure);
   await running.drain();
-  await ended(plain, 'a', {});
   await client.enqueue('b');
   const [kept] = (await all(client.runs.list({ job: 'a' }))).filter(({ sequence }) => sequence === 's');
   await client.runs.retry(kept?.key ?? '');
   await endNext(client, 'a');
   await expect(client.enqueue('a')).rejects.toThrow(cure);
   await client.runs.deleteAll({ job: 'a' });
-  // The history knows the edition of a run, too.
+  // The history knows the format of a run, too.
   await client.runs.retry(await ended(client, 'a', {}, {}, 'complete'));
   await endNext(client, 'a');
   await expect(client.enqueue('a')).rejects.toThrow(cure);
@@ -278,8 +266,13 @@ test('past the limit of failed runs, each entrance of the edition is refused, an
 
 test('an input that is too large for its worker ends as the run has asked, and holds up no other', SLOW, async () => {
   const client = clientAt(await started({ flags: { partitions: '1' } }));
-  const input = { n: 1, text: 'x'.repeat(4_090 * 1024) };
-  const [failing, stopping] = [await client.enqueue('a', input, { ...FAILS, sequence: 's' }), await client.enqueue('a', input)];
+  // Only a later change takes the variables past the limit of an input.
+  const large = async (type: string, options: EnqueueOptions) => {
+    const run = await client.enqueue(type, { n: 1, text: 'x'.repeat(3_990 * 1024) }, options);
+    await client.setVariables({ elementInstanceKey: run.key, variables: { more: 'x'.repeat(100 * 1024) } });
+    return run;
+  };
+  const [failing, stopping] = [await large('a', { ...FAILS, sequence: 's' }), await large('a', { onExhausted: 'incident' })];
   await client.enqueue('a', { n: 2 }, { sequence: 's' });
   await expect.poll(async () => (await offered(client, 'a')).map(({ variables }) => variables), PATIENT).toEqual([{ n: 2 }]);
   expect(await client.runs.get(stopping)).toMatchObject({ state: 'failed', hasIncident: true });
@@ -289,7 +282,7 @@ test('an input that is too large for its worker ends as the run has asked, and h
     error: expect.stringContaining('retry the run'),
   });
   expect(await client.runs.retry(failing, { input: { n: 3 } })).toMatchObject({ input: { n: 3 } });
-  await client.enqueue('b', input, FAILS);
+  await large('b', FAILS);
   const few = client.activateJobs({ type: 'b', lease: '1h', max: 1, requestTimeout: -1, fetchVariables: ['n'] });
   expect(await all(few)).toMatchObject([{ variables: { n: 1 } }]);
 });
@@ -297,7 +290,7 @@ test('an input that is too large for its worker ends as the run has asked, and h
 test('a retry takes a new input, and heeds its condition', SLOW, async () => {
   const cluster = await started({});
   const client = clientAt(cluster);
-  const stopped = await client.enqueue('a', { old: 1 }, { attempts: 1, id: 'a' });
+  const stopped = await client.enqueue('a', { old: 1 }, { attempts: 1, id: 'a', onExhausted: 'incident' });
   expect(await codeOf(client.runs.retry(stopped, { input: { n: 1 } }))).toBe('FAILED_PRECONDITION');
   await endNext(client, 'a');
   for (const ref of [stopped, { job: 'a', id: 'a' }])
@@ -330,7 +323,7 @@ test('the old key of a retried run works when the history no longer has it', SLO
   client = await loseHistory(cluster);
   expect(await all(client.instances.search({ filter: { processInstanceKey: { $in: olds.map(({ key }) => key) } } }))).toEqual([]);
   expect(await Promise.all(olds.map(async ({ key }) => (await client.runs.cancel(key))?.key))).toEqual(keys);
-  expect(await Promise.all(olds.map(({ key }) => codeOf(client.result(key))))).toEqual(['ABORTED', 'NOT_FOUND', 'NOT_FOUND']);
+  expect(await Promise.all(olds.map(({ key }) => codeOf(client.result(key))))).toEqual(Array(3).fill('ABORTED'));
 });
 
 test.each(['plain', 'with a step'])('a cancellation and a retry return the start and the progress of a run: %s', SLOW, async (form) => {

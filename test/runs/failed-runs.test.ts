@@ -107,23 +107,24 @@ describe.each(['plain', 'restarted'] as const)('%s', (mode) => {
     expect(keptKeys(engines)).toEqual(keys.slice(2));
   });
 
-  test('past the limit, runs of an edition stay, and the type that fills it is refused until some go', () => {
-    const edition = { ...FAILS, edition: 2027 };
+  test('past the limit, runs of format 2027 stay, and the type that fills it is refused until some go', () => {
+    const kept = { ...FAILS, edition: 2027 };
     const engines = new RunEngines(mode, FAILS, 'a', { failedRunBytesMax: 12_000 });
     const ofOtherType = () =>
-      engines.give('PROCESS_INSTANCE_CREATION', 'ENQUEUE', -1, { bpmnProcessId: 'job.child', enqueued: jobOptions.complete(edition) });
-    const keys = Array.from({ length: 11 }, (_, index) => engines.enqueue(edition, `id-${index}`));
+      engines.give('PROCESS_INSTANCE_CREATION', 'ENQUEUE', -1, { bpmnProcessId: 'job.child', enqueued: jobOptions.complete(kept) });
+    const keys = Array.from({ length: 11 }, (_, index) => engines.enqueue(kept, `id-${index}`));
     failAll(engines);
     expect(keptKeys(engines)).toEqual(keys);
-    expect(engines.enqueue({ ...edition, delayMs: 60_000 }, 'below')).toBeGreaterThan(0);
+    expect(engines.enqueue({ ...kept, delayMs: 60_000 }, 'below')).toBeGreaterThan(0);
     ofOtherType();
     failAll(engines, 'child');
     expect(keptKeys(engines)).toHaveLength(12);
-    expect(engines.enqueue(edition, 'above')).toBe(-1);
+    expect(engines.enqueue(kept, 'above')).toBe(-1);
     expect(ofOtherType()?.rejectionReason).toBe('');
-    for (const options of [FAILS, { ...edition, retryOf: 1n }]) expect(engines.enqueue(options, '')).toBeGreaterThan(0);
+    expect(engines.enqueue(FAILS, '')).toBe(-1);
+    expect(engines.enqueue({ ...kept, retryOf: 1n }, '')).toBeGreaterThan(0);
     engines.give('RUN', 'DELETE', keys[0] ?? -1, WORK);
-    expect(engines.enqueue(edition, 'above')).toBeGreaterThan(0);
+    expect(engines.enqueue(kept, 'above')).toBeGreaterThan(0);
   });
 
   test('a failed run takes each message once, but none while it is sealed or full', () => {

@@ -15,7 +15,7 @@ import { setTimeout } from 'node:timers/promises';
 import { createClient } from '@millrace/client';
 import { worker } from '@millrace/worker';
 const [stop, ...addresses] = process.argv.slice(1);
-worker({ client: createClient({ addresses, env: {}, edition: 2027 }) })
+worker({ client: createClient({ addresses, env: {} }) })
   .task('answer', { lease: '10s' }, async (job, ctx) => {
     await ctx.step('think', () => ctx.emit('thought'));
     await ctx.step('write', async () => {
@@ -28,7 +28,7 @@ test('each output comes once and in order', { timeout: 3 * timeout }, async () =
   const cluster = await startCluster(asProcesses(), { brokers: 3, flags: { partitions: 1 } });
   onTestFinished(() => cluster.stop());
   const addresses = cluster.brokers.map(({ gateway }) => gateway);
-  const client = createClient({ addresses, env: {}, deadline: '1m', edition: 2027 });
+  const client = createClient({ addresses, env: {}, deadline: '1m' });
   onTestFinished(() => client.close());
   const startWorker = (stop: number) => {
     const child = spawn(process.execPath, ['--input-type=module', '-e', WORKER, String(stop), ...addresses], {

@@ -42,7 +42,7 @@ describe('a client', () => {
     [{}, [1, 2]],
     [{ id: 'a', keepId: 0 }, [1]],
     [{ id: 'a', ifExists: 'replace' }, [2]],
-    [{ id: 'a', ifExists: 'after' }, [1, 2]],
+    [{ id: 'a', ifExists: 'after' }, [2]],
     [{ id: 'a', debounce: '1s' }, [2]],
     [{ sequence: 's' }, [1, 2]],
     [{ onExhausted: 'fail', attempts: 1, keep: { completed: 0, failed: 0 } }, [1, 2]],

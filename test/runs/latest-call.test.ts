@@ -1,46 +1,49 @@
-/** Under the edition of its caller, the latest call with `after` or `debounce` takes over the pending run of its id. */
+/** The latest call with `after` or `debounce` takes over the pending run of its id. */
 import type { EnqueueOptions } from '@millrace/client';
 import { outbox } from '@millrace/outbox';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
 import { deliver } from '../../packages/outbox/src/deliver.ts';
-import { offered } from './calls.ts';
+import { FORMAT_0, offered } from './calls.ts';
 
 const AFTER = { id: 'a', ifExists: 'after' } as const;
 
-async function start(edition?: 2027) {
-  const broker = await createTestBroker({ edition, history: true });
+async function start() {
+  const broker = await createTestBroker({ history: true });
   onTestFinished(() => broker.close());
   return broker;
 }
 
-test.each([
-  [2027, { state: 'waiting', input: { n: 3 }, queue: 'new' }],
-  [undefined, { state: 'delayed', input: { n: 3 }, queue: 'old' }],
-] as const)('with the edition %s, a call for now that meets a delayed successor leaves %j', async (edition, run) => {
-  const { client } = await start(edition);
+test('a call for now that meets a delayed successor gives it its input, its time and its options', async () => {
+  const { client } = await start();
   await client.enqueue('poll', { n: 1 }, AFTER);
   const [started] = await offered(client, 'poll');
   const { key } = await client.enqueue('poll', { n: 2 }, { ...AFTER, delay: '1h', queue: 'old' });
   expect(await client.enqueue('poll', { n: 3 }, { ...AFTER, queue: 'new' })).toMatchObject({ key, repeated: true });
   expect(await offered(client, 'poll')).toEqual([]);
   await client.completeJob({ jobKey: started!.key, leaseToken: started!.leaseToken });
-  expect(await client.runs.get(key)).toMatchObject(run);
-  expect(await client.runs.count({ queue: run.queue })).toMatchObject({ [run.state]: 1 });
+  expect(await client.runs.get(key)).toMatchObject({ state: 'waiting', input: { n: 3 }, queue: 'new' });
+  expect(await client.runs.count({ queue: 'new' })).toMatchObject({ waiting: 1 });
 });
 
-test.each<[2027 | undefined, EnqueueOptions, boolean]>([
-  [2027, {}, true],
-  [undefined, { ifExists: 'after' }, true],
-  [undefined, {}, false],
-])('with the edition %s and %j, a debounce joins a run that waits for a worker: %s', async (edition, options, repeated) => {
-  const { client } = await start(edition);
+test.each<EnqueueOptions>([{}, { ifExists: 'after' }])('with %j, a debounce joins a run that waits for a worker', async (options) => {
+  const { client } = await start();
   await client.enqueue('index', {}, { id: 'a' });
-  expect(await client.enqueue('index', {}, { id: 'a', debounce: '1h', ...options })).toMatchObject({ repeated });
+  expect(await client.enqueue('index', {}, { id: 'a', debounce: '1h', ...options })).toMatchObject({ repeated: true });
+});
+
+test('a job of format 0 changes only the input of a successor, and its debounce starts a run of its own', async () => {
+  const { client } = await start();
+  const first = await client.enqueue('poll', { n: 1 }, { ...AFTER, ...FORMAT_0 });
+  const { key } = await client.enqueue('poll', { n: 2 }, { ...AFTER, ...FORMAT_0, queue: 'old' });
+  expect(key).not.toBe(first.key);
+  expect(await client.enqueue('poll', { n: 3 }, { ...AFTER, ...FORMAT_0, queue: 'new' })).toMatchObject({ key, repeated: true });
+  expect(await client.runs.get(key)).toMatchObject({ input: { n: 3 }, queue: 'old' });
+  expect(await client.enqueue('poll', {}, { id: 'a', debounce: '1h', ...FORMAT_0 })).toMatchObject({ repeated: false });
 });
 
 test('a run that has restarted keeps its input', async () => {
-  const broker = await start(2027);
+  const broker = await start();
   const running = broker
     .worker()
     .task('loop', async (_, ctx) => {
@@ -55,7 +58,7 @@ test('a run that has restarted keeps its input', async () => {
 });
 
 test('the retry of a failed run keeps its input, because it has the same job id', async () => {
-  const { client } = await start(2027);
+  const { client } = await start();
   const { key } = await client.enqueue('charge', { n: 1 }, AFTER);
   const [job] = await offered(client, 'charge');
   await client.failJob({ jobKey: job!.key, leaseToken: job!.leaseToken, retries: 0 });
@@ -69,36 +72,33 @@ test('a cancellation by id also frees the id of a completed run beside a debounc
   await client.enqueue('index', {}, { id: 'a' });
   const [job] = await offered(client, 'index');
   await client.completeJob({ jobKey: job!.key, leaseToken: job!.leaseToken });
-  await client.enqueue('index', {}, { id: 'a', debounce: '1h' });
+  await client.enqueue('index', {}, { id: 'a', debounce: '1h', ...FORMAT_0 });
   await client.runs.cancel({ job: 'index', id: 'a' });
   expect(await client.enqueue('index', {}, { id: 'a' })).toMatchObject({ repeated: false });
 });
 
-test.each([2027, undefined] as const)(
-  'with the edition %s, debounced runs leave the keepId of a completed run as it is',
-  async (edition) => {
-    const broker = await start(edition);
-    const { client } = broker;
-    const run = async (options: EnqueueOptions, calls = 1): Promise<void> => {
-      for (let call = 0; call < calls; call++) await client.enqueue('index', {}, { id: 'a', ...options });
-      await broker.advance('1m');
-      const [job] = await offered(client, 'index');
-      await client.completeJob({ jobKey: job!.key, leaseToken: job!.leaseToken });
-    };
-    await run({ keepId: '1h' });
-    await run({ debounce: '30s' }, 2);
-    await run({ debounce: '30s' });
-    expect(await client.enqueue('index', {}, { id: 'a' })).toMatchObject({ repeated: true });
-    await broker.advance('1h');
-    expect(await client.enqueue('index', {}, { id: 'a' })).toMatchObject({ repeated: false });
-  },
-);
+test('debounced runs leave the keepId of a completed run as it is', async () => {
+  const broker = await start();
+  const { client } = broker;
+  const run = async (options: EnqueueOptions, calls = 1): Promise<void> => {
+    for (let call = 0; call < calls; call++) await client.enqueue('index', {}, { id: 'a', ...options });
+    await broker.advance('1m');
+    const [job] = await offered(client, 'index');
+    await client.completeJob({ jobKey: job!.key, leaseToken: job!.leaseToken });
+  };
+  await run({ keepId: '1h' });
+  await run({ debounce: '30s' }, 2);
+  await run({ debounce: '30s' });
+  expect(await client.enqueue('index', {}, { id: 'a' })).toMatchObject({ repeated: true });
+  await broker.advance('1h');
+  expect(await client.enqueue('index', {}, { id: 'a' })).toMatchObject({ repeated: false });
+});
 
-test("a worker's edition decides for ctx.enqueue", async () => {
+test('ctx.enqueue takes over the pending run', async () => {
   const broker = await start();
   const { key } = await broker.client.enqueue('poll', { n: 1 }, { id: 'a' });
   const running = broker
-    .worker({ edition: 2027 })
+    .worker()
     .task('parent', async (_, ctx) => void (await ctx.enqueue('next', 'poll', { n: 2 }, AFTER)))
     .run();
   onTestFinished(() => running.drain().then(() => {}));
@@ -106,27 +106,24 @@ test("a worker's edition decides for ctx.enqueue", async () => {
   expect(await broker.client.runs.get(key)).toMatchObject({ input: { n: 2 } });
 });
 
-test.each([
-  [2027, undefined, 2],
-  [undefined, 2027, 1],
-] as const)("the writer's edition %s decides for a row, and not the relay's %s", async (writer, relay, n) => {
-  const { client } = await start(relay);
+test('an outbox row takes over the pending run', async () => {
+  const { client } = await start();
   const { key } = await client.enqueue('poll', { n: 1 }, { id: 'a' });
   let written: string[] = [];
   const query = async (_sql: string, values: unknown[] = []) => {
     written = values as string[];
     return { rows: [] };
   };
-  await outbox({ query }, { edition: writer, requireTransaction: false }).enqueue('poll', { n: 2 }, AFTER);
+  await outbox({ query }, { requireTransaction: false }).enqueue('poll', { n: 2 }, AFTER);
   const [id = '', kind = '', name = '', variables = '', options = ''] = written;
   const row = { id, kind, name, variables, options, tries: 1, age_ms: 0, unsure_ms: null };
   expect(await deliver(client, row, Date.now() + 60_000)).toBeUndefined();
-  expect(await client.runs.get(key)).toMatchObject({ input: { n } });
+  expect(await client.runs.get(key)).toMatchObject({ input: { n: 2 } });
 });
 
-test('a debounced run does not inherit an id that a later run has taken, so that run keeps it', async () => {
+test('a debounced run of format 0 does not inherit an id that a later run has taken, so that run keeps it', async () => {
   const { client } = await start();
-  const enqueue = async (options: EnqueueOptions) => (await client.enqueue('index', {}, { id: 'a', ...options })).key;
+  const enqueue = async (options: EnqueueOptions) => (await client.enqueue('index', {}, { id: 'a', ...FORMAT_0, ...options })).key;
   const first = await enqueue({});
   await offered(client, 'index');
   const debounced = await enqueue({ debounce: '1h' });

@@ -44,7 +44,7 @@ test('a suspended queue is named, and its run completes after the resume', async
   const run = await client.enqueue('send-mail', {}, { queue: 'mail' });
   await expectCause(run, /it is waiting: the queue 'mail' is suspended/);
   await client.resume({ queue: 'mail' });
-  expect(await client.result(run.key)).toEqual({});
+  expect(await client.result(run.key)).toBeUndefined();
 });
 
 test('a running job keeps others waiting for its limit, its sequence and its worker', async () => {

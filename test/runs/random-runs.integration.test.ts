@@ -6,7 +6,7 @@ import { startCluster } from '../cluster/cluster.ts';
 import { connect } from '../cluster/connect.ts';
 import { inProcess } from '../cluster/in-process.ts';
 import { until } from '../cluster/until.ts';
-import { all, codeOf, offered } from './calls.ts';
+import { all, codeOf, FORMAT_0, offered } from './calls.ts';
 import { type ModelRun, RunModel } from './model.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['SEEDS'] ?? 1) }, (_, index) => Number(process.env['FROM'] ?? 1) + index);
@@ -75,6 +75,8 @@ class Trial {
     const named = { id: this.#pick(['x', 'y']), ifExists: this.#pick(['keep', 'replace', 'fail', 'after', 'after'] as const) };
     const options: EnqueueOptions = {
       ...this.#pick([named, named, named, { sequence: this.#pick(['s', 't']) }, {}]),
+      // The model has the rule of this format for `after`. The simulator of runs has both.
+      ...FORMAT_0,
       attempts: this.#pick([1, 2]),
       backoff: { from: '1h' },
       onExhausted: this.#pick(['fail', 'incident'] as const),

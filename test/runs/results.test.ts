@@ -1,14 +1,15 @@
-/** Under the edition, a run records whether its result was nothing, one value or an object. */
+/** A run records whether its result was nothing, one value or an object. */
 // Compiling the broker takes long on a busy machine, and must not count as the test's time.
 import '@millrace/broker/in-process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createClient, parseDuration, parseJson } from '@millrace/client';
+import { parseDuration, parseJson } from '@millrace/client';
 import { createCodec, folderKeys } from '@millrace/codec';
-import { type DurableContext, idempotency, worker } from '@millrace/worker';
+import { type DurableContext, idempotency } from '@millrace/worker';
 import { checkReplay, createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
+import { plainResult } from '../../broker/src/core/protocol/run-result.ts';
 
 type Case = Readonly<Record<'name' | 'result' | 'recorded' | 'plain', string>>;
 const { cases, durations } = JSON.parse(readFileSync(new URL('../../proto/result-cases.json', import.meta.url), 'utf8')) as {
@@ -17,24 +18,19 @@ const { cases, durations } = JSON.parse(readFileSync(new URL('../../proto/result
 };
 
 async function start(options: Parameters<typeof createTestBroker>[0] = {}) {
-  const broker = await createTestBroker({ edition: 2027, history: true, ...options });
+  const broker = await createTestBroker({ history: true, ...options });
   const echo = ({ variables }: { readonly variables: Record<string, unknown> }) => variables['result'] as object;
-  const plain = createClient({ address: broker.address, env: {} });
-  const workers = [
-    broker
-      .worker()
-      .task('echo', echo)
-      .task('once', { use: [idempotency({ keyOf: () => 'same' })] }, echo)
-      .task('caller', caller)
-      .run(),
-    worker({ client: plain }).task('plain', echo).run(),
-  ];
+  const running = broker
+    .worker()
+    .task('echo', echo)
+    .task('once', { use: [idempotency({ keyOf: () => 'same' })] }, echo)
+    .task('caller', caller)
+    .run();
   onTestFinished(async () => {
-    await Promise.all(workers.map((one) => one.drain()));
-    await plain.close();
+    await running.drain();
     await broker.close();
   });
-  return { broker, client: broker.client, plain };
+  return { broker, client: broker.client };
 }
 
 async function caller(_: unknown, ctx: DurableContext): Promise<object> {
@@ -45,13 +41,15 @@ async function caller(_: unknown, ctx: DurableContext): Promise<object> {
 }
 
 test('workers and clients follow the shared cases', async () => {
-  const { client, plain } = await start();
+  const { client } = await start();
   for (const { name, ...texts } of cases) {
     const [result, recorded, unrecorded] = [parseJson(texts.result) ?? undefined, parseJson(texts.recorded), parseJson(texts.plain)];
-    const [{ key }, other] = [await client.enqueue('echo', { result }), await client.enqueue('plain', { result })];
+    const { key } = await client.enqueue('echo', { result });
     expect([await client.result(key), (await client.runs.get(key))?.result], name).toEqual([result, result]);
     expect((await client.api.getResult({ processInstanceKey: key })).result, name).toEqual(recorded);
-    expect([await plain.result(key), await client.result(other.key)], name).toEqual([unrecorded, unrecorded]);
+    expect(parseJson(plainResult(texts.recorded)), name).toEqual(unrecorded);
+    const old = await client.api.enqueueJob({ type: 'echo', variables: { result }, options: { edition: 0 } });
+    expect(await client.result(old.processInstanceKey), name).toEqual(unrecorded);
   }
 });
 
@@ -67,17 +65,6 @@ test('a date is a result', async () => {
 
 test('the durations of other SDKs can be parsed', () => {
   for (const { nanos, text } of durations) expect(parseDuration(text), text).toBe(Math.round(Number(nanos) / 1e6));
-});
-
-test('a run that was started without the edition has a result that released SDKs can unwrap', async () => {
-  const { client, plain } = await start();
-  const stored = async ({ key }: { readonly key: string }) => {
-    await client.result(key);
-    return (await client.api.getResult({ processInstanceKey: key })).result;
-  };
-  expect(await stored(await plain.enqueue('echo', { result: 5 }))).toEqual({ value: 5 });
-  expect(await stored(await plain.enqueue('echo', {}))).toEqual({});
-  expect(await client.result((await client.enqueue('echo', { result: 5 }, { onExhausted: 'incident' })).key)).toBe(5);
 });
 
 test('calls get what the handler has returned, also in the replay check', async () => {

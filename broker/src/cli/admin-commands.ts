@@ -37,7 +37,7 @@ export const adminCommands: readonly ClientCommand[] = [
       const request = { ...(replicas !== undefined && { replicas }), without, dryRun: options.isSet('dryRun') };
       // The balance says why a broker does not answer.
       const before = await client.clusterState({}, { retry: false }).catch(() => undefined);
-      await balance(client, request).catch((error: unknown) => explainBalanceError(error, client));
+      await balance(client, request).catch(explainBalanceError);
       for (const warning of before === undefined ? [] : balanceWarnings(withShownIds(before), without)) printError(`Warning: ${warning}`);
       return true;
     },
@@ -80,13 +80,9 @@ async function balance(client: Client, request: BalanceRequest): Promise<void> {
   if (!hasSteps) process.stdout.write('nothing to do: the replicas are spread evenly\n');
 }
 
-async function explainBalanceError(error: unknown, client: Client): Promise<never> {
-  if (!MillraceError.is(error)) throw error;
-  if (error.code === 'INVALID_ARGUMENT') throw new UsageError(error.details.reason ?? error.message);
-  if (error.code !== 'UNIMPLEMENTED' || (await isProxy(client))) throw error;
-  throw new Error('this broker is of an earlier release: name an upgraded one with --address, or use the `millrace` of that release', {
-    cause: error,
-  });
+function explainBalanceError(error: unknown): never {
+  if (MillraceError.is(error) && error.code === 'INVALID_ARGUMENT') throw new UsageError(error.details.reason ?? error.message);
+  throw error;
 }
 
 function placeCommand(change: Change, description: string): ClientCommand {

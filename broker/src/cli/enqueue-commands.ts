@@ -41,7 +41,7 @@ async function send(call: CommandCall): Promise<boolean> {
   return true;
 }
 
-/** A result is JSON in any case, so that its values keep their types. */
+/** A result is JSON in any case, so that its values keep their types. Nothing is an empty object. */
 async function printOutcome({ client, options }: CommandCall, key: string): Promise<boolean> {
   print(stringifyJson(await client.result(key, { timeout: options.text('timeout') as Duration | undefined })) ?? '{}');
   return true;
@@ -64,7 +64,7 @@ export const enqueueCommands: readonly ClientCommand[] = [
       ['--tags <list>', 'tags by which `millrace runs` finds it, with commas between them'],
       ['--sequence <name>', 'runs with one name run one at a time, in order'],
       ['--priority <n>', 'jobs with a higher number come first; default 0'],
-      ['--attempts <n>', 'attempts before an incident; default 20'],
+      ['--attempts <n>', 'how often the job is tried; default 20'],
       ['--backoff-from <duration>', 'wait after the first failure; default 1s'],
       ['--backoff-to <duration>', 'longest wait after a failure; default 1h'],
       ...RUN_FLAGS,

@@ -40,7 +40,7 @@ async function erase(call: CommandCall): Promise<boolean> {
   const deletedKeys = isDryRun ? undefined : await (verdict === 'skip' ? 0 : keys?.delete(String(request.value)));
   if (json) printResult({ ...erasure, deletedKeys }, true);
   else {
-    printReport(erasure, isDryRun, searchedText(erasure, request, client.tenantId));
+    printReport(erasure, isDryRun, searchedText(request, client.tenantId));
     if (!isDryRun || keys === undefined) print(aboutKeys(deletedKeys));
     else print((await keys.stateOf(String(request.value))) === 'present' ? "Would delete the customer's keys." : aboutKeys(0));
   }
@@ -68,11 +68,9 @@ async function judgeKeys({ client, options }: CommandCall, keys: KeyFolder, requ
   return new KeyCheck(client, keys, request).judge(await client.erase({ ...request, isDryRun: true }));
 }
 
-function searchedText({ seesAllTenants }: Erasure, { variable }: ErasureRequest, tenantId: string | undefined): string {
+function searchedText({ variable }: ErasureRequest, tenantId: string | undefined): string {
   const tenants = tenantId ? `the tenant ${tenantId}` : 'the tenants that you may change';
-  // An earlier broker does not send the field, and searches less.
-  const places = seesAllTenants === undefined ? 'messages and schedules' : 'messages, schedules, steps, logs and errors';
-  return `Searched for ${variable} in the variables, ${places} of ${tenants}.`;
+  return `Searched for ${variable} in the variables, messages, schedules, steps, logs and errors of ${tenants}.`;
 }
 
 function aboutKeys(deleted: number | undefined): string {
@@ -92,8 +90,7 @@ function requestOf({ options }: CommandCall): ErasureRequest {
     value: unquoted(pair.slice(at + 1)),
     includesIds: options.isSet('includeIds'),
     includesShared: options.isSet('includeShared'),
-    // An earlier broker refuses the field.
-    includesMentions: options.isSet('includeMentions') || undefined,
+    includesMentions: options.isSet('includeMentions'),
     timeout: options.text('timeout') as Duration | undefined,
     actor: userInfo().username,
   };

@@ -1,6 +1,5 @@
 /** `millrace admin exporter`: shows the exporters, and pauses, resumes or drops one of them. */
 
-import type { ExporterStatus } from '../shell/downstream/exporters/exporter-thread.ts';
 import { UsageError } from './exit.ts';
 import { type BrokerExporters, exporterRows } from './exporter-rows.ts';
 import { callManagement, managementUrl } from './management-call.ts';
@@ -12,8 +11,6 @@ const CURE = 'name its management port with --management. It is 9600 by default,
 
 interface Answer {
   readonly error?: string;
-  readonly exporters?: readonly ExporterStatus[];
-  /** Missing in the answer of an earlier release. */
   readonly brokers?: readonly BrokerExporters[];
 }
 
@@ -41,8 +38,7 @@ export async function runExporterCommand({ management, name, action, json }: Exp
   );
   const answer = (await response.json().catch(() => null)) as Answer | null;
   if (typeof answer?.error === 'string') throw new Error(answer.error);
-  if (answer?.exporters === undefined) throw new Error(`${url.host} is not the management port of a broker: ${CURE}`);
-  const { exporters, brokers = [{ nodeId: 0, partitionIds: [], exporters }] } = answer;
+  if (answer?.brokers === undefined) throw new Error(`${url.host} is not the management port of a broker: ${CURE}`);
   if (json) process.stdout.write(`${JSON.stringify(answer)}\n`);
-  else printTable(['EXPORTER', 'STATE', 'BEHIND', 'REASON'], exporterRows(brokers));
+  else printTable(['EXPORTER', 'STATE', 'BEHIND', 'REASON'], exporterRows(answer.brokers));
 }

@@ -17,7 +17,7 @@ export const resumeCommand: ClientCommand = {
     const wasPaused = pausedIds(state).length > 0;
     await client.resumeCluster({ deadline: '1m' });
     print(wasPaused ? 'done: timers fire and jobs are given out' : 'nothing to do: the cluster is not paused');
-    // The caller may lack the permission to read, and the cluster the feature level.
+    // The caller may lack the permission to read.
     const listed = wasPaused ? await client.schedules.list({ limit: 1 }).catch(() => undefined) : undefined;
     if (listed !== undefined && listed.schedules.length > 0) printError(LOST_TIMES);
     const { archive = [] } = state;

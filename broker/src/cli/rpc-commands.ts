@@ -161,13 +161,6 @@ const resourceCommands: readonly RpcCommand[] = [
     run: deploy,
   },
   {
-    name: 'deploy-process',
-    description: 'deploy files; the older name of deploy-resource',
-    arguments: '<files...>',
-    options: DEPLOY_OPTIONS,
-    run: deploy,
-  },
-  {
     name: 'delete-resource',
     description: 'delete a deployed process, decision requirements graph or form',
     arguments: '<key>',

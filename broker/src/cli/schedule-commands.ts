@@ -23,7 +23,7 @@ const SETTINGS = [
   ['--start-at <time>', 'no run before this time or day, such as 2027-03-01; --every counts from it'],
   ['--end-at <time>', 'no run after this time or day'],
   ['--pause-on-failure', 'pause the schedule when a run fails for good'],
-  ['--attempts <n>', 'of a job: attempts before an incident; default 20'],
+  ['--attempts <n>', 'of a job: how often it is tried; default 20'],
   ['--backoff-from <duration>', 'of a job: wait after the first failure; default 1s'],
   ['--backoff-to <duration>', 'of a job: longest wait after a failure; default 1h'],
   ['--priority <n>', 'of a job: those with a higher number come first; default 0'],

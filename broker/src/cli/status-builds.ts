@@ -2,7 +2,7 @@
 import type { ClusterState } from '@millrace/client';
 import { upgradeState } from '../summaries/upgrade-state.ts';
 
-/** Empty for a broker without feature levels. */
+/** Empty for a gateway that is not one of Millrace. */
 export function describeBuilds(state: ClusterState | undefined): string {
   const { featureLevel = 0, builds = [] } = state ?? {};
   if (featureLevel === 0) return '';

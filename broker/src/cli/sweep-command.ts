@@ -51,7 +51,7 @@ export const sweepCommand: ClientCommand = {
       if (result.unproven !== undefined)
         print(
           `Kept ${result.unproven} that are not proven to have been unused for ${olderThan}. ` +
-            'The record of references begins with feature level 4, anew after a restore, a removed partition or a lost history, ' +
+            'The record of references begins anew after a restore, a removed partition or a lost history, ' +
             'and covers at most 400 days.',
         );
     }

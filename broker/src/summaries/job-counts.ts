@@ -1,6 +1,6 @@
 /** Tells the open jobs of the statistic `jobs` apart by what they do. */
 
-/** An item of that statistic, asked `withLeases`. A broker of an older build leaves out what is optional. */
+/** An item of that statistic, asked `withLeases`. */
 export interface JobGroup {
   readonly waiting: number;
   readonly failed: number;

@@ -4,7 +4,7 @@ import { invalidArgument } from './errors/errors.ts';
 /** Names the format of runs, journals and outbox rows, in their field `edition`. Older data has the format 0. */
 export const FORMAT = 2027;
 
-/** The key of an option of `enqueue`. With 0, the job has that format, and by default an incident after its last attempt. */
+/** The key of an option of `enqueue`. With 0, the job has that format, its rules for `after` and `debounce`, and by default an incident. */
 export const FORMAT_OF_JOB: unique symbol = Symbol.for('millrace.editionOfJob');
 
 /** The option `edition` has no effect. Throws MillraceError INVALID_ARGUMENT for another value than 2027. */

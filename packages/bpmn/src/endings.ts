@@ -11,8 +11,8 @@ interface Fates {
 
 const ARRIVES: Fates = { arrives: true, endsAt: undefined };
 
-/** Warns of each such join, or throws RangeError for the first. */
-export function checkJoins(steps: readonly Step[], reaction = 'warn'): void {
+/** Throws RangeError for the first such join, or warns of each. */
+export function checkJoins(steps: readonly Step[], reaction = 'refuse'): void {
   if (reaction !== 'warn' && reaction !== 'refuse')
     throw new RangeError(`Expected endlessJoins to be 'warn' or 'refuse', but got ${JSON.stringify(reaction)}`);
   for (const { gateway, end } of endlessJoins(steps)) {

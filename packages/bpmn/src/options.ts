@@ -25,7 +25,7 @@ export interface ProcessOptions<V> extends ElementOptions {
    * client, with `createInstance`.
    */
   readonly start?: { readonly message: string } | { readonly cycle: string };
-  /** What to do about a parallel branch that can end while its join waits for it. `refuse` throws RangeError. Default: `warn`. */
+  /** What to do about a parallel branch that can end while its join waits for it. `refuse` throws RangeError. Default: `refuse`. */
   readonly endlessJoins?: 'warn' | 'refuse';
 }
 

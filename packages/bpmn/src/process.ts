@@ -50,8 +50,8 @@ export type RetiredJobTypes<Type extends string> = Readonly<
 
 /**
  * Defines a process. It begins with the start event `start`, and a path without an end event gets one. Throws RangeError
- * for an id that is used twice, a step that no path reaches, compensation that cannot work, and invalid options.
- * Warns of a parallel join that can wait for ever. The broker checks FEEL at deployment.
+ * for an id that is used twice, a step that no path reaches, compensation that cannot work, a parallel join that can wait
+ * for ever, and invalid options. The broker checks FEEL at deployment.
  *
  * @example
  * const order = defineProcess('order', { variables: variables<{ total: number }>() }, (flow) =>

@@ -41,7 +41,11 @@ const manyRuns = {
   before: text('Only runs that were enqueued before this time, such as 2030-03-01T08:00:00Z'),
 };
 const queue = text('Runs in one queue share a limit, a suspension and counts');
-const onExhausted: Schema = { type: 'string', enum: ['incident', 'fail'], description: 'fail ends a job after its last attempt' };
+const onExhausted: Schema = {
+  type: 'string',
+  enum: ['fail', 'incident'],
+  description: 'After the last attempt: fail (default) ends the run, incident waits for a person',
+};
 
 const reading: readonly Omit<CommandTool, 'annotations'>[] = [
   {

@@ -433,8 +433,8 @@ export const chinese = {
     '它将从列表中移除，这里不再显示它的历史。仍有剩余内容时会被拒绝。',
   Remove: '移除',
   'Declare cluster {id} lost': '宣告集群 {id} 丢失',
-  'Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance. Its instances and messages are out of reach. From feature level 3, messages that were offered to it are kept, and so are the newest 10,000 signals of each partition. Later messages wait only within their time to live. Its data is not deleted: if it returns, you can activate it.':
-    '它持有的请求 ID、业务 ID 和消息 ID 可被再次使用，因此重复的调用可能启动第二个实例。它的实例和消息将无法访问。从功能级别 3 起，已提供给它的消息以及每个分区最新的 10,000 个信号会被保留。之后的消息只在其存活时间内等待。它的数据不会被删除：如果它恢复，可以重新激活。',
+  'Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance. Its instances and messages are out of reach. Messages that were offered to it are kept, and so are the newest 10,000 signals of each partition. Later messages wait only within their time to live. Its data is not deleted: if it returns, you can activate it.':
+    '它持有的请求 ID、业务 ID 和消息 ID 可被再次使用，因此重复的调用可能启动第二个实例。它的实例和消息将无法访问。已提供给它的消息以及每个分区最新的 10,000 个信号会被保留。之后的消息只在其存活时间内等待。它的数据不会被删除：如果它恢复，可以重新激活。',
   'In a foreign cluster, business ids and request ids are not checked, buffered messages reach only its own instances, and timer start events go on firing.':
     '在外部集群中，不检查业务 ID 和请求 ID，已缓冲的消息只会到达它自己的实例，定时开始事件会继续触发。',
   'It gets no messages, signals or deployments, also not later. Its instances miss them.':

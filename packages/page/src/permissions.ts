@@ -25,7 +25,7 @@ export async function findPermissions(): Promise<void> {
     rules.value = (await read<{ readonly rules: Rules }>('/millrace/v1/permissions')).rules;
   } catch (error) {
     if (error instanceof NoConnection) setTimeout(() => void findPermissions(), AGAIN_MS);
-    // During an upgrade, an older broker may have answered.
+    // The page then offers every action, and the broker refuses what is not allowed.
     else rules.value = null;
   }
 }

@@ -19,7 +19,6 @@ interface CountedVersion {
 
 /** The instances at an element that have no incident. */
 export function hereNow({ active, incidents, bodyIncidents = 0 }: ElementCounts): number {
-  // An older broker does not tell the incidents of bodies.
   return Math.max(0, active - incidents + bodyIncidents);
 }
 

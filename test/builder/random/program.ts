@@ -78,7 +78,7 @@ type AnyActivity = Activity<Variables, unknown, Variables>;
 
 /** `signal` starts the process. */
 export function define(id: string, body: Block, signal?: string): ProcessDefinition<Variables> {
-  const options = { variables: variables<Variables>(), endlessJoins: 'refuse' as const };
+  const options = { variables: variables<Variables>() };
   return defineProcess(id, signal === undefined ? options : { ...options, start: { signal } }, branchOf(body));
 }
 

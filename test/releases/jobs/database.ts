@@ -13,7 +13,9 @@ import { type OutboxRows, type Sdk, WAIT_MS_MAX } from './application.ts';
 export function recordOutbox(sdk: Sdk, write: (outbox: Outbox) => Promise<void>): Promise<OutboxRows> {
   const schema = sdk.outbox.outboxSchema();
   return withDatabase(schema, async (connection) => {
+    await connection.query('BEGIN');
     await write(sdk.outbox.outbox(connection));
+    await connection.query('COMMIT');
     const { rows } = await connection.query('SELECT json_agg(millrace_outbox)::text AS json FROM millrace_outbox');
     return { schema, rows: rows[0].json };
   });

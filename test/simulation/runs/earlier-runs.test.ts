@@ -55,7 +55,7 @@ test.each([
       const [first, second] = [model.runs[0] as ModelRun, await runTo(later)];
       if (partitionOfKey(first.key) !== partitionOfKey(second.key)) spread.add(`${earlier} ${later}`);
       await caller.call(deletion, second);
-      for (const call of isSequence ? [] : (['get', 'send + edition'] as const)) await caller.call(call);
+      for (const call of isSequence ? [] : (['get', 'send + alias'] as const)) await caller.call(call);
       if (model.runs.includes(first)) await caller.call('retryAll', first);
       await walk.check(model, 'a deletion');
     }

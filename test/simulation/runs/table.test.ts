@@ -39,12 +39,18 @@ const LABELS: Partial<Record<Effect, string>> = {
   repeats: 'starts over',
 };
 
+/** The page leaves out the rules of format 0, and the second field for the name of a message. */
+const HIDDEN_CALLS = ['after', 'debounce', 'send + alias', 'orEnqueue + alias'];
+const HIDDEN_EFFECT: Effect = 'updates';
+const HEADINGS: Readonly<Record<string, string>> = { 'after + latest': 'after', 'after + debounce': 'debounce' };
+
 const labelOf = (effect: Effect): string => LABELS[effect] ?? effect;
 
 function markdownOf(head: string, { calls, rows }: { calls: readonly string[]; rows: Record<State, readonly Effect[]> }): string {
+  const isShown = (_: unknown, column: number): boolean => !HIDDEN_CALLS.includes(calls[column] ?? '');
   return table(
-    [head, ...calls.map((call) => code([call]))],
-    Object.entries(STATES).map(([state, title]) => [title, ...rows[state as State].map(labelOf)]),
+    [head, ...calls.filter(isShown).map((call) => code([HEADINGS[call] ?? call]))],
+    Object.entries(STATES).map(([state, title]) => [title, ...rows[state as State].filter(isShown).map(labelOf)]),
   );
 }
 
@@ -66,7 +72,7 @@ test('the walks of a fixed seed draw every cell, and each holds', { timeout: 600
 
 test.each(['retry', 'retryAll'] as const)('%s brings the messages that a failed run has taken', { timeout: 600_000 }, async (call) => {
   const plan: WalkPlan = {
-    before: ['send + edition', 'orEnqueue + edition'],
+    before: ['send + alias', 'orEnqueue + alias'],
     first: { call, state: 'failed' },
     randomSteps: 0,
     pauseMsMax: 0,
@@ -76,7 +82,7 @@ test.each(['retry', 'retryAll'] as const)('%s brings the messages that a failed 
 
 test('a failed run takes messages after a retry that was refused', { timeout: 600_000 }, async () => {
   const first = { call: 'retry', state: 'waiting' } as const;
-  const plan: WalkPlan = { earlier: 'failed', first, after: ['send + edition'], randomSteps: 0, pauseMsMax: 0 };
+  const plan: WalkPlan = { earlier: 'failed', first, after: ['send + alias'], randomSteps: 0, pauseMsMax: 0 };
   expect(await calmWalks(createSeededRandom(1), [plan])).toMatchObject({ failure: '', marks: { walks: 1 } });
 });
 
@@ -100,7 +106,7 @@ test('the page on jobs shows the table', async () => {
     markdownOf('`client.runs`, by state', REPAIRS),
     table(
       ['Effect', 'Meaning'],
-      Object.entries(EFFECTS).map(([effect, meaning]) => [labelOf(effect as Effect), meaning]),
+      Object.entries(EFFECTS).flatMap(([effect, meaning]) => (effect === HIDDEN_EFFECT ? [] : [[labelOf(effect as Effect), meaning]])),
     ),
   ];
   await expect([page.slice(0, page.indexOf(BEGIN)) + BEGIN, ...tables, page.slice(page.indexOf(END))].join('\n\n')).toMatchFileSnapshot(

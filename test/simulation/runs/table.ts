@@ -24,7 +24,8 @@ export const EFFECTS = {
   joins: 'A new run starts when all earlier runs of the sequence have ended',
   recalls: 'Returns the response of the first call with this request id, and changes nothing',
   updates: 'The run gets the new input, and is returned with `repeated`',
-  reschedules: 'Like updates, with the new options and time. If a handler has begun the run, a new one starts after it instead',
+  reschedules:
+    'The run gets the new input, options and time, and is returned with `repeated`. If a handler has begun the run, a new one starts after it instead',
   ignores: 'Changes no run and returns none',
   misses: 'The call fails, because there is no run that it could act on',
   declines: 'The call fails, because the state of the run does not allow it',
@@ -50,7 +51,8 @@ function table<const Calls extends readonly string[]>(calls: Calls, rows: Table<
   return { calls, rows };
 }
 
-export const ENQUEUES = table(['keep', 'fail', 'replace', 'after', 'debounce', 'after + debounce', 'after + edition', 'requestId'], {
+/** `after` and `debounce` are those of a job of format 0. For all others, they are `after + latest` and `after + debounce`. */
+export const ENQUEUES = table(['keep', 'fail', 'replace', 'after', 'debounce', 'after + debounce', 'after + latest', 'requestId'], {
   none: ['starts', 'starts', 'starts', 'starts', 'starts', 'starts', 'starts', 'recalls'],
   delayed: ['returns', 'refuses', 'replaces', 'follows', 'reschedules', 'reschedules', 'reschedules', 'recalls'],
   waiting: ['returns', 'refuses', 'replaces', 'follows', 'starts', 'reschedules', 'reschedules', 'recalls'],
@@ -93,7 +95,8 @@ export const RUN_CALLS = table(['get', 'cancel', 'retry', 'cancelAll', 'retryAll
   canceled: ['returns', 'ignores', 'repeats', 'ignores', 'repeats'],
 });
 
-export const SENDS = table(['send', 'orEnqueue', 'send + edition', 'orEnqueue + edition'], {
+/** With `alias`, the name is in `name_under_edition`. */
+export const SENDS = table(['send', 'orEnqueue', 'send + alias', 'orEnqueue + alias'], {
   none: ['misses', 'starts', 'misses', 'starts'],
   delayed: ['delivers', 'delivers', 'delivers', 'delivers'],
   waiting: ['delivers', 'delivers', 'delivers', 'delivers'],
@@ -102,7 +105,7 @@ export const SENDS = table(['send', 'orEnqueue', 'send + edition', 'orEnqueue + 
   sleeping: ['delivers', 'delivers', 'delivers', 'delivers'],
   retrying: ['delivers', 'delivers', 'delivers', 'delivers'],
   incident: ['delivers', 'delivers', 'delivers', 'delivers'],
-  failed: ['misses', 'starts', 'delivers', 'delivers'],
+  failed: ['delivers', 'delivers', 'delivers', 'delivers'],
   completed: ['misses', 'starts', 'misses', 'starts'],
   canceled: ['misses', 'starts', 'misses', 'starts'],
 });
@@ -149,7 +152,7 @@ export function isSend(call: Call): call is (typeof SENDS.calls)[number] {
 }
 
 export function isOrEnqueue(call: Call): boolean {
-  return call === 'orEnqueue' || call === 'orEnqueue + edition';
+  return call === 'orEnqueue' || call === 'orEnqueue + alias';
 }
 
 export function isRetry(call: Call): boolean {

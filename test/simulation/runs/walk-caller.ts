@@ -33,8 +33,8 @@ const OPTIONS: Readonly<Record<FirstCall, Partial<EnqueueJobRequest>>> = {
   replace: { ifExists: IfExists.IF_EXISTS_REPLACE },
   after: { ifExists: IfExists.IF_EXISTS_AFTER },
   debounce: { debounceMs: FOREVER_MS },
-  'after + debounce': { ifExists: IfExists.IF_EXISTS_AFTER, debounceMs: FOREVER_MS },
-  'after + edition': { ifExists: IfExists.IF_EXISTS_AFTER, debounceMaxMs: 0n },
+  'after + debounce': { debounceMs: FOREVER_MS },
+  'after + latest': { ifExists: IfExists.IF_EXISTS_AFTER },
   sequence: { id: '' },
   'sequence + keep': {},
   'sequence + fail': { ifExists: IfExists.IF_EXISTS_FAIL },
@@ -49,7 +49,7 @@ const REFUSALS: Partial<Record<Effect, number>> = {
 const STARTING: readonly Effect[] = ['starts', 'replaces', 'follows', 'joins'];
 /** They have no request id, and the answer to a repeat tells of the state that the first try has left. */
 const ANSWERED_ANEW: readonly Call[] = ['cancel', 'delete', 'retry + input'];
-const EDITION_SENDS: readonly Call[] = ['send + edition', 'orEnqueue + edition'];
+const ALIAS_SENDS: readonly Call[] = ['send + alias', 'orEnqueue + alias'];
 const SHOWN_STATES = [...new Set((Object.keys(STATES) as State[]).map(shownState))].filter((state) => state !== 'none');
 /** One in so many calls has a delay, if it can. */
 const DELAY_ODDS = 5;
@@ -140,7 +140,7 @@ export class WalkCaller {
     }
     if (isSend(call)) {
       const job = this.#jobOf(draft);
-      const name = EDITION_SENDS.includes(call) ? { nameUnderEdition: MESSAGE_NAME } : { name: MESSAGE_NAME };
+      const name = ALIAS_SENDS.includes(call) ? { nameUnderEdition: MESSAGE_NAME } : { name: MESSAGE_NAME };
       const request = { ref, ...name, data: job.variables, requestId, orEnqueue: isOrEnqueue(call) ? job : undefined };
       const answer = await walk[isOrEnqueue(call) ? 'addWork' : 'change'](RunsService.sendToRun, SendToRunRequest.fromPartial(request));
       return isProblem<CallFailure>(answer) ? answer : { key: answer.key, hasActed: answer.enqueued };
@@ -163,7 +163,9 @@ export class WalkCaller {
   async #enqueue(call: FirstCall, draft: Draft, given: Partial<EnqueueJobRequest>): Promise<Answer | CallFailure> {
     const delayMs = draft.isDelayed && !isDebounce(call) ? FOREVER_MS : 0n;
     const sequence = this.#model.isSequence ? this.#walk.id : undefined;
-    const request = EnqueueJobRequest.fromPartial({ ...this.#jobOf(draft), delayMs, sequence, ...OPTIONS[call], ...given });
+    const job = this.#jobOf(draft);
+    const options = { ...job.options, edition: call === 'after' || call === 'debounce' ? 0 : undefined };
+    const request = EnqueueJobRequest.fromPartial({ ...job, options, delayMs, sequence, ...OPTIONS[call], ...given });
     const answer = await this.#walk.addWork(JobsService.enqueueJob, request);
     return isProblem<CallFailure>(answer) ? answer : { key: answer.processInstanceKey, hasActed: !answer.repeated };
   }

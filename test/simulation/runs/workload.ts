@@ -147,14 +147,14 @@ export class Workload implements Part {
   async #enqueue(given: Options): Promise<Answer> {
     const { id = '', sequence, ifExists, onExhausted } = given;
     const { random } = this.#world;
-    // A run that waits with AFTER gets a new input, and keeps its time.
+    // With the format 0, a run that waits with AFTER gets a new input, and keeps its time.
     const [label, delayMs] = [++this.#label, ifExists !== 'AFTER' && random.integer(3) === 0 ? random.integer(DELAY_MS_MAX) : 0];
     const ask = { ...given, label, id, keepsId: KEPT_IDS.includes(id), dueMs: this.#client.nowMs + delayMs };
     const options = { id, requestId: `request-${label}`, delayMs: BigInt(delayMs), keepIdMs: FREED_IDS.includes(id) ? 0n : undefined };
     const newer = {
       sequence,
       ifExists: ifExists && IfExists[`IF_EXISTS_${ifExists}`],
-      options: { failWhenExhausted: onExhausted === 'fail' },
+      options: { failWhenExhausted: onExhausted === 'fail', edition: 0 },
     };
     const request = EnqueueJobRequest.fromPartial({ type: TYPE, variables: JSON.stringify({ label }), ...options, ...newer });
     this.#model.asked(ask);

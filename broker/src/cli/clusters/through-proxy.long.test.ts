@@ -89,7 +89,6 @@ const OWN_ADDRESS = /^1 .*this is a proxy.*cluster 1 is at 127/;
 test.each<readonly [string, RegExp]>([
   ['topology', /^0 .*partitionsCount: 2/s],
   ['deploy-resource MODEL', /^0 .*version: 1/s],
-  ['deploy-process MODEL', /^0 .*version: 1/s],
   ['deploy-resource MODEL --check', /^0 .*need nothing/s],
   ['migrate child --from 1', /^2 .*both mean version 1/s],
   ['create-process-instance absent', NOT_FOUND],

@@ -1,5 +1,5 @@
 /** The deliveries of a job as steps of `millrace trace-job`. They come from the memory of gateways, not from the log. */
-import { type Client, type JobDelivery, type JobKey, MillraceError } from '@millrace/client';
+import type { JobDelivery } from '@millrace/client';
 
 /** One line of a trace. */
 export interface TraceStep {
@@ -20,16 +20,6 @@ const ENDS: Readonly<Record<string, string>> = {
   unacknowledged: 'the worker did not acknowledge the delivery in time',
   disconnected: 'the stream ended before the worker acknowledged the delivery',
 };
-
-/** A gateway of an older build knows of none, and the rest of the trace is still of use. */
-export async function deliveriesOf(client: Client, jobKey: JobKey): ReturnType<Client['listJobDeliveries']> {
-  try {
-    return await client.listJobDeliveries({ jobKey });
-  } catch (error) {
-    if (!MillraceError.is(error) || error.code !== 'UNIMPLEMENTED') throw error;
-    return { deliveries: [], gaps: ['the gateway runs an older build, which does not tell of deliveries'] };
-  }
-}
 
 /**
  * Puts each delivery behind its activation: the last one for its worker that is not later. Its time is by another clock

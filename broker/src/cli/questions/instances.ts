@@ -47,7 +47,7 @@ async function filterOf({ client, options }: Pick<CommandCall, 'client' | 'optio
   return {
     ...ofOwnTenant(client),
     ...byState,
-    // Other gateways, and older builds, refuse this filter.
+    // Other gateways refuse this filter.
     ...(state === 'cancelled' && (await localFleet(client)) !== undefined && { movedToKey: { $exists: false } }),
     ...(processDefinitionId === undefined ? {} : { processDefinitionId }),
     ...(element === undefined ? {} : { ...element, elementInstanceState: 'ACTIVE' }),

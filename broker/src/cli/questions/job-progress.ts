@@ -29,7 +29,7 @@ export interface JobReports {
 
 const NONE: JobReports = { progress: [], logs: [], hasEarlierLogs: false };
 
-/** During an upgrade, a member of an older build cannot answer. The rest of the instance is shown all the same, and without a wait. */
+/** If they cannot be read, the rest of the instance is shown all the same, and without a wait. */
 export async function jobReportsOf(client: Client, instance: ProcessInstance, isAll: boolean): Promise<JobReports> {
   try {
     return await readReports(client.with({ retry: false }), instance, isAll);

@@ -5,7 +5,7 @@ import { reasonOfText } from '../../core/protocol/legacy-texts.ts';
 import { keyOf } from '../arguments.ts';
 import type { CommandCall } from '../client-command.ts';
 import { print, printResult, printTable } from '../output.ts';
-import { deliveriesOf, type TraceStep, withDeliveries } from './deliveries.ts';
+import { type TraceStep, withDeliveries } from './deliveries.ts';
 import { clockTime, span } from './text.ts';
 
 /** What the records of a job mean to a person. Commands are what somebody asked for. */
@@ -55,18 +55,17 @@ function stepOf({ recordType, intent, json }: LogRecord, job: string, rejectionR
   return isPassedOn ? 'the job is no longer here: the report counts only if it has moved and is still open' : step;
 }
 
-/** The records of the job's partition that may be about it. A broker of an older build refuses to filter by the newer types. */
+/** The records of the job's partition that may be about it. */
 async function* recordsAround(client: Client, job: string): AsyncIterable<LogRecord> {
   const partitionIds = [partitionOfKey(BigInt(job))];
   try {
     yield* client.followRecords({ partitionIds, valueTypes: ['JOB', 'JOB_BATCH', 'HELD_COMMAND', 'INSTANCE_MOVE'] });
   } catch (error) {
-    if (!MillraceError.is(error) || error.code !== 'INVALID_ARGUMENT') throw error;
-    if ((error.details.typedReason ?? reasonOfText(error.details.reason ?? '')?.name) === 'UNKNOWN_PARTITION')
-      throw new Error(
-        `there is no log of job ${job}: the key is wrong, or its partition or cluster was removed. If its instance has moved, 'millrace show INSTANCE --json' has the job's new key`,
-      );
-    yield* client.followRecords({ partitionIds, valueTypes: ['JOB', 'JOB_BATCH'] });
+    if (!MillraceError.is(error) || error.details.typedReason !== 'UNKNOWN_PARTITION') throw error;
+    throw new Error(
+      `there is no log of job ${job}: the key is wrong, or its partition or cluster was removed. If its instance has moved, 'millrace show INSTANCE --json' has the job's new key`,
+      { cause: error },
+    );
   }
 }
 
@@ -98,10 +97,10 @@ export async function traceJob({ client, positional, options, json }: CommandCal
     const activatedFor = record.intent === 'ACTIVATED' ? (value.worker ?? '') : undefined;
     steps.push({ atMs: record.timestampMs, what: what + detailOf(record.intent, value), activatedFor });
   }
-  if (json && options.isSet('deliveries')) printResult(await deliveriesOf(client, job), true);
+  if (json && options.isSet('deliveries')) printResult(await client.listJobDeliveries({ jobKey: job }), true);
   if (json) return true;
   if (steps.length === 0) throw new Error(`the log has no records of job ${job}: it never existed, or its records were deleted`);
-  const { deliveries, gaps } = await deliveriesOf(client, job);
+  const { deliveries, gaps } = await client.listJobDeliveries({ jobKey: job });
   const all = withDeliveries(steps, deliveries);
   const rows = all.map(({ atMs, what }, index) => {
     const before = all[index - 1]?.atMs;

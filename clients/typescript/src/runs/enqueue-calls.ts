@@ -292,7 +292,7 @@ export function requestOf(job: Job, variables: object | undefined, own: EnqueueO
     queue: checkedQueue(own.queue ?? defaults.queue),
     debounceMaxMs: msOf(own.maxDebounce ?? (debounceMs > 0n ? defaults.maxDebounce : undefined)),
   };
-  return withLatestWinning(request);
+  return request.options.edition === 0 ? request : withLatestWinning(request);
 }
 
 /** The wire has an empty text for none, so an empty one is refused. */

@@ -1,4 +1,4 @@
-/** Follows the events of the run that the page shows. Without them, as below feature level 5, the page has only the history. */
+/** Follows the events of the run that the page shows. While they do not come, the page has only the history. */
 import { signal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { changes, followsRun, isAtRest, REFRESH_MS } from '../connection.ts';

@@ -1,10 +1,9 @@
 /** Reads runs from the history. */
 
-import { signal } from '@preact/signals';
 import { isJobDefinition, jobProcessId } from '../../../../broker/src/core/protocol/job-definition.ts';
 import { countRunTypes } from '../../../../broker/src/summaries/state-counts.ts';
 import type { RunType } from '../api.ts';
-import { type Filter, type Item, type Page, Refusal, read, type Statistics, search, statistics } from '../api.ts';
+import { type Filter, type Item, type Page, type Statistics, search, statistics } from '../api.ts';
 import { type Run, type RunState, type Selection, searchFilters } from './selection.ts';
 
 export type RunError = Statistics['runErrors']['item'];
@@ -17,25 +16,7 @@ export interface TypeCounts {
   readonly capped: readonly RunState[];
 }
 
-/** The broker has said that its cluster has the feature level of runs. */
-export const knowsRuns = signal(false);
-
-/** Rejects while older brokers, which know no runs, may be in the cluster. */
-async function requireRuns(): Promise<void> {
-  if (knowsRuns.peek()) return;
-  const { runsProblem } = await read<{ readonly runsProblem?: string | null }>('/millrace/v1/page-settings');
-  if (runsProblem !== null) throw new Refusal(runsProblem);
-  knowsRuns.value = true;
-}
-
-/** For views that must also work below the feature level of runs. */
-function none(error: unknown): readonly never[] {
-  if (error instanceof Refusal) return [];
-  throw error;
-}
-
 export async function listRuns({ type, find, ...others }: Selection, limit: number, only: Filter<'runs'> = {}): Promise<Page<'runs'>> {
-  await requireRuns();
   // With the process, SQLite would choose its index and not those of the search.
   const which = find === undefined ? { processDefinitionId: type && jobProcessId(type) } : { type, $or: searchFilters(find) };
   const filter = { ...others, ...which, nextKey: { $exists: false }, isEndUnknown: false, ...only };
@@ -48,9 +29,7 @@ export async function runsAmong(instances: readonly Item<'processInstances'>[]):
     .filter((one) => isJobDefinition({ versionTag: one.processDefinitionVersionTag }))
     .map((one) => one.processInstanceKey);
   if ($in.length === 0) return [];
-  return await requireRuns()
-    .then(async () => (await search('runs', { filter: { processInstanceKey: { $in } }, page: { limit: $in.length } })).items)
-    .catch(none);
+  return (await search('runs', { filter: { processInstanceKey: { $in } }, page: { limit: $in.length } })).items;
 }
 
 /** The keys of those that have ended as failed runs. Their instances only say that they were terminated. */
@@ -59,16 +38,12 @@ export async function failedAmong(instances: readonly Item<'processInstances'>[]
   return new Set(runs.filter(({ state }) => state === 'FAILED').map(({ processInstanceKey }) => processInstanceKey));
 }
 
-/** Empty below the feature level of runs. */
 export function runTypes(): Promise<readonly RunType[]> {
-  return requireRuns()
-    .then(() => statistics('runTypes', {}))
-    .catch(none);
+  return statistics('runTypes', {});
 }
 
 export async function countRuns(): Promise<readonly TypeCounts[]> {
-  await requireRuns();
-  const [types, jobs] = await Promise.all([statistics('runTypes', {}), statistics('jobs', { withLeases: true })]);
+  const [types, jobs] = await Promise.all([runTypes(), statistics('jobs', { withLeases: true })]);
   const sorted = types.toSorted((one, other) => (one.type < other.type ? -1 : 1));
   return countRunTypes(jobs, sorted).map(({ counts, capped, runs: own }): TypeCounts => {
     const { type, tenantId } = own;
@@ -79,11 +54,10 @@ export async function countRuns(): Promise<readonly TypeCounts[]> {
 
 /** The largest group comes first. */
 export async function runErrors(about: Statistics['runErrors']['about']): Promise<readonly RunError[]> {
-  await requireRuns();
   return (await statistics('runErrors', about)).toSorted((one, other) => other.count - one.count);
 }
 
 /** An error lasts until its runs are retried or dismissed. That of a called run is its caller's, which fails in turn or handles it. */
 export async function urgentRunErrors(): Promise<readonly RunError[]> {
-  return (await runErrors({}).catch(none)).filter(({ incidentCount, isRetriable }) => incidentCount > 0 || isRetriable);
+  return (await runErrors({})).filter(({ incidentCount, isRetriable }) => incidentCount > 0 || isRetriable);
 }

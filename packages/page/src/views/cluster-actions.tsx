@@ -97,7 +97,7 @@ const askIfLost: Ask = ({ clusterId: id, foreign }) =>
       ? t('It gets no messages, signals or deployments, also not later. Its instances miss them.')
       : [
           t(
-            'Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance. Its instances and messages are out of reach. From feature level 3, messages that were offered to it are kept, and so are the newest 10,000 signals of each partition. Later messages wait only within their time to live. Its data is not deleted: if it returns, you can activate it.',
+            'Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance. Its instances and messages are out of reach. Messages that were offered to it are kept, and so are the newest 10,000 signals of each partition. Later messages wait only within their time to live. Its data is not deleted: if it returns, you can activate it.',
           ),
           t(
             'If it has a standby, promote that instead, which keeps its ids. If it is only cut off, its instances, timers and workers go on there. Instances that were moving to it stay frozen until you activate or remove it.',

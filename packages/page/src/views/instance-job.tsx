@@ -32,6 +32,7 @@ function Result({ variable: { variableKey, value, isTruncated } }: { readonly va
 export function JobCards({ details }: { readonly details: Details }): JSX.Element {
   const { instance, variables, progress } = details;
   const result = variables.find(({ name }) => name === RESULT_VARIABLE);
+  const hasResult = result !== undefined && result.value !== '{}';
   const [reported] = progress;
   const without = instance.state === 'TERMINATED' ? t('It has ended here without a result.') : t('It has no result yet.');
   return (
@@ -43,8 +44,8 @@ export function JobCards({ details }: { readonly details: Details }): JSX.Elemen
         </section>
         <section class="card">
           <h2>{t('Result')}</h2>
-          {result !== undefined && <Result variable={result} />}
-          {result === undefined && <p class="dim">{instance.state === 'COMPLETED' ? t('Its handler returned nothing.') : without}</p>}
+          {hasResult && <Result variable={result} />}
+          {!hasResult && <p class="dim">{instance.state === 'COMPLETED' ? t('Its handler returned nothing.') : without}</p>}
         </section>
       </div>
       {reported !== undefined && (

@@ -1,4 +1,4 @@
-/** One instance: why it waits, its timeline, its diagram, and its data. From feature level 4, a run has a view of its own. */
+/** One instance: why it waits, its timeline, its diagram, and its data. A run has a view of its own. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { isJobDefinition } from '../../../../broker/src/core/protocol/job-definition.ts';

@@ -10,7 +10,6 @@ import { Command, SameCommand } from '../parts/command.tsx';
 import { InstanceTable, withPlaces } from '../parts/instance-table.tsx';
 import { STATES, StateWord } from '../parts/state.tsx';
 import { TimeFilter } from '../parts/time-filter.tsx';
-import { knowsRuns } from '../runs/questions.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { instancesCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -50,7 +49,7 @@ function StateTabs({ query }: { readonly query: Query }): JSX.Element {
               aria-current={query['state'] === state ? 'true' : undefined}
             >
               {state === undefined ? t('all') : <StateWord state={state === 'running' ? 'active' : state} />}{' '}
-              {state === 'cancelled' && knowsRuns.value && `${t('or failed')} `}
+              {state === 'cancelled' && `${t('or failed')} `}
               <span class="dim">{value?.[index] ?? '…'}</span>
             </a>
           ),

@@ -28,7 +28,7 @@ import { figuresNow } from '../process-figures.ts';
 import { type Process, processesOf } from '../processes.ts';
 import { CountsOfType } from '../runs/counts.tsx';
 import { ErrorTable } from '../runs/errors.tsx';
-import { knowsRuns, type RunError, urgentRunErrors } from '../runs/questions.ts';
+import { type RunError, urgentRunErrors } from '../runs/questions.ts';
 import { runsAddress } from '../runs/selection.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { headOf } from '../trace-in-message.ts';
@@ -183,7 +183,7 @@ function keyOf({ type, tenantId, processDefinitionId }: JobGroup): string {
 
 function FailingRow({ group, process }: { readonly group: JobGroup; readonly process: string }): JSX.Element {
   const { type, tenantId, failing = 0, failingError = '' } = group;
-  const isOfRuns = knowsRuns.value && group.processDefinitionId === jobProcessId(type);
+  const isOfRuns = group.processDefinitionId === jobProcessId(type);
   const to = isOfRuns ? runsAddress({ tenantId, type, state: 'RETRYING' }) : link('/jobs', { type });
   const text = t('{type} keeps failing: {error}', { type, error: headOf(failingError) });
   return (
@@ -380,7 +380,7 @@ export function Overview({ query }: { readonly query: Query }): JSX.Element {
       <InTime query={query} />
       <div class="split">
         <Processes processes={processes} chosen={chosen} choose={choose} />
-        {knowsRuns.value && chosen.processDefinitionId === jobProcessId(chosen.name) ? (
+        {chosen.processDefinitionId === jobProcessId(chosen.name) ? (
           <CountsOfType type={chosen.name} tenantId={chosen.tenantId} />
         ) : (
           <LiveDiagram process={chosen} />

@@ -63,7 +63,7 @@ function refuseWay(p: Processing, value: Creation, key: number): Rejection | und
 /** Starts a run whose id is free or passes to it, unless that is up to another partition. Returns the event CREATED. */
 export function startHere(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
   const { businessId: id, enqueued } = value;
-  const full = enqueued.edition === 0 || enqueued.retryOf >= 0n ? undefined : refuseWhileFull(p, value);
+  const full = enqueued.retryOf >= 0n ? undefined : refuseWhileFull(p, value);
   if (joinsAway(p, value)) return full ?? start(p, value, isBlocked);
   // While held ids move to another partition, none decides about them.
   const elsewhere = (id === '' ? redirectRequest(p, value.requestId) : redirectMessage(p, id)) ?? refuseEra(p, value);

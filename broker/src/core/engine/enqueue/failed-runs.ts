@@ -18,7 +18,7 @@ import { creationWith, holderOf } from './held-ids.ts';
 import { openRun, viewOfRun } from './open-run.ts';
 import { hasStayed } from './referrals.ts';
 
-/** What the failed runs of one partition may weigh. Past it, the oldest without an edition are left to the history. */
+/** What the failed runs of one partition may weigh. Past it, the oldest of format 0 are left to the history. */
 const FAILED_RUNS_BYTES_MAX = 256 * 1024 * 1024;
 /** Operators are warned above this share of the limit. */
 const WARNING_SHARE = 0.8;
@@ -87,7 +87,7 @@ export function stayWithinLimit(p: Processing): void {
   }
 }
 
-/** Refuses new work under an edition. Only runs of an edition are left past the limit, so at least one type has their average. */
+/** Refuses new work. Only runs of format 2027 are left past the limit, so at least one type has their average. */
 export function refuseWhileFull(p: Processing, type: JobType): Rejection | undefined {
   const { failedRuns } = p.state;
   const [{ bytes, types }, bytesMax] = [failedRuns.totals, failedRunBytesMax(p.config)];

@@ -93,7 +93,7 @@ export type JobOptions = FieldValue<typeof jobOptions>;
 export function jobOptionsProblem(options: JobOptions): string | undefined {
   if (options.attempts < 1) return `Expected at least 1 attempt, but there are ${options.attempts}`;
   if (options.edition !== 0 && options.edition !== EDITION)
-    return `Expected the edition ${EDITION}, but it is ${options.edition}: a later one needs a newer broker`;
+    return `Expected the format ${EDITION} or 0 in 'edition', but it is ${options.edition}: a later one needs a newer broker`;
   const negative = (['delayMs', 'debounceMs', 'keepIdMs'] as const).find((name) => options[name] < 0);
   if (negative !== undefined) return `Expected a ${negative.slice(0, -2)} of 0 ms or more, but it is ${options[negative]} ms`;
   if (Math.min(options.keepCompletedMs, options.keepFailedMs) < -1)

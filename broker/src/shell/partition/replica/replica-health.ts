@@ -137,10 +137,7 @@ export class ReplicaHealth {
   }
 
   failedRunsPileUp(bytes: number, bytesMax: number): void {
-    const state =
-      bytes > bytesMax
-        ? 'are past their limit, so the oldest without an edition are left to the history, and then new jobs of an edition are refused'
-        : 'are near their limit';
+    const state = bytes > bytesMax ? 'are past their limit, so new jobs of the types that fill it are refused' : 'are near their limit';
     const nowMs = this.#options.platform.clock.monotonicMs();
     if (nowMs - (this.#pileWarnedAtMs.get(state) ?? Number.NEGATIVE_INFINITY) < PILE_WARNING_MS) return;
     this.#pileWarnedAtMs.set(state, nowMs);

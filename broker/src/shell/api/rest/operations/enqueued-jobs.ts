@@ -1,8 +1,8 @@
 /** Enqueues jobs, and waits for the results of instances. */
 import { type EnqueueJobRequest, type IfExists, ResultState } from '@millrace/proto/v1/jobs';
 import type { PositionToken } from '@millrace/proto/v1/position';
+import { plainResult } from '../../../../core/protocol/run-result.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { LEVEL_5_PARTS, NEWER_PARTS } from '../../../gateway/service/enqueue/enqueue-command.ts';
 import { enqueueJob, enqueueJobs } from '../../../gateway/service/enqueue/enqueue-jobs.ts';
 import { getResult } from '../../../gateway/service/enqueue/get-result.ts';
 import { receivedRefusal } from '../../../gateway/service/status-details.ts';
@@ -103,13 +103,13 @@ export const enqueueOperations: readonly Operation[] = [
     async run(request, _body, { gateway }) {
       const wait = request.query.get('waitMs') ?? '0';
       if (!/^\d{1,15}$/.test(wait)) throw invalidRequest(`waitMs is '${wait}': use a whole number of milliseconds`);
-      const asked = { processInstanceKey: BigInt(request.path['processInstanceKey'] ?? 0), waitMs: BigInt(wait), acceptsFailed: true };
+      const asked = { processInstanceKey: BigInt(request.path['processInstanceKey'] ?? 0), waitMs: BigInt(wait) };
       const { state, result, ...rest } = accepted(await getResult(asked, gateway, requesterOf(request)));
       return {
         body: writeJson({
           ...rest,
           state: STATES[state - ResultState.RESULT_STATE_RUNNING],
-          result: result === '' ? undefined : new JsonText(result),
+          result: result === '' ? undefined : new JsonText(plainResult(result)),
         }),
       };
     },
@@ -126,7 +126,6 @@ export function requestOf(body: Partial<Job> & Pick<Job, 'type' | keyof typeof s
   const options = { attempts, priority, backoffFromMs: ms(body.backoffFromMs), backoffToMs: ms(body.backoffToMs) };
   const times = { keepIdMs: ms(body.keepIdMs), delayMs: BigInt(body.delayMs ?? 0), debounceMs: BigInt(body.debounceMs ?? 0) };
   const { ifExists = 'keep', at, tags, sequence } = body;
-  const end = endToWire(body);
   const ofRun = {
     ifExists: ifExists === 'keep' ? undefined : ((IF_EXISTS.indexOf(ifExists) + 1) as IfExists),
     atMs: at === undefined ? undefined : BigInt(Date.parse(at)),
@@ -135,16 +134,15 @@ export function requestOf(body: Partial<Job> & Pick<Job, 'type' | keyof typeof s
     queue: body.queue,
     debounceMaxMs: ms(body.debounceMaxMs),
   };
-  // A proxy may pass it on to a cluster of an earlier release.
-  const requestPart = [end, ...Object.values(ofRun)].some((value) => value !== undefined) ? NEWER_PARTS : 0;
   return {
     type,
     variables,
     tenantId: body.tenantId ?? '',
     id,
     requestId,
-    ...(body.lastingRequest === true ? { lastingRequest: true, requestPart: LEVEL_5_PARTS } : { requestPart }),
-    options: { ...options, ...end },
+    lastingRequest: body.lastingRequest,
+    requestPart: 0,
+    options: { ...options, ...endToWire(body) },
     ...times,
     ...ofRun,
   };

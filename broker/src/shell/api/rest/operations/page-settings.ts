@@ -1,6 +1,5 @@
 /** Tells the web page the options that concern it. */
 import { operations } from '../../../gateway/service/operations.ts';
-import { runsLevelProblem } from '../../../gateway/service/runs/run-history.ts';
 import { type Operation, writeJson } from '../operation.ts';
 import { nullable, object, text } from '../shape.ts';
 
@@ -9,9 +8,9 @@ export const pageSettings: Operation = {
   serves: operations.webPage,
   method: 'GET',
   path: '/page-settings',
-  summary: 'Returns the settings of the web page: the value of --trace-url, and why it cannot show runs yet.',
-  answer: object({ traceUrl: nullable(text), runsProblem: nullable(text) }).schema,
-  run: (_request, _body, { traceUrl, gateway }) => ({
-    body: writeJson({ traceUrl: traceUrl ?? null, runsProblem: runsLevelProblem(gateway) ?? null }),
+  summary: 'Returns the settings of the web page: the value of --trace-url.',
+  answer: object({ traceUrl: nullable(text) }).schema,
+  run: (_request, _body, { traceUrl }) => ({
+    body: writeJson({ traceUrl: traceUrl ?? null }),
   }),
 };

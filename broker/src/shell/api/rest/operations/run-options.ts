@@ -1,23 +1,23 @@
 /** The options for the end of a run, which enqueued jobs and schedules share. */
 import type { JobOptions } from '@millrace/proto/v1/jobs';
+import { EDITION } from '../../../../core/protocol/values/job-options.ts';
 import { integer, optional, word } from '../shape.ts';
 
 export const endMembers = {
-  onExhausted: optional(word(['incident', 'fail'])),
+  onExhausted: optional(word(['fail', 'incident'])),
   keepCompletedMs: optional(integer),
   keepFailedMs: optional(integer),
 };
 
 type EndMembers = { readonly [Name in keyof typeof endMembers]: ReturnType<(typeof endMembers)[Name]['read']> };
 
-/** Undefined if all have their defaults. */
-export function endToWire({ onExhausted, keepCompletedMs, keepFailedMs }: EndMembers): Omit<JobOptions, 'priority'> | undefined {
-  if (onExhausted !== 'fail' && (keepCompletedMs ?? keepFailedMs) === undefined) return undefined;
+/** The end is always explicit, because the wire takes an absent one for an incident. */
+export function endToWire({ onExhausted = 'fail', keepCompletedMs, keepFailedMs }: EndMembers): Omit<JobOptions, 'priority'> {
   const [completed, failed] = [keepCompletedMs, keepFailedMs].map((ms) => (ms === undefined ? undefined : BigInt(ms)));
-  return { failWhenExhausted: onExhausted === 'fail', keepCompletedMs: completed, keepFailedMs: failed };
+  return { failWhenExhausted: onExhausted === 'fail', keepCompletedMs: completed, keepFailedMs: failed, edition: EDITION };
 }
 
-export function jobOptionsToJson({ attempts, priority, failWhenExhausted, edition: _edition, ...times }: JobOptions): object {
+export function jobOptionsToJson({ attempts, priority, failWhenExhausted, edition: _format, ...times }: JobOptions): object {
   const numbers = Object.entries(times).map(([name, ms]) => [name, ms === undefined ? undefined : Number(ms)] as const);
-  return { attempts, priority, ...Object.fromEntries(numbers), onExhausted: failWhenExhausted ? 'fail' : undefined };
+  return { attempts, priority, ...Object.fromEntries(numbers), onExhausted: failWhenExhausted ? 'fail' : 'incident' };
 }

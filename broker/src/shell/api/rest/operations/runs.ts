@@ -10,6 +10,7 @@ import type {
   RunState,
   WatchRunsResponse,
 } from '@millrace/proto/v1/runs';
+import { plainResult } from '../../../../core/protocol/run-result.ts';
 import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
 import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
 import type { OperationName } from '../../../gateway/service/operations.ts';
@@ -140,7 +141,7 @@ function runToJson(found: Run | undefined): object {
     sequence: found.sequence || undefined,
     state: STATES[found.state - 1],
     input: input && new JsonText(input),
-    result: result && new JsonText(result),
+    result: result && new JsonText(plainResult(result)),
     outputs: outputs && Object.fromEntries(outputs.items.map(({ name, data }) => [name, new JsonText(data)])),
     progress: progress && { done: numberOf(progress.done), of: numberOf(progress.of), message: progress.message },
     enqueuedAt: dateOf(enqueuedAtMs),

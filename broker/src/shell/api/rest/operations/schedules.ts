@@ -158,13 +158,13 @@ export const scheduleOperations: readonly Operation[] = [
       const body = readBody(setBody, bytes);
       const { attempts, backoffFromMs, backoffToMs, priority } = body;
       const options = { attempts: attempts && int32(attempts), backoffFromMs: bigOf(backoffFromMs), backoffToMs: bigOf(backoffToMs) };
-      const end = endToWire(body);
+      const { jobType = '', onExhausted, keepCompletedMs, keepFailedMs } = body;
+      const firstOption = attempts ?? backoffFromMs ?? backoffToMs ?? priority ?? onExhausted ?? keepCompletedMs ?? keepFailedMs;
+      // The gateway refuses the options of a job for a process.
+      const hasOptions = jobType !== '' || firstOption !== undefined;
       const given = {
-        jobType: body.jobType ?? '',
-        jobOptions:
-          (attempts ?? backoffFromMs ?? backoffToMs ?? priority ?? end) === undefined
-            ? undefined
-            : { ...options, ...end, priority: int32(priority ?? 0) },
+        jobType,
+        jobOptions: hasOptions ? { ...options, ...endToWire(body), priority: int32(priority ?? 0) } : undefined,
         processId: body.processDefinitionId ?? '',
         cron: body.cron ?? '',
         timeZone: body.timeZone ?? '',

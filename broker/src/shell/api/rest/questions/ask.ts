@@ -1,6 +1,8 @@
 /** Asks the read model for requests: reads filter, sorting and page, and writes pages of items. */
 
+import { RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { plainResult } from '../../../../core/protocol/run-result.ts';
 import { type CollectionName, collections, type Item } from '../../../downstream/read-model/collections.ts';
 import type { ItemField } from '../../../downstream/read-model/field.ts';
 import type {
@@ -185,8 +187,14 @@ const OPTIONAL: ReadonlySet<string> = new Set(['movedToKey', 'movedFromKey']);
 
 /** Leaves only the named members. */
 export function projected(item: object, names: readonly string[]): Members {
-  const members = item as Members;
+  const members = withPlainResult(item as Members);
   return Object.fromEntries(names.filter((name) => !OPTIONAL.has(name) || members[name]).map((name) => [name, members[name] ?? null]));
+}
+
+/** The result of a run is in one of its variables, and in the journal entry of the call that has started it. */
+function withPlainResult(item: Members): Members {
+  const { name, kind, value } = item;
+  return typeof value === 'string' && (name === RESULT_VARIABLE || kind === 'CALL') ? { ...item, value: plainResult(value) } : item;
 }
 
 /** Returns the names of the fields that items have, without some of them. */

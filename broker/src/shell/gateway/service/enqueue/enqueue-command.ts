@@ -25,10 +25,9 @@ import { checkedTenant, checkedVariables, durationMs } from '../request-fields.t
 
 /** Most jobs that share a request id. They all go to one partition. */
 const PARTS_MAX = 100;
-/** Is added to the request part of a job with options of feature level 4, so that an older gateway refuses it. */
-export const NEWER_PARTS = 1_000;
-/** Is added in its place for options of level 5. */
-export const LEVEL_5_PARTS = 2_000;
+/** SDKs add 1000 or 2000 to a request part, which means nothing to this gateway. */
+const PARTS_OFFSET = 1_000;
+const PARTS_END = 3_000;
 const DIGEST_BYTES = 18;
 
 type Enqueue = Extract<AnyCommand, { readonly valueType: 'PROCESS_INSTANCE_CREATION' }>;
@@ -43,7 +42,7 @@ export function textOf(request: EnqueueJobRequest): string {
 }
 
 function partOf({ requestPart }: EnqueueJobRequest): number {
-  return requestPart < LEVEL_5_PARTS + NEWER_PARTS ? requestPart % NEWER_PARTS : requestPart;
+  return requestPart < PARTS_END ? requestPart % PARTS_OFFSET : requestPart;
 }
 
 /** The request id of the command. Jobs with an id go to many partitions, so each has a row of its own. */
@@ -86,14 +85,15 @@ export function jobOptionsToWire(options: JobOptions): WireOptions {
     priority,
     backoffFromMs: BigInt(backoffFromMs),
     backoffToMs: BigInt(backoffToMs),
-    failWhenExhausted: options.failsWhenExhausted || undefined,
+    failWhenExhausted: options.failsWhenExhausted,
     keepCompletedMs: keepCompletedMs < 0 ? undefined : BigInt(keepCompletedMs),
     keepFailedMs: keepFailedMs < 0 ? undefined : BigInt(keepFailedMs),
     edition: options.edition || undefined,
   };
 }
 
-export function enqueueCommand(request: EnqueueJobRequest, context: GatewayContext): Enqueue | Refusal {
+/** `checkInput`: a retry passes one without the limit of bytes, which a stored input may exceed. */
+export function enqueueCommand(request: EnqueueJobRequest, context: GatewayContext, checkInput = checkedInput): Enqueue | Refusal {
   const { type } = request;
   const id = businessIdOf(request);
   const typeProblem = jobTypeProblem(type);
@@ -103,7 +103,7 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   const enqueued = optionsOf(request, bpmnProcessId);
   const problem = jobOptionsProblem(enqueued) ?? idProblem(request) ?? runProblem(request, context) ?? queueProblem(request.queue);
   if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
-  const variables = requestIdRefusal(request.requestId) ?? (enqueued.edition === 0 ? checkedVariables : checkedInput)(request.variables);
+  const variables = requestIdRefusal(request.requestId) ?? checkInput(request.variables);
   if (isProblem(variables)) return variables;
   const tooEarly = request.tags && tagLevelRefusal(request.tags.values, context);
   if (tooEarly !== undefined) return tooEarly;
@@ -115,10 +115,11 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value: lasting || value };
 }
 
-/** Also refuses an input that no worker could get. Releases accept one, since a worker may fetch only some of its variables. */
+/** Also refuses an input that no worker could get. */
 export function checkedInput(text: string): string | Refusal {
   const input = checkedVariables(text);
-  const bytes = isProblem(input) ? 0 : Buffer.byteLength(input);
+  // A character has at most three bytes.
+  const bytes = isProblem(input) || input.length <= INPUT_BYTES_MAX / 3 ? 0 : Buffer.byteLength(input);
   if (bytes <= INPUT_BYTES_MAX) return input;
   return refuse(
     status.INVALID_ARGUMENT,
@@ -159,7 +160,19 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   return all;
 }
 
-/** AFTER with a debounce. A longest wait of 0 stands for one that takes no time, which is how the edition sends a plain `after`. */
+/**
+ * Gives a client's debounce or plain AFTER the form with which an id has one pending run. Only the gateway that the client calls does
+ * this, so that a forwarded job keeps the rule that was decided for it. An explicit format 0 comes from an old journal or outbox row,
+ * and keeps the rule that was stored with that.
+ */
+export function withLatestWinning(request: EnqueueJobRequest): EnqueueJobRequest {
+  const { ifExists = IfExists.IF_EXISTS_UNSPECIFIED, debounceMs, debounceMaxMs } = request;
+  if (request.options?.edition === 0) return request;
+  if (debounceMs > 0n) return ifExists > IfExists.IF_EXISTS_KEEP ? request : { ...request, ifExists: IfExists.IF_EXISTS_AFTER };
+  return ifExists === IfExists.IF_EXISTS_AFTER && debounceMaxMs === undefined ? { ...request, debounceMaxMs: 0n } : request;
+}
+
+/** AFTER with a debounce. A longest wait of 0 stands for a debounce that takes no time. */
 function isLatestWinning({ ifExists, debounceMs, debounceMaxMs }: EnqueueJobRequest): boolean {
   return ifExists === IfExists.IF_EXISTS_AFTER && (debounceMs > 0n || debounceMaxMs === 0n);
 }

@@ -19,7 +19,7 @@ import { positionToken } from '../position-token.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { itemDetails } from '../status-details.ts';
 import { type Requester, submitCommand } from '../submit.ts';
-import { enqueueCommand, responseOf, textOf } from './enqueue-command.ts';
+import { enqueueCommand, responseOf, textOf, withLatestWinning } from './enqueue-command.ts';
 import { byKey, isHeldElsewhere, submitJob } from './forward-job.ts';
 import { ensureJobDefinition, lacksJobDefinition, unlessLate, withJobDefinition } from './job-definitions.ts';
 
@@ -41,7 +41,7 @@ export const enqueueOne: Enqueue = {
   codec,
   textOf,
   allowanceOf,
-  prepare: enqueueCommand,
+  prepare: (request, context) => enqueueCommand(request, context),
   respond: (record, partition, _context, _request, position) => responseOf(record, partition, [positionToken(partition, position)]),
 };
 
@@ -52,7 +52,7 @@ export const enqueueItem: Enqueue = {
   codec,
   textOf,
   allowanceOf,
-  prepare: enqueueCommand,
+  prepare: (request, context) => enqueueCommand(request, context),
   respond: (record, partition) => responseOf(record, partition, []),
 };
 
@@ -61,7 +61,8 @@ export const enqueueByKey = byKey(enqueueOne, operations.enqueueByKey);
 const FORMS = [enqueueOne, enqueueByKey] as const;
 
 /** Enqueues a job. A handler for whose job there is no room would fail and use an attempt, so its own job is given back first. */
-export async function enqueueJob(request: EnqueueJobRequest, context: ServiceContext, requester: Requester): Promise<Result> {
+export async function enqueueJob(given: EnqueueJobRequest, context: ServiceContext, requester: Requester): Promise<Result> {
+  const request = withLatestWinning(given);
   const result = marked(await withJobDefinition(context, request, () => submitJob(FORMS, request, request, context, requester)));
   const { callerJobKey: jobKey, callerLeaseToken: jobLeaseToken } = request;
   if (jobKey === undefined || !jobLeaseToken || !isProblem<Refusal>(result) || result.reason?.name !== 'ALLOWANCE_USED_UP') return result;
@@ -72,10 +73,11 @@ export async function enqueueJob(request: EnqueueJobRequest, context: ServiceCon
 
 /** Enqueues many jobs. Each of them can fail on its own. */
 export function enqueueJobs(
-  { items }: EnqueueJobsRequest,
+  request: EnqueueJobsRequest,
   context: ServiceContext,
   requester: Requester,
 ): Promise<EnqueueJobsResponse | Refusal> {
+  const items = request.items.map(withLatestWinning);
   return countedItems(enqueueItem.name, items.length, context, async () => {
     const first = await submitItems(enqueueItem, items, context, requester);
     const defined = first.results.some(lacksJobDefinition) ? await withDefinitions(first, items, context, requester) : first;

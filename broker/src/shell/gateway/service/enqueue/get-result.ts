@@ -36,7 +36,7 @@ const NO_RESULTS = refuse(NO_HISTORY.code, 'this broker keeps no history, which 
 
 /** Answers when the instance has ended or has an incident, or else when the wait is over. */
 export async function getResult(
-  { processInstanceKey, waitMs, acceptsFailed, explain }: GetResultRequest,
+  { processInstanceKey, waitMs, acceptsFailed = true, explain }: GetResultRequest,
   context: ServiceContext,
   { caller }: Requester,
 ): Promise<GetResultResponse | Refusal> {
@@ -59,7 +59,7 @@ export async function getResult(
     if (explain && !isProblem<Refusal>(outcome) && outcome.state === ResultState.RESULT_STATE_RUNNING)
       return { ...outcome, explanation: await explainMissingResult(outcome.processInstanceKey, context, { caller }) };
     if (acceptsFailed || isProblem<Refusal>(outcome) || outcome.failure === undefined) return outcome;
-    // An SDK that does not know the state would take it for a cancellation, or go on waiting.
+    // The Go SDK of 4080aca02 sends false for programs that would take the state for a cancellation.
     const failure = wellFormed(outcome.failure.slice(0, FAILURE_LENGTH_MAX));
     return refuse(status.FAILED_PRECONDITION, `Expected a result of run ${processInstanceKey}, but it has failed: ${failure}`);
   } finally {
@@ -73,8 +73,7 @@ async function orFailure(outcome: Outcome, key: bigint, context: ServiceContext,
   const isUnknown = outcome === undefined || (isProblem<Refusal>(outcome) && UNKNOWN.has(outcome.code));
   const kept = isUnknown ? await new FailedRuns(context, operations.getResult, requester).find({ processInstanceKey: key }) : undefined;
   if (kept === undefined || isProblem<Refusal>(kept)) return kept ?? outcome;
-  // Without the edition, the key of a completed run never has the result of its retry, and a link does not know the edition.
-  if (kept.nextKey !== undefined) return kept.endedAt < 0 ? outcome : { movedTo: BigInt(kept.nextKey) };
+  if (kept.nextKey !== undefined) return { movedTo: BigInt(kept.nextKey) };
   return { processInstanceKey: key, state: ResultState.RESULT_STATE_FAILED, result: '', failure: kept.view.error };
 }
 

@@ -12,7 +12,6 @@ import type { ServiceContext } from '../gateway-context.ts';
 import { type Operation, operations } from '../operations.ts';
 import { refusalOfQuery, scopeOf } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
-import { editionOf } from '../runs/run-messages.ts';
 
 /** `movedTo`: the instance has this key since a move. Undefined: there is no such instance, or the caller may not see it. */
 export type Outcome = GetResultResponse | { readonly movedTo: bigint } | Refusal | undefined;
@@ -82,12 +81,12 @@ class OutcomeQueries {
     return run.state === 'FAILED' ? { ...canceled, state: ResultState.RESULT_STATE_FAILED, failure: run.errorMessage ?? '' } : canceled;
   }
 
-  /** Without the edition, the key of a completed run keeps its result after a retry. */
+  /** The key of a completed run that was retried has the result of the retry. */
   async #retryOf(key: bigint): Promise<Exclude<Outcome, GetResultResponse>> {
     const run = await this.#runOf(key);
     if (run === 'tooOld' || run === undefined) return undefined;
     if (isProblem<Refusal>(run)) return run;
-    return run.nextKey && editionOf(run) > 0 ? { movedTo: BigInt(run.nextKey) } : undefined;
+    return run.nextKey ? { movedTo: BigInt(run.nextKey) } : undefined;
   }
 
   /** A cluster of an earlier release does not know this collection, and has no run that has failed or was retried. */

@@ -127,7 +127,7 @@ class Pages {
     const isLimited = this.#requester.caller?.grant(operations.followRun).limits !== undefined;
     const seen = isLimited ? await changeableInstance(key, operations.followRun, this.#context, this.#requester) : undefined;
     if (isProblem<Refusal>(seen)) return isMissing(seen) ? NO_RUN : seen;
-    const asked = { processInstanceKey: key, waitMs: 0n, acceptsFailed: true };
+    const asked = { processInstanceKey: key, waitMs: 0n };
     const outcome = await getResult(asked, this.#context, this.#requester);
     if (isProblem<Refusal>(outcome)) return isMissing(outcome) ? NO_RUN : outcome;
     const moved = outcome.processInstanceKey === key ? page : await this.#read(outcome.processInstanceKey);

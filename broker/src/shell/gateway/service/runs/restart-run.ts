@@ -25,6 +25,7 @@ import { withJobDefinition } from '../enqueue/job-definitions.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
+import { checkedVariables } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { FailedRuns, type KeptRun } from './failed-runs.ts';
 import { entriesOfKept, journalOf, keptEntryOf, wasUndone } from './kept-journal.ts';
@@ -53,7 +54,7 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
   textOf: ({ job = NO_JOB }) => textOf(job),
   allowanceOf: () => 'continues',
   prepare({ job = NO_JOB, journal, checkpoint, jobId, formerKey = -1n, output }, context) {
-    const command = enqueueCommand(job, context);
+    const command = enqueueCommand(job, context, checkedVariables);
     if (isProblem(command)) return command;
     const entries = journal.map(keptEntryOf);
     const { enqueued: given } = command.value;

@@ -66,11 +66,6 @@ export function idInSequenceOf({ options }: Item<'runs'>): string {
   return options === null ? '' : ((JSON.parse(options) as StoredRunOptions)[7] ?? '');
 }
 
-/** 0: the run was enqueued without one. */
-export function editionOf({ options }: Item<'runs'>): number {
-  return options === null ? 0 : ((JSON.parse(options) as StoredRunOptions)[8] ?? 0);
-}
-
 export function runOfItem(item: Item<'runs'>): Run {
   const { state, parentProcessInstanceKey: caller } = item;
   const id = idInSequenceOf(item);

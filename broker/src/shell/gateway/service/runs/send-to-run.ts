@@ -100,12 +100,14 @@ export const sendById: CommandRpc<Sending, SendToRunResponse> = {
   textOf: ({ ref = NO_REF }) => ref.id,
 };
 
-export async function sendToRun(request: SendToRunRequest, context: ServiceContext, requester: Requester): Promise<Result> {
+export async function sendToRun(given: SendToRunRequest, context: ServiceContext, requester: Requester): Promise<Result> {
+  // Brokers of 4080aca02, to which it may be forwarded, let only this field reach a failed run.
+  const request = given.nameUnderEdition === undefined ? { ...given, name: '', nameUnderEdition: given.name } : given;
   const target = targetOf(request.ref, context);
   if (isProblem(target)) return target;
   if (request.orEnqueue === undefined) {
     const here = await sendToOpen(request, target, context, requester);
-    if (!isMissed(here) || !mayBeAway(request, target, context)) return here;
+    if (!isMissed(here) || !mayBeAway(target, context)) return here;
     const away = await sendToFailedAway(request, target, context, requester);
     // It may just have been retried.
     return isMissed(away) ? await sendToOpen(request, target, context, requester) : away;
@@ -113,7 +115,7 @@ export async function sendToRun(request: SendToRunRequest, context: ServiceConte
   const { type, tenantId = '' } = target;
   if (type === undefined)
     return refuse(status.INVALID_ARGUMENT, "Expected a job type and an id with 'orEnqueue', but the run is named by its key");
-  const failed = mayBeAway(request, target, context) ? await sendToFailedAway(request, target, context, requester) : NO_RUN;
+  const failed = mayBeAway(target, context) ? await sendToFailedAway(request, target, context, requester) : NO_RUN;
   if (!isMissed(failed)) return failed;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const { result, holderKey } = await sendOnce(request, 0n, context, requester);
@@ -129,9 +131,9 @@ export async function sendToRun(request: SendToRunRequest, context: ServiceConte
 }
 
 /** A failed run stays where it is when its id gets another owner, which does not know of it. A proxy may learn of one during the call. */
-function mayBeAway({ nameUnderEdition }: SendToRunRequest, { id }: Target, context: ServiceContext): boolean {
+function mayBeAway({ id }: Target, context: ServiceContext): boolean {
   const isAlone = 'router' in context && context.repairs.partitionNumbers().length === 1;
-  return nameUnderEdition !== undefined && id !== undefined && !isAlone;
+  return id !== undefined && !isAlone;
 }
 
 /** NOT_FOUND: the id names no such run. */

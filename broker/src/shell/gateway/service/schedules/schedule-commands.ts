@@ -74,12 +74,14 @@ export const setScheduleOnce: CommandRpc<wire.SetScheduleRequest, wire.SetSchedu
 
 /** Sets a schedule, and deploys the definition of its job type if that is missing. */
 export async function setSchedule(
-  request: wire.SetScheduleRequest,
+  { settings, ...name }: wire.SetScheduleRequest,
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.SetScheduleResponse | Refusal> {
+  const type = settings?.jobType ?? '';
+  // The default is filled in here, so that a forwarded request keeps what was decided for it.
+  const request = { ...name, settings: settings && { ...settings, waitWhenSuspended: settings.waitWhenSuspended ?? type !== '' } };
   const set = (): Promise<wire.SetScheduleResponse | Refusal> => submitCommand(setScheduleOnce, request, context, requester);
-  const type = request.settings?.jobType ?? '';
   return await (type === '' ? set() : withJobDefinition(context, { type, tenantId: request.tenantId }, set));
 }
 

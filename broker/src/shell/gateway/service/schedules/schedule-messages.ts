@@ -119,7 +119,7 @@ export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, paus
       queue: jobOptions.queue || undefined,
       pauseOnFailure: settings.pausesOnFailure || undefined,
       tags: settings.tags.length === 0 ? undefined : { values: [...settings.tags] },
-      waitWhenSuspended: settings.waitsWhenSuspended || undefined,
+      waitWhenSuspended: jobType === '' ? undefined : settings.waitsWhenSuspended,
     },
     pausedByRunKey: pausedByKey < 0n ? undefined : pausedByKey,
     nextRunAtMs: others.isPaused || nextMs < 0 ? undefined : BigInt(nextMs),
