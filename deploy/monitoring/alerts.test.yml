@@ -59,7 +59,7 @@ tests:
           - exp_labels: { severity: warning, partition: "1" }
             exp_annotations:
               summary: The failed runs of partition 1 use 90% of their limit
-              description: Past it, new jobs of an edition are refused, and other failed runs are dropped. Run 'millrace runs retry-all' or 'delete-all'.
+              description: Past it, new jobs of the types that fill it are refused. Run 'millrace runs retry-all' or 'delete-all'.
   - interval: 1m
     input_series:
       - series: 'millrace_jobs_no_fitting_worker_total{type="order", instance="a"}'

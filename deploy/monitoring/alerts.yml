@@ -129,7 +129,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The failed runs of partition {{ $labels.partition }} use {{ $value | humanizePercentage }} of their limit
-          description: Past it, new jobs of an edition are refused, and other failed runs are dropped. Run 'millrace runs retry-all' or 'delete-all'.
+          description: Past it, new jobs of the types that fill it are refused. Run 'millrace runs retry-all' or 'delete-all'.
       - alert: MillraceNoFittingWorker
         expr: sum by (type) (increase(millrace_jobs_no_fitting_worker_total[5m])) > 0
         for: 15m
