@@ -75,8 +75,8 @@ test.concurrent.for(PLANTED)('%s finds its planted bug', { timeout: 120_000 }, a
   const code = `import { drainOnSignal, worker } from '@millrace/worker';
     import { follow } from './millrace-plan.mjs';
     const handle = async (job, ctx) => {
-      const { step, sleep, waitFor, call, log } = ctx;
-      const own = { step, sleep, waitFor, call, log, report: (progress) => ctx.report(progress) };
+      const { step, sleep, waitFor, call, all, race, log } = ctx;
+      const own = { step, sleep, waitFor, call, all, race, log, report: (progress) => ctx.report(progress) };
       ${bug};
       return { value: await follow(job.variables.plan, job, own) };
     };

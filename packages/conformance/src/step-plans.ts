@@ -6,8 +6,9 @@ import type { Judgement } from './scenario.ts';
 
 /** One action of a handler. docs/conformance.md says what each does. */
 export interface Action {
-  readonly op: 'step' | 'sleep' | 'wait' | 'call' | 'all' | 'race' | 'fail' | 'attempt' | 'log' | 'report';
+  readonly op: 'step' | 'sleep' | 'wait' | 'call' | 'ctxAll' | 'ctxRace' | 'fail' | 'attempt' | 'log' | 'report';
   readonly name?: string;
+  readonly key?: string;
   readonly ms?: number;
   readonly gate?: string;
   readonly fail?: boolean;
@@ -72,12 +73,14 @@ export class PlannedJob {
   }
 
   get hasEnded(): boolean {
-    return this.#requests('CompleteJob').length > 0 || this.#requests('ThrowError').length > 0 || this.retriesLeft.includes(0);
+    return (
+      this.#requests('CompleteJob').length > 0 || this.#requests('ThrowError').length > 0 || this.retriesLeft.some((left) => left <= 0)
+    );
   }
 
   /** The idempotency key of a step, which is also its value. */
-  idOf(name: string, occurrence = 1): string {
-    return `${this.key}:${name}:${occurrence}`;
+  idOf(name: string): string {
+    return `${this.key}:${name}:1`;
   }
 
   /** Rejects when the job ends first, or the time is over. */

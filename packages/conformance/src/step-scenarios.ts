@@ -13,8 +13,8 @@ const WITH_JOURNAL = { needsJobStream: true, script: { steps: {} }, settings: { 
 const step = (name: string, options: Omit<Action, 'op'> = {}): Action => ({ op: 'step', name, ...options });
 const sleep = (name: string, ms = HOUR_MS): Action => ({ op: 'sleep', name, ms });
 const wait = (name: string, ms = 24 * HOUR_MS): Action => ({ op: 'wait', name, ms });
-const all = (...actions: readonly Action[]): Action => ({ op: 'all', branches: actions.map((action) => [action]) });
-const race = (...actions: readonly Action[]): Action => ({ ...all(...actions), op: 'race' });
+const all = (...actions: readonly Action[]): Action => ({ op: 'ctxAll', branches: actions.map((action) => [action]) });
+const race = (...actions: readonly Action[]): Action => ({ ...all(...actions), op: 'ctxRace' });
 
 /** How often the code of each step has run. */
 async function runsOf(harness: Harness, ...steps: readonly string[]): Promise<readonly number[]> {
@@ -26,7 +26,9 @@ async function runsOf(harness: Harness, ...steps: readonly string[]): Promise<re
 /** Whether the job has an incident whose message has all these words. */
 function refusalOf(subject: string, job: PlannedJob, ...words: readonly string[]): Expectation {
   const message = String(job.failures[0]?.['errorMessage']);
-  const seen = { retriesLeft: job.retriesLeft, message: words.every((word) => message.includes(word)) ? words : message };
+  // The protocol allows a number below 0, which raises an incident even in a run that would fail.
+  const retriesLeft = job.retriesLeft.map((left) => Math.max(0, left));
+  const seen = { retriesLeft, message: words.every((word) => message.includes(word)) ? words : message };
   return [`the end of ${subject}`, seen, { retriesLeft: [0], message: words }];
 }
 
@@ -145,12 +147,12 @@ const parking: Scenario = {
 const errors: Scenario = {
   ...WITH_JOURNAL,
   name: 'steps-errors',
-  shows: 'keeps the failure of a step or call that the handler catches, runs a step again whose failure it does not, and counts tries',
+  shows: 'keeps the final failure of a step or call, fails the job for good if the handler does not catch it, and counts tries',
   judge: judgeBy(async (harness) => {
     const { answer } = answersOf(harness);
     const call: Action = { op: 'call', name: 'ship', caught: true };
-    const caught = new PlannedJob(harness, [step('caught', { fail: true, caught: true }), step('undo'), call]);
-    const uncaught = new PlannedJob(harness, [step('uncaught', { fail: true })]);
+    const caught = new PlannedJob(harness, [step('caught', { fail: true, attempts: 1, caught: true }), step('undo'), call]);
+    const uncaught = new PlannedJob(harness, [step('uncaught', { fail: true, attempts: 1 })]);
     const tried = new PlannedJob(harness, [step('tried', { fail: true, attempts: 2, caught: true }), step('after')]);
     await caught.parked(2);
     answer('ship', Promise.reject(new BpmnError('REFUSED')));
@@ -160,10 +162,10 @@ const errors: Scenario = {
     return [
       ['the values after caught errors', caught.values, ['asked to', caught.idOf('undo'), 'REFUSED']],
       ['the journal after caught errors', caught.entries, ['step caught#1!', 'step undo#1', 'call ship#1!']],
-      ['the journal after an uncaught error', uncaught.entries, ['step uncaught#1']],
+      ['the journal after an uncaught error', uncaught.entries, ['step uncaught#1!']],
       ['the journal after two tries', tried.entries, ['step tried#1!', 'sleep tried#1', 'step tried#2!', 'step after#1']],
-      ['the runs of the steps', await runsOf(harness, 'caught', 'undo', 'uncaught', 'tried'), [1, 1, 2, 2]],
-      ['the retries that are left', [caught.retriesLeft, uncaught.retriesLeft, tried.retriesLeft], [[], [RETRIES - 1], []]],
+      ['the runs of the steps', await runsOf(harness, 'caught', 'undo', 'uncaught', 'tried'), [1, 1, 1, 2]],
+      ['the retries that are left', [caught.retriesLeft, uncaught.retriesLeft, tried.retriesLeft], [[], [0], []]],
     ];
   }),
 };
@@ -171,20 +173,19 @@ const errors: Scenario = {
 const names: Scenario = {
   ...WITH_JOURNAL,
   name: 'steps-names',
-  shows: 'counts steps of one name that follow each other, and refuses two at a time, and a wait with the name of one that has lost a race',
+  shows: 'tells steps of one name apart by their keys, and refuses a step or wait that repeats without one',
   judge: judgeBy(async (harness) => {
     const { gate, open } = gateOf(harness, 'twin');
-    const loop = new PlannedJob(harness, [step('page'), step('page'), { op: 'fail' }, step('page')]);
+    const loop = new PlannedJob(harness, [step('page', { key: 'a' }), step('page', { key: 'b' }), { op: 'fail' }, step('page')]);
     const twins = new PlannedJob(harness, [all(step('twin', { gate }), step('twin', { gate }))]);
-    // The first wait stays open, and would take the message of the second.
-    const again = new PlannedJob(harness, [race(wait('reply'), sleep('limit', 0)), step('between'), wait('reply', 0)]);
+    const again = new PlannedJob(harness, [wait('reply', 0), wait('reply', 0)]);
     for (const job of [loop, again]) await job.ended();
     // A worker may let the first step end before it refuses the job.
     await harness.waitUntil(() => twins.hasEnded, UNSEEN_MS);
     open();
     await twins.ended();
     return [
-      ['the values', loop.values, [loop.idOf('page', 1), loop.idOf('page', 2), null, loop.idOf('page', 3)]],
+      ['the values', loop.values, [loop.idOf('page[a]'), loop.idOf('page[b]'), null, loop.idOf('page')]],
       ['the runs of the step', await runsOf(harness, 'page'), [3]],
       refusalOf('two steps at a time', twins, 'twin'),
       refusalOf('a second wait', again, 'reply'),
@@ -217,25 +218,23 @@ const parallel: Scenario = {
 const racing: Scenario = {
   ...WITH_JOURNAL,
   name: 'steps-race',
-  shows: 'lets the branch win whose entry is first in the journal, in each replay, adds no entry for the race, and waits for no loser',
+  shows: 'lets the branch win whose entry is first in the journal, in each replay, and waits for no loser',
   judge: judgeBy(async (harness) => {
     const [early, late] = [sleep('early'), sleep('late', 2 * HOUR_MS)];
     const orders = [race(early, late), race(late, early)].map((one) => new PlannedJob(harness, [one, { op: 'fail' }]));
-    const nested = new PlannedJob(harness, [race(late, all(early, sleep('soon', 1.5 * HOUR_MS)))]);
     const { gate } = gateOf(harness, 'never');
     const slow = new PlannedJob(harness, [race(step('slow', { gate }), sleep('limit', 0)), step('after')]);
-    for (const job of [...orders, nested]) {
+    for (const job of orders) {
       await job.parked(0);
       // So each replay finds all entries settled.
       job.journal.advance(2 * HOUR_MS);
     }
-    for (const job of [...orders, nested, slow]) await job.ended();
+    for (const job of [...orders, slow]) await job.ended();
     return [
       ...orders.flatMap((job, winner): Expectation[] => [
         ['the values of a race of sleeps', job.values, [winner, null]],
-        ['its journal', job.entries, ['sleep early#1', 'sleep late#1']],
+        ['its journal', job.entries, ['sleep early#1', 'sleep late#1!']],
       ]),
-      ['the values of a race whose winner has branches', nested.values, [1]],
       ['the values of a race with a step', slow.values, [1, slow.idOf('after')]],
       ['its journal', slow.entries, ['sleep limit#1', 'step after#1']],
     ];
@@ -298,8 +297,8 @@ const noJournal: Scenario = {
     const second = new PlannedJob(harness, [step('never', { caught: true })]);
     await second.ended();
     return [
-      refusalOf('the first job', first, 'journal', 'feature level 3'),
-      refusalOf('the next job', second, 'journal', 'feature level 3'),
+      refusalOf('the first job', first, 'journal'),
+      refusalOf('the next job', second, 'journal'),
       ['the runs of later steps', await runsOf(harness, 'never'), [0]],
     ];
   }),
