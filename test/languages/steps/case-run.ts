@@ -5,11 +5,12 @@ import type { Job, Run } from '@millrace/client';
 import { CaseEffects } from './case-effects.ts';
 import type { Case, CaseEvent, Expectation, ShortPlan } from './cases.ts';
 import { entryOf, textOf } from './journal-text.ts';
-import { PlannedRun, standingOf } from './planned-run.ts';
+import { isStopped, PlannedRun, standingOf } from './planned-run.ts';
 import type { Stage } from './stage.ts';
 import { LEASE_MS } from './worker-process.ts';
 
 const SEPARATOR = ', ';
+const JOURNAL_FORMAT = 2027;
 
 /** Runs them side by side, and resolves with the faults. No worker of this command may be running yet. */
 export async function runCases(stage: Stage, command: string, cases: readonly Case[]): Promise<string[]> {
@@ -32,6 +33,7 @@ async function listOf<T>(items: AsyncIterable<T>): Promise<T[]> {
 }
 
 class CaseRun {
+  readonly #stage: Stage;
   readonly #client: Stage['client'];
   readonly #case: Case;
   readonly #effects: CaseEffects;
@@ -40,8 +42,8 @@ class CaseRun {
   #job: Job | undefined;
 
   constructor(stage: Stage, command: string, one: Case) {
-    const settings = { isStrict: one.isStrict, ...(one.hasEdition && { hasEdition: true }), ...one.worker };
-    const worker = stage.workerOf(command, settings, one.events.includes('kill') ? one.title : '');
+    const worker = stage.workerOf(command, one.worker ?? {}, one.events.includes('kill') ? one.title : '');
+    this.#stage = stage;
     this.#client = stage.client;
     this.#case = one;
     this.#effects = new CaseEffects(stage.effects, one.answers);
@@ -49,13 +51,14 @@ class CaseRun {
   }
 
   async prepare(): Promise<void> {
-    const { plan, stored, run } = this.#case;
+    const { plan, old, stored = old, run } = this.#case;
     this.#deploy(plan);
     if (stored === undefined) return;
     await this.#run.enqueue(run);
     const [job] = await listOf(this.#client.activateJobs({ type: this.#run.ref.job, lease: LEASE_MS, max: 1, maxLostLeases: 0 }));
     ok(job?.leaseToken, 'Expected the job with a lease token, to store its journal');
-    await this.#client.writeJournal({ jobKey: job.key, leaseToken: job.leaseToken, entries: stored.split(SEPARATOR).map(entryOf) });
+    const entries = stored.split(SEPARATOR).map((text) => ({ ...entryOf(text), ...(old === undefined && { edition: JOURNAL_FORMAT }) }));
+    await this.#client.writeJournal({ jobKey: job.key, leaseToken: job.leaseToken, entries });
     this.#effects.jobIds.push(job.id ?? job.key);
     this.#job = job;
   }
@@ -94,13 +97,9 @@ class CaseRun {
     this.#run.deploy(this.#effects.expand(plan, this.#run.variables));
   }
 
-  /** Also ends the lease, which would outlast the case. */
   async #replaceWorker(command?: string): Promise<void> {
     await this.#run.worker.kill();
-    const run = await this.#run.get();
-    if (run.state === 'running')
-      for await (const { jobKey } of this.#client.jobs.search(await this.#searchOf(run)))
-        await this.#client.updateJobTimeout({ jobKey, timeout: 1 });
+    await this.#stage.endLease(this.#run.ref);
     this.#run.worker.start(command);
   }
 
@@ -115,7 +114,7 @@ class CaseRun {
     warnings,
     probes = {},
   }: Expectation): Promise<void> {
-    const run = await this.#run.until(`the state '${state}'`, (now) => standingOf(now) === state);
+    const run = await this.#run.until(`the state '${state}'`, (now) => (state === 'stopped' ? isStopped(now) : standingOf(now) === state));
     compare('the effects', this.#effects.seen.join(SEPARATOR), effects);
     compare('the effects', this.#effects.seen.toSorted(), effectsInAnyOrder?.split(SEPARATOR).sort());
     compare('the value', run.result?.['value'], value);
@@ -131,20 +130,14 @@ class CaseRun {
       compare('the entries', entries.filter((entry) => wanted?.includes(entry)).join(SEPARATOR), journalHas);
     }
     if (warnings === undefined) return;
-    const lines = (await listOf(this.#client.jobLogs.search(await this.#searchOf(run)))).filter(({ level }) => level === 'WARN');
+    const lines = (await listOf(this.#client.jobLogs.search(await this.#stage.searchOf(run)))).filter(({ level }) => level === 'WARN');
     const found = lines.map(({ message }) => warnings.find((part) => mentions(message, part)) ?? message);
     compare('the warnings', found, warnings);
   }
 
   async #journal(run: Run): Promise<string[]> {
-    const entries = await listOf(this.#client.journalEntries.search(await this.#searchOf(run)));
+    const entries = await listOf(this.#client.journalEntries.search(await this.#stage.searchOf(run)));
     const settled = entries.filter(({ order, state }) => order !== null && state !== 'WITHDRAWN');
     return settled.sort((one, other) => Number(one.order) - Number(other.order)).map(textOf);
-  }
-
-  /** A count of runs waits until the history has all confirmed writes, which a search does not. */
-  async #searchOf({ key, tags }: Run) {
-    await this.#client.runs.count({ tags });
-    return { filter: { processInstanceKey: key } };
   }
 }

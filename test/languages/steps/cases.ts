@@ -8,7 +8,7 @@ import { z } from 'zod';
 const shortPlan = z.array(z.record(z.string(), z.unknown()));
 
 const expectation = z.strictObject({
-  state: z.enum(['sleeping', 'completed', 'canceled', 'failed', 'incident', 'handed back']),
+  state: z.enum(['sleeping', 'completed', 'canceled', 'failed', 'incident', 'handed back', 'stopped']),
   effects: z.string().optional(),
   effectsInAnyOrder: z.string().optional(),
   journal: z.string().optional(),
@@ -34,10 +34,10 @@ const storedCase = z.strictObject({
   case: z.string(),
   event: z.string(),
   next: z.string(),
-  steps: z.enum(['strict', 'default', 'both', 'edition']).default('strict'),
   worker: z.strictObject({ slots: z.number().exactOptional(), timeoutMs: z.number().exactOptional() }).optional(),
   run: z.strictObject({ attempts: z.number().exactOptional(), onExhausted: z.literal('fail').exactOptional() }).optional(),
   stored: z.string().optional(),
+  old: z.string().optional(),
   answers: z.record(z.string(), z.array(z.union([z.number(), z.enum(['hold', 'never'])]))).optional(),
   plan: shortPlan,
   events: z.array(event).default([]),
@@ -49,10 +49,8 @@ export type Expectation = z.infer<typeof expectation>;
 /** `passTo` replaces the worker by that of another command. */
 export type CaseEvent = z.infer<typeof event> | { readonly passTo: string };
 
-export interface Case extends Omit<z.infer<typeof storedCase>, 'case' | 'event' | 'next' | 'steps' | 'events'> {
+export interface Case extends Omit<z.infer<typeof storedCase>, 'case' | 'event' | 'next' | 'events'> {
   readonly title: string;
-  readonly isStrict: boolean;
-  readonly hasEdition?: boolean;
   readonly events: readonly CaseEvent[];
 }
 
@@ -68,16 +66,9 @@ export function readCases(): (Case & { readonly transition: string })[] {
   return readdirSync(new URL('transitions', import.meta.url)).flatMap((file) => {
     const { data, error } = z.array(storedCase).safeParse(read(`transitions/${file}`));
     if (error) throw new Error(`Expected cases in ${file}, but:\n${z.prettifyError(error)}`);
-    return data.flatMap((one) => {
+    return data.map((one) => {
       const transition = transitionOf(basename(file, '.yaml'), one.event, one.next);
-      const modes = one.steps === 'both' ? ['strict', 'default'] : [one.steps];
-      return modes.map((mode) => ({
-        ...one,
-        transition,
-        title: `${transition}: ${one.case} (${mode})`,
-        isStrict: mode === 'strict',
-        hasEdition: mode === 'edition',
-      }));
+      return { ...one, transition, title: `${transition}: ${one.case}` };
     });
   });
 }

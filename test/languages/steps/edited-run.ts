@@ -22,11 +22,11 @@ export interface EditedEnd {
   readonly edits: number;
 }
 
-export async function runSeeds(stage: Stage, command: string, all: readonly number[], hasEdition = false): Promise<EditedEnd[]> {
+export async function runSeeds(stage: Stage, command: string, all: readonly number[]): Promise<EditedEnd[]> {
   const seeds = all.values();
   const ends: EditedEnd[] = [];
   const work = async (): Promise<void> => {
-    for (const seed of seeds) ends.push(await new EditedRun(stage, command, seed, hasEdition).play());
+    for (const seed of seeds) ends.push(await new EditedRun(stage, command, seed).play());
   };
   await Promise.all(Array.from({ length: SEEDS_AT_A_TIME }, work));
   return ends;
@@ -41,7 +41,6 @@ const tasksOf = (loops: Version) =>
 
 class EditedRun {
   readonly #seed: number;
-  readonly #hasEdition: boolean;
   readonly #random: Random;
   readonly #program: EditedProgram;
   readonly #ledger: EffectLedger;
@@ -53,16 +52,13 @@ class EditedRun {
   #crashes = 0;
   #fault: string | undefined;
 
-  constructor(stage: Stage, command: string, seed: number, hasEdition: boolean) {
+  constructor(stage: Stage, command: string, seed: number) {
     this.#seed = seed;
-    this.#hasEdition = hasEdition;
     this.#random = createSeededRandom(seed);
-    const drawn = drawEditedProgram(this.#random);
-    // The edition refuses a loop without keys at once.
-    this.#program = hasEdition ? { ...drawn, isStrict: true, hasKeys: true } : drawn;
+    this.#program = { ...drawEditedProgram(this.#random), isStrict: true, hasKeys: true };
     this.#ledger = new EffectLedger(this.#program, (problem) => (this.#fault ??= problem));
     this.#server = stage.effects;
-    const worker = stage.workerOf(command, { isStrict: this.#program.isStrict, ...(hasEdition && { hasEdition }) });
+    const worker = stage.workerOf(command, {});
     this.#run = new PlannedRun(stage, worker, (deed) => this.#commit(deed));
     this.#versionOfLastEffect = this.#version;
   }
@@ -86,7 +82,7 @@ class EditedRun {
     } catch (error) {
       this.#fault ??= (error as Error).message;
     }
-    const story = `--only edits ${this.#hasEdition ? '--edition ' : ''}--seeds 1 --from ${this.#seed}\n${this.#fault}\nafter ${this.#edits} edits of ${JSON.stringify(this.#program)}`;
+    const story = `--only edits --seeds 1 --from ${this.#seed}\n${this.#fault}\nafter ${this.#edits} edits of ${JSON.stringify(this.#program)}`;
     return { faults: this.#fault === undefined ? [] : [story], isCompleted, edits: this.#edits };
   }
 
@@ -99,7 +95,7 @@ class EditedRun {
         actions.flatMap((action) => {
           const plain = this.#actionOf(action, item);
           const branches = action.ifPatched ? [[plain], []] : [[], [plain]];
-          const patched = { op: 'patched', name: action.effect, branches, ...(this.#hasEdition && { key: String(item) }) };
+          const patched = { op: 'patched', name: action.effect, branches, key: String(item) };
           const crash = deedOf(action, item) === crashAfter ? [{ op: 'probe', url: this.#server.add(() => this.#crash()) }] : [];
           return [action.ifPatched === undefined ? plain : patched, ...crash];
         }),
@@ -151,9 +147,9 @@ class EditedRun {
       case 'sleep':
         return sleep;
       case 'race':
-        return { op: this.#hasEdition ? 'ctxRace' : 'race', branches: [[{ op: 'wait', name: `${name} ${item}`, ms: NEVER_MS }], [sleep]] };
+        return { op: 'ctxRace', branches: [[{ op: 'wait', name: `${name} ${item}`, ms: NEVER_MS }], [sleep]] };
       case 'both':
-        return { op: this.#hasEdition ? 'ctxAll' : 'all', branches: [[{ ...sleep, name: `${name} beside` }], [step]] };
+        return { op: 'ctxAll', branches: [[{ ...sleep, name: `${name} beside` }], [step]] };
       case 'call':
         return { op: 'call', name, ...key, job: CHILD_TYPE, variables: { name: deed } };
       case 'cleaned up':

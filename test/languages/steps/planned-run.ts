@@ -3,7 +3,7 @@ import { ok } from 'node:assert';
 import { randomUUID } from 'node:crypto';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Run, RunState } from '@millrace/client';
+import type { Run, RunState, RunSummary } from '@millrace/client';
 import type { Child, Stage } from './stage.ts';
 import type { WorkerProcess } from './worker-process.ts';
 
@@ -22,12 +22,14 @@ const SILENCE_MS_MAX = 120_000;
 const WAIT_MS_MAX = 600_000;
 const FINAL: readonly Standing[] = ['completed', 'canceled', 'failed', 'incident'];
 
-export function standingOf({ state, hasIncident, waitingFor }: Run): Standing {
+export function standingOf({ state, hasIncident, waitingFor }: RunSummary): Standing {
   if (hasIncident) return 'incident';
   return waitingFor === 'no fitting worker' ? 'handed back' : state;
 }
 
-export const isFinal = (run: Run): boolean => FINAL.includes(standingOf(run));
+export const isStopped = (run: RunSummary): boolean => ['incident', 'handed back'].includes(standingOf(run));
+
+export const isFinal = (run: RunSummary): boolean => FINAL.includes(standingOf(run));
 
 export class PlannedRun {
   readonly ref: { readonly job: string; readonly id: string };
@@ -52,7 +54,13 @@ export class PlannedRun {
 
   async enqueue(settings: RunSettings = {}): Promise<void> {
     const { job, id } = this.ref;
-    await this.#stage.client.enqueue(job, this.variables, { id, tags: [id], backoff: { from: 10, to: 10 }, ...settings });
+    await this.#stage.client.enqueue(job, this.variables, {
+      id,
+      tags: [id],
+      backoff: { from: 10, to: 10 },
+      onExhausted: 'incident',
+      ...settings,
+    });
   }
 
   async get(): Promise<Run> {

@@ -12,7 +12,7 @@ const SEEDS_PER_ROUND = 1_000;
 const ORDINARY_SEEDS_PER_ROUND = 30;
 /** A run with this bug stops at its repeated name, and from outside a wrong result shows only in a run that completes. */
 const FOR_CASES_ONLY = 'a checkpoint shifts the count';
-const NODE_FLAGS = '--conditions=source --import ./tools/scripts/typescript.mjs --import ./test/languages/steps/plant-bug.ts';
+const NODE_FLAGS = `--conditions=source --import ${new URL('plant-bug.ts', import.meta.url).href}`;
 
 /** One bug shows only in a rare handler: a strict one without keys whose loop changes its order. */
 function roundFrom(from: number): number[] {

@@ -6,20 +6,6 @@ const AWKWARD_INPUT = { name: 'part', z: [1, -2.5, null, true, {}], a: { y: 'é 
 
 const legOf = (key: string): ShortPlan => [
   { step: 'hold', key, undo: true },
-  { patched: 'fee', branches: [[{ step: 'fee', key, attempts: 2 }], []] },
-  { catch: [[{ step: 'card', key }], [{ step: 'invoice', key }]] },
-  { finally: [[{ step: 'ship', key }], [{ step: 'tidy', key }]] },
-  { sleep: 'rest', ms: 10 },
-  { wait: 'reply', key, ms: 10 },
-  { call: 'mail', key },
-  { callAll: 'parts', key, inputs: [AWKWARD_INPUT] },
-  { step: 'last', key },
-  { receive: ['next', '😀', '～'] },
-];
-
-/** Under the edition, a patch has a key, a step has the attempts of its run, and the journal has races. */
-const editionLegOf = (key: string): ShortPlan => [
-  { step: 'hold', key, undo: true },
   { patched: 'fee', key, branches: [[{ step: 'fee', key, attempts: 2 }], []] },
   { catch: [[{ step: 'card', key, attempts: 1 }], [{ step: 'invoice', key }]] },
   { step: 'ship', key },
@@ -31,17 +17,15 @@ const editionLegOf = (key: string): ShortPlan => [
   { ctxRace: [[{ receive: ['next', '😀', '～'] }], [{ sleep: 'late', ms: 3_600_000 }]] },
 ];
 
-const effectsOf = (key: string, hasEdition: boolean): string[] => [
-  ...['hold', 'fee', 'fee', 'card', 'invoice', 'ship', ...(hasEdition ? ['ship', 'tidy'] : ['tidy', 'ship'])].map(
-    (name) => `${name}[${key}]:1`,
-  ),
+const effectsOf = (key: string): string[] => [
+  ...['hold', 'fee', 'fee', 'card', 'invoice', 'ship', 'ship', 'tidy'].map((name) => `${name}[${key}]:1`),
   'child mail',
   'child part',
   `last[${key}]:1`,
 ];
 
 /** `commands` has the worker of each language. The case begins with the first. */
-export function relayOf(commands: ReadonlyMap<string, string>, hasEdition = false): Case {
+export function relayOf(commands: ReadonlyMap<string, string>): Case {
   const keys = [...commands.keys(), 'again'];
   const workers = [...commands.values()];
   const events = keys.flatMap((key, leg): CaseEvent[] => [
@@ -50,17 +34,15 @@ export function relayOf(commands: ReadonlyMap<string, string>, hasEdition = fals
     { expect: { state: 'sleeping' } },
   ]);
   return {
-    title: `one run passes through ${[...commands.keys()].join(', ')}${hasEdition ? ' under the edition' : ''}`,
-    isStrict: true,
-    hasEdition,
+    title: `one run passes through ${[...commands.keys()].join(', ')}`,
     // A full worker parks at once.
     worker: { slots: 1 },
-    plan: keys.flatMap(hasEdition ? editionLegOf : legOf),
+    plan: keys.flatMap(legOf),
     answers: Object.fromEntries(keys.flatMap((key) => ['fee', 'card', 'ship'].map((name) => [`${name}[${key}]:1`, [503]]))),
     events: [...events, 'cancel'],
     expect: {
       state: 'canceled',
-      effects: [...keys.flatMap((key) => effectsOf(key, hasEdition)), ...keys.toReversed().map((key) => `hold[${key}]:1:undo`)].join(', '),
+      effects: [...keys.flatMap(effectsOf), ...keys.toReversed().map((key) => `hold[${key}]:1:undo`)].join(', '),
     },
   };
 }

@@ -9,21 +9,27 @@ const SLOTS_DEFAULT = 256;
 const OUTPUT_LENGTH_MAX = 2_000;
 
 export interface WorkerSettings {
-  readonly isStrict: boolean;
-  readonly hasEdition?: boolean;
+  /** Default: one of its own. */
+  readonly type?: string;
+  /** Further settings of the conformance worker, without `MILLRACE_CONFORMANCE_`. */
+  readonly env?: Readonly<Record<string, string>>;
   readonly slots?: number;
   /** The time-out of its task. */
   readonly timeoutMs?: number;
 }
 
 export class WorkerProcess {
-  readonly type = `plan-${randomUUID()}`;
+  readonly type: string;
+  readonly #folder: string;
   readonly #env: NodeJS.ProcessEnv;
   #command: string;
   #child: ChildProcess | undefined;
   #output = '';
 
-  constructor(command: string, address: string, { isStrict, hasEdition, slots = SLOTS_DEFAULT, timeoutMs }: WorkerSettings) {
+  constructor(command: string, { address, folder }: { address: string; folder: string }, settings: WorkerSettings) {
+    const { type = `plan-${randomUUID()}`, env = {}, slots = SLOTS_DEFAULT, timeoutMs } = settings;
+    this.type = type;
+    this.#folder = folder;
     this.#command = command;
     this.#env = {
       ...process.env,
@@ -38,8 +44,8 @@ export class WorkerProcess {
       MILLRACE_CONFORMANCE_LEASE_MS: String(LEASE_MS),
       MILLRACE_CONFORMANCE_POLL_MS: '10000',
       MILLRACE_CONFORMANCE_TIMEOUT_MS: String(timeoutMs ?? ''),
-      MILLRACE_CONFORMANCE_STEPS: isStrict ? 'strict' : '',
-      MILLRACE_EDITION: hasEdition ? '2027' : undefined,
+      MILLRACE_EDITION: settings.type ? undefined : '2027',
+      ...Object.fromEntries(Object.entries(env).flatMap(([name, value]) => (value ? [[`MILLRACE_CONFORMANCE_${name}`, value]] : []))),
     };
   }
 
@@ -47,7 +53,7 @@ export class WorkerProcess {
   start(command = this.#command): void {
     if (this.#child) return;
     this.#command = command;
-    const child = spawn('sh', ['-c', `exec ${command}`], { cwd: new URL('../../..', import.meta.url), env: this.#env });
+    const child = spawn('sh', ['-c', `exec ${command}`], { cwd: this.#folder, env: this.#env });
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (chunk: Buffer) => (this.#output = (this.#output + chunk.toString()).slice(-OUTPUT_LENGTH_MAX)));
     this.#child = child;

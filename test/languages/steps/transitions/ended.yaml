@@ -36,6 +36,6 @@
 - case: a failure that 323d9dbb has made final runs again
   event: job comes again
   next: replaying
-  stored: step pay:1 failed, step tidy:1
+  old: step pay:1 failed, step tidy:1
   plan: [finally: [[step: pay], [step: tidy]]]
   expect: { state: completed, effects: pay:1 }

@@ -3,7 +3,7 @@
   event: step ends
   next: ending
   answers: { 'left:1': [hold], 'right:1': [hold] }
-  plan: [all: [[{ step: left, undo: true }, step: never], [{ step: right, undo: true }]]]
+  plan: [ctxAll: [[{ step: left, undo: true }, step: never], [{ step: right, undo: true }]]]
   events: [await: left:1, await: right:1, cancel, release: left:1, release: right:1]
   expect: { state: canceled, effectsInAnyOrder: 'left:1, right:1, left:1:undo, right:1:undo' }
 
@@ -11,34 +11,24 @@
   event: all written
   next: ended
   answers: { 'slow:1': [never] }
-  plan: [race: [[step: slow], [step: fast]]]
+  plan: [ctxRace: [[step: slow], [step: fast]]]
   expect: { state: completed, effects: fast:1, value: [1] }
 
-- case: a failure that is thrown after a clean-up runs again in the next attempt
+- case: in an old journal, a failure that is thrown after a clean-up runs again in the next attempt
   event: all written
   next: ended
+  old: step hold:1
   answers: { 'pay:1': [503] }
   plan: &cleaned-up [step: hold, finally: [[step: pay], [step: tidy]], step: ship]
-  expect: &rerun
-    state: completed
-    effects: hold:1, pay:1, tidy:1, pay:1, ship:1
-    journal: step hold:1, step pay:1 failed final, step tidy:1, sleep millrace:rerun:2, step pay (rerun):2, step ship:1
-
-- case: a failure that is thrown after a clean-up runs again after a retry
-  event: all written
-  next: ended
-  steps: default
-  answers: { 'pay:1': [503] }
-  plan: *cleaned-up
-  events: [expect: { state: incident, error: failure is in the journal, effects: 'hold:1, pay:1, tidy:1' }, retry]
-  expect: *rerun
+  expect: { state: completed, effects: 'pay:1, tidy:1, pay:1, ship:1' }
 
 - case: a rerun may fail, too
   event: all written
   next: ended
+  old: step hold:1
   answers: { 'pay:1': [503, 503] }
   plan: *cleaned-up
-  expect: { state: completed, effects: 'hold:1, pay:1, tidy:1, pay:1, pay:1, ship:1' }
+  expect: { state: completed, effects: 'pay:1, tidy:1, pay:1, pay:1, ship:1' }
 
 - case: a failure that is not retryable gets no rerun
   event: all written
@@ -57,7 +47,6 @@
 - case: a completion waits for a losing step with an undo
   event: step ends
   next: ending
-  steps: edition
   answers: { 'book:1': [hold] }
   plan: [ctxRace: [[{ step: book, undo: true }], [receive: [stop]]], step: last]
   events: [await: book:1, send: stop, await: last:1, release: book:1]

@@ -1,4 +1,4 @@
-# The handler gets the entries that have settled. A stored failure without `retried` or `final` is as release 323d9dbb wrote it.
+# The handler gets the entries that have settled. An old failure without `retried` or `final` is as release 323d9dbb wrote it.
 - case: finished steps do not run again
   event: handler ends
   next: ending
@@ -6,54 +6,51 @@
   plan: [step: hold, { sleep: rest, ms: 3600000 }, step: pay]
   expect: { state: completed, effects: '', value: [old hold:1, null, old pay:1], warnings: [] }
 
-- case: a loop with keys may come in another order
-  event: new use
-  next: running
-  steps: both
+- case: a loop with keys that comes in another order starts nothing new
+  event: check refuses
+  next: ending
   stored: step pay[a]:1, step pay[b]:1
   plan: [{ step: pay, key: c }, { step: pay, key: b }, { step: pay, key: a }]
-  expect: { state: completed, effects: 'pay[c]:1', value: ['pay[c]:1', 'old pay[b]:1', 'old pay[a]:1'], warnings: [] }
+  expect: { state: handed back, error: patched, effects: '' }
 
 - case: the first entry wins a race
   event: settled use
   next: replaying
-  stored: step second:1, step first:1
-  plan: [race: [[step: first], [step: second]]]
+  old: step second:1, step first:1
+  plan: [ctxRace: [[step: first], [step: second]]]
   expect: { state: completed, effects: '', value: [1] }
 
 - case: a new step waits for the replay of another branch
   event: new use
   next: running
   stored: step right:1, step further:1
-  plan: [all: [[step: left], [step: right, step: further]]]
+  plan: [ctxAll: [[step: left], [step: right, step: further]]]
   expect: { state: completed, effects: left:1, value: [[[left:1], [old right:1, old further:1]]] }
 
-- case: an entry that nobody asks for blocks nothing
+- case: an old entry that nobody asks for blocks nothing
   event: settled use
   next: replaying
-  stored: step removed:1, step pay:1
+  old: step removed:1, step pay:1
   plan: [step: pay, step: ship]
   expect: { state: completed, effects: ship:1 }
 
-- case: an added step raises an incident in a run that would fail for good, and a patch cures it
+- case: an added step hands the run back, and a patch cures it
   event: check refuses
   next: ending
   run: { onExhausted: fail }
   stored: step pay:1
   plan: [step: fee, step: pay, step: ship]
   events:
-    - expect: { state: incident, error: patched, effects: '', journal: step pay:1 }
+    - expect: { state: handed back, error: patched, effects: '', journal: step pay:1 }
     - deploy: [{ patched: fee, branches: [[step: fee], []] }, step: pay, step: ship]
-    - retry
   expect: { state: completed, effects: ship:1, journal: 'step pay:1, step ship:1' }
 
-- case: an added step runs with a warning
-  event: new use
-  next: running
-  steps: default
-  stored: step pay:1
+- case: an added step stops a run with an old journal
+  event: check refuses
+  next: ending
+  old: step pay:1
   plan: [step: added, step: pay]
-  expect: { state: completed, effects: added:1, warnings: [patched] }
+  expect: { state: stopped, error: patched, effects: '' }
 
 - case: a bad deployment undoes nothing
   event: check refuses
@@ -64,43 +61,41 @@
     - expect: { state: sleeping }
     - deploy: [{ step: hold, undo: true }, step: renamed, receive: [go]]
     - send: go
-  expect: { state: incident, error: patched, effects: 'hold:1, pay:1' }
+  expect: { state: handed back, error: patched, effects: 'hold:1, pay:1' }
 
 - case: a step is missing in a round that has passed
   event: check refuses
   next: ending
   stored: step fee[a]:1, step pay[a]:1, step pay[b]:1
   plan: [{ step: fee, key: a }, { step: pay, key: a }, { step: fee, key: b }, { step: pay, key: b }]
-  expect: { state: incident, error: patched, effects: '' }
+  expect: { state: handed back, error: patched, effects: '' }
 
 - case: an added sleep
   event: check refuses
   next: ending
   stored: step pay:1
   plan: [{ sleep: rest, ms: 10 }, step: pay]
-  expect: { state: incident, error: patched, journal: step pay:1 }
+  expect: { state: handed back, error: patched, journal: step pay:1 }
 
 - case: an added restart
   event: check refuses
   next: ending
   stored: step pay:1
   plan: [restart: { do: complete }]
-  expect: { state: incident, error: patched, journal: step pay:1 }
+  expect: { state: handed back, error: patched, journal: step pay:1 }
 
 - case: an added key
   event: check refuses
   next: ending
-  steps: both
   run: { onExhausted: fail }
-  stored: step pay:1
+  old: step pay:1
   plan: [{ step: pay, key: a }]
-  expect: { state: incident, error: patched, effects: '' }
+  expect: { state: stopped, error: patched, effects: '' }
 
-- case: a patch is false for past rounds and true for new ones, in each replay
+- case: in an old journal, a patch is false for past rounds and true for new ones, in each replay
   event: new use
   next: running
-  steps: both
-  stored: step pay[1]:1
+  old: step pay[1]:1
   answers: { crash: [503] }
   plan:
     - { repeat: [{ patched: fee, branches: [[{ step: fee, key: $round }], []] }, { step: pay, key: $round }], times: 2 }
@@ -127,7 +122,7 @@
   stored: call mail:1
   answers: { child mail: [never] }
   plan: [call: letter]
-  expect: { state: incident, error: patched, effects: '' }
+  expect: { state: handed back, error: patched, effects: '' }
 
 - case: a patch is false before an open call
   event: new use
@@ -143,96 +138,72 @@
   next: running
   stored: call mail[a]:1, call mail[b]:1
   answers: { 'child mail[a]': [hold], 'child mail[b]': [hold] }
-  plan: [all: [[{ call: mail, key: c }], [{ call: mail, key: b }], [{ call: mail, key: a }]]]
+  plan: [ctxAll: [[{ call: mail, key: c }], [{ call: mail, key: b }], [{ call: mail, key: a }]]]
   events: [await: child mail, release: 'child mail[a]', release: 'child mail[b]']
   expect: { state: completed, effectsInAnyOrder: 'child mail[a], child mail[b], child mail' }
 
 - case: more attempts do not reopen a final failure
   event: settled use
   next: replaying
-  steps: default
-  stored: step pay:1 failed final, step pay:2
+  old: step pay:1 failed final, step pay:2
   plan: &three-rounds [{ repeat: [catch: [[{ step: pay, attempts: 3 }], []]], times: 3 }]
   expect: { state: completed, effects: pay:3, value: [[], [old pay:2], [pay:3]] }
 
 - case: fewer attempts do not turn a try into a round
   event: settled use
   next: replaying
-  steps: default
-  stored: step pay:1 failed retried, sleep pay:1, step pay:2
+  old: step pay:1 failed retried, sleep pay:1, step pay:2
   plan: [step: pay, step: pay]
   expect: { state: completed, effects: pay:3, value: [old pay:2, pay:3] }
 
 - case: a loop of 323d9dbb keeps its results and keys
   event: new use
   next: running
-  steps: default
-  stored: step pay:1 failed, sleep pay:1, step pay:2, step pay:3 failed, sleep pay:2
+  old: step pay:1 failed, sleep pay:1, step pay:2, step pay:3 failed, sleep pay:2
   plan: *three-rounds
   expect: { state: completed, effects: 'pay:3, pay:5', value: [[old pay:2], [pay:3], [pay:5]] }
 
 - case: a failure of 323d9dbb without a pause stays final with more attempts
   event: settled use
   next: replaying
-  steps: default
-  stored: step pay:1 failed, step pay:2
+  old: step pay:1 failed, step pay:2
   plan: *three-rounds
   expect: { state: completed, effects: pay:3, value: [[], [old pay:2], [pay:3]] }
 
 - case: a try of 323d9dbb is not taken for a round with fewer attempts
   event: check refuses
   next: ending
-  steps: default
-  stored: step pay:1 failed, sleep pay:1, step pay:2
+  old: step pay:1 failed, sleep pay:1, step pay:2
   plan: [catch: [[step: pay], []], step: pay]
-  expect: { state: incident, error: attempts, effects: '' }
+  expect: { state: stopped, error: attempts, effects: '' }
 
 - case: a finished loop of 323d9dbb needs no keys
   event: settled use
   next: replaying
-  stored: step pay:1, step pay:2
+  old: step pay:1, step pay:2
   plan: [step: pay, step: pay, step: ship]
   expect: { state: completed, effects: ship:1, value: [old pay:1, old pay:2, ship:1] }
 
-- case: a checkpoint has shifted a loop without keys
+- case: a checkpoint between steps stops a run with an old journal
   event: check refuses
   next: ending
-  steps: default
-  answers: { 'page:4': [503] }
-  plan: [{ loop: next, branches: [&page [step: page], *page, *page, *page, *page, *page] }]
-  expect: { state: incident, error: checkpoint, effects: 'page:1, page:2, page:3, page:4' }
-
-- case: a shifted loop stops before its next effect
-  event: check refuses
-  next: ending
-  steps: default
-  answers: { 'page:4': [503] }
-  plan: [{ loop: next, branches: [*page, *page, *page, *page, *page, *page, *page, *page] }]
-  expect: { state: incident, error: checkpoint, effects: 'page:1, page:2, page:3, page:4' }
-
-- case: a loop with keys begins at its checkpoint
-  event: new use
-  next: running
-  steps: default
-  answers: { 'page[b]:1': [503] }
-  plan: &keyed-pages [{ loop: next, branches: [[{ step: page, key: a }], [{ step: page, key: b }]] }]
-  expect: { state: completed, effects: 'page[a]:1, page[b]:1, page[b]:1', value: [[['page[b]:1']]] }
+  old: step page[a]:1
+  plan: &keyed-pages [{ loop: next, branches: [[{ step: page, key: a }], [probe: crash, { step: page, key: b }]] }]
+  expect: { state: stopped, error: checkpoint }
 
 - case: a checkpoint between steps is not saved
   event: settled use
   next: replaying
-  answers: { 'page[b]:1': [503] }
+  answers: { crash: [503] }
   plan: *keyed-pages
   expect:
     state: completed
-    effects: page[a]:1, page[b]:1, page[b]:1
-    value: [[['page[a]:1'], ['page[b]:1']]]
-    warnings: [checkpoint]
+    effects: page[a]:1, page[b]:1
+    value: [[['page[a]:1'], [null, 'page[b]:1']]]
 
 - case: the inputs of a fan-out have changed
   event: check refuses
   next: ending
-  steps: both
   run: { onExhausted: fail }
   answers: { child a: [hold] }
   plan: &fan-out [{ callAll: parcels, inputs: [name: a, name: b], concurrency: 1 }, step: ship]
@@ -240,18 +211,13 @@
     - expect: { state: sleeping }
     - deploy: [{ callAll: parcels, inputs: [name: b, name: a] }, step: ship]
     - release: child a
-    - expect: { state: incident, error: parcels, effects: 'child a, child b' }
-    - deploy: [{ callAll: parcels, inputs: [name: a] }, step: ship]
-    - retry
-    - expect: { state: incident, error: parcels }
+    - expect: { state: handed back, error: parcels, effects: 'child a, child b' }
     - deploy: *fan-out
-    - retry
   expect: { state: completed, effects: 'child a, child b, ship:1' }
 
 - case: a canceled run begins nothing, not even in catch or finally
   event: journal says undo
   next: undoing
-  steps: both
   plan: [finally: [[catch: [[{ step: hold, undo: true }, receive: [go], step: pay], [step: fallback]]], [step: tidy]]]
   events: [expect: { state: sleeping }, cancel]
   expect: { state: canceled, effects: 'hold:1, hold:1:undo' }
@@ -267,7 +233,6 @@
 - case: a patch has one answer, also after a wait
   event: new use
   next: running
-  steps: edition
   plan: [step: prepay, receive: [go]]
   events:
     - expect: { state: sleeping }
@@ -278,7 +243,6 @@
 - case: a patch has an answer for each key
   event: new use
   next: running
-  steps: edition
   plan: [step: first, receive: [go]]
   events:
     - expect: { state: sleeping }
@@ -293,7 +257,6 @@
 - case: code that lacks a patch of the run hands it back, without an effect or a used attempt
   event: check refuses
   next: ending
-  steps: edition
   run: { attempts: 1, onExhausted: fail }
   plan: &prepaid [{ patched: prepay, branches: [[step: prepay, receive: [go]], [receive: [go], step: charge]] }]
   events:
@@ -307,7 +270,6 @@
 - case: a deprecated patch accepts an old marker
   event: settled use
   next: replaying
-  steps: edition
   plan: [{ patched: fee, branches: [[step: fee], []] }, receive: [go], step: pay]
   events:
     - expect: { state: sleeping }
@@ -318,7 +280,6 @@
 - case: code without the patch serves a run that began with it deprecated
   event: settled use
   next: replaying
-  steps: edition
   plan: *deprecated
   events: [expect: { state: sleeping }, deploy: [step: fee, receive: [go], step: pay], send: go]
   expect: { state: completed, effects: 'fee:1, pay:1' }
@@ -326,7 +287,6 @@
 - case: a patch that is no longer deprecated after a rollback keeps its answer
   event: settled use
   next: replaying
-  steps: edition
   plan: *deprecated
   events: [expect: { state: sleeping }, deploy: [{ patched: fee, branches: [[step: fee], [step: other]] }, receive: [go], step: pay], send: go]
   expect: { state: completed, effects: 'fee:1, pay:1' }
@@ -334,7 +294,6 @@
 - case: a release that throws before it has read the journal causes an incident
   event: handler ends
   next: ending
-  steps: edition
   run: { attempts: 2, onExhausted: fail }
   plan: &sound [step: hold, receive: [go], step: pay]
   events:

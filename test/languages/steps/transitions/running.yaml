@@ -12,7 +12,7 @@
   event: step ends
   next: running
   answers: { 'pay[a]:1': [hold] }
-  plan: [all: [[{ step: pay, key: a }], [{ step: pay, key: b }, step: next]]]
+  plan: [ctxAll: [[{ step: pay, key: a }], [{ step: pay, key: b }, step: next]]]
   events: [await: next:1, release: 'pay[a]:1']
   expect: { state: completed, effectsInAnyOrder: 'pay[a]:1, pay[b]:1, next:1', journalHas: 'step pay[b]:1, step pay[a]:1' }
 
@@ -21,28 +21,27 @@
   next: ending
   run: { onExhausted: fail }
   plan: [step: pay, catch: [[step: pay], [step: fallback]]]
-  expect: { state: incident, error: without a key, effects: pay:1 }
+  expect: { state: incident, error: key, effects: pay:1 }
 
 - case: a call repeats without a key
   event: check refuses
   next: ending
   plan: [call: mail, call: mail]
-  expect: { state: incident, error: without a key, effects: child mail }
+  expect: { state: incident, error: key, effects: child mail }
 
-- case: a repeated name counts on, with one warning
+- case: in an old journal, a repeated name counts on
   event: step ends
   next: running
-  steps: default
-  worker: { timeoutMs: 3600000 } # Other cases use up this warning in the usual worker.
+  old: step repeated:1
   plan: [step: repeated, step: repeated, step: repeated]
-  expect: { state: completed, effects: 'repeated:1, repeated:2, repeated:3', warnings: [without a key] }
+  expect: { state: completed, effects: 'repeated:2, repeated:3' }
 
-- case: a bad name is no matter of the replay, and fails the run for good
+- case: a bad name raises an incident
   event: check refuses
   next: ending
   run: { onExhausted: fail }
   plan: [step: '']
-  expect: { state: failed, effects: '' }
+  expect: { state: incident, effects: '' }
 
 - case: tries share an idempotency key, and use no attempt of the run
   event: step ends
@@ -77,14 +76,6 @@
     effects: invoice:1
     journal: step pay:1 TimeoutError retried, sleep pay:1, step pay:2 TimeoutError final, step invoice:1, wait receive:go:1
 
-- case: an uncaught failure is not written
-  event: handler ends
-  next: ending
-  steps: both
-  answers: { 'pay:1': [503] }
-  plan: [step: hold, step: pay]
-  expect: { state: completed, effects: 'hold:1, pay:1, pay:1', journal: 'step hold:1, step pay:1' }
-
 - case: a run that completes undoes nothing
   event: handler ends
   next: ending
@@ -92,18 +83,17 @@
   plan: [step: look, { step: hold, undo: true }, probe: crash, { step: pay, undo: true }]
   expect: { state: completed, effects: 'look:1, hold:1, pay:1', journal: 'step look:1, step millrace:undo:1, step hold:1, step pay:1' }
 
-- case: the announcement of undos is never ahead
+- case: the announcement of undos is written before the step
   event: step ends
   next: running
   answers: { 'hold:1': [410] }
   plan: [{ step: hold, undo: true }]
-  events: [expect: { state: incident, journal: step millrace:undo:1 }, deploy: [step: other], retry]
-  expect: { state: completed, effects: 'hold:1, other:1' }
+  events: [expect: { state: incident, journal: 'step millrace:undo:1, step hold:1 NonRetryable' }, retry]
+  expect: { state: completed, effects: 'hold:1, hold:1' }
 
 - case: parking reaches neither catch nor finally
   event: only open uses
   next: waiting
-  steps: both
   plan: [finally: [[catch: [[step: hold, receive: [go], step: use], [step: fallback]]], [step: release]]]
   events: [expect: { state: sleeping, effects: hold:1 }, send: go]
   expect: { state: completed, effects: 'hold:1, use:1, release:1' }
@@ -112,7 +102,7 @@
   event: step ends
   next: running
   answers: { 'slow:1': [hold] }
-  plan: [all: [[step: slow], [receive: [go], step: react]]]
+  plan: [ctxAll: [[step: slow], [receive: [go], step: react]]]
   events: [await: slow:1, send: go, await: react:1, release: slow:1]
   expect: { state: completed, effects: 'slow:1, react:1' }
 
@@ -135,7 +125,6 @@
 - case: a step has the attempts of its run, each step its own, and the handler sees no failure that is tried again
   event: step ends
   next: running
-  steps: edition
   run: { attempts: 2 }
   answers: { 'debit:1': [503], 'credit:1': [503] }
   plan: [step: debit, catch: [[step: credit], [step: refund]]]
@@ -147,7 +136,6 @@
 - case: a failure that a clean-up has followed is final, also for a plain retry
   event: handler goes on after a failure
   next: committing
-  steps: edition
   run: { attempts: 2, onExhausted: fail }
   answers: { 'work:1': [503, 503] }
   plan: [step: lock, finally: [[step: work], [step: unlock]]]
@@ -160,7 +148,6 @@
 - case: a retry gives its tries back to a step after which nothing began
   event: handler ends
   next: ending
-  steps: edition
   run: { attempts: 2, onExhausted: fail }
   answers: { 'pay:1': [503, 503, 503] }
   plan: [step: look, step: pay]
@@ -170,7 +157,6 @@
 - case: a name and a key are unique
   event: check refuses
   next: ending
-  steps: edition
   run: { onExhausted: fail }
   plan: [{ step: pay, key: a }, { step: pay, key: a }]
   expect: { state: incident, effects: 'pay[a]:1' }
@@ -178,7 +164,6 @@
 - case: two messages are awaited at once, and the second is not lost
   event: only open uses
   next: waiting
-  steps: edition
   plan: [ctxAll: [[receive: [manager], step: first], [receive: [finance], step: second]]]
   events: [expect: { state: sleeping }, send: manager, await: first:1, expect: { state: sleeping }, send: finance]
   expect: { state: completed, effects: 'first:1, second:1' }
@@ -186,7 +171,6 @@
 - case: a receive that loses a race takes no message
   event: only open uses
   next: waiting
-  steps: edition
   answers: { 'between:1': [hold] }
   plan: [ctxRace: [[receive: [stop]], [{ sleep: tick, ms: 10 }]], step: between, receive: [stop]]
   events: [await: between:1, { send: stop, data: { n: 1 } }, release: between:1]
@@ -195,7 +179,6 @@
 - case: a wait that a native race has abandoned would swallow the message of a second one
   event: check refuses
   next: ending
-  steps: edition
   run: { onExhausted: fail }
   plan: [race: [[receive: [stop]], [{ sleep: tick, ms: 10 }]], receive: [stop]]
   expect: { state: incident, error: race }
@@ -203,7 +186,6 @@
 - case: an error that is no failure of a step undoes nothing
   event: handler ends
   next: ending
-  steps: edition
   run: { attempts: 2, onExhausted: fail }
   plan: [{ step: hold, undo: true }, throw: a bug]
   events: [expect: { state: incident, error: a bug, effects: hold:1 }, deploy: [{ step: hold, undo: true }, step: pay], retry]
@@ -212,7 +194,6 @@
 - case: after a failure of one operand, the others of all start nothing more
   event: handler goes on after a failure
   next: committing
-  steps: edition
   answers: { 'pay:1': [410] }
   plan: [catch: [[ctxAll: [[step: pay], [receive: [packed], step: ship]]], [step: refund]], receive: [done]]
   events: [await: refund:1, send: packed, send: done]
@@ -221,7 +202,6 @@
 - case: a step that a crash has interrupted is not replaced by a new patch
   event: worker dies
   next: ended
-  steps: edition
   answers: { 'pay:1': [hold] }
   plan: [step: pay]
   events: [await: pay:1, deploy: [{ patched: new, branches: [[step: charge], [step: pay]] }], kill]
@@ -230,7 +210,6 @@
 - case: a step that a timeout has cut off is not replaced by a new patch
   event: attempt times out
   next: ended
-  steps: edition
   worker: { timeoutMs: 5000 }
   run: { attempts: 10 } # On a busy machine, an attempt can time out before its request is sent.
   answers: { 'pay:1': [hold] }
@@ -241,7 +220,6 @@
 - case: a run that an interruption has sent the old way does not fit a deprecated patch
   event: worker dies
   next: ended
-  steps: edition
   answers: { 'first:1': [hold], 'pay:1': [hold] }
   plan: [step: first]
   events:
@@ -258,7 +236,6 @@
 - case: the checkpoint of a step reaches its next attempts, and no other step
   event: step ends
   next: running
-  steps: edition
   answers: { 'a:1@0': [503] }
   plan:
     - { step: a, resumes: true, attempts: 2 }
@@ -271,7 +248,6 @@
 - case: a step beside another operation saves no checkpoint
   event: step ends
   next: running
-  steps: edition
   answers: { 'a:1@0': [503] }
   plan: [ctxAll: [[{ step: a, resumes: true, attempts: 2 }], [receive: [go]]]]
   events: [expect: { state: sleeping }, send: go]

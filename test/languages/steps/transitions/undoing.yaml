@@ -13,22 +13,21 @@
   event: undo ends
   next: undoing
   answers: { 'slow:1': [hold], 'next:1': [hold] }
-  plan: [all: [[{ step: slow, undo: true }, step: last], [{ step: fast, undo: true }, step: next]], receive: [go]]
+  plan: [ctxAll: [[{ step: slow, undo: true }, step: last], [{ step: fast, undo: true }, step: next]], receive: [go]]
   events: [await: next:1, release: slow:1, await: last:1, release: next:1, expect: { state: sleeping }, cancel]
   expect: { state: canceled, journalHas: 'step slow (undo):3, step fast (undo):2' }
 
-- case: the undo of a later try or a rerun has the key of the first
+- case: the undo of a later try has the key of the first
   event: undo ends
   next: undoing
   answers: { 'hold:1': [503], 'pay:1': [503], 'ship:1': [410] }
   run: { onExhausted: fail }
   plan: [{ step: hold, attempts: 2, undo: true }, finally: [[{ step: pay, undo: true }], [step: tidy]], step: ship]
-  expect: { state: failed, effects: 'hold:1, hold:1, pay:1, tidy:1, pay:1, ship:1, pay:1:undo, hold:1:undo' }
+  expect: { state: failed, effects: 'hold:1, hold:1, pay:1, pay:1, tidy:1, ship:1, pay:1:undo, hold:1:undo' }
 
 - case: only the last failure undoes, and not the step that has failed
   event: all undone
   next: ended
-  steps: both
   run: { attempts: 2, onExhausted: fail }
   answers: { 'pay:1': [503, 410] }
   plan: [{ step: hold, undo: true }, { step: pay, undo: true }]
@@ -50,21 +49,16 @@
   events: [expect: { state: sleeping }, cancel, expect: { state: incident }, retry]
   expect: { state: canceled, effects: 'hold:1, pay:1, pay:1:undo, hold:1:undo, hold:1:undo, hold:1:undo' }
 
-- case: the handler ends or is stuck before it has named each undo
+- case: the handler ends before it has named each undo
   event: check refuses
   next: ending
-  steps: both
   plan: &booked [{ step: hold, undo: true }, { step: booking, undo: true }, receive: [go]]
   events:
     - expect: { state: sleeping }
     - deploy: [{ step: hold, undo: true }, step: booking]
     - cancel
-    - expect: { state: incident, error: booking }
-    - deploy: [{ step: hold, undo: true }, step: added, { step: booking, undo: true }]
-    - retry
-    - expect: { state: incident, error: booking, effects: 'hold:1, booking:1' }
+    - expect: { state: handed back, error: booking, effects: 'hold:1, booking:1' }
     - deploy: *booked
-    - retry
   expect: { state: canceled, effects: 'hold:1, booking:1, booking:1:undo, hold:1:undo' }
 
 - case: the next worker goes on with the undo in flight
@@ -78,7 +72,6 @@
 - case: an undo has the attempts of its step
   event: undo fails
   next: ending
-  steps: edition
   run: { attempts: 1 }
   answers: { 'hold:1:undo': [503, 503] }
   plan: [{ step: hold, attempts: 3, undo: true }, receive: [go]]
@@ -88,7 +81,6 @@
 - case: the final failure of a step starts the undo
   event: all undone
   next: ended
-  steps: edition
   run: { attempts: 2, onExhausted: fail }
   answers: { 'pay:1': [503, 503] }
   plan: [{ step: hold, undo: true }, step: pay]
@@ -97,7 +89,6 @@
 - case: an incident follows the other undos if the outcome of a step is lost
   event: all undone
   next: ended
-  steps: edition
   answers: { 'pay:1': [hold] }
   plan: [{ step: hold, undo: true }, { step: pay, undo: true }]
   events: [await: pay:1, cancel, kill, expect: { state: incident, error: pay, effects: 'hold:1, pay:1, hold:1:undo' }, retry]
@@ -106,7 +97,6 @@
 - case: a failed undo names those that a second cancellation would skip
   event: undo fails
   next: ending
-  steps: edition
   answers: { 'b:1:undo': [410] }
   plan: [{ step: a, undo: true }, { step: b, undo: true }, { step: c, undo: true }, receive: [never]]
   events: [expect: { state: sleeping }, cancel]

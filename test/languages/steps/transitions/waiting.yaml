@@ -2,7 +2,6 @@
 - case: a handler with a long journal stays for short sleeps
   event: entries come
   next: running
-  steps: both
   plan: &long-with-sleeps
     - probe: top
     - &long { repeat: [{ step: fill, key: $round }], times: 16 }
@@ -27,14 +26,6 @@
   worker: { slots: 1 }
   plan: *long-with-sleeps
   expect: { state: completed, probes: { top: [1, 3] } }
-
-- case: a handler does not stay if its task has a time-out
-  event: parked
-  next: ended
-  steps: default
-  worker: { timeoutMs: 3600000 }
-  plan: *long-with-sleeps
-  expect: { state: completed, probes: { top: [2, 9] } }
 
 - case: a stay ends when nothing comes
   event: parked
@@ -61,15 +52,16 @@
   plan: [{ receive: [😀, ～, a, B], ms: 10 }]
   expect: { state: completed, journal: 'wait receive:B,a,～,😀:1', value: [null] }
 
-- case: a receive that has lost a race takes no message
+- case: in an old journal, a receive that has lost a race takes no message
   event: parked
   next: ended
-  plan: [race: [[receive: [stop]], [{ sleep: month, ms: 10 }]], step: charge, receive: [stop]]
+  old: step first:1
+  plan: [step: first, ctxRace: [[receive: [stop]], [{ sleep: month, ms: 10 }]], step: charge, receive: [stop]]
   events: [await: charge:1, expect: { state: sleeping }, send: stop]
   expect:
     state: completed
     journalHas: wait receive:stop:1 Lost, wait receive:stop:2
-    value: [1, charge:1, { name: stop, data: {} }]
+    value: [old first:1, 1, charge:1, { name: stop, data: {} }]
 
 - case: a fan-out gives each outcome in the order of the inputs, and wakes its parent once
   event: parked
@@ -110,6 +102,5 @@
 - case: a restart passes its input, runs nothing after it, and logs no warning
   event: parked
   next: ended
-  steps: both
   plan: [finally: [[step: pay, restart: { do: echo, value: [7] }, step: never], [step: tidy]]]
   expect: { state: completed, effects: pay:1, value: [7], warnings: [] }
