@@ -16,8 +16,7 @@ export const sharedProcess = {
   isolate: false,
   execArgv: sharedProcessOptions,
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  // With `--import`, each thread of a broker would load the compiler, too.
-  setupFiles: ['tools/scripts/typescript.mjs', FILE_CPU, 'test/shared-process.ts'],
+  setupFiles: [FILE_CPU, 'test/shared-process.ts'],
   sequence: { setupFiles: 'list' as const },
 };
 

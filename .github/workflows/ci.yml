@@ -26,8 +26,4 @@ jobs:
           fetch-depth: 0 # Compatibility tests build earlier releases.
           persist-credentials: false
       - uses: ./.github/actions/set-up
-      # .ci/install uses micromamba to get the oldest supported Node.
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
       - run: .ci/run ${{ matrix.part }}

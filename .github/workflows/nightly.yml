@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [seeds, faults, backlog, deletions, lint, languages, steps, step-bugs, outbox, python-servers, ruby, releases, packages, docs]
+        part: [seeds, faults, backlog, deletions, lint, languages, steps, step-bugs, outbox, python-servers, ruby, packages, docs]
     steps:
       - uses: actions/checkout@v5
         with:

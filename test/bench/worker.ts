@@ -46,11 +46,10 @@ const { values: flags } = parseArgs({
 
 const listOf = (text: string): string[] => text.split(',').filter((flag) => flag !== '');
 const payload = JSON.stringify({ fill: 'x'.repeat(PAYLOAD_BYTES - '{"fill":""}'.length) });
-const typescript = ['--import', new URL('../../tools/scripts/typescript.mjs', import.meta.url).href];
 const profiling = flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`];
 
 function start(file: string, args: readonly string[], nodeFlags: readonly string[] = []): ChildProcess {
-  const child = fork(fileURLToPath(new URL(`./worker/${file}`, import.meta.url)), args, { execArgv: [...typescript, ...nodeFlags] });
+  const child = fork(fileURLToPath(new URL(`./worker/${file}`, import.meta.url)), args, { execArgv: [...nodeFlags] });
   process.once('exit', () => child.kill('SIGKILL'));
   return child;
 }

@@ -27,14 +27,13 @@ const UNREAD: readonly (readonly [reader: RegExp, unread: readonly RegExp[]])[] 
   [/^(broker|workers|packages)\/|^test\/[^/]+$/, NO_NODE_PROGRAM],
   [/^test\/(builder|cluster|codec|conformance|deletions|durability|faults|fuzz|history|hostile|runs)\//, NO_NODE_PROGRAM],
   [/^test\/exporters\/target\.ts$/, NO_NODE_PROGRAM],
-  [/^(bin|clients|examples|proto)\/|^test\/releases\/(?!programs\/)/, TEST_CODE],
+  [/^(bin|clients|examples|proto)\/|^test\/releases\/(?!programs\.ts)/, TEST_CODE],
   [/^test\/(agent|archive|contract|deploy|durations|exporters|http-tasks|mcp|outbox)\//, TEST_CODE],
 ];
 
 /** What cannot affect a gate, by a part of its command. Gates without a row always run. */
 const UNUSED: Readonly<Record<string, readonly RegExp[]>> = {
   'lint:clients': [DOCS, ...TEST_CODE, DEPLOYMENT, SIMULATORS, /^(broker|workers)\//],
-  'check -- public API of clients': [DOCS, ...TEST_CODE, DEPLOYMENT, SIMULATORS, /^(broker|workers)\//],
   // The SDKs run the examples of the manual.
   'test:clients': [...TEST_CODE, DEPLOYMENT, SIMULATORS],
   'test:steps': [DOCS, ...TEST_CODE, DEPLOYMENT],

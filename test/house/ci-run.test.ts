@@ -17,8 +17,6 @@ function runCi(failing: string, ...args: string[]) {
   const top = mkdtempSync(join(tmpdir(), 'millrace-ci-'));
   onTestFinished(() => rmSync(top, { recursive: true }));
   mkdirSync(join(top, '.ci'));
-  mkdirSync(join(top, '.cache/oldest-node/path'), { recursive: true });
-  writeFileSync(join(top, '.cache/oldest-node/path/node'), '#!/bin/sh\necho v20.19.0', { mode: 0o755 });
   copyFileSync(new URL('../../.ci/run', import.meta.url), join(top, '.ci/run'));
   writeFileSync(join(top, '.ci/install'), '#!/bin/sh', { mode: 0o755 });
   writeFileSync(join(top, 'npm'), FAKE_NPM, { mode: 0o755 });
@@ -30,14 +28,13 @@ function runCi(failing: string, ...args: string[]) {
 const isLinux = process.platform === 'linux';
 
 test.runIf(isLinux)('a green run ends with the count of all suites', () => {
-  expect(runCi('nothing')).toMatchObject({ status: 0, stdout: expect.stringMatching(/: ok\n6 passed, 0 failed\n$/) });
+  expect(runCi('nothing')).toMatchObject({ status: 0, stdout: expect.stringMatching(/: ok\n4 passed, 0 failed\n$/) });
 });
 
 test
   .runIf(isLinux)
   .each([
     'test:long',
-    'check -- public API',
     'check -- --skip',
     '--row 31',
     '--row 40',
@@ -45,7 +42,9 @@ test
     'test:recipes',
     'test:clients',
     'test:house',
+    'test:integration',
     'test:page',
+    'test:releases',
     'test:seeds',
     'test:steps',
   ])('it is red if %s fails', (gate) => {
@@ -53,12 +52,6 @@ test
   expect(status).toBe(1);
   expect(stdout).toMatch(/a_test - the cause\n\d+ passed, 0 failed\n$/);
   expect(stdout.match(/^.*: FAILED$/gm)).toEqual([expect.stringContaining(gate)]);
-});
-
-test.runIf(isLinux).each(['test:integration', 'test:releases'])('%s also runs on the oldest Node, and makes the run red', (gate) => {
-  const { status, stdout } = runCi(gate);
-  expect(status).toBe(1);
-  expect(stdout.match(/^.*: FAILED$/gm)).toEqual([expect.stringContaining(gate), expect.stringMatching(`${gate}.* on Node v20.19.0 `)]);
 });
 
 test.runIf(isLinux).each(['build', 'check -- lint format', 'check -- types of', 'lint:clients'])('no test runs if %s fails', (gate) => {
@@ -84,7 +77,7 @@ test.runIf(isLinux)('a run for changes follows its plan, and fails without one',
   const { status, stdout } = runCi('faults', 'changed');
   expect(status).toBe(0);
   expect(stdout.match(/: not affected$/gm)).toHaveLength(2);
-  expect(stdout).toContain('CPU time:\n  10.0 CPU s  b.test.ts\n  10.0 CPU s  b.test.ts\n   9.0 CPU s  a.test.ts\n');
+  expect(stdout).toContain('CPU time:\n  10.0 CPU s  b.test.ts\n   9.0 CPU s  a.test.ts\n');
   expect(runCi('test:integration', 'changed').status).toBe(1);
   expect(runCi('affected -- no-commit', 'changed', 'no-commit').status).toBe(2);
 });

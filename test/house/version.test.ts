@@ -1,11 +1,6 @@
 /** All packages of all languages have one version. */
 
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { writeLegacyArchive } from '../../tools/scripts/release/legacy-archive.mjs';
+import { expect, it } from 'vitest';
 import { changesFor, version } from '../../tools/scripts/release/version.mjs';
 
 it('every file names the version of the top package.json', () => {
@@ -36,16 +31,4 @@ it('a new version reaches the manifest and the user agent of each language', () 
 
 it.each(['', '0.6', 'v0.6.0', '0.06.0', '0.6.0-SNAPSHOT'])('refuses the version "%s"', (wanted) => {
   expect(() => changesFor(wanted)).toThrow('Expected a version such as');
-});
-
-it('a packed package has a copy for projects that ask for 0.1.0', () => {
-  const cwd = mkdtempSync(join(tmpdir(), 'millrace-version-'));
-  onTestFinished(() => rmSync(cwd, { recursive: true }));
-  const manifestOf = (own: string): object => ({ version: own, dependencies: { '@millrace/client': own, other: '0.10.0-rc.1' } });
-  const text = JSON.stringify(manifestOf('0.10.0-rc.1'), null, 2);
-  writeFileSync(join(cwd, 'package.json'), text);
-  execFileSync('tar', ['-czf', `worker-${version}.tgz`, 'package.json'], { cwd });
-  writeLegacyArchive(join(cwd, `worker-${version}.tgz`), text, cwd);
-  execFileSync('tar', ['-xzf', 'worker-0.1.0.tgz'], { cwd });
-  expect(JSON.parse(readFileSync(join(cwd, 'package.json'), 'utf8'))).toEqual(manifestOf('0.1.0'));
 });

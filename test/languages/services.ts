@@ -33,7 +33,7 @@ function toolsOf(language: string): string {
 
 export const typescript: Build = () => ({
   language: 'TypeScript',
-  command: [process.execPath, '--import', `${top}tools/scripts/typescript.mjs`, `${example}/service.ts`],
+  command: [process.execPath, `${example}/service.ts`],
 });
 
 const python: Build = () => {

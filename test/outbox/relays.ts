@@ -6,7 +6,7 @@ import { createClient } from '@millrace/client';
 import { type Queryable, relayOutbox } from '@millrace/outbox';
 import { root } from '../../tools/scripts/run.mjs';
 import { stopProgram } from '../exporters/target.ts';
-import { runWithTools } from '../releases/programs/tool-chain.ts';
+import { runWithTools } from '../languages/tool-chain.ts';
 
 /** `once`: one batch. `die`: the same, but the relay ends before it notes the answers. `start`: one more relay that runs until `stop`. */
 type Order = 'once' | 'die' | 'start' | 'stop';

@@ -2,7 +2,7 @@
  * `npm run add-release -- COMMIT [--built FOLDER]` builds a commit, lets it write a data folder, accepts what it stores
  * and sends, and lists it as the last release. See README.md.
  */
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -32,24 +32,13 @@ await recordFixture(programIn(folder));
 if (hasJobs(release)) await recordJobs(folder, jobsFixtureFile(release));
 if (hasRuns(release)) await recordRuns(folder, runsFixtureFile(release));
 writeFileSync(SCHEMA_FILE, `${JSON.stringify(schemaOf(declarations), undefined, 2)}\n`);
-keepSignatures();
 const lines = [...releases, release].map((one) => `  { "commit": "${one.commit}", "level": ${one.level} }`);
 writeFileSync(RELEASES_FILE, `[\n${lines.join(',\n')}\n]\n`);
-console.log(`${commit} is the last release, at level ${release.level}. Run 'npm test -- test/releases', and commit that folder and api.`);
+console.log(`${commit} is the last release, at level ${release.level}. Run 'npm test -- test/releases', and commit that folder.`);
 
 function refuse(problem: string): never {
   console.error(problem);
   process.exit(2);
-}
-
-/** The check of the public API compares each later build with them. */
-function keepSignatures(): void {
-  const released = new URL('../../tools/api/released/', import.meta.url);
-  rmSync(released, { recursive: true, force: true });
-  mkdirSync(released);
-  for (const name of readdirSync(join(folder, 'tools/api')).filter((file) => file.endsWith('.api.md')))
-    copyFileSync(join(folder, 'tools/api', name), new URL(name, released));
-  writeFileSync(new URL('../../clients/accepted-api.txt', import.meta.url), `${commit}\n`);
 }
 
 /** The first run stops in order, so its instances are in the store. The second one is killed, so they are only in the log. */

@@ -3,12 +3,5 @@ import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
 await setUp();
-const command = [
-  'node',
-  '--enable-source-maps',
-  '--import',
-  './tools/scripts/typescript.mjs',
-  'test/backlog/main.ts',
-  ...process.argv.slice(2),
-];
+const command = ['node', '--enable-source-maps', 'test/backlog/main.ts', ...process.argv.slice(2)];
 process.exitCode = (await run(command, { show: true })).code;

@@ -12,7 +12,7 @@ const RUNS_MAX = 3;
 
 /** Returns the command that runs a benchmark. */
 export function benchCommand(name, flags) {
-  return ['node', '--enable-source-maps', '--import', './tools/scripts/typescript.mjs', `test/bench/${name}.ts`, ...flags];
+  return ['node', '--enable-source-maps', `test/bench/${name}.ts`, ...flags];
 }
 
 /**

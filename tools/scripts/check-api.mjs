@@ -1,14 +1,8 @@
-/**
- * Compares the public API of the TypeScript packages and of the broker with the accepted state in `tools/api/`: signatures by API
- * Extractor, and a list of names that only grows. `npm run api:accept` accepts additions. It also assigns the types of the last
- * release to the new ones and back, which no accepting changes.
- */
+/** Compares the signatures of the TypeScript packages with the accepted ones in `tools/api/`. `npm run api:accept` accepts them. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor';
-import { compareApi, NAMES } from './accepted-api.mjs';
-import { commandNames, exportedNames, namesInSources, servedNames } from './public-names.mjs';
-import { readGrowth, reportsIn, typeBreaks } from './released-types.mjs';
+import { compareApi } from './accepted-api.mjs';
 import { root } from './run.mjs';
 import { setUp } from './set-up.mjs';
 import { entryPointsOf, manifestOf, publicPackages } from './shipped-files.mjs';
@@ -25,15 +19,8 @@ const entries = publicPackages.flatMap((folder) => {
 });
 const state = CompilerState.create(configOf(entries[0]));
 const current = new Map(entries.map(reportOf));
-const names = [...exportedNames(state.program, entries), ...(await commandNames()), ...namesInSources(), ...(await servedNames())];
-current.set(NAMES, `${[...new Set(names)].sort().join('\n')}\n`);
-
-const growth = readGrowth(readFileSync(join(root, 'tools/api', 'README.md'), 'utf8'));
-const problems = [
-  ...compareApi(join(root, 'tools/api'), current, { accept }),
-  ...typeBreaks(reportsIn(join(root, 'tools/api', 'released')), current, growth),
-];
-console.log(problems.length > 0 ? problems.join('\n') : `${entries.length} entry points, ${new Set(names).size} names`);
+const problems = compareApi(join(root, 'tools/api'), current, { accept });
+console.log(problems.length > 0 ? problems.join('\n') : `${entries.length} entry points`);
 process.exitCode = problems.length === 0 ? 0 : 1;
 
 /** @returns {[name: string, text: string]} */

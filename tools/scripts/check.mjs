@@ -28,30 +28,20 @@ const gates = {
   'generated clients': ['node', 'tools/scripts/clients.mjs', 'generate', '--check'],
 };
 
-/** Checks that share no files with the others and take as long as all of them, so they run beside them. */
-const sideGates = {
-  'public API of clients': ['node', 'tools/scripts/clients.mjs', 'api'],
-};
-
 await setUp({ compile: false });
 const { values, positionals: wanted } = parseArgs({
   allowPositionals: true,
   options: { skip: { type: 'string', multiple: true, default: [] } },
 });
 const failed = [];
-await Promise.all([gates, sideGates].map(runInTurn));
+for (const [name, command] of Object.entries(gates)) {
+  const isNamed = (part) => name.includes(part);
+  if (values.skip.some(isNamed) || (wanted.length > 0 && !wanted.some(isNamed))) continue;
+  const { code, output, durationMs } = await run(command, { env: { NO_COLOR: '1' } });
+  console.log(`${code === 0 ? 'ok    ' : 'FAILED'} ${name.padEnd(22)} ${inWords(durationMs)}`);
+  if (code === 0) continue;
+  failed.push(name);
+  console.log(output.replaceAll(`${root}/`, '').trimEnd().replace(/^/gm, '       '));
+}
 console.log(failed.length === 0 ? 'check: all good' : `check: ${failed.length} failed (${failed.join(', ')})`);
 process.exitCode = failed.length === 0 ? 0 : 1;
-
-/** @param {Record<string, string[]>} commands */
-async function runInTurn(commands) {
-  for (const [name, command] of Object.entries(commands)) {
-    const isNamed = (part) => name.includes(part);
-    if (values.skip.some(isNamed) || (wanted.length > 0 && !wanted.some(isNamed))) continue;
-    const { code, output, durationMs } = await run(command, { env: { NO_COLOR: '1' } });
-    console.log(`${code === 0 ? 'ok    ' : 'FAILED'} ${name.padEnd(22)} ${inWords(durationMs)}`);
-    if (code === 0) continue;
-    failed.push(name);
-    console.log(output.replaceAll(`${root}/`, '').trimEnd().replace(/^/gm, '       '));
-  }
-}

@@ -1,15 +1,13 @@
 /**
  * Works on the clients that are not in TypeScript. `npm run generate:clients` writes their code that
- * comes from the contract, `npm run test:clients` runs their tests, the task `lint` runs their linters,
- * and the task `api` compares their public API with the accepted one. clients/README.md says what the
- * folder of a language contains.
+ * comes from the contract, `npm run test:clients` runs their tests, and the task `lint` runs their
+ * linters. clients/README.md says what the folder of a language contains.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ClientChecks } from './client-checks.mjs';
-import { withLock } from './file-lock.mjs';
 import { outdatedCopies, writeCopies } from './generated-copies.mjs';
 import { inWords, root, run } from './run.mjs';
 import { setUp } from './set-up.mjs';
@@ -34,19 +32,16 @@ if (unknown.length > 0) {
   process.exit(2);
 }
 const languages = wanted.length > 0 ? wanted : all;
-const tasks = { test, lint, servers, api: compareApi, generate: values.check ? findOutdated : generate };
+const tasks = { test, lint, servers, generate: values.check ? findOutdated : generate };
 const minutesMax = values['minutes-max'] === undefined ? undefined : Number(values['minutes-max']);
 const parallel = Number(values.parallel);
 if (!Object.hasOwn(tasks, task) || !(minutesMax === undefined || minutesMax > 0) || !(parallel >= 1)) {
-  console.error(
-    'Expected the task test, lint, servers, api or generate, a number above 0 for --minutes-max, and one from 1 for --parallel',
-  );
+  console.error('Expected the task test, lint, servers or generate, a number above 0 for --minutes-max, and one from 1 for --parallel');
   process.exit(2);
 }
 await setUp({ compile: task === 'test' || task === 'servers' });
 const isStrict = values.strict === true || process.env.CI === 'true';
 const checks = new ClientChecks({ isStrict, isFull: values.full, limitMs: minutesMax === undefined ? undefined : minutesMax * 60_000 });
-const acceptedFile = join(root, 'clients', 'accepted-api.txt');
 const failed = await tasks[task]();
 if (failed.length > 0) console.error(`clients: ${failed.join(', ')} failed`);
 process.exitCode = failed.length === 0 ? 0 : 1;
@@ -105,13 +100,7 @@ async function lint() {
 async function test() {
   const { passed: built, faults } = await checkEach((language) => checks.run(language, ['test.sh', ...(values.full ? ['full'] : [])]));
   if (built.length === 0) return faults;
-  const { code, output, durationMs } = await run([
-    'node',
-    '--import',
-    './tools/scripts/typescript.mjs',
-    'test/languages/codec-pairs.ts',
-    ...built,
-  ]);
+  const { code, output, durationMs } = await run(['node', 'test/languages/codec-pairs.ts', ...built]);
   console.log(`${(code === 0 ? 'ok' : 'FAILED').padEnd(9)} codec    pairs        ${inWords(durationMs)}: ${output.trimEnd()}`);
   return code === 0 ? faults : [...faults, 'codec'];
 }
@@ -119,39 +108,6 @@ async function test() {
 /** Tries the Python clients under real web servers. */
 async function servers() {
   return (await checks.run('python', ['servers.sh'])) === 'FAILED' ? ['python'] : [];
-}
-
-/** Compares the public API of each language with that of the accepted commit. */
-async function compareApi() {
-  const commit = readFileSync(acceptedFile, 'utf8').trim();
-  const { faults } = await checkEach(async (language) => {
-    const folder = await withLock(`${checks.toolsOf(language)}.lock`, () => checkOut(commit, language));
-    if (folder !== undefined) return checks.run(language, ['api.sh', folder]);
-    const verdict = isStrict ? 'FAILED' : 'left out';
-    console.log(`${verdict.padEnd(9)} ${language.padEnd(8)} git does not have the accepted commit ${commit}: fetch the history`);
-    return verdict;
-  });
-  return faults;
-}
-
-/**
- * Writes the folder of a language as it was at a commit, unless the cache has it.
- * @param {string} commit
- * @param {string} language
- * @returns {Promise<string | undefined>} its path; undefined when git cannot
- */
-async function checkOut(commit, language) {
-  const folder = join(checks.toolsOf(language), `accepted-${commit}`);
-  if (existsSync(folder)) return folder;
-  const partial = `${folder}.partial`;
-  const archive = join(partial, 'source.tar');
-  mkdirSync(partial, { recursive: true });
-  if ((await run(['git', 'archive', '--output', archive, commit, `clients/${language}`])).code !== 0) return undefined;
-  const { code, output } = await run(['tar', '-xf', archive, '-C', partial]);
-  if (code !== 0) throw new Error(output);
-  renameSync(join(partial, 'clients', language), folder);
-  rmSync(partial, { recursive: true });
-  return folder;
 }
 
 function stampOf(language) {

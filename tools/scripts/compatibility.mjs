@@ -3,7 +3,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './run.mjs';
 import { setUp } from './set-up.mjs';
-import './typescript.mjs';
 
 await setUp();
 const { compatibilityPage } = await import('../../test/house/compatibility/page.ts');

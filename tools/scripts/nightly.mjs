@@ -27,7 +27,6 @@ const parts = {
   outbox: ['try-outbox'],
   'python-servers': ['try-python-servers', '--', '--strict'],
   ruby: ['try-ruby'],
-  releases: ['test:releases'],
   packages: ['try-release'],
   docs: ['docs'],
 };

@@ -27,5 +27,4 @@ export const simulatorOptions = [
   '--min-semi-space-size=32',
   '--max-semi-space-size=32',
   '--initial-old-space-size=256',
-  `--import=${new URL('typescript.mjs', import.meta.url)}`,
 ];

@@ -5,14 +5,11 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { clearStamp, fingerprint, isFresh, leaveStamp } from './freshness.mjs';
-import { writeLegacyArchive } from './release/legacy-archive.mjs';
 import { inWords, root, run } from './run.mjs';
 import { setUp, takeTurn } from './set-up.mjs';
 import { packableFiles, publicPackages } from './shipped-files.mjs';
 
 const target = join(root, 'dist', 'npm');
-/** Where older projects look. The versions cannot share a folder: `npm install *.tgz` would mix them. */
-const legacyTarget = join(root, 'dist', 'packages');
 /** What npm said about the archives. */
 const REPORT = '.cache/packed.json';
 
@@ -27,7 +24,7 @@ export async function packAll() {
   const release = await takeTurn();
   try {
     const inputs = ['tools/scripts/pack.mjs', ...publicPackages.flatMap(packableFiles)];
-    if (!isFresh('pack', inputs, [REPORT, 'dist/packages']) || !readReport().every(({ file }) => existsSync(file))) {
+    if (!isFresh('pack', inputs, [REPORT]) || !readReport().every(({ file }) => existsSync(file))) {
       clearStamp('pack');
       const before = fingerprint(inputs);
       await pack();
@@ -40,16 +37,12 @@ export async function packAll() {
 }
 
 async function pack() {
-  for (const folder of [target, legacyTarget]) {
-    rmSync(folder, { recursive: true, force: true });
-    mkdirSync(folder, { recursive: true });
-  }
+  rmSync(target, { recursive: true, force: true });
+  mkdirSync(target, { recursive: true });
   const paths = publicPackages.map((name) => `./${name}`);
   const { code, output } = await run(['npm', 'pack', ...paths, '--ignore-scripts', '--json', '--pack-destination', target]);
   if (code !== 0) throw new Error(`Expected npm to pack ${paths.join(', ')}, but it said:\n${output}`);
   writeFileSync(join(root, REPORT), JSON.stringify(JSON.parse(output.slice(output.indexOf('[\n')))));
-  for (const { folder, file } of readReport())
-    writeLegacyArchive(file, readFileSync(join(root, folder, 'package.json'), 'utf8'), legacyTarget);
 }
 
 /** @returns {Packed[]} */

@@ -4,10 +4,8 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { drawDiagram } from '../../workers/src/testing/broker/picture/diagram-picture.ts';
 import { root } from './run.mjs';
-import './typescript.mjs';
-
-const { drawDiagram } = await import('../../workers/src/testing/broker/picture/diagram-picture.ts');
 
 /** One column and one row of the grid, in the drawing's unit. */
 const [columnWidth, rowHeight] = [140, 115];

@@ -3,5 +3,5 @@ import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
 await setUp();
-const command = ['node', '--enable-source-maps', '--import', './tools/scripts/typescript.mjs', 'test/deploy/record-alerts.ts'];
+const command = ['node', '--enable-source-maps', 'test/deploy/record-alerts.ts'];
 process.exitCode = (await run(command, { show: true })).code;

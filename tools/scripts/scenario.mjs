@@ -16,5 +16,5 @@ if (!existsSync(join(root, runner))) {
   process.exit(1);
 }
 await setUp();
-const command = ['node', '--enable-source-maps', '--conditions=source', '--import', './tools/scripts/typescript.mjs', runner, ...files];
+const command = ['node', '--enable-source-maps', '--conditions=source', runner, ...files];
 process.exitCode = (await run(command, { show: true })).code;

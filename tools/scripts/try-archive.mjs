@@ -6,5 +6,5 @@ import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
 await setUp();
-const command = ['node', '--enable-source-maps', '--import', './tools/scripts/typescript.mjs', 'test/archive/try.ts'];
+const command = ['node', '--enable-source-maps', 'test/archive/try.ts'];
 process.exitCode = (await run(command, { show: true })).code;

@@ -51,16 +51,10 @@ async function install(from) {
   writeFileSync(join(folder, 'package.json'), '{ "private": true }');
   if (npmrc) writeFileSync(join(folder, '.npmrc'), npmrc);
   const source = from === 'git' ? `git+${pathToFileURL(root).href}` : '@millrace/broker';
-  const sources = from === 'packed' ? await legacyArchives() : [source];
+  const sources = from === 'packed' ? (await packAll()).map(({ file }) => file) : [source];
   if (!(await step(`install from ${from}`, ['npm', 'install', '--no-audit', '--no-fund', ...sources], folder))) process.exit();
   if (from === 'git') await step('imports of millrace', ['node', '--input-type=commonjs', '--eval', IMPORTS], folder);
   return join(folder, 'node_modules', '.bin', 'millrace');
-}
-
-/** All of dist/packages, as older projects install it. `npm run try-packages` installs those of dist/npm. */
-async function legacyArchives() {
-  await packAll();
-  return readdirSync(join(root, 'dist/packages')).map((name) => join(root, 'dist/packages', name));
 }
 
 /**

@@ -3,5 +3,5 @@ import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
 await setUp();
-const command = ['node', '--enable-source-maps', '--import', './tools/scripts/typescript.mjs', 'test/contract/try-ruby.ts'];
+const command = ['node', '--enable-source-maps', 'test/contract/try-ruby.ts'];
 process.exitCode = (await run(command, { show: true })).code;

@@ -15,7 +15,7 @@ const BUILT = /^(\..*|node_modules|dist|target|build|__pycache__)$/;
  */
 export async function typedCalls(contract = join(root, 'proto')) {
   const out = mkdtempSync(join(tmpdir(), 'millrace-calls-'));
-  const local = [process.execPath, '--import', './tools/scripts/typescript.mjs', 'tools/generator/plugin.ts'];
+  const local = [process.execPath, 'tools/generator/plugin.ts'];
   const plugin = { local, out, strategy: 'all', opt: join(contract, 'gateway', 'options.yaml') };
   const flags = ['--template', JSON.stringify({ version: 'v2', plugins: [plugin] }), '--exclude-path', join(contract, 'millrace', 'fleet')];
   try {

@@ -1,4 +1,4 @@
-/** Programs rely on these defaults. The tests use only public names, so `npm run test:releases` holds later builds to them. */
+/** Programs rely on these defaults. */
 import { expect, test, vi } from 'vitest';
 import { closed, setUpWorker } from './testing/worker-setup.ts';
 

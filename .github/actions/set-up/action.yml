@@ -1,5 +1,5 @@
 name: Set up
-description: Installs the toolchains of the five languages. Maven and rustup come with the runner.
+description: Installs the toolchains of the five languages. Rustup comes with the runner.
 runs:
   using: composite
   steps:
@@ -19,6 +19,13 @@ runs:
         distribution: temurin
         java-version: '25'
         cache: maven
+    # The runner's own Maven is older, and only fetches this one.
+    - shell: bash
+      working-directory: ${{ runner.temp }}
+      run: |
+        mvn --batch-mode --quiet dependency:copy -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=.
+        tar -xzf apache-maven-3.10.3-bin.tar.gz
+        echo "$PWD/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
     - shell: bash
       run: |
         rustup toolchain install 1.100.1 --profile minimal --component clippy,rustfmt

@@ -37,9 +37,8 @@ export interface Load {
 
 /** Starts a program of the conformance tests, and resolves when it has completed a job. */
 export async function startClient(command: string, { max, rate }: Load): Promise<RunningClient> {
-  const typescript = ['--import', new URL('../../../tools/scripts/typescript.mjs', import.meta.url).href];
   const flags = rate === undefined ? [payload] : [payload, String(rate)];
-  const stub = fork(fileURLToPath(new URL('./stub.ts', import.meta.url)), flags, { execArgv: typescript });
+  const stub = fork(fileURLToPath(new URL('./stub.ts', import.meta.url)), flags, { execArgv: [] });
   const [address] = (await once(stub, 'message')) as [string];
   const program = startProgram(command, address, max);
   const client: RunningClient = {

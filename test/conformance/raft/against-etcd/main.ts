@@ -1,6 +1,6 @@
 /**
  * Drives our core and that of etcd through the same schedules and compares the states after each
- * step: `node --import ./tools/scripts/typescript.mjs test/conformance/raft/against-etcd/main.ts
+ * step: `node test/conformance/raft/against-etcd/main.ts
  * [SCHEDULES] [FIRST_SEED]`. Needs Go 1.27 and its modules.
  */
 import { spawnSync } from 'node:child_process';

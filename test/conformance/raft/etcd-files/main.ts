@@ -1,6 +1,6 @@
 /**
- * Runs the data-driven test files of etcd's raft against core/raft: `node --import
- * ./tools/scripts/typescript.mjs test/conformance/raft/etcd-files/main.ts FOLDER [-v]`, where FOLDER is a
+ * Runs the data-driven test files of etcd's raft against core/raft: `node
+ * test/conformance/raft/etcd-files/main.ts FOLDER [-v]`, where FOLDER is a
  * clone of its repository. Lines of its logger are not compared.
  */
 import { readdirSync, readFileSync } from 'node:fs';

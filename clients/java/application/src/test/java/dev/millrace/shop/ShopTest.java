@@ -139,8 +139,6 @@ class ShopTest {
     services =
         new ProcessBuilder(
                 "node",
-                "--import",
-                "./tools/scripts/typescript.mjs",
                 "test/languages/outbox-and-s3.ts",
                 BROKER.address())
             .directory(Path.of("../../..").toFile())
