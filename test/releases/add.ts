@@ -6,16 +6,27 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { type Client, createClient } from '@millrace/client';
+import { createClient } from '@millrace/client';
 import { buildCommit, commitId, programIn } from '../../tools/scripts/built-commit.mjs';
 import { startBrokerProcess } from '../broker-process.ts';
+import { recordCluster } from './cluster/record.ts';
 import { packFixture, type Waiting } from './fixture.ts';
 import { recordJobs } from './jobs/record.ts';
 import { declarationsIn, schemaOf, schemaProblems } from './record-schema.ts';
-import { fixtureFile, hasJobs, hasRuns, jobsFixtureFile, RELEASES_FILE, releases, runsFixtureFile, SCHEMA_FILE } from './releases.ts';
+import {
+  clusterFixtureFile,
+  fixtureFile,
+  hasJobs,
+  hasRuns,
+  jobsFixtureFile,
+  RELEASES_FILE,
+  releases,
+  runsFixtureFile,
+  SCHEMA_FILE,
+} from './releases.ts';
 import { recordRuns } from './runs/record.ts';
-import { Stages } from './stages.ts';
-import { FLAGS, FURTHER_MODELS, PAYLOAD, stories } from './stories.ts';
+import { FLAGS } from './stories.ts';
+import { beginStories, deployModels } from './story-runs.ts';
 
 const { values: flags, positionals } = parseArgs({ options: { built: { type: 'string' } }, allowPositionals: true });
 const commit = commitId(positionals[0] ?? '') ?? refuse('Expected a commit of this repository: npm run add-release -- COMMIT');
@@ -31,6 +42,7 @@ if (problems.length > 0) refuse(problems.join('\n'));
 await recordFixture(programIn(folder));
 if (hasJobs(release)) await recordJobs(folder, jobsFixtureFile(release));
 if (hasRuns(release)) await recordRuns(folder, runsFixtureFile(release));
+await recordCluster(folder, clusterFixtureFile(release));
 writeFileSync(SCHEMA_FILE, `${JSON.stringify(schemaOf(declarations), undefined, 2)}\n`);
 const lines = [...releases, release].map((one) => `  { "commit": "${one.commit}", "level": ${one.level} }`);
 writeFileSync(RELEASES_FILE, `[\n${lines.join(',\n')}\n]\n`);
@@ -49,8 +61,7 @@ async function recordFixture(program: string): Promise<void> {
   for (const end of ['stop', 'kill'] as const) {
     const broker = await startBrokerProcess(dataDir, FLAGS, [], program);
     const client = createClient({ address: broker.gateway, env: {} });
-    const models = new Set([...Object.values(stories).map(({ model }) => `${model}.bpmn`), ...FURTHER_MODELS, 'pass-through.bpmn']);
-    if (end === 'stop') for (const model of models) await client.deploy(new URL(`../models/${model}`, import.meta.url));
+    if (end === 'stop') await deployModels(client);
     const { processInstanceKey } = await client.createInstance({ processId: 'pass-through', awaitResult: true });
     if (broker.rest !== undefined) finished.push(processInstanceKey);
     waiting.push(...(await beginStories(client, end)));
@@ -59,17 +70,4 @@ async function recordFixture(program: string): Promise<void> {
   }
   packFixture(dataDir, { waiting, finished }, fixtureFile(release));
   rmSync(dataDir, { recursive: true });
-}
-
-async function beginStories(client: Client, run: string): Promise<readonly Waiting[]> {
-  const stages = new Stages(client);
-  const waiting: Waiting[] = [];
-  for (const [name, story] of Object.entries(stories)) {
-    const orderId = `${name}-${run}`;
-    const variables = { ...story.variables, orderId, payload: PAYLOAD };
-    const { processInstanceKey: key } = await client.createInstance({ processId: story.model, variables });
-    await story.begin?.(stages.of(key, orderId));
-    waiting.push({ story: name, orderId, key });
-  }
-  return waiting;
 }

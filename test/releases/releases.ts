@@ -40,3 +40,8 @@ export function hasRuns({ level }: Release): boolean {
 export function runsFixtureFile({ commit }: Release): URL {
   return new URL(`fixtures/${commit.slice(0, 8)}-runs.json.br`, import.meta.url);
 }
+
+/** The folders of three brokers that were killed; see `cluster/record.ts`. Older releases have none. */
+export function clusterFixtureFile({ commit }: Release): URL {
+  return new URL(`fixtures/${commit.slice(0, 8)}-cluster.json.br`, import.meta.url);
+}
