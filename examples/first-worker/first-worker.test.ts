@@ -36,7 +36,7 @@ const order = async (total: number) => {
 };
 
 test('it charges cards, and refuses what is too much', async () => {
-  expect(asked).toEqual([{ edition: 2027, max: 8 }]);
+  expect(asked).toEqual([{ max: 8 }]);
   const paid = await order(12);
   await expect(paid).toHaveCompleted('charge', 'paid');
   await expect(paid).toHaveVariables({ total: 12, charged: 12 });

@@ -4,7 +4,7 @@
  */
 import { BpmnError, drainOnSignal, worker } from '@millrace/worker';
 
-const running = worker({ edition: 2027, max: 8 })
+const running = worker({ max: 8 })
   .task('charge-card', async (job) => {
     if (job.variables.total > 1000) throw new BpmnError('CARD_REFUSED');
     return { charged: job.variables.total };

@@ -68,7 +68,7 @@ export function storyServer(client) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const client = createClient({ edition: 2027 });
+  const client = createClient();
   tellStories(client).run();
   storyServer(client).listen(3000, '127.0.0.1').unref();
 }

@@ -45,7 +45,7 @@ class Routes {
 }
 
 @Module({
-  imports: [MillraceModule.forRoot({ client: { edition: 2027 }, worker: { drainDeadline: '20s' } })],
+  imports: [MillraceModule.forRoot({ worker: { drainDeadline: '20s' } })],
   providers: [Mailer, Jobs],
   controllers: [Routes],
 })

@@ -5,8 +5,8 @@ import * as api from '@opentelemetry/api';
 import { provider } from './telemetry.mjs';
 
 let charges = 0;
-const client = createClient({ edition: 2027, interceptors: [commandTracing({ api })] });
-const running = worker({ edition: 2027, use: [tracing({ api })] })
+const client = createClient({ interceptors: [commandTracing({ api })] });
+const running = worker({ use: [tracing({ api })] })
   .task('onboard', async (job, ctx) => {
     await ctx.step('create', () => ({ account: 7 }));
     await ctx.step('charge', () => {

@@ -55,7 +55,7 @@ function livesOf(client: ReturnType<typeof createClient>, addresses: readonly st
       return () => running.drain({ deadline: '20s' });
     },
     async sumOfChildren(life, payloads) {
-      const running = worker({ addresses, steps: 'strict', log })
+      const running = worker({ addresses, log })
         .task(`${life}-parent`, async (_job, ctx) => {
           const ends = await ctx.callAll<Payload>('all', life, payloads, { concurrency: 1_000 });
           return { id: ends.reduce((sum, end) => sum + (end.status === 'fulfilled' ? end.value.id : Number.NaN), 0) };
