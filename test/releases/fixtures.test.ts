@@ -8,7 +8,7 @@ import { succeeds } from '../archive/program.ts';
 import { startBrokerProcess } from '../broker-process.ts';
 import { unpackFixture } from './fixture.ts';
 import { fixtureFile, releases } from './releases.ts';
-import { FLAGS } from './stories.ts';
+import { FLAGS, WAITED } from './stories.ts';
 import { endStories } from './story-runs.ts';
 
 const cases = releases.flatMap((release) => ['opens', 'is restored'].map((how) => ({ ...release, how })));
@@ -24,5 +24,7 @@ test.each(cases)('the data of release $commit $how, and all its instances run to
     await broker.kill();
     rmSync(dataDir, { recursive: true });
   });
+  await client.resumeCluster();
+  await client.advanceClock({ by: WAITED });
   expect(await endStories(client, broker.rest ?? '', contents)).toEqual([]);
 });

@@ -4,7 +4,7 @@ import type { Client } from '@millrace/client';
 import { until } from '../cluster/until.ts';
 import type { Contents, Waiting } from './fixture.ts';
 import { Stages } from './stages.ts';
-import { FURTHER_MODELS, PAYLOAD, stories, WAITED } from './stories.ts';
+import { FURTHER_MODELS, PAYLOAD, stories } from './stories.ts';
 
 const WAIT_MS_MAX = 30_000;
 
@@ -27,7 +27,10 @@ export async function beginStories(client: Client, round: string): Promise<reado
   return waiting;
 }
 
-/** `rest`: the address of the REST API. Resolves when the history has all instances as completed, with the keys of the active ones. */
+/**
+ * The clocks must have moved by `WAITED`. `rest`: the address of the REST API.
+ * Resolves when the history has all instances as completed, with the keys of the active ones.
+ */
 export async function endStories(client: Client, rest: string, { waiting, finished }: Contents): Promise<readonly (string | undefined)[]> {
   const search = async (collection: string, filter: object): Promise<readonly Record<string, string>[]> => {
     const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ filter }) };
@@ -36,8 +39,6 @@ export async function endStories(client: Client, rest: string, { waiting, finish
   };
   const keysIn = async (state: string) => (await search('process-instances', { state })).map((item) => item['processInstanceKey']);
   assert.ok(waiting.length > 0, 'Expected waiting instances in the fixture');
-  await client.resumeCluster();
-  await client.advanceClock({ by: WAITED });
   const stages = new Stages(client);
   for (const { story, key, orderId } of waiting) {
     const keyIn = (collection: string, member: string): Promise<string> =>

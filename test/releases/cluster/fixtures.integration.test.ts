@@ -6,6 +6,7 @@ import { asProcesses } from '../../cluster/as-processes.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { unpackFixture } from '../fixture.ts';
 import { clusterFixtureFile, releases } from '../releases.ts';
+import { WAITED } from '../stories.ts';
 import { endStories } from '../story-runs.ts';
 import { CLUSTER, type ClusterContents, JOB } from './record.ts';
 
@@ -25,5 +26,11 @@ test.for(recorded)('the killed cluster of release $commit keeps its answers, and
   const { key } = await client.enqueue(JOB, { number: 0 });
   expect(Object.keys(contents.answered)).not.toContain(key);
   await client.runs.cancelAll({ job: JOB });
+  // Each broker has its own clock.
+  for (const broker of cluster.brokers) {
+    const own = createClient({ address: broker.gatewayAddress, env: {} });
+    await own.advanceClock({ by: WAITED });
+    await own.close();
+  }
   expect(await endStories(client, restAddress, contents)).toEqual([]);
 });
