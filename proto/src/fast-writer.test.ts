@@ -1,7 +1,7 @@
 /** The fast writer against the stock one: the same bytes for everything. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeMessage } from './fast-writer.ts';
 import { type ActivatedJob, ActivateJobsResponse, DeployResourceRequest } from './gen/gateway/gateway.ts';
@@ -52,8 +52,8 @@ const job: fc.Arbitrary<ActivatedJob> = fc.record({
 });
 
 describe('fast writer', () => {
-  it('writes the bytes the stock writer writes', () => {
-    fc.assert(
+  it('writes the bytes the stock writer writes', async () => {
+    await fc.assert(
       fc.property(fc.array(job, { maxLength: 4 }), (jobs) => {
         expect(encodeMessage(ActivateJobsResponse, { jobs }).equals(ActivateJobsResponse.encode({ jobs }).finish())).toBe(true);
       }),
@@ -61,7 +61,7 @@ describe('fast writer', () => {
     );
   });
 
-  it('writes outcomes, nested and with absent fields', () => {
+  it('writes outcomes, nested and with absent fields', async () => {
     const outcome = fc.record(
       {
         jobKey: int64,
@@ -81,7 +81,7 @@ describe('fast writer', () => {
       },
       { requiredKeys: ['jobKey'] },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(outcome, { maxLength: 5 }), fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }), (outcomes, batch) => {
         const frame: WorkRequest = { outcomes: { batch, outcomes } };
         expect(encodeMessage(WorkRequest, frame).equals(WorkRequest.encode(frame).finish())).toBe(true);
@@ -106,8 +106,8 @@ describe('fast writer', () => {
     expect(first).toEqual(Buffer.from([18, 1, 97]));
   });
 
-  it('writes doubles', () => {
-    fc.assert(
+  it('writes doubles', async () => {
+    await fc.assert(
       fc.property(fc.double(), fc.double(), (share, priority) => {
         const message = WorkRequest.fromPartial({ subscribe: { pool: { share, priority } } });
         expect(WorkRequest.decode(encodeMessage(WorkRequest, message))).toEqual(WorkRequest.decode(WorkRequest.encode(message).finish()));

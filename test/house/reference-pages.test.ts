@@ -3,7 +3,7 @@
  * `npx vitest run test/house/reference-pages.test.ts -u` rewrites the pages.
  */
 import { createClient } from '@millrace/client';
-import { Registry } from 'prom-client';
+import { Registry } from '@prometheus-io/client';
 import { expect, test, vi } from 'vitest';
 import { between, file, serviceTask } from '../../broker/src/core/model/testing/bpmn-xml.ts';
 import { startInProcessBroker } from '../../broker/src/in-process.ts';

@@ -1,6 +1,6 @@
 /**
- * `npm run try-packages [-- NODE-MAJOR ...]` installs the packed packages in an empty project and
- * loads them with popular tools, on each supported version of Node. It needs the npm registry. `npm
+ * `npm run try-packages` installs the packed packages in an empty project and
+ * loads them with popular tools. It needs the npm registry. `npm
  * run check -- packages` does a short form without the tools.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,9 +11,8 @@ import { packAll } from './pack.mjs';
 import { inWords, run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
-/** Versions of Node to try; each is an npm package that holds the program for one platform. */
-const nodes = { 20: '20.20.2', 22: '22.24.0', 24: '24.24.0', 26: '26.15.0' };
-const tools = { jest: '30.5.2', webpack: '5.113.0', esbuild: '0.28.2', tsx: '4.23.16', typescript: '5.9.3', '@types/node': '26.6.13' };
+/** TypeScript 5 is the last with the old module resolution, which projects still use. */
+const tools = { jest: '30.5.2', webpack: '5.114.6', esbuild: '0.28.2', tsx: '4.23.16', typescript: '5.9.3', '@types/node': '26.6.13' };
 
 /**
  * What is tried with the packages: a call that reaches nobody, and a handler that fails with an
@@ -120,7 +119,6 @@ const ways = {
 };
 
 await setUp();
-const wanted = process.argv.slice(2);
 const project = mkdtempSync(join(tmpdir(), 'millrace-try-'));
 let failures = 0;
 try {
@@ -129,26 +127,21 @@ try {
     mkdirSync(dirname(join(project, name)), { recursive: true });
     writeFileSync(join(project, name), text);
   }
-  const chosen = Object.entries(nodes).filter(([major]) => wanted.length === 0 || wanted.includes(major));
-  const programs = chosen.map(([major, version]) => `node${major}@npm:node-${process.platform}-${process.arch}@${version}`);
   const versions = Object.entries(tools).map(([name, version]) => `${name}@${version}`);
-  const installed = await run(['npm', 'install', '--prefix', project, '--no-audit', '--no-fund', ...packed, ...versions, ...programs]);
+  const installed = await run(['npm', 'install', '--prefix', project, '--no-audit', '--no-fund', ...packed, ...versions]);
   if (installed.code !== 0) throw new Error(`Expected npm to install the packages, but it said:\n${installed.output}`);
-  for (const [major, version] of chosen) {
-    const node = join(project, 'node_modules', `node${major}`, 'bin', 'node');
-    for (const [name, steps] of Object.entries(ways)) await tryWay(node, `Node ${version}, ${name}`, steps);
-  }
+  for (const [name, steps] of Object.entries(ways)) await tryWay(name, steps);
 } finally {
   rmSync(project, { recursive: true, force: true });
 }
 console.log(failures === 0 ? 'all load' : `${failures} do not load`);
 process.exitCode = failures === 0 ? 0 : 1;
 
-async function tryWay(node, title, steps) {
+async function tryWay(title, steps) {
   let output = '';
   let durationMs = 0;
   for (const [file, ...args] of steps) {
-    const step = await run([node, file, ...args], { cwd: project });
+    const step = await run([process.execPath, file, ...args], { cwd: project });
     durationMs += step.durationMs;
     output = step.output;
     if (step.code !== 0) return report(false, title, durationMs, output);

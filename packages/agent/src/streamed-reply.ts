@@ -6,7 +6,7 @@ import type { RawReply } from './ending.ts';
 type Asking = Parameters<NonNullable<LanguageModelMiddleware['wrapGenerate']>>[0];
 type Part = Awaited<ReturnType<Asking['doStream']>>['stream'] extends ReadableStream<infer One> ? One : never;
 type Written = Extract<RawReply['content'][number], { type: 'text' | 'reasoning' }>;
-type WrittenPart = Extract<Part, { type: `${Written['type']}-${string}` }>;
+type WrittenPart = Extract<Part, { type: `${Written['type']}-${'start' | 'delta' | 'end'}` }>;
 
 /** Gets each piece of the answer's text. */
 export type OnText = (text: string) => Promise<void>;

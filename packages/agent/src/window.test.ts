@@ -1,5 +1,5 @@
 /** Every window is a conversation that providers accept. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Message, openConversation, textContent, withMessages } from './conversation.ts';
 import { storable, windowOf } from './window.ts';
@@ -7,8 +7,8 @@ import { storable, windowOf } from './window.ts';
 const said = (role: 'system' | 'user' | 'assistant', text = ''): Message => ({ role, content: textContent(text) });
 const round = (text = ''): Message[] => [said('assistant', text), { role: 'tool_call_result', results: [] }];
 
-test('it has instructions, prompt and the last message, begins with the user, and parts no result from its call', () => {
-  fc.assert(
+test('it has instructions, prompt and the last message, begins with the user, and parts no result from its call', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(6), { minLength: 1, maxLength: 4 }), fc.integer({ min: 1, max: 30 }), (runs, size) => {
       const all = runs.flatMap((rounds) => [said('user'), ...Array.from({ length: rounds }, () => round()).flat(), said('assistant')]);
       const messages = [said('system'), ...all.slice(0, -1)];

@@ -10,8 +10,8 @@ import type { StartPeer } from './peer.ts';
 import { fetchedOnce } from './programs.ts';
 import { type RedisServer, type Sync, startRedis } from './redis.ts';
 
-const BULLMQ_VERSION = '6.9.0';
-const IOREDIS_VERSION = '5.11.1';
+const BULLMQ_VERSION = '6.9.14';
+const IOREDIS_VERSION = '6.2.0';
 const QUEUE = 'bench';
 /** Completed jobs that Redis keeps. By default it would keep all of them in memory. */
 const KEPT_JOBS_MAX = 1_000;

@@ -9,8 +9,7 @@ import { startPostgres } from '../../postgres-server.ts';
 import type { Payload, Queue, Queues } from '../everyday/queues.ts';
 import { fetchedOnce } from './programs.ts';
 
-/** 0.18 needs Node 22. */
-const VERSION = '0.17.3';
+const VERSION = '0.18.1';
 /** The settings of https://worker.graphile.org/docs/performance. A worker then locks 500 jobs ahead. */
 const BATCHED = { maxPoolSize: 25, localQueue: { size: 500 }, completeJobBatchDelay: 0, failJobBatchDelay: 0 };
 const OPEN_JOB = 'SELECT 1 FROM graphile_worker.jobs WHERE task_identifier = $1 LIMIT 1';

@@ -12,7 +12,7 @@ import { fetchedOnce, requireCommand } from './programs.ts';
 import { TEMPORAL_PORTS, temporalLimits, temporalSettings } from './temporal-settings.ts';
 
 const SERVER_VERSION = '1.30.7';
-const SDK_VERSION = '1.28.0';
+const SDK_VERSION = '1.29.0';
 const NAMESPACE = 'default';
 const TASK_QUEUE = 'bench';
 /** Tasks of each kind that the worker has at the same time: more than there are instances. */

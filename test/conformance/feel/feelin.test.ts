@@ -2,7 +2,7 @@
  * Compares our results of FEEL expressions with those of `feelin`, for small integers, texts,
  * logic, lists and loops. Other numbers differ, because `feelin` calculates with doubles.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { evaluate } from 'feelin';
 import { expect, test } from 'vitest';
 import { evaluateOurs, outcomeOf } from './outcome.ts';
@@ -47,8 +47,8 @@ const { number, boolean, list, text } = fc.letrec<{ number: string; boolean: str
   ),
 }));
 
-test('random expressions of the common part have the same value', () => {
-  fc.assert(
+test('random expressions of the common part have the same value', async () => {
+  await fc.assert(
     fc.property(fc.oneof(number, boolean, list, text), (expression) => {
       expect(outcomeOf(evaluateOurs(expression))).toBe(JSON.stringify(evaluate(expression, {}).value));
     }),

@@ -13,8 +13,7 @@ import { archiveOf, releaseFolder } from './artifacts.mjs';
 import { execute, replaceIn } from './steps.mjs';
 import { version } from './version.mjs';
 
-/** The last version that runs on Node 20. */
-const VERDACCIO = '6.8.0';
+const VERDACCIO = '6.10.4';
 const START_MS_MAX = 5 * 60_000;
 
 /**

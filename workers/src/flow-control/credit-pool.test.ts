@@ -2,7 +2,7 @@
  * The invariants of the credit pool under any order of events: never more credits in use than there
  * are, none lost, no source starved.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { createVirtualTiming } from '../testing/virtual-timing.ts';
 import { CreditPool, type SourceCredits } from './credit-pool.ts';

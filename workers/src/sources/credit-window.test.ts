@@ -1,6 +1,6 @@
 /** A pool that the broker refills: in any order of messages, worker and broker agree on its credits afterwards. */
 import { setImmediate as turn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CreditPool, type SourceCredits } from '../flow-control/credit-pool.ts';
 import { realTiming } from '../time/timing.ts';

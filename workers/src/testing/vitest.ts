@@ -47,7 +47,8 @@ function isView(received: unknown): received is InstanceView {
   return typeof received === 'object' && received !== null && 'look' in received && 'key' in received;
 }
 
+// Without type parameters, which differ between Vitest 4 and 5.
 declare module 'vitest' {
   /** The matchers, once `expect.extend(millraceMatchers)` was called. */
-  interface Matchers<T> extends Omit<InstanceExpectation, 'not'> {}
+  interface Matchers extends Omit<InstanceExpectation, 'not'> {}
 }

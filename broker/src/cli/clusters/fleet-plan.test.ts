@@ -1,5 +1,5 @@
 /** Tests the proposals of `millrace clusters plan`. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type ClusterLoad, headroomOf, planFleet } from './fleet-plan.ts';
 
@@ -49,9 +49,9 @@ test('a cluster that is short of space gets less, and no moved instances', () =>
   expect(headroomOf({ ...IDLE, memory: 0.75 })).toEqual({ resource: 'memory', free: 0.25 });
 });
 
-test('after the moves of a plan, draining clusters are empty and the next plan has none', () => {
+test('after the moves of a plan, draining clusters are empty and the next plan has none', async () => {
   const cluster = fc.record({ instances: fc.nat(1e6), weight: fc.integer({ min: 1, max: 1_000 }), isDraining: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(cluster, { maxLength: 6 }), (drawn) => {
       const before = [IDLE, ...drawn];
       const proposed = plan(...before).moves;

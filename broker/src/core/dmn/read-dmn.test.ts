@@ -1,5 +1,5 @@
 /** Which DMN files are accepted, and the problems of the others. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { problemText } from '../model/problem.ts';
 import { GRAPH_DEPTH_MAX } from './dmn-limits.ts';
@@ -115,7 +115,7 @@ it('values are split where no text, list or context is open', () => {
   expect(splitValues('')).toEqual([]);
 });
 
-it('any mixture of elements gives a graph or problems', () => {
+it('any mixture of elements gives a graph or problems', async () => {
   const names = [
     'decision',
     'decisionTable',
@@ -141,7 +141,7 @@ it('any mixture of elements gives a graph or problems', () => {
       )
       .map(([name, inner, attributes]) => `<${name}${attributes}>${inner.join('')}</${name}>`),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(element, { maxLength: 4 }), (elements) => {
       const model = readDmn(dmnXml(elements.join('')));
       expect('graph' in model || model.problems.length > 0).toBe(true);

@@ -1,5 +1,5 @@
 /** Tests that the buffered messages of a draining cluster move, on a network that loses, repeats and delays. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EngineFleet } from './testing/engine-fleet.suite.ts';
 
@@ -45,9 +45,9 @@ test('messages keep their order, their deadline and their id, and no process get
   expect(move(fleet)).toBe('INVALID_STATE');
 });
 
-test('each message reaches one instance, whatever the network does, and also if the drain ends', () => {
+test('each message reaches one instance, whatever the network does, and also if the drain ends', async () => {
   const steps = fc.array(fc.constantFrom('create', 'cancel', 'move', 'wait', 'active', 'draining'), { maxLength: 14, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.array(fc.constantFrom(...FATES), { maxLength: 40, size: 'max' }), (drawn, fates) => {
       const fleet = fleetWith(['1', '2', '']);
       let sent = 0;

@@ -3,7 +3,7 @@
  * network loses and repeats messages.
  */
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { AnyRecord } from '../protocol/record.ts';
 import { valueTypes } from '../protocol/value-types.ts';
@@ -110,8 +110,8 @@ describe('distribution', () => {
     expect(cluster.count('COMMAND_DISTRIBUTION', 'STARTED')).toBe(1);
   });
 
-  test('ends with equal definitions whatever the wires do', () => {
-    fc.assert(
+  test('ends with equal definitions whatever the wires do', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom(...deliveries), { minLength: 1, maxLength: 40 }), (script) => {
         let next = 0;
         // Everything arrives after the end of the script, because a network that loses everything

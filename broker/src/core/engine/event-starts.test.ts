@@ -1,5 +1,5 @@
 /** Tests where the instances of timer start events and signal start events begin, and that each begins once. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { definitions, path, referring, tag, timer } from '../model/testing/bpmn-xml.ts';
 import { removalReport } from './removal-report.ts';
@@ -164,7 +164,7 @@ test('a partition that is being removed gets no further start, and is not closed
   expect([starts(cluster).length, isSettled()]).toEqual([20, true]);
 });
 
-test('each signal starts one instance while commands are lost, late and doubled, and clusters drain, are lost and return', () => {
+test('each signal starts one instance while commands are lost, late and doubled, and clusters drain, are lost and return', async () => {
   const clusterId = fc.integer({ min: 0, max: 2 });
   const step = fc.oneof(
     fc.record({ from: clusterId }),
@@ -197,5 +197,5 @@ test('each signal starts one instance while commands are lost, late and doubled,
     expect(deliveries(fleet)).toBe(0);
     fleet.checkReplay();
   });
-  fc.assert(property, { numRuns: 30 });
+  await fc.assert(property, { numRuns: 30 });
 });

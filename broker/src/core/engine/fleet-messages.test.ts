@@ -1,6 +1,6 @@
 /** Tests subscriptions and signals over several clusters, on a network that loses, repeats and delays. */
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { partitionOfMessage } from '../protocol/partition-of-message.ts';
 import { MessagesLeft } from './messages-left.ts';
@@ -42,11 +42,11 @@ function behind(fleet: EngineFleet, clusterId: number): readonly number[] {
   return new MessagesLeft(fleet.engine(clusterId)).report(fleet.nowMs).behind;
 }
 
-test('each message reaches one instance, and each instance gets one, whatever the network does', () => {
+test('each message reaches one instance, and each instance gets one, whatever the network does', async () => {
   const cluster = fc.integer({ min: 0, max: 2 });
   const step = fc.record({ kind: fc.constantFrom('create', 'publish', 'cancel', 'wait'), cluster, key: fc.constantFrom('a', 'b') });
   const fates = fc.array(fc.constantFrom(...FATES), { maxLength: 60, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 4, maxLength: 16 }), fates, (steps, drawn) => {
       const fleet = fleetOf([2, 1, 2]);
       let sent = 0;

@@ -1,5 +1,5 @@
 /** Tests that messages and subscriptions meet in the places of their key, also while the list changes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { definitions, extended, message, path, referring, tag } from '../model/testing/bpmn-xml.ts';
 import { entryOf } from '../protocol/fleet-list.ts';
@@ -279,10 +279,10 @@ test('a thrown message waits for its owner if no place answers', () => {
   expect(taken(fleet)).toHaveLength(1);
 });
 
-test('each thrown message reaches one instance, whatever the network and the operator do', () => {
+test('each thrown message reaches one instance, whatever the network and the operator do', async () => {
   const step = fc.record({ kind: fc.constantFrom('pay', 'pay', 'toggle', 'place', 'wait'), id: fc.integer({ min: 0, max: 3 }) });
   const fates = fc.array(fc.constantFrom([0], [], [0, 0], [3], [0, 70]), { maxLength: 40, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 6, maxLength: 16 }), fates, (steps, drawn) => {
       const fleet = placedFleet();
       let sent = 0;

@@ -1,5 +1,5 @@
 /** Tests that at most one cluster holds a request id, a business id, a message id or a start lock while the owners change. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { between, extended, file, message, path, referring, tag } from '../model/testing/bpmn-xml.ts';
 import { type Claim, verdictOf } from '../protocol/claim.ts';
@@ -251,14 +251,14 @@ test('a thrown message that an ending instance of another cluster refuses starts
   expect(starts(fleet)).toEqual([0, 0]);
 });
 
-test('with changing owners, stale proxies and a bad network, one instance runs for a key, and each message starts one', () => {
+test('with changing owners, stale proxies and a bad network, one instance runs for a key, and each message starts one', async () => {
   const step = fc.record({
     kind: fc.constantFrom('change', 'tell', 'settle', 'publish', 'create', 'throw', 'continue', 'end', 'wait'),
     cluster: fc.integer({ min: 0, max: 2 }),
     pick: fc.nat(5),
   });
   const fates = fc.array(fc.constantFrom([0], [], [0, 0], [3], [0, 70]), { maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 15, maxLength: 50, size: 'max' }), fates, (steps, drawn) => {
       const fleet = fleetOf(['message-start', 'signal-catch', THROWER]);
       let sent = 0;

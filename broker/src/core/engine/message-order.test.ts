@@ -3,7 +3,7 @@
  * disappears, none is correlated twice, and no subscription keeps waiting for a message that is
  * there.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { partitionOfMessage } from '../protocol/partition-of-message.ts';
 import { valueTypes } from '../protocol/value-types.ts';
@@ -64,8 +64,8 @@ function untaken(cluster: EngineCluster, bpmnProcessId: string): string[] {
   );
 }
 
-test('a message is taken by exactly one of those who wait, whatever happens on the way', () => {
-  fc.assert(
+test('a message is taken by exactly one of those who wait, whatever happens on the way', async () => {
+  await fc.assert(
     fc.property(fc.array(delivery, { maxLength: 60 }), fc.array(action, { minLength: 2, maxLength: 14 }), (deliveries, actions) => {
       let sent = 0;
       const cluster = new EngineCluster(PARTITIONS, () => deliveries[sent++] ?? 'arrives');
@@ -89,8 +89,8 @@ test('a message is taken by exactly one of those who wait, whatever happens on t
   );
 });
 
-test('an event that stays open takes each message once', () => {
-  fc.assert(
+test('an event that stays open takes each message once', async () => {
+  await fc.assert(
     fc.property(
       fc.array(delivery, { maxLength: 60 }),
       fc.array(fc.constantFrom(0, 1, 12, 400), { minLength: 1, maxLength: 8 }),

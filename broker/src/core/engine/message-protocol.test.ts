@@ -2,7 +2,7 @@
  * Tests messages and their subscriptions on several partitions, with a network that loses and
  * repeats. Each message is correlated to one instance, once.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { partitionOfMessage } from '../protocol/partition-of-message.ts';
 import { valueTypes } from '../protocol/value-types.ts';
@@ -33,10 +33,10 @@ function openRows(cluster: EngineCluster): number {
   );
 }
 
-test('every waiting instance gets its message, whatever is lost or repeated on the way', () => {
+test('every waiting instance gets its message, whatever is lost or repeated on the way', async () => {
   const schedule = fc.array(fc.integer({ min: 0, max: 2 }), { minLength: 1, maxLength: 40 });
   const orders = fc.array(fc.record({ on: fc.integer({ min: 1, max: 3 }), early: fc.boolean() }), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(schedule, orders, (picks, instances) => {
       // Everything arrives after the drawn faults, because nothing completes on a network that
       // never works again.

@@ -2,7 +2,7 @@
  * Tests that messages move to other partitions after some were added, while instances wait and clients publish,
  * with a network that loses, repeats and delays. Each message is taken once, and no lock is lost.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { partitionOfMessage } from '../protocol/partition-of-message.ts';
 import type { AnyCommand, AnyRecord } from '../protocol/record.ts';
@@ -124,10 +124,10 @@ test.each([
   ['two changes', [3, ALL], fc.constantFrom(...deliveries), 20],
   ['a removal', [ALL, FIRST, FIRST], fc.constantFrom(...deliveries), 10],
   ['a removal that is called off', [ALL, 3, ALL], fc.constantFrom(...deliveries), 5],
-])('a message is taken by exactly one of those who wait, before, during and after %s', (_name, counts, fate, numRuns) => {
+])('a message is taken by exactly one of those who wait, before, during and after %s', async (_name, counts, fate, numRuns) => {
   const actions = fc.array(action, { minLength: 1, maxLength: 10 });
   const last = counts.at(-1) ?? FIRST;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fate, { maxLength: 80 }), actions, actions, (wires, before, after) => {
       let sent = 0;
       const cluster = new EngineCluster(FIRST, () => wires[sent++] ?? 'arrives');
@@ -169,8 +169,8 @@ test.each([
   );
 });
 
-test('one instance at a time starts for a correlation key, also when its partition changes', () => {
-  fc.assert(
+test('one instance at a time starts for a correlation key, also when its partition changes', async () => {
+  await fc.assert(
     fc.property(fc.array(delivery, { maxLength: 40 }), fc.nat(30), fc.nat(3), (wires, deliverFirst, endedBefore) => {
       let sent = 0;
       const cluster = new EngineCluster(FIRST, () => wires[sent++] ?? 'arrives');
@@ -201,9 +201,9 @@ test('one instance at a time starts for a correlation key, also when its partiti
   );
 });
 
-test('an instance that is migrated to another process id frees its correlation key, also when its partition changes', () => {
+test('an instance that is migrated to another process id frees its correlation key, also when its partition changes', async () => {
   const ends = fc.constantFrom('goes on', 'is cancelled');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(delivery, { maxLength: 30 }), fc.option(fc.nat(30)), ends, (wires, delivered, end) => {
       let sent = 0;
       const cluster = new EngineCluster(FIRST, () => wires[sent++] ?? 'arrives');
@@ -318,9 +318,9 @@ test('who correlates a message while its partition changes gets the instance tha
   expect(taken(cluster)).toHaveLength(1);
 });
 
-test('an event that stays open takes each message once, also those that come while it moves', () => {
+test('an event that stays open takes each message once, also those that come while it moves', async () => {
   const pauses = fc.array(fc.constantFrom(0, 0, 1, 12), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(delivery, { maxLength: 60 }), pauses, pauses, (wires, before, after) => {
       let sent = 0;
       const cluster = new EngineCluster(FIRST, () => wires[sent++] ?? 'arrives');
@@ -344,8 +344,8 @@ test('an event that stays open takes each message once, also those that come whi
   );
 });
 
-test('an instance that is migrated while its subscription moves waits with its new definition', () => {
-  fc.assert(
+test('an instance that is migrated while its subscription moves waits with its new definition', async () => {
+  await fc.assert(
     fc.property(fc.array(delivery, { maxLength: 30 }), fc.nat(12), fc.integer({ min: 1, max: FIRST }), (wires, delivered, on) => {
       let sent = -1;
       const cluster = new EngineCluster(FIRST, () => (sent < 0 ? 'arrives' : (wires[sent++] ?? 'arrives')));
@@ -381,8 +381,8 @@ test('an instance that is migrated while its subscription moves waits with its n
   );
 });
 
-test('a message that an element publishes while its correlation key moves is published once', () => {
-  fc.assert(
+test('a message that an element publishes while its correlation key moves is published once', async () => {
+  await fc.assert(
     fc.property(fc.array(delivery, { maxLength: 30 }), fc.nat(20), fc.integer({ min: 1, max: FIRST }), (wires, delivered, on) => {
       let sent = 0;
       const cluster = new EngineCluster(FIRST, () => wires[sent++] ?? 'arrives');

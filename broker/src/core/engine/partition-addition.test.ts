@@ -3,7 +3,7 @@
  * partitions get everything that is deployed, and instances there hear signals and messages.
  */
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { PARTITIONS_PER_CLUSTER } from '../protocol/key.ts';
 import { partitionOfMessage } from '../protocol/partition-of-message.ts';
@@ -45,11 +45,11 @@ function deployedOn({ engines }: EngineCluster, index: number): unknown {
 }
 
 describe('new partitions', () => {
-  test('get all versions of everything, also of what is deployed and deleted meanwhile', () => {
+  test('get all versions of everything, also of what is deployed and deleted meanwhile', async () => {
     const script = fc.array(fc.constantFrom(...deliveries), { maxLength: 40 });
     // What happens while the definitions are copied, after so many messages.
     const meanwhile = fc.record({ deployAfter: fc.nat(12), removeAfter: fc.nat(12) });
-    fc.assert(
+    await fc.assert(
       fc.property(script, meanwhile, (wires, { deployAfter, removeAfter }) => {
         let sent = 0;
         let isAdding = false;

@@ -2,7 +2,7 @@
  * Tests signals on several partitions, with a network that loses and repeats. Every open
  * subscription receives a signal exactly once.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { valueTypes } from '../protocol/value-types.ts';
 import { SIGNAL_CATCHES_MAX } from './commands/signal.ts';
@@ -20,9 +20,9 @@ function signal(cluster: EngineCluster, partitionId: number): void {
   cluster.run(partitionId, { valueType: 'SIGNAL', intent: 'BROADCAST', key: -1, value });
 }
 
-test('a signal arrives once on each partition, whatever is lost or repeated on the way', () => {
+test('a signal arrives once on each partition, whatever is lost or repeated on the way', async () => {
   const schedule = fc.array(fc.integer({ min: 0, max: deliveries.length - 1 }), { maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(schedule, fc.integer({ min: 1, max: 3 }), (picks, from) => {
       let sent = 0;
       const cluster = new EngineCluster(3, () => deliveries[picks[sent++] ?? 0] ?? 'arrives');

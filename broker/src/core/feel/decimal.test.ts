@@ -1,5 +1,5 @@
 /** Decimal arithmetic, compared with exact fractions. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   addDecimals,
@@ -39,8 +39,8 @@ function isRounded(result: Decimal, [numerator, denominator]: readonly [bigint, 
 }
 
 describe('arithmetic against exact fractions', () => {
-  test('sums', () => {
-    fc.assert(
+  test('sums', async () => {
+    await fc.assert(
       fc.property(decimal, decimal, (a, b) => {
         const [an, ad] = fraction(a);
         const [bn, bd] = fraction(b);
@@ -49,8 +49,8 @@ describe('arithmetic against exact fractions', () => {
     );
   });
 
-  test('products', () => {
-    fc.assert(
+  test('products', async () => {
+    await fc.assert(
       fc.property(decimal, decimal, (a, b) => {
         const [an, ad] = fraction(a);
         const [bn, bd] = fraction(b);
@@ -59,8 +59,8 @@ describe('arithmetic against exact fractions', () => {
     );
   });
 
-  test('quotients', () => {
-    fc.assert(
+  test('quotients', async () => {
+    await fc.assert(
       fc.property(decimal, decimal, (a, b) => {
         fc.pre(b.coefficient !== 0n);
         const [an, ad] = fraction(a);
@@ -71,8 +71,8 @@ describe('arithmetic against exact fractions', () => {
     );
   });
 
-  test('small powers', () => {
-    fc.assert(
+  test('small powers', async () => {
+    await fc.assert(
       fc.property(decimal, fc.integer({ min: 0, max: 12 }), (a, exponent) => {
         const [n, d] = fraction(a);
         const power = powerDecimal(a, exponent);
@@ -81,8 +81,8 @@ describe('arithmetic against exact fractions', () => {
     );
   });
 
-  test('order', () => {
-    fc.assert(
+  test('order', async () => {
+    await fc.assert(
       fc.property(decimal, decimal, (a, b) => {
         const [an, ad] = fraction(a);
         const [bn, bd] = fraction(b);
@@ -93,8 +93,8 @@ describe('arithmetic against exact fractions', () => {
   });
 });
 
-test('text and back keeps value and scale', () => {
-  fc.assert(
+test('text and back keeps value and scale', async () => {
+  await fc.assert(
     fc.property(decimal, (n) => {
       expect(parseDecimal(formatDecimal(n))).toEqual(n);
     }),

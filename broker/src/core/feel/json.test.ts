@@ -1,12 +1,12 @@
 /** Reading and writing JSON. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fromJson, parseJson, toJson } from './json.ts';
 import { JSON_DEPTH_MAX } from './limits.ts';
 import { feelString } from './text.ts';
 import { contextOf, type FeelValue, isContext } from './value.ts';
 
-test('JSON without exotic numbers comes back as it was', () => {
+test('JSON without exotic numbers comes back as it was', async () => {
   const value = fc.letrec((tie) => ({
     any: fc.oneof(
       { maxDepth: 4 },
@@ -22,15 +22,15 @@ test('JSON without exotic numbers comes back as it was', () => {
       ),
     ),
   })).any;
-  fc.assert(
+  await fc.assert(
     fc.property(value, (sample) => {
       expect(toJson(fromJson(JSON.stringify(sample)))).toBe(JSON.stringify(sample));
     }),
   );
 });
 
-test('doubles keep their value', () => {
-  fc.assert(
+test('doubles keep their value', async () => {
+  await fc.assert(
     fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (n) => {
       expect(JSON.parse(toJson(fromJson(JSON.stringify(n))))).toBe(n + 0);
     }),
@@ -45,8 +45,8 @@ test.each([
   expect(toJson(fromJson(text))).toBe(stored);
 });
 
-test('64-bit integers keep every digit', () => {
-  fc.assert(
+test('64-bit integers keep every digit', async () => {
+  await fc.assert(
     fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (n) => {
       expect(toJson(fromJson(String(n)))).toBe(String(n));
     }),
@@ -70,11 +70,11 @@ test('a number beyond 64 bits is only passed on', () => {
   expect(toJson(fromJson('[18446744073709551615]'))).toBe('[18446744073709551615]');
 });
 
-test('objects of a list keep their own names, however many they share with the one before', () => {
+test('objects of a list keep their own names, however many they share with the one before', async () => {
   const entries = fc.array(fc.tuple(fc.nat(15).map(String), fc.nat()), { maxLength: 20, size: 'max' });
   const written = (members: Iterable<readonly [string, number]>): string =>
     `{${[...members].map(([name, n]) => `"${name}":${n}`).join(',')}}`;
-  fc.assert(
+  await fc.assert(
     fc.property(entries, entries, fc.array(fc.tuple(fc.nat(20), fc.nat(2))), (shared, own, cuts) => {
       const objects = cuts.map(([kept, added]) => [...shared.slice(0, kept), ...own.slice(0, added)]);
       expect(toJson(fromJson(`[${objects.map(written).join(',')}]`))).toBe(`[${objects.map((one) => written(new Map(one))).join(',')}]`);

@@ -1,10 +1,10 @@
 /** Powers of doubles, compared with the platform and with known results. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { powerOfDoubles } from './power.ts';
 
-test('is within two units of the last digit of the host', () => {
-  fc.assert(
+test('is within two units of the last digit of the host', async () => {
+  await fc.assert(
     fc.property(fc.double({ min: 1e-6, max: 1e6, noNaN: true }), fc.double({ min: -20, max: 20, noNaN: true }), (base, exponent) => {
       const host = base ** exponent;
       expect(Math.abs(powerOfDoubles(base, exponent) - host)).toBeLessThanOrEqual(Math.abs(host) * 2 ** -50);

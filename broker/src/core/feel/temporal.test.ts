@@ -1,5 +1,5 @@
 /** The calendar, durations and zones, compared with the platform. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { addMonths, dateOfEpochDay, epochDayOf, formatDay, weekdayOf, weekOfYear } from './calendar.ts';
 import { type DaysDuration, durationFromNanos, durationNanos, formatDaysDurationJson, parseDuration } from './duration.ts';
@@ -10,8 +10,8 @@ import { isZoneId, offsetAt, resolveLocal } from './zone.ts';
 const day = fc.integer({ min: -3_000_000, max: 3_000_000 });
 
 describe('the calendar', () => {
-  test('days and dates are two ways to say the same', () => {
-    fc.assert(
+  test('days and dates are two ways to say the same', async () => {
+    await fc.assert(
       fc.property(day, (days) => {
         const { year, month, day: dayOfMonth } = dateOfEpochDay(days);
         expect(epochDayOf(year, month, dayOfMonth)).toBe(days);
@@ -19,8 +19,8 @@ describe('the calendar', () => {
     );
   });
 
-  test('agrees with the host between the years 1 and 9999', () => {
-    fc.assert(
+  test('agrees with the host between the years 1 and 9999', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -719_162, max: 2_932_896 }), (days) => {
         const host = new Date(days * 86_400_000);
         expect(formatDay(days)).toBe(host.toISOString().slice(0, 10));
@@ -38,8 +38,8 @@ describe('the calendar', () => {
     expect(weekOfYear(parseDate(text)?.days ?? 0)).toBe(week);
   });
 
-  test('a month later is never in the month after that', () => {
-    fc.assert(
+  test('a month later is never in the month after that', async () => {
+    await fc.assert(
       fc.property(day, fc.integer({ min: -500, max: 500 }), (days, months) => {
         const from = dateOfEpochDay(days);
         const to = dateOfEpochDay(addMonths(days, months));
@@ -52,17 +52,17 @@ describe('the calendar', () => {
 describe('durations', () => {
   const duration = fc.bigInt({ min: -(10n ** 22n), max: 10n ** 22n }).map(durationFromNanos);
 
-  test('the JSON form is read as the same duration', () => {
-    fc.assert(
+  test('the JSON form is read as the same duration', async () => {
+    await fc.assert(
       fc.property(duration, (d) => {
         expect(parseDuration(formatDaysDurationJson(d))).toEqual(d);
       }),
     );
   });
 
-  test('adding and taking away again changes no point in time', () => {
+  test('adding and taking away again changes no point in time', async () => {
     const seconds = fc.integer({ min: -(10 ** 10), max: 10 ** 10 }).map((n): DaysDuration => durationFromNanos(BigInt(n) * 1_000_000_000n));
-    fc.assert(
+    await fc.assert(
       fc.property(day, seconds, fc.constantFrom(undefined, 'Europe/Berlin', 'America/New_York', 'Asia/Kolkata'), (days, d, id) => {
         const start = zonedDateTime(days, 43_200_000_000_000, id === undefined ? undefined : { id, offsetSeconds: 0 });
         const there = addTemporals(start, d);
@@ -71,8 +71,8 @@ describe('durations', () => {
     );
   });
 
-  test('nanoseconds survive', () => {
-    fc.assert(
+  test('nanoseconds survive', async () => {
+    await fc.assert(
       fc.property(duration, (d) => {
         expect(durationFromNanos(durationNanos(d))).toEqual(d);
       }),
@@ -113,9 +113,9 @@ describe('zones', () => {
     expect(offset('300000-07-31T12:00:00@America/New_York')).toBe(-14_400);
   });
 
-  test('every local time has an offset that holds at its instant', () => {
+  test('every local time has an offset that holds at its instant', async () => {
     const zone = fc.constantFrom('Europe/Berlin', 'America/New_York', 'Australia/Lord_Howe', 'Asia/Kathmandu', 'Pacific/Apia');
-    fc.assert(
+    await fc.assert(
       fc.property(zone, fc.integer({ min: 0, max: 2_000_000_000 }), (id, local) => {
         const resolved = resolveLocal(id, local);
         expect(offsetAt(id, local + resolved.shiftSeconds - resolved.offsetSeconds)).toBe(resolved.offsetSeconds);

@@ -1,5 +1,5 @@
 /** Packets and properties as bytes: they come back as they were, and other bytes are refused. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodePacket, encodePacket, PACKET_BYTES_MAX, sizeOfPacket } from './packet-codec.ts';
 import { decodeProperties, encodeProperties, findLeader, type MemberProperties, type PartitionRole } from './properties.ts';
@@ -41,8 +41,8 @@ const PROPERTIES: MemberProperties = {
 };
 
 describe('a packet', () => {
-  it('comes back as it was, and has the size that was foreseen', () => {
-    fc.assert(
+  it('comes back as it was, and has the size that was foreseen', async () => {
+    await fc.assert(
       fc.property(anyPacket, (packet) => {
         const bytes = encodePacket(packet);
         expect(bytes.length).toBe(sizeOfPacket(packet));
@@ -51,9 +51,9 @@ describe('a packet', () => {
     );
   });
 
-  it('is refused with a reason when the bytes are cut, longer or others', () => {
+  it('is refused with a reason when the bytes are cut, longer or others', async () => {
     const isRefused = (bytes: Uint8Array): boolean => 'problem' in decodePacket(bytes);
-    fc.assert(
+    await fc.assert(
       fc.property(anyPacket, fc.nat(), (packet, cut) => {
         const bytes = encodePacket(packet);
         expect(isRefused(bytes.subarray(0, cut % bytes.length))).toBe(true);
@@ -66,8 +66,10 @@ describe('a packet', () => {
     expect(decodePacket(new Uint8Array(PACKET_BYTES_MAX + 1))).toHaveProperty('problem');
   });
 
-  it('never makes the reader throw', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => typeof decodePacket(Uint8Array.of(1, ...bytes)) === 'object'));
+  it('never makes the reader throw', async () => {
+    await fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => typeof decodePacket(Uint8Array.of(1, ...bytes)) === 'object'),
+    );
   });
 });
 

@@ -1,7 +1,7 @@
 /** Breaks valid models at random. Reading them never throws, ends soon, and gives problems. */
 
 import { readdirSync, readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readBpmn } from './bpmn-model.ts';
 import { PROBLEMS_MAX } from './problem.ts';
@@ -28,15 +28,15 @@ const model = fc.constantFrom(...models);
 const place = fc.double({ min: 0, max: 1, noNaN: true });
 
 describe('broken models', () => {
-  it('cut anywhere', () => {
-    fc.assert(
+  it('cut anywhere', async () => {
+    await fc.assert(
       fc.property(model, place, (xml, at) => expectSound(xml.slice(0, Math.floor(at * xml.length)))),
       { numRuns: 200 },
     );
   });
 
-  it('with a piece left out', () => {
-    fc.assert(
+  it('with a piece left out', async () => {
+    await fc.assert(
       fc.property(model, place, fc.integer({ min: 1, max: 60 }), (xml, at, length) => {
         const from = Math.floor(at * xml.length);
         expectSound(xml.slice(0, from) + xml.slice(from + length));
@@ -45,8 +45,8 @@ describe('broken models', () => {
     );
   });
 
-  it('with a tag left out or doubled', () => {
-    fc.assert(
+  it('with a tag left out or doubled', async () => {
+    await fc.assert(
       fc.property(model, place, fc.constantFrom(0, 2), (xml, at, times) => {
         const tags = [...xml.matchAll(/<[a-z][^>]*\/>/g)];
         const chosen = tags[Math.floor(at * tags.length)];
@@ -57,9 +57,9 @@ describe('broken models', () => {
     );
   });
 
-  it('with an attribute that says something else', () => {
+  it('with an attribute that says something else', async () => {
     const value = fc.constantFrom('', '=', '=1 +', '=x', 'x', 'true', 'false', '0', '-1', 'start', 'process', '__proto__', 'constructor');
-    fc.assert(
+    await fc.assert(
       fc.property(model, place, value, (xml, at, other) => {
         const attributes = [...xml.matchAll(/="[^"]*"/g)];
         const chosen = attributes[Math.floor(at * attributes.length)];
@@ -75,8 +75,8 @@ describe('broken models', () => {
     expect(readBpmn(xml.replace('name="told"', 'name="=1 +"'))).toHaveProperty('processes');
   });
 
-  it('with one element under the name of another', () => {
-    fc.assert(
+  it('with one element under the name of another', async () => {
+    await fc.assert(
       fc.property(model, place, place, (xml, one, two) => {
         const names = [...new Set([...xml.matchAll(/<bpmn:(\w+)/g)].map((match) => match[1] ?? ''))];
         const [from, to] = [names[Math.floor(one * names.length)], names[Math.floor(two * names.length)]];

@@ -1,5 +1,5 @@
 /** The records of a batch come back as they were, also when some are skipped, and from older logs. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { BatchReader, BatchWriter, ReusingBatchReader } from './batch-codec.ts';
 import type { AnyRecord } from './record.ts';
@@ -38,15 +38,15 @@ function packed(batch: readonly AnyRecord[], source: string): Uint8Array {
   return writer.take();
 }
 
-test('a reusing reader makes one record and one value for many', () => {
-  const batch = fc.sample(anyRecord('JOB'), 5).map((record, timestampMs) => ({ ...record, timestampMs, ...NO_CALLER }));
+test('a reusing reader makes one record and one value for many', async () => {
+  const batch = (await fc.sample(anyRecord('JOB'), 5)).map((record, timestampMs) => ({ ...record, timestampMs, ...NO_CALLER }));
   const read = new ReusingBatchReader(packed(batch, '')).rest();
   expect(new Set(read.flatMap((record) => [record, record.value])).size).toBe(2);
 });
 
 describe('records of a batch', () => {
-  test('survive', () => {
-    fc.assert(
+  test('survive', async () => {
+    await fc.assert(
       fc.property(records, fc.constantFrom(...texts), (batch, source) => {
         expect(new BatchReader(packed(batch, source)).rest()).toEqual(batch);
       }),
@@ -56,9 +56,9 @@ describe('records of a batch', () => {
 
   test.each([{ Reader: BatchReader }, { Reader: ReusingBatchReader }])(
     'are the same in $Reader.name if others are skipped',
-    ({ Reader }) => {
-      fc.assert(
-        fc.property(records, fc.infiniteStream(fc.boolean()), (batch, isWanted) => {
+    async ({ Reader }) => {
+      await fc.assert(
+        fc.property(records, fc.iterator(fc.boolean(), { minLength: Number.POSITIVE_INFINITY }), (batch, isWanted) => {
           const reader = new Reader(packed(batch, texts[1] ?? ''));
           for (const record of batch) {
             reader.next();
@@ -71,8 +71,8 @@ describe('records of a batch', () => {
     },
   );
 
-  test('can be those of several batches behind one another, in the forms of several versions', () => {
-    fc.assert(
+  test('can be those of several batches behind one another, in the forms of several versions', async () => {
+    await fc.assert(
       fc.property(records, records, (first, second) => {
         const older = first.map((record) => {
           const bytes = encodeRecord(record);

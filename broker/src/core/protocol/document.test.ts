@@ -1,11 +1,11 @@
 /** Documents are taken apart and put together without changing a value. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { countedMembers, documentEntries, documentMembers, documentOf } from './document.ts';
 
-test('agrees with a JSON parser on any object, with any white space', () => {
+test('agrees with a JSON parser on any object, with any white space', async () => {
   const indent = fc.constantFrom(undefined, 1, '\t', '\n ');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(fc.string({ unit: 'grapheme' }), fc.jsonValue()), indent, (object, space) => {
       const entries = documentEntries(JSON.stringify(object, null, space));
       expect([...entries.keys()].sort()).toEqual(Object.keys(object).sort());
@@ -14,8 +14,8 @@ test('agrees with a JSON parser on any object, with any white space', () => {
   );
 });
 
-test('the number of members changes nothing about them', () => {
-  fc.assert(
+test('the number of members changes nothing about them', async () => {
+  await fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.jsonValue()), (object) => {
       const text = JSON.stringify(object);
       expect(countedMembers(text, Object.keys(object).length)).toEqual(documentMembers(text));
@@ -58,8 +58,8 @@ test('what is put together comes apart as it was', () => {
   ]);
 });
 
-test('names are written as JSON.stringify writes them', () => {
-  fc.assert(
+test('names are written as JSON.stringify writes them', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.string({ unit: 'binary' }), fc.constantFrom('\n', '\ud800')), (name) => {
       expect(documentOf([[name, '1']])).toBe(`{${JSON.stringify(name)}:1}`);
     }),

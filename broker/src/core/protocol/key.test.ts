@@ -1,5 +1,5 @@
 /** Keys: what a counter looks like on the wire, and back. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { counterOfKey, partitionNumber, partitionOfKey, wireKey } from './key.ts';
 
@@ -7,8 +7,8 @@ test('partition 1 of cluster 0 looks like Zeebe', () => {
   expect(wireKey(partitionNumber(0, 1), 5)).toBe(2251799813685253n);
 });
 
-test('every counter of every partition comes back', () => {
-  fc.assert(
+test('every counter of every partition comes back', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 0, max: 15 }),
       fc.integer({ min: 1, max: 63 }),

@@ -1,5 +1,5 @@
 /** The message hash against an independent one over real UTF-8 bytes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { partitionOfMessage } from './partition-of-message.ts';
 
@@ -10,8 +10,8 @@ function oracle(key: string, count: number): number {
   return Number(rest < 0n ? -rest : rest) + 1;
 }
 
-test('every text goes where the hash of its signed UTF-8 bytes says', () => {
-  fc.assert(
+test('every text goes where the hash of its signed UTF-8 bytes says', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), fc.integer({ min: 1, max: 63 }), (key, count) => {
       expect(partitionOfMessage(key, count)).toBe(oracle(key, count));
     }),

@@ -2,7 +2,7 @@
  * Every value type survives the codec, older data still reads, and bytes that were once written
  * stay readable: the golden ones below.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ByteReader, ByteWriter } from './bytes.ts';
 import { int, list, shape, text } from './field.ts';
@@ -15,8 +15,8 @@ import { type ValueTypeName, valueTypes } from './value-types.ts';
 const names = Object.keys(valueTypes) as ValueTypeName[];
 
 describe('record codec', () => {
-  test.each(names)('%s survives', (name) => {
-    fc.assert(
+  test.each(names)('%s survives', async (name) => {
+    await fc.assert(
       fc.property(anyRecord(name), (record) => {
         expect(decodeRecord(encodeRecord(record))).toEqual(record);
       }),
@@ -24,9 +24,9 @@ describe('record codec', () => {
     );
   });
 
-  test.each(names)('%s is valid JSON', (name) => {
+  test.each(names)('%s is valid JSON', async (name) => {
     const origin = { partition: 5, deploymentPartition: 1, partitionId: 5, brokerVersion: '0.1.0' };
-    fc.assert(
+    await fc.assert(
       fc.property(anyRecord(name), (record) => {
         expect(JSON.parse(recordJson(record, origin))).toMatchObject({ valueType: name, intent: record.intent });
       }),
@@ -43,8 +43,8 @@ describe('record codec', () => {
     expect(valueTypes.JOB.codec.read(new ByteReader(out.take()))).toEqual(value);
   });
 
-  test('text of any length and of any script', () => {
-    fc.assert(
+  test('text of any length and of any script', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 5000 }), (value) => {
         const out = new ByteWriter();
         out.text(value);
@@ -63,8 +63,8 @@ describe('record codec', () => {
     }
   });
 
-  test('every safe integer', () => {
-    fc.assert(
+  test('every safe integer', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), fc.integer({ min: 0, max: 52 }), (large, shift) => {
         const value = Math.floor(large / 2 ** shift);
         const out = new ByteWriter();

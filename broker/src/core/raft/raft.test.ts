@@ -2,7 +2,7 @@
  * Tests single parts of the Raft core that the test files of etcd do not cover: entries with
  * several indexes, rejections, reads.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeConfigChange, encodeConfigChange } from './config-change.ts';
 import { changeConfiguration, EMPTY_CONFIGURATION } from './configuration.ts';
@@ -59,8 +59,8 @@ function createGroup(options: Partial<RaftOptions> = {}, voters: readonly number
 }
 
 describe('majorities', () => {
-  it('commit what more than half have', () => {
-    fc.assert(
+  it('commit what more than half have', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(100), { minLength: 1, maxLength: 9 }), (indexes) => {
         const voters = indexes.map((_, index) => index);
         const committed = quorumIndex({ voters, outgoing: [] }, (id) => indexes[id] ?? 0);
@@ -80,9 +80,9 @@ describe('majorities', () => {
 });
 
 describe('terms of a log', () => {
-  it('are those of a plain list, however it was written, cut and compacted', () => {
+  it('are those of a plain list, however it was written, cut and compacted', async () => {
     const step = fc.record({ back: fc.nat(5), count: fc.integer({ min: 1, max: 4 }), newTerm: fc.boolean(), compact: fc.nat(3) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const runs = new TermRuns(0, 0, []);
         let list = [0];

@@ -1,5 +1,5 @@
 /** Tests how the bytes of a connection become messages. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LENGTH_BYTES, MessageAssembler } from './message-assembler.ts';
 import { MESSAGE_BYTES_MAX } from './network.ts';
@@ -10,8 +10,8 @@ function framed(message: Uint8Array): Buffer {
   return Buffer.concat([length, message]);
 }
 
-test('messages stay whole, wherever chunks end and although each chunk is overwritten', () => {
-  fc.assert(
+test('messages stay whole, wherever chunks end and although each chunk is overwritten', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 40 })), fc.integer({ min: 1, max: 100 }), (messages, chunkBytes) => {
       const received: Uint8Array[] = [];
       const assembler = new MessageAssembler((message) => received.push(message));

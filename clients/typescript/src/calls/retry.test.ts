@@ -1,6 +1,6 @@
 /** The table of what may be repeated, and the waits. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { type ErrorCode, MillraceError } from '../errors/errors.ts';
 import { backoffMs, callWithRetries, mayRetry, retryPolicy } from './retry.ts';
@@ -48,11 +48,11 @@ describe('retry', () => {
     expect(pause.mock.calls).toEqual([[901], [901], [901]]);
   });
 
-  it('waits a random part of a bound that doubles up to its limit', () => {
+  it('waits a random part of a bound that doubles up to its limit', async () => {
     const policy = retryPolicy(undefined);
     expect([1, 2, 3, 6, 7, 50].map((attempt) => backoffMs(policy, attempt, () => 1))).toEqual([100, 200, 400, 3_200, 5_000, 5_000]);
     const random = fc.double({ min: 0, max: 1, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 60 }), random, (attempt, part) => {
         const waitMs = backoffMs(policy, attempt, () => part);
         return waitMs >= 0 && waitMs <= 5_000;

@@ -1,5 +1,5 @@
 /** No digit is lost and nothing else changes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parseJson, stringifyJson } from './json.ts';
 
@@ -28,8 +28,8 @@ const documents = fc.letrec((tie) => ({
 })).value;
 
 describe('json', () => {
-  it('brings back every document, digits and tricky strings included', () => {
-    fc.assert(
+  it('brings back every document, digits and tricky strings included', async () => {
+    await fc.assert(
       fc.property(documents, (document) => {
         const text = stringifyJson(document);
         const back = parseJson(text ?? '');
@@ -40,8 +40,8 @@ describe('json', () => {
     );
   });
 
-  it('equals the native functions where no digits are at stake', () => {
-    fc.assert(
+  it('equals the native functions where no digits are at stake', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (document) => {
         const text = JSON.stringify(document);
         if (!/\d{20}/.test(text)) expect(stringifyJson(document)).toBe(text);

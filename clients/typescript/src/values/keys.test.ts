@@ -1,11 +1,11 @@
 /** Keys there and back, and what is no key. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { type JobKey, key, keyFromWire, keyToWire, type ProcessInstanceKey } from './keys.ts';
 
 describe('keys', () => {
-  it('bring every 64-bit integer there and back', () => {
-    fc.assert(fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (value) => keyToWire(keyFromWire(value)) === value));
+  it('bring every 64-bit integer there and back', async () => {
+    await fc.assert(fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (value) => keyToWire(keyFromWire(value)) === value));
   });
 
   it.each(['', 'abc', '1.5', '9223372036854775808', '-9223372036854775809', '0x10', ' 1', 2251799813685249, null, undefined])(

@@ -1,5 +1,5 @@
 /** Tests moves on a network that loses, repeats and delays, and while the fleet changes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { clusterOfKey } from '../../protocol/key.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
@@ -28,7 +28,7 @@ function frozen(lost: string): { readonly fleet: MovingFleet; readonly key: bigi
   return { fleet, key };
 }
 
-test('one copy runs, each message arrives once, and nothing is left, whatever the network does', () => {
+test('one copy runs, each message arrives once, and nothing is left, whatever the network does', async () => {
   const kind = fc.constantFrom('move', 'move', 'call off', 'publish', 'publish', 'wait');
   const steps = fc.array(fc.record({ kind, clusterId: fc.integer({ min: 0, max: 2 }) }), { minLength: 8, maxLength: 20 });
   const fates = fc.array(fc.constantFrom(...FATES), { maxLength: 80, size: 'max' });
@@ -63,7 +63,7 @@ test('one copy runs, each message arrives once, and nothing is left, whatever th
     fleet.checkReplay();
     moves += fleet.events('INSTANCE_MOVE', 'MOVED').length;
   });
-  fc.assert(property, { numRuns: Number(process.env['RUNS'] ?? 25) });
+  await fc.assert(property, { numRuns: Number(process.env['RUNS'] ?? 25) });
   expect(moves).toBeGreaterThan(0);
 }, 200_000);
 

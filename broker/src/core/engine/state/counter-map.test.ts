@@ -2,7 +2,7 @@
  * Compares the map of counters with JavaScript's Map, with few keys that collide and with many keys
  * that make it grow.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CounterMap } from './counter-map.ts';
 
@@ -10,8 +10,8 @@ import { CounterMap } from './counter-map.ts';
 const key = fc.oneof(fc.integer({ min: 0, max: 40 }), fc.constantFrom(1, 1024, 2 ** 31, 2 ** 31 + 1024, 2 ** 51, 2 ** 51 + 1, -1));
 const change = fc.tuple(key, fc.option(fc.integer(), { nil: undefined, freq: 2 }));
 
-test('holds what a Map holds, whatever comes and goes', () => {
-  fc.assert(
+test('holds what a Map holds, whatever comes and goes', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 400 }), (changes) => {
       const map = new CounterMap<number>();
       const model = new Map<number, number>();

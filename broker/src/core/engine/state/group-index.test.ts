@@ -2,7 +2,7 @@
  * Tests that groups stay sorted and without duplicates, in whatever order rows are added, removed and
  * restored, and that names of groups never collide.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type ElementInstanceRow, ElementInstances } from './element-instances.ts';
 import { groupName, OrderedGroups } from './group-index.ts';
@@ -10,9 +10,9 @@ import { Residency } from './residency.ts';
 import { UndoLog } from './undo-log.ts';
 import { Variables } from './variables.ts';
 
-test('a group is the sorted set of what was added and not removed', () => {
+test('a group is the sorted set of what was added and not removed', async () => {
   const moves = fc.array(fc.tuple(fc.boolean(), fc.integer({ min: 0, max: 20 })));
-  fc.assert(
+  await fc.assert(
     fc.property(moves, (steps) => {
       const groups = new OrderedGroups<number>((a, b) => a - b);
       const expected = new Set<number>();

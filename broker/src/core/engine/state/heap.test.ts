@@ -1,5 +1,5 @@
 /** Tests the order of the heap, and that the index of due dates is right and does not grow with what has gone. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DueIndex, Heap, UNCHECKED_SIZE_MAX } from './heap.ts';
 import { Table } from './table.ts';
@@ -11,7 +11,7 @@ function timers() {
   return { undoLog, table, index: new DueIndex(table, ({ dueAtMs }) => dueAtMs) };
 }
 
-test('a large heap keeps its current entries in order while it drops outdated ones', () => {
+test('a large heap keeps its current entries in order while it drops outdated ones', async () => {
   const numbers = fc.uniqueArray(fc.nat(), { minLength: 3 * UNCHECKED_SIZE_MAX, maxLength: 4 * UNCHECKED_SIZE_MAX });
   const property = fc.property(numbers, (all) => {
     const current = new Set(all);
@@ -28,12 +28,12 @@ test('a large heap keeps its current entries in order while it drops outdated on
     const popped = Array.from({ length: heap.size }, () => heap.pop() as number);
     expect(popped.filter((number) => current.has(number))).toEqual([...current].sort((a, b) => a - b));
   });
-  fc.assert(property, { numRuns: 5, endOnFailure: true });
+  await fc.assert(property, { numRuns: 5, endOnFailure: true });
 });
 
-test('the index has the due dates of the rows, also after steps that were undone', () => {
+test('the index has the due dates of the rows, also after steps that were undone', async () => {
   const change = fc.record({ key: fc.nat(20), dueAtMs: fc.option(fc.nat(10)) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.record({ changes: fc.array(change), isUndone: fc.boolean() })), (steps) => {
       const { undoLog, table, index } = timers();
       for (const { changes, isUndone } of steps) {

@@ -1,5 +1,5 @@
 /** Tests that the index of free subscriptions finds the same as a search through all of them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { valueTypes } from '../../protocol/value-types.ts';
 import { MessageSubscriptions } from './message-subscriptions.ts';
@@ -15,8 +15,8 @@ const change = fc.record({
   elementInstanceKey: fc.bigInt({ min: 0n, max: 2n ** 63n - 1n }),
 });
 
-test('each process has the free subscription of its lowest element first, whatever came and went', () => {
-  fc.assert(
+test('each process has the free subscription of its lowest element first, whatever came and went', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { size: 'medium' }), (changes) => {
       const subscriptions = new MessageSubscriptions(new UndoLog(), new Residency());
       for (const { key, state, ...members } of changes) {

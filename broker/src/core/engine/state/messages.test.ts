@@ -4,7 +4,7 @@
  * undo.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { valueTypes } from '../../protocol/value-types.ts';
 import { Messages } from './messages.ts';
@@ -23,13 +23,13 @@ function searched(messages: Messages, bpmnProcessId: string): number | undefined
   return keys.length === 0 ? undefined : Math.min(...keys);
 }
 
-test('the oldest message for a process is found, whatever was given, taken back, expired or undone', () => {
+test('the oldest message for a process is found, whatever was given, taken back, expired or undone', async () => {
   const move = fc.tuple(
     fc.constantFrom('publish', 'give', 'give', 'give', 'back', 'expire', 'undo'),
     fc.nat(),
     fc.constantFrom(...processes),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(move, { minLength: 60, maxLength: 300 }), (moves) => {
       const undoLog = new UndoLog();
       const messages = new Messages(undoLog, new Residency());

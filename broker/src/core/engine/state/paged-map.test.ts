@@ -1,13 +1,13 @@
 /** The paged map against a `Map`, and the memory that it keeps. */
 import { setFlagsFromString } from 'node:v8';
 import { runInThisContext } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CounterMap } from './counter-map.ts';
 import { PIECES, pieceOfCounter } from './counter-pieces.ts';
 import { PagedMap } from './paged-map.ts';
 
-test('it has what a Map has, while pieces become empty and are used again', () => {
+test('it has what a Map has, while pieces become empty and are used again', async () => {
   const keys = fc.tuple(fc.constantFrom(0, 2 ** 14, 2 ** 20, 2 ** 24, 2 ** 40), fc.nat(2)).map(([first, offset]) => first + offset);
   const property = fc.property(fc.array(fc.tuple(keys, fc.boolean()), { size: 'large' }), (steps) => {
     const [map, expected] = [new PagedMap<number, number>(), new Map<number, number>()];
@@ -18,7 +18,7 @@ test('it has what a Map has, while pieces become empty and are used again', () =
     }
     expect([map.size, new Map(map.entries())]).toEqual([expected.size, expected]);
   });
-  fc.assert(property, { numRuns: 20 });
+  await fc.assert(property, { numRuns: 20 });
 });
 
 test('counters that have passed through it leave no pieces behind', () => {
@@ -52,27 +52,30 @@ test('it keeps its hidden class when its counters leave the first piece', async 
   expect(haveSameClass(fresh, grown)).toBe(true);
 });
 
-test.each([0, 2 ** 24 - 9000, 2 ** 31 - 9000, 2 ** 45])('it has what a Map has while its window grows and moves, from %d on', (first) => {
-  const [map, expected] = [new PagedMap<number, number>(), new Map<number, number>()];
-  const wrong: number[] = [];
-  let last = first;
-  for (const [value, random] of fc.sample(fc.noBias(fc.nat()), { numRuns: 12_000, seed: 1 }).entries()) {
-    last += value === 7000 ? 50_000 : random % 7;
-    // Counters that are a power of two apart may have the same slot.
-    const other = last - (random % 3 === 0 ? -(2 ** (random % 16)) : random % 2 ** (value % 15));
-    for (const key of other < last && random % 5 === 0 ? [last, other] : [last]) {
-      if (map.set(key, value) !== expected.get(key)) wrong.push(key);
-      expected.set(key, value);
+test.each([0, 2 ** 24 - 9000, 2 ** 31 - 9000, 2 ** 45])(
+  'it has what a Map has while its window grows and moves, from %d on',
+  async (first) => {
+    const [map, expected] = [new PagedMap<number, number>(), new Map<number, number>()];
+    const wrong: number[] = [];
+    let last = first;
+    for (const [value, random] of (await fc.sample(fc.noBias(fc.nat()), { numRuns: 12_000, seed: 1 })).entries()) {
+      last += value === 7000 ? 50_000 : random % 7;
+      // Counters that are a power of two apart may have the same slot.
+      const other = last - (random % 3 === 0 ? -(2 ** (random % 16)) : random % 2 ** (value % 15));
+      for (const key of other < last && random % 5 === 0 ? [last, other] : [last]) {
+        if (map.set(key, value) !== expected.get(key)) wrong.push(key);
+        expected.set(key, value);
+      }
+      if (map.get(other) !== expected.get(other) || map.delete(other) !== expected.get(other)) wrong.push(other);
+      expected.delete(other);
     }
-    if (map.get(other) !== expected.get(other) || map.delete(other) !== expected.get(other)) wrong.push(other);
-    expected.delete(other);
-  }
-  expect(wrong).toEqual([]);
-  const sorted = (entries: Iterable<[number, number]>): string => [...entries].sort(([a], [b]) => a - b).join(' ');
-  expect([map.size, sorted(map.entries()), sorted(map.newestEntries(last))]).toEqual([expected.size, sorted(expected), sorted(expected)]);
-  const byPiece = [...expected.keys()].sort((a, b) => pieceOfCounter(a) - pieceOfCounter(b) || a - b);
-  expect(Array.from({ length: PIECES }, (_, piece) => map.countersOf(piece)).flat()).toEqual(byPiece);
-});
+    expect(wrong).toEqual([]);
+    const sorted = (entries: Iterable<[number, number]>): string => [...entries].sort(([a], [b]) => a - b).join(' ');
+    expect([map.size, sorted(map.entries()), sorted(map.newestEntries(last))]).toEqual([expected.size, sorted(expected), sorted(expected)]);
+    const byPiece = [...expected.keys()].sort((a, b) => pieceOfCounter(a) - pieceOfCounter(b) || a - b);
+    expect(Array.from({ length: PIECES }, (_, piece) => map.countersOf(piece)).flat()).toEqual(byPiece);
+  },
+);
 
 test.each([
   { distance: 14, open: 500, isHashed: false },

@@ -1,5 +1,5 @@
 /** Tests which changes a table hands to the store. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type RowChange, Table } from './table.ts';
 import { UndoLog } from './undo-log.ts';
@@ -11,8 +11,8 @@ const step = fc.record({
   isStored: fc.boolean(),
 });
 
-test('the store has the rows of the table after each hand-over, and deletes only rows that it has', () => {
-  fc.assert(
+test('the store has the rows of the table after each hand-over, and deletes only rows that it has', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const undoLog = new UndoLog();
       const table = new Table<number, object>('jobs', undoLog);

@@ -1,5 +1,5 @@
 /** Compares the taken flows of a scope with a plain list, through changes, undone steps and loads. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ElementInstances } from './element-instances.ts';
 import { Residency } from './residency.ts';
@@ -36,9 +36,9 @@ function expectAnswers(elements: ElementInstances, list: readonly TakenFlow[]): 
   expect(tokensOf(elements.flows.get(SCOPE))).toBe(list.reduce((sum, { count }) => sum + count, 0));
 }
 
-test('each row keeps the list that it had, and all answers follow from the present one', () => {
+test('each row keeps the list that it had, and all answers follow from the present one', async () => {
   let longLists = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
       const undoLog = new UndoLog();
       const elements = new ElementInstances(undoLog, new Residency());

@@ -2,7 +2,7 @@
  * Regular expressions. They are compared with JavaScript where both mean the same, and with results
  * of Java elsewhere. Every search ends.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { EvaluationError, Run } from '../run.ts';
 import { compilePattern, matchesOf } from './pattern.ts';
@@ -39,9 +39,9 @@ const shared = fc.letrec<{ any: string; atom: string }>((tie) => ({
     .map((parts) => parts.join('')),
 })).any;
 
-test('agrees with the host on what it may be asked', () => {
+test('agrees with the host on what it may be asked', async () => {
   const input = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '1', ' '), maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(shared, input, (text, sample) => {
       const host = [...sample.matchAll(new RegExp(text, 'gu'))].map((match) => `${match.index}-${match.index + match[0].length}`);
       let ours: readonly string[] | undefined;

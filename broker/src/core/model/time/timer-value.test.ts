@@ -2,7 +2,7 @@
  * Dates, durations, cycles and cron expressions, valid and invalid ones. Due dates are written as
  * ISO texts.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isProblem } from '../../protocol/problem.ts';
 import { nextCronMs, parseCron } from './cron.ts';
@@ -255,9 +255,9 @@ describe('cron', () => {
     '*-5 * * * * *',
   ])('%j is none', (text) => expect(isProblem(parseTimerCycle(text))).toBe(true));
 
-  it('fits every field of the due date, which lies after now', () => {
+  it('fits every field of the due date, which lies after now', async () => {
     const field = (last: number) => fc.oneof(fc.constant('*'), fc.integer({ min: 1, max: last }).map(String));
-    fc.assert(
+    await fc.assert(
       fc.property(
         field(59),
         field(59),
@@ -280,7 +280,7 @@ describe('cron', () => {
 });
 
 describe('any text', () => {
-  it('is a value or a problem', () => {
+  it('is a value or a problem', async () => {
     const piece = fc.constantFrom(
       'R',
       '/',
@@ -305,7 +305,7 @@ describe('any text', () => {
       'MON',
       '2030-01-01T00:00:00Z',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 16 }), (pieces) => {
         for (const parse of [parseTimerDate, parseTimerDuration, parseTimerCycle]) {
           const parsed = parse(pieces.join(''));

@@ -2,7 +2,7 @@
  * Which XML is accepted, where the others have their problem, and that large files are refused
  * quickly.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isProblem } from '../../protocol/problem.ts';
 import { extensions, reference, type XmlElement } from './xml-element.ts';
@@ -157,8 +157,8 @@ describe('any text', () => {
     '\u00e4',
     '#x41',
   ];
-  it('gives a tree or a problem', () => {
-    fc.assert(
+  it('gives a tree or a problem', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom(...pieces), { maxLength: 40 }), (parts) => {
         const document = readXml(parts.join(''));
         expect(!isProblem(document) || /^Expected .+, but .+/.test(document.problem)).toBe(true);

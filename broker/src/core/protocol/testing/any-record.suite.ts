@@ -1,5 +1,5 @@
 /** Random records of every value type, for property tests. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Field } from '../field.ts';
 import { type AnyRecord, RANDOM_BYTES, REJECTION_TYPES } from '../record.ts';
 import { type ValueTypeName, valueTypes } from '../value-types.ts';

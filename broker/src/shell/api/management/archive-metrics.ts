@@ -1,5 +1,5 @@
 /** Metrics of the archive. Followers have only the counter, so that `increase` sees the first gap of a new leader. */
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import type { ArchiveStatus } from '../../downstream/archive/writing/partition-archiver.ts';
 import type { ManagementView } from './page-request.ts';
 

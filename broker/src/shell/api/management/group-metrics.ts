@@ -1,6 +1,6 @@
 /** Metrics of the cluster as a group: whether each partition has a leader, which members follow, and how the clocks compare. */
 
-import { Gauge, type Registry } from 'prom-client';
+import { Gauge, type Registry } from '@prometheus-io/client';
 import { criticalZones } from '../../cluster/plan/zones.ts';
 import type { ReplicaView } from '../../gateway/service/gateway-context.ts';
 import type { ManagementView } from './page-request.ts';

@@ -1,4 +1,4 @@
-/** Writes histograms of durations. Those who measure keep the buckets, and the histogram type of prom-client cannot take them over. */
+/** Writes histograms of durations. Those who measure keep the buckets, and the histogram type of the library cannot take them over. */
 
 export interface HistogramMetric {
   readonly name: string;

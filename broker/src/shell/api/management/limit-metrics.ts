@@ -1,5 +1,5 @@
 /** Metrics of the limits of job types. Only the leader of a partition has its samples, so a sum over all brokers is right. */
-import { Gauge, type Registry } from 'prom-client';
+import { Gauge, type Registry } from '@prometheus-io/client';
 import { LENDER_PARTITION_ID, type LimitUse } from '../../../core/protocol/values/job-limit.ts';
 import { labelText } from '../../platform/label-text.ts';
 import type { ManagementView } from './page-request.ts';

@@ -1,5 +1,5 @@
 /** Metrics of the link to the other clusters of a fleet. A broker that is in no fleet has no samples. */
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import type { ManagementView } from './page-request.ts';
 
 const counters = {

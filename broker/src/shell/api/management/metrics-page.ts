@@ -3,7 +3,7 @@
  * plain numbers, which are read with each request.
  */
 
-import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import { Counter, collectDefaultMetrics, Gauge, Registry } from '@prometheus-io/client';
 import { statusName } from '../../../core/protocol/status.ts';
 import { LATENCY_BOUNDS_MS, type MethodMetrics } from '../../gateway/service/gateway-metrics.ts';
 import type { PartitionStatus } from '../../partition/replica/partition.ts';

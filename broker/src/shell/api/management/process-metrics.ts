@@ -2,7 +2,7 @@
  * Metrics of what the processes do: active instances, open incidents and waiting jobs. They come from
  * the read model, so there are none without it.
  */
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { jobsByPhase } from '../../../summaries/job-counts.ts';
 import type { Statistics } from '../../downstream/read-model/questions.ts';

@@ -1,5 +1,5 @@
 /** The metrics of a proxy: those of a gateway, and how it sees each cluster. */
-import { Counter, Gauge, Registry } from 'prom-client';
+import { Counter, Gauge, Registry } from '@prometheus-io/client';
 import { statusName } from '../../../core/protocol/status.ts';
 import type { ClusterRoute } from '../../gateway/proxy/cluster-route.ts';
 import type { FleetClusters } from '../../gateway/proxy/fleet-clusters.ts';
@@ -88,7 +88,7 @@ function createRegistry(view: ProxyView): Registry {
     },
   });
   for (const [name, { help, label, read }] of Object.entries(metrics)) {
-    const metric: Pick<Counter, 'reset' | 'inc'> = new (name.endsWith('_total') ? Counter : Gauge)({
+    const metric: Pick<Counter<string>, 'reset' | 'inc'> = new (name.endsWith('_total') ? Counter : Gauge)({
       name: `millrace_proxy_cluster_${name}`,
       help,
       labelNames: label === undefined ? ['cluster'] : ['cluster', label],

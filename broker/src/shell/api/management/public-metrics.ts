@@ -1,6 +1,6 @@
 /** What a scrape without credentials may see of the metrics. */
 import { hostname as machineName } from 'node:os';
-import type { Registry } from 'prom-client';
+import type { Registry } from '@prometheus-io/client';
 import type { AccessSettings } from '../access/access-file.ts';
 
 /** Labels that name a process or a job type. */

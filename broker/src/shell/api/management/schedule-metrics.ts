@@ -1,5 +1,5 @@
 /** Metrics of schedules. Only the leader of a partition has its samples. No label names a schedule, because there may be one for each customer. */
-import { Gauge, type Registry } from 'prom-client';
+import { Gauge, type Registry } from '@prometheus-io/client';
 import type { ManagementView } from './page-request.ts';
 
 const gauges = {

@@ -1,5 +1,5 @@
 /** Metrics of the certificates in use, and of files whose change could not be loaded. */
-import { Gauge, type Registry } from 'prom-client';
+import { Gauge, type Registry } from '@prometheus-io/client';
 import type { Validity } from '../../platform/certificate-files.ts';
 import type { ProcessView } from './page-request.ts';
 

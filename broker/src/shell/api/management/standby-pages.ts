@@ -1,5 +1,5 @@
 /** The management pages of a standby. */
-import { Gauge, Registry } from 'prom-client';
+import { Gauge, Registry } from '@prometheus-io/client';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { PROMOTION_MODES, type Standby, type StandbyStatus } from '../../downstream/standby/standby.ts';
 import { operations } from '../../gateway/service/operations.ts';

@@ -1,5 +1,5 @@
 /** Metrics of workers, and of the jobs that wait for them. Only the leader of a partition counts its jobs. */
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { COUNTED_STATES, countRunTypes } from '../../../summaries/state-counts.ts';
 import type { Refusal } from '../../gateway/service/refusal.ts';

@@ -1,7 +1,7 @@
 /** Header blocks: what one side writes the other reads, for our encoder and for Node's. */
 import { connect } from 'node:http2';
 import { createServer } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { listen } from '../../platform/listen.ts';
 import { FrameReader } from './frame-reader.ts';
@@ -14,8 +14,8 @@ import { decodeHuffman, encodeHuffman, huffmanBytes } from './huffman.ts';
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
 const anyText = fc.string({ unit: fc.integer({ min: 0, max: 255 }).map((code) => String.fromCharCode(code)), maxLength: 300 });
 
-test('a Huffman code is read as the text that was written', () => {
-  fc.assert(
+test('a Huffman code is read as the text that was written', async () => {
+  await fc.assert(
     fc.property(anyText, (text) => {
       const to = Buffer.alloc(huffmanBytes(text));
       expect(encodeHuffman(text, to, 0)).toBe(to.length);
@@ -36,8 +36,8 @@ const fields = fc.array(fc.record({ name, value, isRepeated: fc.boolean() }), { 
 /** Sizes that the peer sets for the table between two blocks. */
 const sizes = fc.array(fc.constantFrom(0, 64, 500, 4096, 100_000), { maxLength: 2 });
 
-test('blocks are read as they were written, whatever the tables hold', () => {
-  fc.assert(
+test('blocks are read as they were written, whatever the tables hold', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(sizes, fields), { maxLength: 20 }), (blocks) => {
       const encoder = new HeaderEncoder();
       const decoder = new HeaderDecoder<readonly HeaderField[] | undefined>((found) => found);
@@ -62,8 +62,8 @@ test('the same bytes mean another field after the table has changed', () => {
   expect([add('a'), newest(), newest(), newest(), add('b'), newest()]).toEqual(['a', 'a', 'a', 'a', 'b', 'b']);
 });
 
-test('no bytes break the decoder: it reads them or refuses them', () => {
-  fc.assert(
+test('no bytes break the decoder: it reads them or refuses them', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       const decoder = new HeaderDecoder((found) => found);
       try {

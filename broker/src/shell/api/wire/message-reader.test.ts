@@ -1,14 +1,14 @@
 /** Readers pass on the buffers that they have outgrown, so no message may show bytes of another one. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ByteBudget } from './byte-budget.ts';
 import { MessageReader, PREFIX_BYTES } from './message-reader.ts';
 
 const BUDGET_BYTES = 1024 * 1024;
 
-test('messages that arrive in turns stay as they were sent, and give their budget back', () => {
+test('messages that arrive in turns stay as they were sent, and give their budget back', async () => {
   const size = fc.oneof(fc.integer({ min: PREFIX_BYTES, max: 40_000 }), fc.constantFrom(1024, 2048, 4096, 8192));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(size, fc.integer({ min: 200, max: 5_000 })), { maxLength: 8 }), (shapes) => {
       const budget = new ByteBudget(BUDGET_BYTES);
       const calls = shapes.map(([bytes, pieceBytes], index) => {

@@ -1,5 +1,5 @@
 /** Packets of Raft come back as they were, and go to the replica that they are for. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Packet } from '../../../core/raft/types.ts';
@@ -41,8 +41,8 @@ const packets: fc.Arbitrary<Packet> = fc.record({
 });
 
 describe('a packet of Raft', () => {
-  it('comes back as it was, and is refused when the end is missing', () => {
-    fc.assert(
+  it('comes back as it was, and is refused when the end is missing', async () => {
+    await fc.assert(
       fc.property(packets, fc.integer({ min: 1, max: 63 }), (packet, partition) => {
         const bytes = encodeRaftPacket(partition, packet);
         expect(decodeRaftPacket(bytes)).toEqual({ partition, packet });
@@ -86,9 +86,9 @@ describe('a packet of Raft', () => {
         replicaEnded: (replica) => seen.push(`${partition} without ${replica}`),
       });
     }
-    for (const packet of fc.sample(packets, 1))
+    for (const packet of await fc.sample(packets, 1))
       for (const kind of ['append', 'heartbeat'] as const) raft.send(2, 3, { ...packet, kind, from: 3, to: 1 });
-    for (const packet of fc.sample(packets, 1)) raft.send(1, 3, { ...packet, kind: 'append', from: 3, to: 257 });
+    for (const packet of await fc.sample(packets, 1)) raft.send(1, 3, { ...packet, kind: 'append', from: 3, to: 257 });
     connectionChanged('2', { isOpen: false, isRefused: false });
     connectionChanged('gateway-7', { isOpen: false, isRefused: true });
     connectionChanged('2', { isOpen: false, isRefused: true });

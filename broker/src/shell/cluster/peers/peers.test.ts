@@ -1,6 +1,6 @@
 /** Members find each other, deliver in order, and survive faults, strangers and large payloads. */
 import net from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Logger } from '../../platform/logger.ts';
 import { MESSAGE_BYTES_MAX, type NetworkAddress } from '../../platform/network.ts';

@@ -1,5 +1,5 @@
 /** Partitions are spread evenly, also after a broker has failed. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Location } from '../../../core/membership/properties.ts';
 import { type ClusterShape, replicasOf, zonedReplicasOf } from './distribution.ts';
@@ -21,8 +21,8 @@ function spread(nodes: readonly number[], among: readonly number[]): { readonly 
 const nodesOf = ({ brokers }: ClusterShape): readonly number[] => Array.from({ length: brokers }, (_, node) => node);
 
 describe('the distribution of partitions', () => {
-  it('gives each partition as many different brokers as it has replicas', () => {
-    fc.assert(
+  it('gives each partition as many different brokers as it has replicas', async () => {
+    await fc.assert(
       fc.property(shape, (cluster) => {
         for (const replicas of allReplicas(cluster)) {
           expect(new Set(replicas).size).toBe(cluster.replicationFactor);
@@ -32,8 +32,8 @@ describe('the distribution of partitions', () => {
     );
   });
 
-  it('gives all brokers the same number of leaders and of replicas, up to the remainder', () => {
-    fc.assert(
+  it('gives all brokers the same number of leaders and of replicas, up to the remainder', async () => {
+    await fc.assert(
       fc.property(shape, (cluster) => {
         const replicas = allReplicas(cluster);
         const leaders = spread(
@@ -48,8 +48,8 @@ describe('the distribution of partitions', () => {
     );
   });
 
-  it('spreads the leaders of a broker that fails over all that share its partitions', () => {
-    fc.assert(
+  it('spreads the leaders of a broker that fails over all that share its partitions', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 3, max: 8 }), fc.integer({ min: 2, max: 7 }), fc.nat(7), (brokers, others, dead) => {
         const replicationFactor = 1 + Math.min(others, brokers - 1);
         // So many rounds that each of the others is the second one time.

@@ -1,5 +1,5 @@
 /** Rows arrive as they are, although their statements get fewer values. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SqlDatabase } from './database.ts';
 import { SqliteInsertion } from './sqlite-insertion.ts';
@@ -12,7 +12,7 @@ test('all rows are stored as they are, whichever values are null or equal', asyn
   const insertion = new SqliteInsertion('item', columns);
   const few = fc.constantFrom(null, 0, 1);
   const item = fc.record({ parent: few, started: few, ended: few, process: fc.constantFrom('order', 'refund'), state: few });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(item, { maxLength: 40, size: 'max' }), (items) => {
       const rows = items.map((one, key) => ({ key, ...one }));
       database.exec('DELETE FROM item');

@@ -1,5 +1,5 @@
 /** What counts as a document of variables, against JSON.parse as oracle. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { JSON_DEPTH_MAX } from './json-scan.ts';
@@ -81,8 +81,8 @@ test('depth is bounded without using the stack', () => {
   expect(isValid(`${'['.repeat(1_000_000)}`)).toBe(false);
 });
 
-test('every object that JSON can say passes, and every broken text JSON.parse refuses is refused', () => {
-  fc.assert(
+test('every object that JSON can say passes, and every broken text JSON.parse refuses is refused', async () => {
+  await fc.assert(
     fc.property(documents, fc.nat(), fc.constantFrom('', ',', '"', '}', '[', ' ', '\\', 'x'), (value, at, noise) => {
       const text = JSON.stringify(value);
       expect(accepted(text)).toBe(text);

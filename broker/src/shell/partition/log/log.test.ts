@@ -5,7 +5,7 @@
 import { mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { systemPlatform } from '../../platform/platform.ts';

@@ -1,5 +1,5 @@
 /** Rows come back as they were: every kind of value a row may hold. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeRow, encodeRow, RowCodec } from './row-codec.ts';
 import { decodeRowKey, encodeRowKey } from './row-key.ts';
@@ -22,8 +22,8 @@ const { value } = fc.letrec((tie) => ({
 }));
 
 describe('a row', () => {
-  it('comes back with every digit and kind', () => {
-    fc.assert(
+  it('comes back with every digit and kind', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(name, value, { noNullPrototype: true }), (row) => {
         expect(decodeRow(encodeRow(row))).toEqual(row);
       }),
@@ -45,9 +45,9 @@ describe('a row', () => {
 });
 
 describe('a row key', () => {
-  it('comes back, and bytes are in the order of the keys', () => {
+  it('comes back, and bytes are in the order of the keys', async () => {
     const key = fc.oneof(fc.maxSafeNat(), fc.string({ unit: 'binary' }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(0xfffe), key, key, (table, left, right) => {
         expect(decodeRowKey(encodeRowKey(table, left))).toEqual({ table, key: left });
         const order = Buffer.compare(encodeRowKey(table, left), encodeRowKey(table, right));
@@ -77,8 +77,8 @@ function bytesAsText(found: unknown): unknown {
 }
 
 describe('a row without its names', () => {
-  it('comes back with every digit and kind, by the forms that were kept', () => {
-    fc.assert(
+  it('comes back with every digit and kind, by the forms that were kept', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.dictionary(name, value, { noNullPrototype: true }), { maxLength: 8 }), (rows) => {
         const writer = new RowCodec([]);
         const written = rows.map((row) => writer.encode(row, Buffer.allocUnsafe));

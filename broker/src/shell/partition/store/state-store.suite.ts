@@ -1,5 +1,5 @@
 /** Tests of every state store. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { RowChange } from '../../../core/engine/state/table.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';

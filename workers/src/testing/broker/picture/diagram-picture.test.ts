@@ -1,5 +1,5 @@
 /** A picture shows the type of each element and what was reached, and no name covers a line. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { drawDiagram } from './diagram-picture.ts';
 import type { Bounds, DrawnElement } from './drawn.ts';
@@ -87,8 +87,8 @@ describe('names', () => {
     expect(picture.match(/<\/svg>/g)).toHaveLength(1);
   });
 
-  test('the picture is as wide as its names', () => {
-    fc.assert(
+  test('the picture is as wide as its names', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 60 }), fc.constantFrom('START_EVENT', 'EXCLUSIVE_GATEWAY', 'TASK'), (length, type) => {
         const picture = drawDiagram({ shapes: [shapeOf('it', small)], edges: [] }, [named('it', type, 'm'.repeat(length))]);
         const [, x, width] = /viewBox="(\S+) \S+ (\S+) /.exec(picture)?.map(Number) ?? [];

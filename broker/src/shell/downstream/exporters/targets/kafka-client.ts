@@ -1,11 +1,10 @@
-/** The requests that the exporter sends to Kafka, each with a time limit. Only this file and `kafka-compression.ts` use the package. */
+/** The requests that the exporter sends to Kafka, each with a time limit. Only this file uses the package. */
 import { isIP } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Base, BaseOptions, ConnectionPool } from '@platformatic/kafka';
 import { systemPlatform } from '../../../platform/platform.ts';
 import type { Timers } from '../../../platform/timers.ts';
 import type { ExporterLog } from '../exporter.ts';
-import { completeCompressions } from './kafka-compression.ts';
 import { isKafkaError } from './kafka-errors.ts';
 import { Admin, Consumer, connectionsConnectsChannel, NetworkError, Producer } from './kafka-package.ts';
 import type { Compression, KafkaSettings } from './kafka-settings.ts';
@@ -45,7 +44,6 @@ export class KafkaConnections implements KafkaClient {
 
   async open(): Promise<number> {
     const { topic } = this.#settings;
-    await completeCompressions();
     const reader = await this.#logIn();
     const count = async (): Promise<number> =>
       (await this.#limited(reader, reader.metadata({ topics: [topic], forceUpdate: true }))).topics.get(topic)?.partitionsCount ?? 1;

@@ -1,5 +1,5 @@
 /** Plans for the replicas of a cluster. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NO_LOCATION } from '../../../../core/membership/properties.ts';
 import { type LocatedBroker, type PlacedPartition, planReplicas } from './replica-plan.ts';
@@ -21,13 +21,13 @@ test('there is nothing to do when all is even', () => {
   expect(planReplicas(three, unzoned([0, 1, 2]), 3)).toEqual([]);
 });
 
-test('any cluster gets the wanted number of replicas on the wanted brokers, evenly', () => {
+test('any cluster gets the wanted number of replicas on the wanted brokers, evenly', async () => {
   const cluster = fc.record({
     partitions: fc.array(fc.uniqueArray(fc.integer({ min: 0, max: 5 }), { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 12 }),
     nodeIds: fc.uniqueArray(fc.integer({ min: 0, max: 7 }), { minLength: 1, maxLength: 8 }),
     wanted: fc.integer({ min: 1, max: 5 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(cluster, ({ partitions, nodeIds, wanted }) => {
       const replicas = Math.min(wanted, nodeIds.length);
       const found = new Map(partitions.map((placed, index) => [index + 1, new Set(placed)]));
@@ -46,13 +46,13 @@ test('any cluster gets the wanted number of replicas on the wanted brokers, even
   );
 });
 
-test('any cluster in three zones or more ends with one of three replicas in a zone, one of them in the preferred zone', () => {
+test('any cluster in three zones or more ends with one of three replicas in a zone, one of them in the preferred zone', async () => {
   const cluster = fc.record({
     partitions: fc.array(fc.uniqueArray(fc.nat(7), { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 12 }),
     further: fc.array(fc.constantFrom('a', 'b', 'c', 'd'), { maxLength: 5 }),
     preferred: fc.constantFrom('a', 'c', 'none'),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(cluster, ({ partitions, further, preferred }) => {
       const zones = ['a', 'b', 'c', ...further];
       const brokers = zones.map(

@@ -1,6 +1,6 @@
 /** The tags that are written by hand are those of the generated codec. */
 import { ActivatedJob } from '@millrace/proto/gateway';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
@@ -46,10 +46,10 @@ const values = fc.record({
     .map((run) => ({ ...valueTypes.JOB.codec.initial.run, ...run })),
 });
 
-test('the generated decoder reads each field of a job, and the contract has no field that is never written', () => {
+test('the generated decoder reads each field of a job, and the contract has no field that is never written', async () => {
   const defaults: object = ActivatedJob.decode(new Uint8Array());
   const unwritten = new Map(Object.entries(defaults));
-  fc.assert(
+  await fc.assert(
     fc.property(counter, values, partition, partition, (key, value, own, deployment) => {
       const source = sourceOf(own, deployment);
       const job = { key, value: valueTypes.JOB.codec.complete(value) };

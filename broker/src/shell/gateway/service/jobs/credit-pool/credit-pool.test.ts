@@ -1,5 +1,5 @@
 /** Tests the pool over real job dispatches on a simulated clock, with a worker that returns each credit after a while. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import type { AnyCommand, AnyRecord } from '../../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../../core/protocol/value-types.ts';
