@@ -2,7 +2,6 @@
 import { isProblem } from '../../core/protocol/problem.ts';
 import { raiseAlone } from '../../shell/cluster/replicas/raise-level.ts';
 import { BatchRunner } from '../../shell/gateway/service/batch-operations/batch-runner.ts';
-import { explainSqliteFailure } from '../../shell/platform/system-requirements.ts';
 import { engineVersion } from '../../shell/platform/version.ts';
 import type { Assembly } from '../assembly.ts';
 import { openDataFolder } from '../data-folder.ts';
@@ -35,7 +34,7 @@ export async function replicas(assembly: Assembly): Promise<void> {
   assembly.onStop(() => member.endRequests());
   const problems = await Promise.all([assembly.find('exporting')?.start(), member.openReplicas()]);
   const problem = problems.find((found) => found !== undefined);
-  if (problem !== undefined) throw new StartError(explainSqliteFailure(problem.problem));
+  if (problem !== undefined) throw new StartError(problem.problem);
   await member.accepted();
 }
 

@@ -2,7 +2,6 @@
 import { mkdirSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { parentPort, workerData } from 'node:worker_threads';
-import { collectBeforeThreadEnds } from '../platform/collect-garbage.ts';
 import { systemPlatform } from '../platform/platform.ts';
 import { trustedNowMs } from '../platform/trusted-time.ts';
 import type { AlertExporter } from './alerts/alert-exporter.ts';
@@ -64,7 +63,6 @@ async function load(): Promise<Exporter> {
 async function close(exporter: Exporter): Promise<void> {
   await Promise.all([...partitions.values()].map((partition) => partition.stop()));
   await exporter.close?.();
-  collectBeforeThreadEnds();
   send({ kind: 'closed' });
   port?.close();
 }

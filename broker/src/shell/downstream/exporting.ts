@@ -23,8 +23,8 @@ import { LocalAnswers } from './read-model/local-answers.ts';
 import type { Retention } from './read-model/retention.ts';
 
 /**
- * Longest wait for a thread that uses SQLite when it closes, in milliseconds. If the thread is ended within a statement, libsql
- * aborts the whole process. It takes long only while the disk hangs, and then the stop of the broker waits anyway.
+ * Longest wait for a thread that uses SQLite when it closes, in milliseconds. A statement cannot be interrupted, and the last one
+ * moves the write-ahead log into the file. It takes long only while the disk hangs, and then the stop of the broker waits anyway.
  */
 const SQLITE_CLOSE_MS = 300_000;
 /**

@@ -12,11 +12,3 @@ export function collectGarbage(): void {
   }
   collect();
 }
-
-/**
- * For the last moment of a thread with objects of a native addon. If they are collected while the thread is torn down, Node 20
- * runs their finalizers on an environment that it has freed.
- */
-export function collectBeforeThreadEnds(): void {
-  if (process.versions.node.startsWith('20.')) collectGarbage();
-}

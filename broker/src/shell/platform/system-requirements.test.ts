@@ -3,14 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import {
-  explainRocksDbFailure,
-  explainSqliteFailure,
-  GLIBC_MIN,
-  GLIBCXX_MIN,
-  ROCKSDB_TARGETS,
-  type System,
-} from './system-requirements.ts';
+import { explainRocksDbFailure, GLIBC_MIN, GLIBCXX_MIN, ROCKSDB_TARGETS, type System } from './system-requirements.ts';
 
 const debian: System = { platform: 'linux', arch: 'x64', release: '6.1.0', glibc: '2.36' };
 const noAddon = "Error: Cannot find addon '.'\nCandidates:\n- file:///a";
@@ -31,12 +24,6 @@ test.each<[string, string, Partial<System>, string]>([
 
 test('a system that has everything is not blamed', () => {
   expect(explainRocksDbFailure('Error: file too short', debian)).toBe('Error: file too short');
-  expect(explainSqliteFailure('the database is locked')).toBe('the database is locked');
-});
-
-test('a missing binary of SQLite is named with its cure', () => {
-  expect(explainSqliteFailure("Cannot find module '@libsql/win32-arm64-msvc'\nRequire stack:")).toContain('x64 build of Node');
-  expect(explainSqliteFailure("Cannot find module '@libsql/linux-x64-gnu'")).toContain('with optional dependencies');
 });
 
 test('the requirements are those of the installed binaries', () => {

@@ -1,6 +1,6 @@
 /**
  * Says what a system lacks when a native library cannot be loaded. The requirements are those of the binaries in
- * rocksdb-native and libsql; a test compares them with the installed ones.
+ * rocksdb-native; a test compares them with the installed ones.
  */
 import { release } from 'node:os';
 
@@ -34,16 +34,6 @@ export function explainRocksDbFailure(error: string, system = thisSystem()): str
   const [reported = ''] = error.split('\n');
   const missing = missingForRocksDb(error, system);
   return missing === undefined ? reported : `${missing} (${reported})`;
-}
-
-/** Adds the cause and the cure to a problem that comes from a missing binary of SQLite. Returns others as they are. */
-export function explainSqliteFailure(problem: string): string {
-  const target = /Cannot find module '@libsql\/([\w-]+)'/.exec(problem)?.[1];
-  if (target === undefined) return problem;
-  const cure = target.startsWith('win32-arm64')
-    ? 'there is none for Windows on ARM. Use the x64 build of Node'
-    : `the package @libsql/${target} is not installed. Install again on this system, with optional dependencies`;
-  return `the history needs a binary of SQLite, and ${cure}, or start with --read-model off`;
 }
 
 function missingForRocksDb(error: string, { platform, arch, release: kernel, glibc }: System): string | undefined {

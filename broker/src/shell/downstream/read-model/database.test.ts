@@ -19,6 +19,19 @@ test('a text with a zero character is whole, and found', async () => {
   await database.close();
 });
 
+test('a whole number beyond 2^53 is read as it was written', async () => {
+  const database = await open();
+  const found = await database.transaction(
+    inOrder(
+      change('CREATE TABLE message (number BIGINT)'),
+      change('INSERT INTO message VALUES (?)', [1e18]),
+      query('SELECT number FROM message'),
+    ),
+  );
+  expect(found).toEqual([{ number: 1e18 }]);
+  await database.close();
+});
+
 test('a transaction that fails changes nothing, and the next one works', async () => {
   const database = await open();
   await database.transaction(inOrder(change('CREATE TABLE message (text TEXT)')));

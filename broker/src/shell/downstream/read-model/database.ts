@@ -1,9 +1,7 @@
 /** A database of the read model on SQLite. Only this file knows the driver. */
 import { existsSync } from 'node:fs';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
-import Libsql from 'libsql';
-import { collectGarbage } from '../../platform/collect-garbage.ts';
 import { HAS_RUN_DOCUMENTS } from './meta.ts';
 import { MALFORMED_DOCUMENT } from './run-documents.ts';
 import { sqliteDialect } from './sqlite-dialect.ts';
@@ -23,37 +21,24 @@ const NO_ROWS: readonly SqlRow[] = [];
 /** How long a connection waits for another one, in milliseconds. */
 const BUSY_MS = 10_000;
 
-/**
- * The open connections of this thread, each with a statement that outlives its `close()`. libsql 0.5 closes a connection twice
- * unless a statement is its last owner, and the second time uses freed memory (tursodatabase/libsql#2282).
- */
-const open = new Map<Libsql.Database, Libsql.Statement>();
-// The end of a thread would free the statements first.
-process.once('exit', function releaseConnections() {
-  for (const connection of open.keys()) release(connection);
-});
+/** The primary result codes that the broker acts on (https://sqlite.org/rescode.html). */
+const RESULT_CODES: Readonly<Record<number, string>> = { 5: 'SQLITE_BUSY', 11: 'SQLITE_CORRUPT', 13: 'SQLITE_FULL', 26: 'SQLITE_NOTADB' };
 
-function release(connection: Libsql.Database): void {
-  connection.close();
-  open.delete(connection);
-}
-
-/**
- * Gives up the files of this thread's closed connections. libsql keeps them open until their statements are collected, and so long
- * a deleted file keeps its space and its bytes on the disk.
- */
-export async function releaseClosedFiles(): Promise<void> {
-  await nextTurn();
-  collectGarbage();
+/** The name of an error's result code, such as `SQLITE_BUSY`. For any other error it is its `code`, or empty. */
+export function resultCodeOf(error: unknown): string {
+  if (!(error instanceof Error)) return '';
+  const { errcode = 0, code = '' } = error as { readonly errcode?: number; readonly code?: string };
+  // An extended code has its primary one in the lowest byte.
+  return RESULT_CODES[errcode & 0xff] ?? code;
 }
 
 /** Whether SQLite says that a file is damaged. One that is busy, full or cannot be read is not. */
 export function isDamage(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && /^SQLITE_(CORRUPT|NOTADB)/.test(String(error.code));
+  return ['SQLITE_CORRUPT', 'SQLITE_NOTADB'].includes(resultCodeOf(error));
 }
 
 interface Compiled {
-  readonly statement: Libsql.Statement;
+  readonly statement: StatementSync;
   /** See `withTextsAsBytes`. */
   readonly isEncoded: boolean;
 }
@@ -64,21 +49,20 @@ interface Compiled {
  */
 export class SqlDatabase implements Database {
   readonly dialect = sqliteDialect;
-  readonly #connection: Libsql.Database;
+  readonly #connection: DatabaseSync;
   readonly #statements = new Map<string, Compiled>();
 
   /** Opens a file, or creates it. `isReadOnly`: no file is created or changed, not even by closing. */
   constructor(path: string, { isReadOnly = false } = {}) {
-    this.#connection = new Libsql(isReadOnly ? readOnlyUri(path) : path, { timeout: BUSY_MS });
+    this.#connection = new DatabaseSync(isReadOnly ? readOnlyUri(path) : path, { timeout: BUSY_MS });
+    if (isReadOnly) return;
     try {
-      open.set(this.#connection, this.#connection.prepare('SELECT 1'));
-      if (isReadOnly) return;
       // It lets the file shrink, and must come before the first page. Later it would wait for the writer.
       if (this.get('PRAGMA page_count')?.['page_count'] === 0) this.exec('PRAGMA auto_vacuum = INCREMENTAL');
       this.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA temp_store = MEMORY;
         PRAGMA cache_size = -${CACHE_KIB}; PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`);
     } catch (error) {
-      release(this.#connection);
+      this.#connection.close();
       throw error;
     }
   }
@@ -89,12 +73,12 @@ export class SqlDatabase implements Database {
   }
 
   run(sql: string, parameters: readonly SqlValue[] = []): void {
-    this.#compiled(sql).statement.run(readable(parameters));
+    this.#compiled(sql).statement.run(...readable(parameters));
   }
 
   all(sql: string, parameters: readonly SqlValue[] = []): SqlRow[] {
     const { statement, isEncoded } = this.#compiled(sql);
-    const rows = statement.all(readable(parameters)) as SqlRow[];
+    const rows = statement.all(...readable(parameters)) as SqlRow[];
     return isEncoded ? rows.map(decodeRow) : rows;
   }
 
@@ -110,7 +94,7 @@ export class SqlDatabase implements Database {
       return result;
     } catch (error) {
       // After some errors, such as a full disk, SQLite has rolled back itself. A second ROLLBACK would hide the cause.
-      if (this.#connection.inTransaction) this.exec('ROLLBACK');
+      if (this.#connection.isTransaction) this.exec('ROLLBACK');
       throw error;
     } finally {
       this.#releasePages();
@@ -119,14 +103,14 @@ export class SqlDatabase implements Database {
 
   async read<T>(statements: Statements<T>): Promise<T> {
     // A later statement may rely on what an earlier one has found.
-    const begins = !this.#connection.inTransaction;
+    const begins = !this.#connection.isTransaction;
     if (begins) this.exec('BEGIN');
     try {
       return this.#complete(statements);
     } catch (error) {
       throw this.#hasMalformedDocument(error) ? damageError('a variable is no JSON any more') : error;
     } finally {
-      if (begins && this.#connection.inTransaction) this.exec('ROLLBACK');
+      if (begins && this.#connection.isTransaction) this.exec('ROLLBACK');
       this.#releasePages();
     }
   }
@@ -149,7 +133,7 @@ export class SqlDatabase implements Database {
 
   async close(): Promise<void> {
     this.#statements.clear();
-    release(this.#connection);
+    if (this.#connection.isOpen) this.#connection.close();
   }
 
   /** SQLite has no code for this error, and a query can fail before it gets to a checksum. */

@@ -4,6 +4,7 @@ import { RECORD_FORMAT } from '../../../../core/protocol/record-codec.ts';
 import { beginsLog, FIRST_POSITION } from '../../../partition/replica/raft/raft-entries.ts';
 import type { Snapshot } from '../../../partition/store/snapshot.ts';
 import { sleep } from '../../../platform/timers.ts';
+import { HISTORY_BUSY } from '../../read-model/copy/history-snapshot.ts';
 import { type Base, type BaseFacts, putBase } from '../format/bases.ts';
 import type { PartitionPlace } from '../format/timelines.ts';
 import { ArchiveError } from '../stores/archive-store.ts';
@@ -86,6 +87,7 @@ async function historyFrom({ parts, place, signal }: BaseOrder, runPosition: num
     const history = await parts.history(place.partitionId);
     if (!isProblem(history) && neededFrom(history.position, runPosition) >= runPosition) return history;
     if (!isProblem(history)) await history.close();
+    if (history === HISTORY_BUSY) tries = 0;
     if (tries === HISTORY_TRIES) {
       const cause = isProblem(history) ? history.problem : 'it is behind the archived log';
       parts.log.warn(

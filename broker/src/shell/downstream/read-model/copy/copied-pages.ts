@@ -24,6 +24,9 @@ export interface CopyHeader {
   readonly pageBytes: number;
 }
 
+/** The answer to page 0 from a sender that must be asked again. */
+export const BUSY_HEADER: Uint8Array = Buffer.from(JSON.stringify({ position: 0, pageCount: 0, pageBytes: 0 } satisfies CopyHeader));
+
 /** The history that a broker can give to others. */
 export interface GivenHistory {
   /** The last record that is in it; 0 if there is no history to give. */

@@ -1,5 +1,5 @@
-/** Copies of a database that changes, from brokers that end. The thread runs the compiled file. */
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+/** Copies of a database that changes, from brokers that end. The process runs the compiled file. */
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import { systemPlatform } from '../../../platform/platform.ts';
 import { SqlDatabase } from '../database.ts';
 import { POSITION, readNumber } from '../meta.ts';
 import { ReadModelWriter } from '../read-model-writer.ts';
-import { END_OF_COPY } from './copied-pages.ts';
+import { type CopyHeader, END_OF_COPY } from './copied-pages.ts';
 import { CopyReceiver, type OtherReplicas } from './copy-receiver.ts';
 import { CopySender } from './copy-sender.ts';
 import { databasePath } from './database-files.ts';
@@ -61,6 +61,8 @@ test('the copy is the database at one position, also when its first sender ends'
         asked.push(broker);
         if (broker === '0' && page > 1) return { kind: 'refused', problem: 'the broker stops' };
         if (page > 1) addFile(asked.length);
+        // A checkpoint must not reach the file that is being read.
+        await database.sync();
         return (await sender.answer(broker, { partitionId, page })) as Uint8Array;
       },
     },
@@ -69,10 +71,7 @@ test('the copy is the database at one position, also when its first sender ends'
   expect(isCopied).toBe(true);
   expect([...new Set(asked)]).toEqual(['0', '1']);
   expect(readdirSync(received)).toEqual(['partition-1.1.sqlite']);
-  // A closed connection keeps its write-ahead log until a garbage collection, and the next test lists the folder.
-  const inspected = join(root, 'inspected.sqlite');
-  copyFileSync(databasePath(received, 1), inspected);
-  const copy = new SqlDatabase(inspected);
+  const copy = new SqlDatabase(databasePath(received, 1));
   expect(await copy.read(readNumber(POSITION))).toBe(50);
   expect(copy.all('SELECT key, length(content) AS bytes FROM file')).toEqual([{ key: 1, bytes: 3_000_000 }]);
   expect(copy.get('PRAGMA integrity_check')).toEqual({ integrity_check: 'ok' });
@@ -102,6 +101,17 @@ test('the sender has room again after a copy that is complete, or was given up',
   expect(await receive(askAs('c'), 51)).toBe(true);
   await patient.close();
   expect(await patient.answer('late', { partitionId: 1, page: 0 })).toEqual({ problem: 'the broker stops' });
+});
+
+test('a copy waits for an earlier one that keeps changes out of the file', { timeout: 60_000 }, async () => {
+  const begin = async (broker: string): Promise<CopyHeader> =>
+    JSON.parse(Buffer.from((await sender.answer(broker, { partitionId: 1, page: 0 })) as Uint8Array).toString()) as CopyHeader;
+  const first = await begin('a');
+  addFile(1_000);
+  expect((await begin('b')).pageCount).toBe(0);
+  await sender.answer('a', { partitionId: 1, page: END_OF_COPY });
+  await expect.poll(async () => (await begin('b')).pageCount, { timeout: 50_000 }).toBeGreaterThan(first.pageCount);
+  await sender.answer('b', { partitionId: 1, page: END_OF_COPY });
 });
 
 test('there is no copy when the disk does not tell its free space', { timeout: 60_000 }, async () => {

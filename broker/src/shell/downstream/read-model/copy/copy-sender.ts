@@ -1,10 +1,9 @@
 /** Gives the history of partitions to brokers that lack it. */
-import { once } from 'node:events';
-import { Worker } from 'node:worker_threads';
+import { type ChildProcess, fork } from 'node:child_process';
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import { threadFile } from '../../../platform/thread-file.ts';
 import type { Cancel, Timers } from '../../../platform/timers.ts';
-import { type CopyHeader, type CopyRequest, END_OF_COPY } from './copied-pages.ts';
+import { BUSY_HEADER, type CopyRequest, END_OF_COPY } from './copied-pages.ts';
 import { databasePath } from './database-files.ts';
 
 /** Copies that are read at the same time. Further brokers ask again. */
@@ -12,11 +11,13 @@ const COPIES_MAX = 2;
 /** A copy also ends when nobody has asked for more of it for so long, in milliseconds. */
 const IDLE_MS_MAX = 30_000;
 
-const BUSY = Buffer.from(JSON.stringify({ position: 0, pageCount: 0, pageBytes: 0 } satisfies CopyHeader));
+const ENDED: Problem = { problem: 'the copy has ended: begin again' };
 
 interface Copy {
-  readonly worker: Worker;
-  /** The thread gives one answer after the other. */
+  readonly reader: ChildProcess;
+  /** Resolves when the process has ended, or could not start. */
+  readonly ended: Promise<void>;
+  /** The process gives one answer after the other. */
   answered: Promise<unknown>;
   cancel: Cancel;
 }
@@ -40,38 +41,42 @@ export class CopySender {
     if (page === 0 || page === END_OF_COPY) this.#end(name);
     if (page === END_OF_COPY) return Promise.resolve(new Uint8Array(0));
     const copy = this.#copies.get(name) ?? (page === 0 ? this.#begin(name, partitionId) : undefined);
-    if (copy === undefined) return Promise.resolve(page === 0 ? BUSY : { problem: 'the copy has ended: begin again' });
+    if (copy === undefined) return Promise.resolve(page === 0 ? BUSY_HEADER : ENDED);
     copy.cancel();
     copy.cancel = this.#timers.schedule(IDLE_MS_MAX, () => this.#end(name));
-    const answer = copy.answered.then(() => ask(copy.worker, page));
+    const answer = copy.answered.then(() => ask(copy.reader, page));
     copy.answered = answer;
     return answer;
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    const ended = [...this.#copies.values()].map(({ worker }) => once(worker, 'exit'));
+    const ended = [...this.#copies.values()].map((copy) => copy.ended);
     for (const name of [...this.#copies.keys()]) this.#end(name);
     await Promise.all(ended);
   }
 
   #begin(name: string, partitionId: number): Copy | undefined {
     if (this.#copies.size >= COPIES_MAX) return undefined;
-    const workerData = { path: databasePath(this.#folder, partitionId) };
-    const worker = new Worker(threadFile(import.meta.url, 'copy-worker'), { workerData, name: 'history-copy' });
-    worker.unref();
-    // The exit follows, which answers the request.
-    worker.on('error', () => undefined);
-    worker.on('exit', () => {
+    const reader = fork(threadFile(import.meta.url, 'copy-worker'), [databasePath(this.#folder, partitionId)], {
+      execArgv: [],
+      serialization: 'advanced',
+      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+    });
+    // The event `close` follows, which answers the request.
+    reader.on('error', () => undefined);
+    const ended = new Promise<void>((resolve) => reader.once('close', () => resolve()));
+    void ended.then(() => {
       if (this.#copies.get(name) === copy) this.#forget(name);
     });
-    const copy: Copy = { worker, answered: Promise.resolve(), cancel: () => undefined };
+    const copy: Copy = { reader, ended, answered: Promise.resolve(), cancel: () => undefined };
     this.#copies.set(name, copy);
     return copy;
   }
 
   #end(name: string): void {
-    this.#copies.get(name)?.worker.postMessage('close');
+    // It only reads, and SQLite's locks end with it.
+    this.#copies.get(name)?.reader.kill('SIGKILL');
     this.#forget(name);
   }
 
@@ -81,17 +86,17 @@ export class CopySender {
   }
 }
 
-function ask(worker: Worker, page: number): Promise<Uint8Array | Problem> {
+function ask(reader: ChildProcess, page: number): Promise<Uint8Array | Problem> {
   return new Promise((resolve) => {
     const end = (answer: Uint8Array | Problem): void => {
-      worker.off('message', end);
-      worker.off('exit', fail);
+      reader.off('message', end);
+      reader.off('close', fail);
       resolve(answer);
     };
-    const fail = (): void => end({ problem: 'the copy has ended: begin again' });
-    if (worker.threadId < 0) return fail();
-    worker.on('message', end);
-    worker.on('exit', fail);
-    worker.postMessage(page);
+    const fail = (): void => end(ENDED);
+    if (!reader.connected) return fail();
+    reader.on('message', end);
+    reader.on('close', fail);
+    reader.send(page);
   });
 }

@@ -1,40 +1,60 @@
 /**
- * The program of a thread that reads a whole database for another broker. One transaction sees the same
- * content until it ends, while the read model goes on.
+ * The program of a process that reads a whole database for another broker, while the read model goes on. Node's SQLite cannot return
+ * pages (it lacks `sqlite_dbpage`), so they come from the file: a read transaction that begins when the file has the whole write-ahead log
+ * keeps every checkpoint from changing it (https://sqlite.org/walformat.html, 2.3.1).
+ *
+ * A thread will not do. Closing the file would end the locks of all connections in its process (https://sqlite.org/howtocorrupt.html, 2.2).
  */
-import { parentPort, workerData } from 'node:worker_threads';
-import { collectBeforeThreadEnds } from '../../../platform/collect-garbage.ts';
+import { openSync, readSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { SqlDatabase } from '../database.ts';
 import { POSITION, readNumber } from '../meta.ts';
-import { type CopyHeader, PAGES_PER_SLICE } from './copied-pages.ts';
+import { BUSY_HEADER, type CopyHeader, PAGES_PER_SLICE } from './copied-pages.ts';
 
-const port = parentPort;
-if (port === null) throw new Error('Expected to run in a thread of the broker');
-const database = new SqlDatabase((workerData as { readonly path: string }).path);
-database.exec('BEGIN');
+/** How often the checkpoint is tried while an earlier reader needs the log, and the pause after each try in milliseconds. */
+const CHECKPOINT_TRIES = 5;
+const CHECKPOINT_PAUSE_MS = 20;
 
-async function header(): Promise<Uint8Array> {
-  const read = (name: string): number => Number(database.get(`PRAGMA ${name}`)?.[name]);
-  // The first read begins the transaction.
-  const position = (await database.read(readNumber(POSITION))) ?? 0;
-  return Buffer.from(JSON.stringify({ position, pageCount: read('page_count'), pageBytes: read('page_size') } satisfies CopyHeader));
+const [, , path] = process.argv;
+if (path === undefined || process.send === undefined) throw new Error('Expected to be started by the broker');
+const database = new SqlDatabase(path);
+const file = openSync(path, 'r');
+
+/** Begins the read transaction. Undefined if an earlier reader keeps a part of the log out of the file. */
+async function freezeFile(path: string): Promise<CopyHeader | undefined> {
+  // Most of the log is moved before the writer has to wait.
+  await database.sync();
+  const writeLock = new SqlDatabase(path);
+  try {
+    writeLock.exec('BEGIN IMMEDIATE');
+    for (let tries = 1; !(await database.sync()); tries++) {
+      if (tries === CHECKPOINT_TRIES) return undefined;
+      await sleep(CHECKPOINT_PAUSE_MS);
+    }
+    database.exec('BEGIN');
+    const read = (name: string): number => Number(database.get(`PRAGMA ${name}`)?.[name]);
+    // The first read begins the transaction.
+    const position = (await database.read(readNumber(POSITION))) ?? 0;
+    return { position, pageCount: read('page_count'), pageBytes: read('page_size') };
+  } finally {
+    await writeLock.close();
+  }
 }
 
-/** Each page is looked up by its number: a range would make SQLite visit all pages before it. */
-const PAGES = `WITH RECURSIVE wanted (page) AS (SELECT ?1 UNION ALL SELECT page + 1 FROM wanted WHERE page < ?2)
-  SELECT data FROM wanted CROSS JOIN sqlite_dbpage ON pgno = page`;
-
-function slice(first: number): Uint8Array {
-  const rows = database.all(PAGES, [first, first + PAGES_PER_SLICE - 1]);
-  return Buffer.concat(rows.map(({ data }) => data as Uint8Array));
+function slice(first: number, { pageCount, pageBytes }: CopyHeader): Uint8Array {
+  const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(PAGES_PER_SLICE, pageCount - first + 1)) * pageBytes);
+  const length = readSync(file, bytes, 0, bytes.length, (first - 1) * pageBytes);
+  if (length < bytes.length) throw new Error(`${path} ends before its last page`);
+  return bytes;
 }
 
-async function answer(page: number | 'close'): Promise<void> {
-  if (page !== 'close') return port?.postMessage(page === 0 ? await header() : slice(page));
-  // The transaction must end: while it is open, the read model cannot shorten its write-ahead log.
-  await database.close();
-  collectBeforeThreadEnds();
-  port?.close();
+const header = freezeFile(path);
+
+async function answer(page: number): Promise<void> {
+  const frozen = await header;
+  if (frozen === undefined) process.send?.(BUSY_HEADER, () => process.exit());
+  else process.send?.(page === 0 ? Buffer.from(JSON.stringify(frozen)) : slice(page, frozen));
 }
 
-port.on('message', (page: number | 'close') => void answer(page));
+// The process ends with its channel, and so does the transaction: while that is open, the read model cannot shorten its log.
+process.on('message', (page: number) => void answer(page));

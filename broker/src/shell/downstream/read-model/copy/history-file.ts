@@ -1,7 +1,7 @@
 /** Opens the SQLite file of a partition's history. Only a file that is proven damaged is replaced, and none is deleted. */
 import type { ExporterLog } from '../../exporters/exporter.ts';
 import { TargetRefused } from '../../exporters/target-changed.ts';
-import { isDamage, SqlDatabase } from '../database.ts';
+import { isDamage, resultCodeOf, SqlDatabase } from '../database.ts';
 import { ReadModelWriter } from '../read-model-writer.ts';
 import type { Database } from '../statements.ts';
 import { databasePath, removeOlderDatabases, setDatabaseAside } from './database-files.ts';
@@ -54,8 +54,8 @@ async function openOrSetAside(place: HistoryPlace, partition: number): Promise<R
   } catch (error) {
     if (await setAsideIfDamaged(error, database, place)) return undefined;
     await database?.close();
-    const { code = '', message } = error as NodeJS.ErrnoException;
-    throw new Error(`${path} cannot be opened (${message}): ${CURES[code] ?? 'check its permissions and its disk'}`);
+    const cure = CURES[resultCodeOf(error)] ?? 'check its permissions and its disk';
+    throw new Error(`${path} cannot be opened (${(error as Error).message}): ${cure}`);
   }
   await database.close();
   throw new TargetRefused(

@@ -4,6 +4,9 @@ import type { Snapshot } from '../../../partition/store/snapshot.ts';
 import { type CopyHeader, END_OF_COPY } from './copied-pages.ts';
 import type { CopySender } from './copy-sender.ts';
 
+/** The answer while other copies are read. They end by themselves. */
+export const HISTORY_BUSY: Problem = { problem: 'the history is being copied for others' };
+
 /**
  * The chunks, one after the other, are the file of the database. It has all records up to the position. `reader` names
  * the caller; a second snapshot with the same name ends the first. So does a pause of 30 s between two chunks. After a
@@ -17,7 +20,7 @@ export async function historySnapshot(sender: CopySender, reader: string, partit
   const close = async (): Promise<void> => void (await ask(END_OF_COPY));
   if (pageCount === 0) {
     await close();
-    return { problem: `the history of partition ${partitionId} is empty, or is being copied for others` };
+    return HISTORY_BUSY;
   }
   async function* chunks(): AsyncIterable<Uint8Array> {
     for (let page = 1; page <= pageCount;) {

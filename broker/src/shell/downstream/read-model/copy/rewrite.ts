@@ -6,7 +6,7 @@ import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'n
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { measureSpace } from '../../../platform/disk.ts';
 import { systemPlatform } from '../../../platform/platform.ts';
-import { releaseClosedFiles, SqlDatabase } from '../database.ts';
+import { SqlDatabase } from '../database.ts';
 import type { ReadModelWriter } from '../read-model-writer.ts';
 import {
   foldersSetAside,
@@ -57,7 +57,6 @@ export async function rewrite(
   await writer.continueIn(copyOf(database, folder, partitionId));
   removeOlderDatabases(folder, partitionId);
   syncFile(folder);
-  await releaseClosedFiles();
   const aside = foldersSetAside(folder, partitionId);
   return aside.length === 0 ? undefined : `earlier files of it were set aside: delete ${aside.join(' and ')}`;
 }

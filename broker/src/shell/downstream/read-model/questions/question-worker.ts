@@ -2,10 +2,9 @@
 import { statSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { collectBeforeThreadEnds } from '../../../platform/collect-garbage.ts';
 import { systemPlatform } from '../../../platform/platform.ts';
 import { databasePath } from '../copy/database-files.ts';
-import { isDamage, releaseClosedFiles, SqlDatabase } from '../database.ts';
+import { isDamage, SqlDatabase } from '../database.ts';
 import type { QuestionProblem } from '../questions.ts';
 import type { Database } from '../statements.ts';
 import { PartitionQuestions } from './partition-questions.ts';
@@ -47,7 +46,7 @@ function fileAt(path: string): string | undefined {
 function close(partitionId: number): void {
   const known = partitions.get(partitionId);
   partitions.delete(partitionId);
-  void known?.database.close().then(releaseClosedFiles);
+  void known?.database.close();
 }
 
 /** A file that an erasure has replaced stays on the disk while it is open, and no further question may come. */
@@ -108,6 +107,5 @@ async function receive(asked: Asked): Promise<void> {
 if (url === undefined) closeReplaced();
 port.on('message', (asked: Asked | 'close') => {
   if (asked !== 'close') return void receive(asked);
-  collectBeforeThreadEnds();
   process.exit();
 });
