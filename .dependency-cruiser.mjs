@@ -163,9 +163,9 @@ export default {
     },
     border(
       'core-packages-allow-list',
-      'saxen reads XML in core/model; core uses no other package',
+      'saxen reads XML in core/model, and @exodus/bytes reads byte order marks; core uses no other package',
       [core],
-      ['node_modules/', 'node_modules/saxen/'],
+      ['node_modules/', 'node_modules/(saxen|@exodus/bytes)/'],
     ),
     only('saxen', `${core}model/`),
 
@@ -227,7 +227,6 @@ export default {
     only('rxjs', '^workers/'),
     only('@grpc', `^(proto|clients)/|^workers/src/testing/|^broker/src/gen/|${shell}api/`),
     only('rocksdb-native', `${shell}partition/store/`),
-    only('libsql', `${shell}downstream/read-model/`),
   ],
   options: {
     tsPreCompilationDeps: true,

@@ -297,14 +297,16 @@ test('sweep keeps the objects of rows outside of the cluster', SLOW, async () =>
   expect((await run()).text).toContain('Deleted 1 object ');
   const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}\r\n`, 'utf16le');
   const appended = Buffer.concat([utf16('{}'), Buffer.from(row)]);
-  for (const bytes of [utf16(row), utf16(row).swap16(), appended, Buffer.from(`ü${row}`, 'latin1'), row.replaceAll('"', '\\u0022')]) {
+  for (const bytes of [utf16(row), utf16(row).swap16(), Buffer.from(`ü${row}`, 'latin1'), row.replaceAll('"', '\\u0022')]) {
     writeFileSync(file, bytes);
     expect((await run()).text).toContain('Deleted 0 objects');
   }
-  writeFileSync(file, gzipSync(row));
-  expect(await run()).toMatchObject({ succeeded: false, text: expect.stringContaining('save it as text') });
+  for (const bytes of [gzipSync(row), appended, Buffer.from(row, 'utf16le')]) {
+    writeFileSync(file, bytes);
+    expect(await run()).toMatchObject({ succeeded: false, text: expect.stringContaining('save it as text') });
+  }
   const root = clientOf(cluster.broker(0), { auth: authOf('root'), deadline: '1m' });
-  expect(await sweep(root, store, { ...old, adopt: true, keep: [utf16(row).toString()] })).toMatchObject({ deleted: 0 });
+  await expect(sweep(root, store, { ...old, adopt: true, keep: [utf16(row).toString()] })).rejects.toThrow('contains NUL');
   expect(await codec.decode(JSON.parse(row))).toEqual({ scan });
 });
 

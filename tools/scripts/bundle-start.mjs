@@ -42,12 +42,12 @@ const asciiOnly = {
  * Packages that each start loads. Node needs a third less time for them with `require`: for an `import`, it reads each file of
  * an ES module in several turns, and it searches the text of a CommonJS module for its exports.
  */
-const required = new Set(['@bufbuild/protobuf/wire', 'commander', 'msgpackr', 'pino']);
+const required = new Set(['@bufbuild/protobuf/wire', '@exodus/bytes/encoding-browser.js', 'commander', 'msgpackr', 'pino']);
 /**
  * The one file that the broker needs of a package; the others take 15 ms to load. The version is pinned, and the build fails
  * if the file lacks something.
  */
-const ONLY_FILE = { '@bufbuild/protobuf/wire': 'binary-encoding.js' };
+const ONLY_FILE = { '@bufbuild/protobuf/wire': 'binary-encoding.js', '@exodus/bytes/encoding-browser.js': 'fallback/encoding.api.js' };
 const REQUIRED = '\0required:';
 const byRequire = {
   name: 'by-require',

@@ -6,8 +6,8 @@
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { type Key, type KeyKind, key, parseJson } from '@millrace/client';
+import { decodeText } from '../core/protocol/decode-text.ts';
 import { isProblem } from '../core/protocol/problem.ts';
-import { decodeText } from '../core/protocol/text-encoding.ts';
 import { readTextFile } from '../shell/platform/text-file.ts';
 import { UsageError } from './exit.ts';
 import { shellWord } from './terminal.ts';

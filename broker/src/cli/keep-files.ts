@@ -1,36 +1,44 @@
 /** Reads the files of `sweep --keep`. An id that is overlooked here loses its object for good. */
-import { open } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
+import { encodingOf } from '../core/protocol/decode-text.ts';
 import { UsageError } from './exit.ts';
 
-/** The byte order marks of UTF-16, read as Latin-1. */
-const UTF_16 = /^(\xff\xfe|\xfe\xff)/;
-/** The bytes below the tab, which compressed files have and text has not. */
-const BINARY = /[^\t-\xff]/;
+/** NUL and the other characters below the tab. Compressed files have them, and so has UTF-16 that is read as UTF-8. */
+const NO_TEXT = /[^\t-\uffff]/;
+/** The 32 digits of an id make at least 15 whole characters of UTF-16. */
+const WIDE_RUNS = /[\u0100-\uffff]{15,}/g;
 
 /**
- * Yields the lines with their ASCII characters intact, which is all that ids need. So the code page does not matter, nor does UTF-8 that
- * was appended to UTF-16. Throws a {@link UsageError} for a file that cannot be read or is no text.
+ * Yields the lines of files in UTF-8, or in UTF-16 with a byte order mark. Ids are ASCII, so invalid bytes do no harm, and any code page
+ * of Windows will do. Throws a {@link UsageError} for a file that cannot be read, is no text or mixes encodings.
  */
 export async function* keptLines(files: readonly string[]): AsyncGenerator<string> {
   for (const file of files) {
     try {
-      yield* linesOf(file);
+      for await (const line of createInterface({ input: Readable.from(textOf(file)) })) {
+        if (NO_TEXT.test(line))
+          throw new Error('it is compressed, binary, or has UTF-16 without a byte order mark, so save it as text in UTF-8');
+        if (hidesId(line)) throw new Error('it begins in UTF-16 and goes on in another encoding, so save it as text in UTF-8');
+        yield line;
+      }
     } catch (error) {
       throw new UsageError(`--keep ${file}: ${(error as Error).message}. Nothing was deleted`);
     }
   }
 }
 
-async function* linesOf(file: string): AsyncGenerator<string> {
-  const opened = await open(file);
-  try {
-    let isUtf16: boolean | undefined;
-    for await (const line of opened.readLines({ encoding: 'latin1' })) {
-      isUtf16 ??= UTF_16.test(line);
-      if (!isUtf16 && BINARY.test(line)) throw new Error('it is compressed, binary or in an unknown encoding, so save it as text in UTF-8');
-      yield line.replaceAll('\0', '');
-    }
-  } finally {
-    await opened.close();
+async function* textOf(file: string): AsyncGenerator<string> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  for await (const chunk of createReadStream(file) as AsyncIterable<Buffer>) {
+    decoder ??= new TextDecoder(encodingOf(chunk));
+    yield decoder.decode(chunk, { stream: true });
   }
+}
+
+/** What another tool appended to a file in UTF-16 decodes without an error, but to other characters. */
+function hidesId(line: string): boolean {
+  const digitsOf = (run: string): string => Buffer.from(run, 'utf16le').toString('latin1').replaceAll('\0', '');
+  return line.match(WIDE_RUNS)?.some((run) => /[0-9a-f]{30}/i.test(digitsOf(run))) === true;
 }

@@ -154,7 +154,8 @@ test('a migrated instance waits for its message, and a message for nobody is rep
 test('bodies and forms in other encodings are read, or refused with the cause', async () => {
   const body = '{"processDefinitionId":"mail","businessId":"Müller"}';
   expect(await (await post('/process-instances', Buffer.from(body, 'latin1'))).text()).toContain('not valid UTF-8 at line 1');
-  expect(await (await post('/process-instances', Buffer.from(body, 'utf16le'))).json()).toMatchObject({ businessId: 'Müller' });
+  expect(await (await post('/process-instances', Buffer.from(body, 'utf16le'))).text()).toContain('UTF-16 without a byte order mark');
+  expect(await (await post('/process-instances', Buffer.from(`\ufeff${body}`, 'utf16le'))).json()).toMatchObject({ businessId: 'Müller' });
   const form = '{"id":"f","components":[{"type":"text","text":"Straße"}]}';
   expect(await printed('deploy', saved('f.form', Buffer.from(form, 'latin1')))).toContain('not valid UTF-8');
   expect(await printed('deploy', saved('f.form', '{"id":"f",}'))).toContain('is not valid JSON');

@@ -6,8 +6,8 @@
 import { spawn } from 'node:child_process';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type Duration, failureBackoff, type Job, MillraceError, parseJson } from '@millrace/client';
+import { decodeText } from '../core/protocol/decode-text.ts';
 import { isProblem } from '../core/protocol/problem.ts';
-import { decodeStoredText, decodeText } from '../core/protocol/text-encoding.ts';
 import { printError } from './output.ts';
 import { printable } from './terminal.ts';
 
@@ -90,7 +90,7 @@ async function fail(client: Client, job: Job, message: string): Promise<void> {
 
 /** Returns the printed variables, or why there are none. No output means no variables. */
 function resultOf({ code, output: bytes, errors }: HandlerResult): { readonly variables: object } | { readonly problem: string } {
-  if (code !== 0) return { problem: decodeStoredText(errors).trim().slice(-MESSAGE_MAX) || `handler ended with ${code}` };
+  if (code !== 0) return { problem: new TextDecoder().decode(errors).trim().slice(-MESSAGE_MAX) || `handler ended with ${code}` };
   const output = decodeText(bytes);
   if (isProblem(output)) return { problem: `the output of the handler ${output.problem}` };
   if (output.trim() === '') return { variables: {} };

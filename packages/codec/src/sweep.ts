@@ -23,8 +23,8 @@ const BEHIND_MS_MAX = 60_000;
 const MESSAGES_PER_PAGE = 4;
 const WITH_ENVELOPE = { $like: `*${MEMBER}*` };
 const ID = /\b[0-9a-f]{32}\b/g;
-/** An export may escape the quote before an id, as `\u0022` or `%22`. UTF-16 or UTF-32 that was read as UTF-8 has NULs between the digits. */
-const EXPORTED_ID = /[0-9a-f]{32}(?![0-9a-f])|(?:[0-9a-f]\0{1,3}){31}[0-9a-f](?!\0{1,3}[0-9a-f])/gi;
+/** An export may escape the quote before an id, as `\u0022` or `%22`. */
+const EXPORTED_ID = /[0-9a-f]{32}(?![0-9a-f])/gi;
 
 /** Options of `sweep`. */
 export interface SweepOptions {
@@ -39,7 +39,7 @@ export interface SweepOptions {
   readonly adopt?: boolean | undefined;
   /**
    * Texts with envelopes outside of the cluster, such as outbox rows and dead letters. Their objects are kept. Required for a store that
-   * those have marked; an empty list declares that none are left.
+   * those have marked; an empty list declares that none are left. A text with NUL is refused: it was decoded in the wrong encoding.
    */
   readonly keep?: readonly string[] | AsyncIterable<string> | undefined;
 }
@@ -75,7 +75,7 @@ export async function sweep(client: Client, store: SweepableStore, options: Swee
   if (!(ageMs >= AGE_MS_MIN)) throw new RangeError(`Expected an age of at least 1h, but got ${options.olderThan}`);
   const untilMs = Date.now() - ageMs;
   // These come first: a row that is sent meanwhile is then found in the cluster.
-  const kept = await idsInTexts(options.keep ?? [], EXPORTED_ID);
+  const kept = await idsInTexts(checkedTexts(options.keep ?? []), EXPORTED_ID);
   const needed = await neededObjects(client, ageMs);
   const shown = await idsInTexts(textsInHistory(client), ID);
   const own = needed.clusterIdentities;
@@ -196,14 +196,22 @@ async function neededObjects(client: Client, withinMs: number): Promise<Referenc
   }
 }
 
-async function idsInTexts(texts: readonly string[] | AsyncIterable<string>, form: RegExp): Promise<ReadonlySet<string>> {
+async function* checkedTexts(texts: readonly string[] | AsyncIterable<string>): AsyncGenerator<string> {
   const misfit = new TypeError('Expected a list of texts in the option keep, such as the JSON of each row');
   if (typeof texts !== 'object') throw misfit;
-  const ids = new Set<string>();
   for await (const text of texts) {
     if (typeof text !== 'string') throw misfit;
+    // UTF-16 that was read as UTF-8 has NULs between the digits of an id, whose object would then be deleted.
+    if (text.includes('\0')) throw new TypeError('Expected texts in the option keep, but one contains NUL: decode it in its own encoding');
+    yield text;
+  }
+}
+
+async function idsInTexts(texts: AsyncIterable<string>, form: RegExp): Promise<ReadonlySet<string>> {
+  const ids = new Set<string>();
+  for await (const text of texts) {
     // A part of a string would keep the whole text in memory.
-    for (const [id] of text.matchAll(form)) ids.add(Buffer.from(id.replaceAll('\0', ''), 'hex').toString('hex'));
+    for (const [id] of text.matchAll(form)) ids.add(Buffer.from(id, 'hex').toString('hex'));
   }
   return ids;
 }

@@ -1,15 +1,9 @@
 /** Turns bytes into text and back. Where that would lose a character or a byte, there is no result. */
-import { TextDecoder } from 'node:util';
 
 /** The beginning of a document in which it can declare its own character set. */
 export const DECLARATION_BYTES_MAX = 1024;
 const XML_DECLARATION = /^<\?xml\s[^>]*?encoding\s*=\s*["']([^"']+)/;
 const HTML_DECLARATION = /<meta\s[^>]*?charset\s*=\s*["']?([\w:.-]+)/i;
-const BYTE_ORDER_MARKS = [
-  ['efbbbf', 'utf-8'],
-  ['feff', 'utf-16be'],
-  ['fffe', 'utf-16le'],
-] as const;
 
 /** The content type without its parameters, in lower case. */
 export function mediaTypeOf(contentType: string): string {
@@ -32,11 +26,6 @@ export function charsetOf(contentType: string, beginning: string): string | unde
   return type === 'text/html' ? HTML_DECLARATION.exec(beginning)?.[1] : undefined;
 }
 
-/** The character set that a byte order mark names. It counts more than any declaration. */
-export function markedCharsetOf(bytes: Buffer): string | undefined {
-  return BYTE_ORDER_MARKS.find(([mark]) => bytes.toString('hex', 0, 3).startsWith(mark))?.[1];
-}
-
 /** The standard name of a character set. Undefined if Node does not know it. */
 export function standardName(charset: string): string | undefined {
   try {
@@ -49,9 +38,7 @@ export function standardName(charset: string): string | undefined {
 /** The text without its byte order mark. Undefined if the character set is unknown, or the bytes are not valid in it. */
 export function decode(bytes: Uint8Array, charset: string): string | undefined {
   try {
-    const decoder = new TextDecoder(charset, { fatal: true });
-    // Without `stream`, some versions of Node read windows-1252 as Latin-1: https://github.com/nodejs/node/issues/60888
-    return decoder.decode(bytes, { stream: true }) + decoder.decode();
+    return new TextDecoder(charset, { fatal: true }).decode(bytes);
   } catch {
     return undefined;
   }

@@ -1,7 +1,8 @@
 /** Reads the body of a response as its content type says. What is no text stays whole, as base64. */
 import { isAscii } from 'node:buffer';
+import { getBOMEncoding } from '@exodus/bytes/encoding-browser.js';
 import { parseJson } from '@millrace/client';
-import { charsetOf, DECLARATION_BYTES_MAX, decode, isXml, markedCharsetOf, mediaTypeOf, standardName } from './charsets.ts';
+import { charsetOf, DECLARATION_BYTES_MAX, decode, isXml, mediaTypeOf, standardName } from './charsets.ts';
 
 /** How the task wants a text to be read. */
 export interface TextFormat {
@@ -42,13 +43,13 @@ export function readBody(bytes: Buffer, contentType: string, format?: TextFormat
   const value = asText === undefined && isMeantAsJson(type, text) ? jsonOf(text) : undefined;
   if (value !== undefined) return { value };
   // In a file of an unknown type, a byte order mark is data.
-  return isText || (markedCharsetOf(bytes) === undefined && !text.includes('\0')) ? { value: text } : whole();
+  return isText || (getBOMEncoding(bytes) === null && !text.includes('\0')) ? { value: text } : whole();
 }
 
 function charsetFor(bytes: Buffer, contentType: string, isText: boolean, format: TextFormat | undefined): string {
   const declared = charsetOf(contentType, bytes.toString('latin1', 0, DECLARATION_BYTES_MAX));
   if (!isText) return declared ?? 'utf-8';
-  return markedCharsetOf(bytes) ?? (format?.isForced ? format.charset : undefined) ?? declared ?? format?.charset ?? 'utf-8';
+  return getBOMEncoding(bytes) ?? (format?.isForced ? format.charset : undefined) ?? declared ?? format?.charset ?? 'utf-8';
 }
 
 function isMeantAsJson(mediaType: string, text: string): boolean {

@@ -2,7 +2,6 @@
 
 import type { Client, JobState, JournalEntryState, ProcessInstance } from '@millrace/client';
 import { hasForm } from '../../core/protocol/entry-values.ts';
-import { wellFormed } from '../../core/protocol/text-encoding.ts';
 import { print, printTable } from '../output.ts';
 import { firstPage, ownItems } from './first-page.ts';
 import { clockTime, count, span } from './text.ts';
@@ -88,5 +87,5 @@ function outcomeText(entry: JournalEntryState): string {
   if (hasForm(entry, 'UNDO')) return 'steps with an undo follow';
   if (hasForm(entry, 'UNDOING')) return 'the run ends, and its steps are undone';
   const text = state === 'FAILED' ? `failed: ${[failureType, failureCode, failureMessage].filter(Boolean).join(': ')}` : (value ?? '');
-  return text.length <= TEXT_LENGTH_MAX ? text : `${wellFormed(text.slice(0, TEXT_LENGTH_MAX))}…`;
+  return text.length <= TEXT_LENGTH_MAX ? text : `${text.slice(0, TEXT_LENGTH_MAX).toWellFormed()}…`;
 }

@@ -9,7 +9,6 @@ import { toJson } from '../feel/json.ts';
 import { asInteger, asNumberText, type FeelValue, feelTypeName, isList } from '../feel/value.ts';
 import type { ModelText } from '../model/executable.ts';
 import { isProblem } from '../protocol/problem.ts';
-import { wellFormed } from '../protocol/text-encoding.ts';
 import { type Failure, failure } from './lifecycle/element-context.ts';
 import { isHidden } from './lifecycle/isolation.ts';
 import { variableRow } from './lifecycle/variables.ts';
@@ -84,7 +83,7 @@ export function stringOf(p: Processing, text: ModelText, scope: Scope): string |
   if (text.kind === 'text') return text.text;
   const outcome = evaluateText(p, text, scope);
   if (isProblem(outcome)) return outcome;
-  return typeof outcome.value === 'string' ? wellFormed(outcome.value) : wrongType(sourceOf(text), "'STRING'", outcome);
+  return typeof outcome.value === 'string' ? outcome.value.toWellFormed() : wrongType(sourceOf(text), "'STRING'", outcome);
 }
 
 /** Evaluates a text to a string, or to undefined if the result is null. */
@@ -92,7 +91,7 @@ export function optionalStringOf(p: Processing, text: ModelText, scope: Scope): 
   const outcome = evaluateText(p, text, scope);
   if (isProblem(outcome)) return outcome;
   if (outcome.value === null) return undefined;
-  return typeof outcome.value === 'string' ? wellFormed(outcome.value) : wrongType(sourceOf(text), "'STRING'", outcome);
+  return typeof outcome.value === 'string' ? outcome.value.toWellFormed() : wrongType(sourceOf(text), "'STRING'", outcome);
 }
 
 /** Evaluates a text to a whole number. Fractions are cut off. */
@@ -165,7 +164,7 @@ export function cachedListOf(p: Processing, expression: Expression, scopeKey: nu
 export function correlationKeyOf(p: Processing, expression: Expression, scope: Scope): string | Failure {
   const outcome = evaluate(p, expression, scope);
   if (isProblem(outcome)) return outcome;
-  if (typeof outcome.value === 'string') return wellFormed(outcome.value);
+  if (typeof outcome.value === 'string') return outcome.value.toWellFormed();
   if (asNumberText(outcome.value) !== undefined) return String(asInteger(outcome.value));
   return wrongType(expression.text, "either 'STRING' or 'NUMBER'", outcome);
 }

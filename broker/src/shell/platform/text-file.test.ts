@@ -26,7 +26,6 @@ test.each([
   ['CR', TEXT.replaceAll('\n', '\r')],
   ['UTF-16LE', utf16(`\ufeff${TEXT}`)],
   ['UTF-16BE', utf16(`\ufeff${TEXT}`).swap16()],
-  ['UTF-16 without a mark', utf16(TEXT)],
 ])('a file with %s is read', (_, content) => {
   expect(config(content)).toMatchObject({ clusterName: 'Köln', logLevel: 'warn' });
 });
@@ -35,7 +34,8 @@ test.each([
   [Buffer.from(TEXT, 'latin1'), 'is not valid UTF-8 at line 2, column 16'],
   [Buffer.from([0xff, 0xfe, 0, 0, 0x23, 0, 0, 0]), 'UTF-32'],
   [utf16(`\ufeff${TEXT}`).subarray(0, -1), 'begins in the encoding UTF-16LE'],
-  [Buffer.concat([Buffer.from(TEXT), utf16('port: 1\n')]), 'a part of it has the encoding UTF-16'],
+  [Buffer.concat([Buffer.from(TEXT), utf16('port: 1\n')]), 'has zero bytes'],
+  [utf16('port: 1\n'), 'UTF-16 without a byte order mark'],
   ['port: 1\ncluster-name: “shop”\n', 'U+201C in line 2'],
   ['cluster-name: shop\u00a0\n', 'U+00A0 in line 1'],
   ['data-dir: { path: x }\n', 'holds keys'],

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type * as Yaml from 'yaml';
+import { decodeText } from '../../core/protocol/decode-text.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
-import { decodeText } from '../../core/protocol/text-encoding.ts';
 
 /** What word processors and web pages put in place of blanks and quotes. YAML would take it as a part of a key or value. */
 const LOOK_ALIKE = /^[\u00a0\u2000-\u200b\u202f\u3000\ufeff‘’“”„]|[\u00a0\u2000-\u200b\u202f\u3000\ufeff]$|:[\u00a0\u202f\u3000]|^[\w-]+：/;
@@ -23,7 +23,6 @@ export function readTextFile(path: string): string {
   }
   const text = decodeText(bytes);
   if (isProblem(text)) throw new Error(text.problem);
-  if (text.includes('\0')) throw new Error('has zero bytes, so it is no text, or a part of it has the encoding UTF-16: save it as UTF-8');
   return text.replace(/\r\n?/g, '\n');
 }
 

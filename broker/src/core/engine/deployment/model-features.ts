@@ -1,9 +1,9 @@
 /** Finds what a deployment uses that a leader with an older build could not run. */
 import { FUNCTION_LEVELS } from '../../feel/builtins/registry.ts';
 import { followsWallClock, parseTimerCycle, WALL_CLOCK_LEVEL } from '../../model/time/timer-value.ts';
+import { decodeText } from '../../protocol/decode-text.ts';
 import type { Feature, FeatureLevels } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
-import { decodeText } from '../../protocol/text-encoding.ts';
 import { valueTypes } from '../../protocol/value-types.ts';
 import type { FoundResources } from './read-resources.ts';
 

@@ -8,9 +8,9 @@ import { readBpmn } from '../../model/bpmn-model.ts';
 import type { ExecutableProcess } from '../../model/executable.ts';
 import { type ModelProblem, problemText } from '../../model/problem.ts';
 import { readForm, resourceKind } from '../../model/resource.ts';
+import { decodeText } from '../../protocol/decode-text.ts';
 import { LEVELS } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
-import { decodeText } from '../../protocol/text-encoding.ts';
 import type { Value } from '../../protocol/value-types.ts';
 
 /** One file of a deployment. */

@@ -3,7 +3,6 @@ import { type Expression, readPaths, type Scope } from '../../feel/expression.ts
 import { toJson } from '../../feel/json.ts';
 import { type FeelValue, isContext } from '../../feel/value.ts';
 import type { SequenceFlow } from '../../model/executable.ts';
-import { wellFormed } from '../../protocol/text-encoding.ts';
 import type { GatewayCondition } from '../../protocol/values/incident.ts';
 import { scopeOf } from '../expressions.ts';
 import { type ElementContext, type Failure, failure } from './element-context.ts';
@@ -76,5 +75,5 @@ function follow([variable = '', ...members]: readonly string[], scope: Scope): {
 }
 
 function cut(text: string, lengthMax: number): string {
-  return wellFormed(text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text);
+  return (text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text).toWellFormed();
 }

@@ -3,7 +3,6 @@ import { compileExpression, type Expression } from '../../feel/expression.ts';
 import { toJson } from '../../feel/json.ts';
 import { Budget } from '../../feel/run.ts';
 import { isProblem, type Problem } from '../../protocol/problem.ts';
-import { wellFormed } from '../../protocol/text-encoding.ts';
 import { clockOf, scopeOf } from '../expressions.ts';
 import type { Processing } from '../processing.ts';
 import { bucketName, type Limit } from '../state/job-limits.ts';
@@ -37,5 +36,5 @@ function keyOf(p: Processing, limit: Limit, scopeKey: number): string {
   if (expression === undefined) compiled.set(limit, (expression = compileKey(limit.by)));
   const result = isProblem(expression) ? expression : expression.evaluate(scopeOf(p, scopeKey), clockOf(p), new Budget(KEY_STEPS_MAX));
   if (isProblem(result) || result.value === null) return '';
-  return wellFormed((typeof result.value === 'string' ? result.value : toJson(result.value)).slice(0, KEY_LENGTH_MAX));
+  return (typeof result.value === 'string' ? result.value : toJson(result.value)).slice(0, KEY_LENGTH_MAX).toWellFormed();
 }

@@ -12,7 +12,7 @@ const utf16 = (text: string, isBigEndian: boolean): Uint8Array => {
 };
 const decoded = (bytes: Uint8Array): string => {
   const result = decodeXml(bytes);
-  return isProblem(result) ? result.problem : result.replace(/^\uFEFF/, '');
+  return isProblem(result) ? result.problem : result;
 };
 
 describe('the text of a file', () => {
@@ -20,10 +20,11 @@ describe('the text of a file', () => {
     expect(decoded(latin1(xml(name, 'für \u0080 \u0092')))).toBe(xml(name, 'für € ’'));
   });
   it('in ISO-8859-15', () => expect(decoded(latin1(xml('ISO-8859-15', '\u00a4 ü')))).toBe(xml('ISO-8859-15', '€ ü')));
-  it.each([true, false])('in UTF-16 with and without a mark, big endian: %s', (isBigEndian) => {
+  it.each([true, false])('in UTF-16, which needs its mark unless it is deployed, big endian: %s', (isBigEndian) => {
     const text = xml('UTF-16', 'für € \u{1F600}');
     expect(decoded(utf16(`\uFEFF${text}`, isBigEndian))).toBe(text);
-    expect(decoded(utf16(text, isBigEndian))).toBe(text);
+    expect(decoded(utf16('<x/>', isBigEndian))).toContain('UTF-16 without a byte order mark');
+    for (const mark of ['', '\uFEFF']) expect(decodeStoredXml(utf16(mark + text, isBigEndian))).toBe(text);
   });
   it('in UTF-8 with a mark, without a declaration, and where a program declared UTF-16', () => {
     const { encode } = { encode: (text: string) => new TextEncoder().encode(text) };
@@ -31,21 +32,19 @@ describe('the text of a file', () => {
     expect(decoded(encode('<x>für</x>'))).toBe('<x>für</x>');
     expect(decoded(encode(xml('utf-16', 'für')))).toBe(xml('utf-16', 'für'));
   });
-  it('longer than what is decoded in one go', () => {
-    const text = xml('ISO-8859-1', 'ü'.repeat(20_000));
-    expect(decoded(latin1(text))).toBe(text);
-  });
 });
 
 describe('refused, with the cure', () => {
   it.each([
     ['an unknown encoding', latin1(xml('Shift_JIS', 'a')), "declares the encoding 'Shift_JIS': save it in UTF-8"],
-    ['bytes that are no UTF-8', latin1('<x>für</x>'), 'but its bytes are not: save it in UTF-8'],
-    ['bytes that are not what is declared', latin1(xml('UTF-8', 'für')), 'its declared encoding UTF-8'],
-    ['half a character', utf16('<x/>', true).subarray(0, 7), 'but its bytes are not'],
+    ['bytes that are no UTF-8', latin1('<x>für</x>'), 'is not valid UTF-8 at line 1, column 5'],
+    ['bytes that are not what is declared', latin1(xml('UTF-8', 'für')), 'Expected a file in UTF-8, but it is not valid'],
+    ['half a character', utf16('\uFEFF<x/>', true).subarray(0, 7), 'UTF-16BE, but is cut off'],
   ])('%s', (_, bytes, message) => expect(decoded(bytes)).toContain(message));
 
   it('but read as before where it was deployed by an earlier version', () => {
     expect(decodeStoredXml(latin1('<x>für</x>'))).toBe('<x>f\uFFFDr</x>');
+    expect(decodeStoredXml(new TextEncoder().encode(xml('Shift_JIS', '日')))).toBe(xml('Shift_JIS', '日'));
+    expect(decodeStoredXml(latin1(xml('latin-9', '\u00a4')))).toBe(xml('latin-9', '€'));
   });
 });

@@ -138,8 +138,9 @@ export class Access {
 
   async #ofPassword(value: string): Promise<Remembered | Refusal> {
     const bytes = Buffer.from(value, 'base64');
-    // Python's requests and older browsers send ISO-8859-1 (RFC 7617, appendix B.2).
-    const text = bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1');
+    // Python's requests sends ISO-8859-1, unless it is given bytes.
+    if (!isUtf8(bytes)) return refuse(status.UNAUTHENTICATED, 'the name and the password are not valid UTF-8: encode them as UTF-8');
+    const text = bytes.toString();
     const colon = text.indexOf(':');
     const name = text.slice(0, Math.max(colon, 0));
     const hash = Object.hasOwn(this.#settings.users, name) ? this.#settings.users[name] : undefined;

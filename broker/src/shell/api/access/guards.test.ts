@@ -135,7 +135,9 @@ test('the page, the cluster, records and decisions need what the guide says', as
   expect(await decisions('ben')).toEqual([]);
   for (const path of [`/v2/decision-requirements/${key}/xml`, `/v2/resources/${key}/content`])
     expect((await rest(path, as('ben'))).status).toBe(404);
-  const xml = await rest(`/v2/decision-requirements/${key}/xml`, as('jörg', 'latin1'));
+  const latin1 = await rest(`/v2/decision-requirements/${key}/xml`, as('jörg', 'latin1'));
+  expect([latin1.status, await latin1.text()]).toEqual([401, expect.stringContaining('encode them as UTF-8')]);
+  const xml = await rest(`/v2/decision-requirements/${key}/xml`, as('jörg'));
   expect([xml.status, xml.headers.get('content-security-policy')]).toEqual([200, expect.stringMatching(/^sandbox; default-src 'none'/)]);
 });
 

@@ -1,6 +1,5 @@
 /** Turns refusals into the failures of gRPC calls. */
 
-import { wellFormed } from '../../../core/protocol/text-encoding.ts';
 import type { Refusal } from '../../gateway/service/refusal.ts';
 import { statusDetails } from '../../gateway/service/status-details.ts';
 import type { Failure } from '../wire/calls.ts';
@@ -16,8 +15,8 @@ const ENCODED_WITH_REASON_BYTES_MAX = 2560;
 /** A refusal in the form that grpc-js takes. A text that is too long for a header is cut. */
 export function grpcError(refusal: Refusal): Failure {
   const { code, problem, reason } = refusal;
-  if (reason === undefined) return { code, details: withinHeader(wellFormed(problem), ENCODED_DETAILS_BYTES_MAX) };
-  const details = withinHeader(wellFormed(problem), ENCODED_WITH_REASON_BYTES_MAX);
+  if (reason === undefined) return { code, details: withinHeader(problem.toWellFormed(), ENCODED_DETAILS_BYTES_MAX) };
+  const details = withinHeader(problem.toWellFormed(), ENCODED_WITH_REASON_BYTES_MAX);
   return { code, details, statusDetails: statusDetails(refusal, details) };
 }
 

@@ -25,6 +25,8 @@ export function readForm(body: Uint8Array, contentType: string): readonly FormPa
   if (boundary === null) throw invalidRequest(`the content type is '${contentType}': use multipart/form-data with a boundary`);
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
   const delimiter = `--${boundary[1] ?? boundary[2]}`;
+  // The Java client writes names in ISO-8859-1, and says so here. Browsers and curl write UTF-8, and name no character set.
+  const charset = /;\s*charset="?([^\s;"]+)/i.exec(contentType)?.[1] ?? 'utf-8';
   const parts: FormPart[] = [];
   let at = bytes.indexOf(delimiter);
   while (at >= 0) {
@@ -34,29 +36,31 @@ export function readForm(body: Uint8Array, contentType: string): readonly FormPa
     at = bytes.indexOf(CRLF + delimiter, headerEnd);
     if (headerEnd < 0 || at < 0 || headerEnd - start > PART_HEADER_BYTES_MAX) break;
     if (parts.length === PARTS_MAX) throw invalidRequest(`the form has too many parts (limit ${PARTS_MAX})`);
-    parts.push(partOf(bytes.subarray(start, headerEnd), bytes.subarray(headerEnd + 4, at)));
+    parts.push(partOf(headerText(bytes.subarray(start, headerEnd), charset), bytes.subarray(headerEnd + 4, at)));
     at += CRLF.length;
   }
   throw invalidRequest('the form ends early: its last boundary is missing');
 }
 
-function partOf(header: Buffer, content: Buffer): FormPart {
-  const disposition = /^content-disposition:(.*)$/im.exec(header.toString('latin1'))?.[1] ?? '';
+function headerText(header: Buffer, charset: string): string {
+  try {
+    return new TextDecoder(charset, { fatal: true }).decode(header);
+  } catch {
+    throw invalidRequest(`a name in the form is no text in '${charset}': send UTF-8, or name its charset in the content type`);
+  }
+}
+
+function partOf(header: string, content: Buffer): FormPart {
+  const disposition = /^content-disposition:([^\r\n]*)/im.exec(header)?.[1] ?? '';
   const name = parameter(disposition, 'name');
   if (name === undefined) throw invalidRequest('a part of the form has no name');
   return { name, fileName: extendedParameter(disposition, 'filename') ?? parameter(disposition, 'filename'), content };
 }
 
-/** Reads `name="value"`. Browsers send it as UTF-8, the Java client as Latin-1. */
+/** Reads `name="value"`. */
 function parameter(disposition: string, name: string): string | undefined {
   const found = new RegExp(`;\\s*${name}=(?:"((?:[^"\\\\]|\\\\.)*)"|([^\\s;]+))`, 'i').exec(disposition);
-  if (found === null) return undefined;
-  const raw = Buffer.from((found[1] ?? found[2] ?? '').replace(/\\(["\\])/g, '$1'), 'latin1');
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(raw);
-  } catch {
-    return raw.toString('latin1');
-  }
+  return (found?.[1] ?? found?.[2])?.replace(/\\(["\\])/g, '$1');
 }
 
 /** Reads `name*=UTF-8''value` of RFC 8187, also in quotes. */

@@ -1,8 +1,8 @@
 /** Reads the bodies of requests, within a limit for each and a budget for all. */
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
+import { decodeText } from '../../../core/protocol/decode-text.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import { decodeText, encodingOf } from '../../../core/protocol/text-encoding.ts';
 import { invalidRequest, RequestError } from '../http/problem-document.ts';
 import type { ByteBudget } from '../wire/byte-budget.ts';
 import { MESSAGE_BYTES_MAX } from '../zeebe/job-messages.ts';
@@ -59,7 +59,7 @@ function overBudget(request: IncomingMessage): RequestError {
 
 /** Returns a body of JSON as UTF-8. Throws a RequestError if decoding would change its text. */
 export function asUtf8(body: Uint8Array): Uint8Array {
-  if (encodingOf(body) === 'UTF-8' && isUtf8(body)) return body;
+  if (isUtf8(body) && !body.includes(0)) return body;
   const text = decodeText(body);
   if (isProblem(text)) throw invalidRequest(`the body ${text.problem}`);
   return Buffer.from(text);

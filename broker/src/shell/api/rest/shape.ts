@@ -3,7 +3,6 @@
  * the OpenAPI document. Values are read from JSON text, so that numbers in variables keep all their
  * digits.
  */
-import { wellFormed } from '../../../core/protocol/text-encoding.ts';
 import { JsonScan } from '../../gateway/service/json-scan.ts';
 import { invalidRequest } from '../http/problem-document.ts';
 
@@ -30,7 +29,7 @@ function scalar<T>(schema: Schema, expected: string, isValid: (value: unknown) =
     read(text, at) {
       const value = valueOf(text, at);
       if (!isValid(value)) throw invalidRequest(`'${at}' is ${shortened(text)}: use ${expected}`);
-      return (typeof value === 'string' ? wellFormed(value) : value) as T;
+      return (typeof value === 'string' ? value.toWellFormed() : value) as T;
     },
   };
 }

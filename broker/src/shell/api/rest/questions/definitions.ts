@@ -1,5 +1,6 @@
 /** Questions about what is deployed: process definitions with diagram, form and counts; other files. */
 import { attribute, bpmnChildren, extension, extensions } from '../../../../core/model/xml/xml-element.ts';
+import { decodeStoredXml } from '../../../../core/model/xml/xml-encoding.ts';
 import { readXml } from '../../../../core/model/xml/xml-reader.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type HistoryContext, type Operation, type RestRequest, writeJson } from '../operation.ts';
@@ -23,7 +24,7 @@ interface StartForm {
 
 /** Returns undefined if the process has none. */
 function startFormOf(file: Uint8Array, processId: string): StartForm | undefined {
-  const definitions = readXml(file);
+  const definitions = readXml(decodeStoredXml(file));
   if (isProblem(definitions)) return undefined;
   const process = bpmnChildren(definitions, 'process').find((found) => attribute(found, 'id') === processId);
   if (process === undefined) return undefined;

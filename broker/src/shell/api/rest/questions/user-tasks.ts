@@ -1,5 +1,5 @@
 /** Questions about user tasks: their variables and forms. */
-import { decodeStoredText } from '../../../../core/protocol/text-encoding.ts';
+import { decodeStoredText } from '../../../../core/protocol/decode-text.ts';
 import type { Filter } from '../../../downstream/read-model/questions.ts';
 import { type HistoryContext, type Operation, type RestReply, type RestRequest, writeJson } from '../operation.ts';
 import { integer, key, object, text } from '../shape.ts';

@@ -1,6 +1,7 @@
 /** Projects what is deployed, and evaluated decisions. */
 
 import { attribute, BPMN, bpmnChildren, extension, type XmlElement } from '../../../../core/model/xml/xml-element.ts';
+import { decodeStoredXml } from '../../../../core/model/xml/xml-encoding.ts';
 import { readXml } from '../../../../core/model/xml/xml-reader.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { collections } from '../collections.ts';
@@ -57,7 +58,7 @@ function stateChanged(state: (typeof STATES)[number]): Project<'PROCESS'> {
 }
 
 function readProcess(resource: Uint8Array, processId: string): XmlElement | undefined {
-  const definitions = readXml(resource);
+  const definitions = readXml(decodeStoredXml(resource));
   if (isProblem(definitions)) return undefined;
   return bpmnChildren(definitions, 'process').find((process) => attribute(process, 'id') === processId);
 }

@@ -1,7 +1,6 @@
 /** Projects the entries of journals. A step is one small row, which is written once. */
 
 import { markOf } from '../../../../core/protocol/entry-values.ts';
-import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { ENTRY_KINDS, ENTRY_TEXT_LENGTH_MAX, JOURNAL_LEVEL } from '../../../../core/protocol/values/journal.ts';
 import { ENTRY_STATES } from '../journal-collection.ts';
@@ -108,5 +107,5 @@ export function stateOf({
 }
 
 function cut(text: string): string | null {
-  return textOrNull(text.length <= ENTRY_TEXT_LENGTH_MAX ? text : wellFormed(text.slice(0, ENTRY_TEXT_LENGTH_MAX)));
+  return textOrNull(text.length <= ENTRY_TEXT_LENGTH_MAX ? text : text.slice(0, ENTRY_TEXT_LENGTH_MAX).toWellFormed());
 }

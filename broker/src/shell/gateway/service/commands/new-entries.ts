@@ -6,7 +6,6 @@ import { jobProcessId, jobTypeProblem } from '../../../../core/protocol/job-defi
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import { EDITION, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { fanOutPlan, type NewEntry, newEntry } from '../../../../core/protocol/values/journal.ts';
 import { jobOptionsOf } from '../enqueue/enqueue-command.ts';
@@ -180,7 +179,7 @@ function lengthMs(value: bigint): number {
 }
 
 function cut(text: string, lengthMax: number): string {
-  return text.length <= lengthMax ? text : wellFormed(text.slice(0, lengthMax));
+  return text.length <= lengthMax ? text : text.slice(0, lengthMax).toWellFormed();
 }
 
 function invalid(problem: string): Refusal {

@@ -4,7 +4,6 @@ import { type GetResultRequest, type GetResultResponse, ResultState } from '@mil
 import { isBelowAllKeys } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import { Backoff } from '../../../platform/backoff.ts';
 import { sleep } from '../../../platform/timers.ts';
 import type { ServiceContext } from '../gateway-context.ts';
@@ -60,7 +59,7 @@ export async function getResult(
       return { ...outcome, explanation: await explainMissingResult(outcome.processInstanceKey, context, { caller }) };
     if (acceptsFailed || isProblem<Refusal>(outcome) || outcome.failure === undefined) return outcome;
     // The Go SDK of 4080aca02 sends false for programs that would take the state for a cancellation.
-    const failure = wellFormed(outcome.failure.slice(0, FAILURE_LENGTH_MAX));
+    const failure = outcome.failure.slice(0, FAILURE_LENGTH_MAX).toWellFormed();
     return refuse(status.FAILED_PRECONDITION, `Expected a result of run ${processInstanceKey}, but it has failed: ${failure}`);
   } finally {
     cancelTimer();

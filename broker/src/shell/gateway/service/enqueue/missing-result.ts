@@ -3,7 +3,6 @@ import { type Run, RunState } from '@millrace/proto/v1/runs';
 import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { QUEUE_PREFIX } from '../../../../core/protocol/run-queue.ts';
-import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, QuestionProblem } from '../../../downstream/read-model/questions.ts';
 import type { ServiceContext } from '../gateway-context.ts';
@@ -63,7 +62,7 @@ class Inquiry {
   }
 
   text(): string | undefined {
-    const error = this.#error ? `. Its last error: ${wellFormed(this.#error.slice(0, ERROR_LENGTH_MAX))}` : '';
+    const error = this.#error ? `. Its last error: ${this.#error.slice(0, ERROR_LENGTH_MAX).toWellFormed()}` : '';
     return this.#state && `${this.#state}${this.#cause ? `: ${this.#cause}` : ''}${error}`;
   }
 

@@ -7,7 +7,6 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { runTagProblem } from '../../../../core/protocol/tags.ts';
-import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter } from '../../../downstream/read-model/questions.ts';
@@ -90,7 +89,7 @@ export function listedItem(item: Run): wire.Run {
 }
 
 function shortened(error: string): string {
-  return wellFormed(error.slice(0, ERROR_LENGTH_MAX));
+  return error.slice(0, ERROR_LENGTH_MAX).toWellFormed();
 }
 
 async function listInHistory(

@@ -7,7 +7,6 @@ import { SEQUENCE_LENGTH_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import { ATTEMPTS_DEFAULT, namesOfRun, RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import { JOB_ID_HEADER } from '../../../../core/protocol/values/job.ts';
 import { type JobOptions, jobOptions } from '../../../../core/protocol/values/job-options.ts';
 import type { RunView } from '../../../../core/protocol/values/run.ts';
@@ -293,7 +292,7 @@ function lossOf({ input, checkpoint, resultKey }: RunVariables, { jobKey }: Item
 /** The runs of a schedule share an id, but each is work of its own. As a sequence, their retries neither refuse nor overlap each other. */
 export function namesOfRetry(businessId: string, input: string): ReturnType<typeof namesOfRun> {
   const isOfSchedule = businessId.startsWith(scheduleText('')) && documentEntries(input).has('scheduledAt');
-  return isOfSchedule ? { id: '', sequence: wellFormed(businessId.slice(0, SEQUENCE_LENGTH_MAX)) } : namesOfRun(businessId);
+  return isOfSchedule ? { id: '', sequence: businessId.slice(0, SEQUENCE_LENGTH_MAX).toWellFormed() } : namesOfRun(businessId);
 }
 
 /** Whether a schedule has started the run. Its input is read only if its id leaves that open. */
