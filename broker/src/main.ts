@@ -1,7 +1,9 @@
 #!/usr/bin/env node
 /** The program `millrace`. */
 import { closeSync, statSync } from 'node:fs';
+import { enableCompileCache } from 'node:module';
 import { isatty } from 'node:tty';
+import { compileCacheFolder } from './shell/platform/compile-cache.ts';
 
 type Program = typeof import('./cli/program.ts');
 
@@ -28,6 +30,9 @@ const terminals = [0, 1, 2].filter((descriptor) => isatty(descriptor));
 process.once('exit', () => {
   for (const descriptor of terminals) if (!isatty(descriptor)) closeSync(descriptor);
 });
+
+const compiled = compileCacheFolder();
+if (compiled !== undefined) enableCompileCache(compiled);
 
 const { run } = await load();
 process.exitCode = await run(process.argv.slice(2));

@@ -1,6 +1,6 @@
 /**
- * Bundles the packages that only some users of the broker need. Installed, they are 5,000 files in 46 packages, and two of them
- * make npm warn on Node 20, although they run there. The set-up calls it.
+ * Bundles the packages that only some users of the broker need. Installed, they are 5,000 files in 46 packages.
+ * The set-up calls it.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

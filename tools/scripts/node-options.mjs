@@ -15,8 +15,8 @@ export const sharedProcessOptions = [
   '--no-parallel-scavenge',
   '--min-semi-space-size=16',
   '--initial-old-space-size=512',
-  // Most code of a test stops running before its optimization has paid off. Node 20 has another flag than later versions.
-  process.versions.node.startsWith('20.') ? '--interrupt-budget=1500000' : '--invocation-count-for-turbofan=30000',
+  // Most code of a test stops running before its optimization has paid off.
+  '--invocation-count-for-turbofan=30000',
 ];
 
 /** For `npm run simulate` and the tests of the simulators. Most objects of a seed die young. */

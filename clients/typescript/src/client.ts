@@ -16,7 +16,7 @@ import { type ClientApi, createApi, createUncheckedApi } from './api/create-api.
 import { createAuthenticator } from './auth/auth.ts';
 import { withCallDefaults } from './calls/call-defaults.ts';
 import { CallMetadata } from './calls/call-metadata.ts';
-import { allowManyListeners, timerMs } from './calls/cancellation.ts';
+import { timerMs } from './calls/cancellation.ts';
 import { GrpcTransport } from './calls/grpc-transport.ts';
 import { composeInterceptors } from './calls/interceptor.ts';
 import { retryPolicy } from './calls/retry.ts';
@@ -218,7 +218,6 @@ export function createClient(options: ClientOptions = {}): Client {
     tenantId: options.tenantId ?? env.tenantId ?? '',
   });
   const closing = new AbortController();
-  allowManyListeners(closing.signal);
   const close: Client['close'] = async (settings) => {
     checkNamesOfCall('options of close', settings ?? {}, CLOSE_OPTION_NAMES);
     const graceMs = parseDuration(settings?.grace ?? '1s');

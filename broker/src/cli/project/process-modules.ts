@@ -35,15 +35,13 @@ export async function loadModules(modules: readonly string[], signal?: AbortSign
   });
 }
 
+/** Node strips types itself. A project with `tsx` may use more than that allows, such as enums and imports without a suffix. */
 function typeScriptLoader(modules: readonly string[]): string[] {
   const first = modules.find((path) => path.endsWith('ts'));
   if (first === undefined) return [];
   try {
     return ['--import', pathToFileURL(createRequire(first).resolve('tsx')).href];
-  } catch (error) {
-    if ((process.features as { readonly typescript?: unknown }).typescript) return [];
-    throw new Error('Expected tsx or Node 22.18 to load TypeScript modules, but found neither. Run: npm install --save-dev tsx', {
-      cause: error,
-    });
+  } catch {
+    return [];
   }
 }

@@ -6,22 +6,6 @@ export interface Zone {
   readonly id: string | undefined;
 }
 
-const FORMATS_MAX = 700;
-const formats = new Map<string, Intl.DateTimeFormat | undefined>();
-
-function formatOf(id: string): Intl.DateTimeFormat | undefined {
-  if (formats.has(id)) return formats.get(id);
-  let format: Intl.DateTimeFormat | undefined;
-  try {
-    format = new Intl.DateTimeFormat('en-US', { timeZone: id, timeZoneName: 'longOffset' });
-  } catch {
-    format = undefined;
-  }
-  if (formats.size >= FORMATS_MAX) formats.clear();
-  formats.set(id, format);
-  return format;
-}
-
 const OFFSET_FORM = /^([+-])(\d{2}):?(\d{2})?(?::?(\d{2}))?$/;
 
 /**
@@ -57,7 +41,7 @@ const AMBIGUOUS_IDS = new Set(
 
 /** Whether the platform knows a zone of that name (`Europe/Berlin`, `UTC`, `GMT`). */
 export function isZoneId(id: string): boolean {
-  return ID_FORM.test(id) && !AMBIGUOUS_IDS.has(id) && (fixedOffset(id) !== undefined || formatOf(id) !== undefined);
+  return ID_FORM.test(id) && !AMBIGUOUS_IDS.has(id) && (fixedOffset(id) !== undefined || tableOffset(id, 0) !== undefined);
 }
 
 /** Names such as `UTC`, `GMT+01:00` mean a fixed offset. */
@@ -70,11 +54,27 @@ function fixedOffset(id: string): number | undefined {
 
 /** The offset of a named zone at an instant in epoch seconds. */
 export function offsetAt(id: string, epochSeconds: number): number {
-  const fixed = fixedOffset(id);
-  if (fixed !== undefined) return fixed;
-  const format = formatOf(id);
-  const name = format?.formatToParts(withinTable(epochSeconds) * 1000).find((part) => part.type === 'timeZoneName')?.value ?? 'GMT';
-  return parseOffset(name.replace('GMT', '').replace('\u2212', '-')) ?? 0;
+  return fixedOffset(id) ?? tableOffset(id, epochSeconds) ?? 0;
+}
+
+/** Names that IANA has withdrawn, with their nearest zones. Temporal lacks them, but stored models and schedules may have them. */
+const WITHDRAWN_IDS: ReadonlyMap<string, string> = new Map([
+  ['Canada/East-Saskatchewan', 'America/Regina'],
+  ['US/Pacific-New', 'America/Los_Angeles'],
+  ['SystemV/AST4ADT', 'America/Halifax'],
+  ['SystemV/YST9YDT', 'America/Anchorage'],
+  ...['EST5EDT', 'CST6CDT', 'MST7MDT', 'PST8PDT'].map((id) => [`SystemV/${id}`, id] as const),
+  ...['AST4', 'EST5', 'CST6', 'MST7', 'PST8', 'YST9', 'HST10'].map((id) => [`SystemV/${id}`, `Etc/GMT+${id.slice(3)}`] as const),
+]);
+
+/** Undefined if the platform has no zone of that name. */
+function tableOffset(id: string, epochSeconds: number): number | undefined {
+  try {
+    const nanoseconds = BigInt(Math.floor(withinTable(epochSeconds))) * 1_000_000_000n;
+    return new Temporal.ZonedDateTime(nanoseconds, WITHDRAWN_IDS.get(id) ?? id).offsetNanoseconds / 1e9;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Greatest distance of a date from 1970 on this platform, in seconds. */

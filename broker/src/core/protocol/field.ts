@@ -2,7 +2,6 @@
  * The field kinds that value types are declared with: each knows its binary form, its JSON form and
  * its initial value.
  */
-import { encodeBase64 } from './base64.ts';
 import type { ByteReader, ByteWriter } from './bytes.ts';
 import { type CompiledField, compileShape } from './compile-shape.ts';
 
@@ -144,7 +143,7 @@ export function bytes(): Field<Uint8Array> {
     initial: new Uint8Array(0),
     write: (out, value) => out.bytes(value),
     read: (input) => input.bytes(),
-    json: (value) => JSON.stringify(encodeBase64(value)),
+    json: (value) => JSON.stringify(value.toBase64()),
   };
 }
 

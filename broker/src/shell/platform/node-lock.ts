@@ -12,7 +12,7 @@ const LOCK_ATTEMPTS_MAX = 3;
 /** The locked bytes; a length of 0 means all. Windows lets nobody read them, and macOS locks only whole files. */
 const [LOCKED_OFFSET, LOCKED_LENGTH] = process.platform === 'win32' ? [2 ** 30, 1] : [0, 0];
 
-/** The part of fs-native-extensions that is used. It stays at 1.5.1 while Node 20 is supported, which 1.6.0 crashes. */
+/** The part of fs-native-extensions that is used. */
 interface FileLocks {
   readonly tryLock: (descriptor: number, offset: number, length: number, options: { readonly shared: boolean }) => boolean;
 }

@@ -1,25 +1,15 @@
 /** Compares the names of time zones. */
 
-/** Whether two names mean one zone, as `UTC` and `Etc/UTC` do. */
+/** Whether two names mean one zone, as `UTC` and `Etc/UTC` do. A name that the platform does not know equals only itself. */
 export function isSameZone(one: string, other: string): boolean {
-  return one === other || canonicalZone(one) === canonicalZone(other);
-}
-
-/** `Intl` takes a millisecond for a zone. There is one entry for each name that a broker was started with. */
-const canonicalZones = new Map<string, string>();
-
-function canonicalZone(zone: string): string {
-  const canonical = canonicalZones.get(zone) ?? resolveZone(zone);
-  canonicalZones.set(zone, canonical);
-  return canonical;
-}
-
-function resolveZone(zone: string): string {
-  if (/^(Z|[+-]00:00)$/.test(zone)) return 'UTC';
+  if (one === other) return true;
   try {
-    return new Intl.DateTimeFormat('en', { timeZone: zone }).resolvedOptions().timeZone;
+    return epochIn(one).equals(epochIn(other));
   } catch {
-    // Node 20 knows no offsets as zones.
-    return zone;
+    return false;
   }
+}
+
+function epochIn(zone: string): Temporal.ZonedDateTime {
+  return new Temporal.ZonedDateTime(0n, /^(Z|[+-]00:00)$/.test(zone) ? 'UTC' : zone);
 }

@@ -21,13 +21,10 @@ const KEEP_SHAPES = '--retain-maps-for-n-gc=1000';
 const FEW_PROCESSORS_MAX = 2;
 
 /**
- * A broker's time is spread over a thousand functions, so they are optimized sooner. By the major version of Node, which prints an
- * error for a flag that it lacks. Node 26 needs both flags, because each change of type feedback begins the second count anew.
+ * A broker's time is spread over a thousand functions, so they are optimized sooner. It takes both flags, because each change of type
+ * feedback begins the second count anew.
  */
-const EARLY_OPTIMIZATION: Readonly<Record<number, readonly string[]>> = {
-  20: ['--interrupt-budget=10000'],
-  26: ['--invocation-count-for-maglev=50', '--minimum-invocations-after-ic-update=50'],
-};
+const EARLY_OPTIMIZATION = ['--invocation-count-for-maglev=50', '--minimum-invocations-after-ic-update=50'];
 /**
  * Bytecode that is inlined into one function, where V8 allows 920 bytes. Less of it shortens the warm-up under load, but a lone job takes
  * 3 to 5 % longer. A single broker has less code to compile than the others, so it keeps more.
@@ -57,8 +54,7 @@ export function applyServerSettings(role: ServerRole = 'other', limitBytes = pro
   const flags = [NO_PRETENURING, KEEP_SHAPES];
   if (availableParallelism() <= FEW_PROCESSORS_MAX) flags.push('--no-parallel-scavenge');
   const inlinedBytesMax = role === 'single-broker' ? INLINED_BYTES_MAX.single : INLINED_BYTES_MAX.other;
-  const early = EARLY_OPTIMIZATION[Number.parseInt(process.versions.node, 10)];
-  if (early !== undefined) flags.push(...early, `--max-inlined-bytecode-size-cumulative=${inlinedBytesMax}`);
+  flags.push(...EARLY_OPTIMIZATION, `--max-inlined-bytecode-size-cumulative=${inlinedBytesMax}`);
   const isSmall = limitBytes < SMALL_PROCESS_BYTES;
   if (role === 'cluster-broker' && !isSmall) flags.push(THREADS_BEGIN_LARGER);
   for (const flag of flags) setFlagsFromString(flag);

@@ -1,43 +1,13 @@
 /** Deadlines and abort signals of calls. Every wait ends, and leaves no listener behind. */
-import { EventEmitter, getMaxListeners, setMaxListeners } from 'node:events';
 import { setTimeout as wait } from 'node:timers/promises';
 import { MillraceError } from '../errors/errors.ts';
 
-/** Calls that may listen to one signal at the same time. */
-const SIGNAL_LISTENERS_MAX = 10_000;
 /** Longest time of a timer, ms. Node fires one of 2^31 ms at once, and gRPC rounds a deadline up for the timer of the server. */
 const TIMER_MS_MAX = 2 ** 31 - 60_000;
 
 /** Limits a time to what a timer can wait: almost 25 days. */
 export function timerMs(spanMs: number): number {
   return Math.min(spanMs, TIMER_MS_MAX);
-}
-
-/**
- * Signals whose listener limit is set already. Asking Node for the limit costs a tenth of a call.
- */
-const prepared = new WeakSet<AbortSignal>();
-
-/**
- * Allows many calls to listen to one signal. Node warns of a leak at more than 10 listeners, but
- * each call removes its own when it ends. A limit that the owner of the signal has set stays.
- */
-export function allowManyListeners(signal: AbortSignal): void {
-  if (prepared.has(signal)) return;
-  prepared.add(signal);
-  if (listenerLimit(signal) === EventEmitter.defaultMaxListeners) setMaxListeners(SIGNAL_LISTENERS_MAX, signal);
-}
-
-/**
- * The listener limit of a signal. `getMaxListeners` throws when the limit is 0, which means "none"
- * (seen with Node 20.20).
- */
-function listenerLimit(signal: AbortSignal): number {
-  try {
-    return getMaxListeners(signal);
-  } catch {
-    return 0;
-  }
 }
 
 /** A signal with a function that removes it from the signals it follows. */

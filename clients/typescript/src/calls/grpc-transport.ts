@@ -13,7 +13,7 @@ import { closedError, type ErrorDetails, invalidArgument, MillraceError } from '
 import type { CallOptions, Headers } from '../options.ts';
 import { parseDuration } from '../values/duration.ts';
 import { CallMetadata, type PreparedMetadata } from './call-metadata.ts';
-import { allowManyListeners, anySignal, pauseCall, timerMs, withDeadline } from './cancellation.ts';
+import { anySignal, pauseCall, timerMs, withDeadline } from './cancellation.ts';
 import type { Call, Interceptor } from './interceptor.ts';
 import { callWithRetries, type RetryPolicy, retryPolicy } from './retry.ts';
 import { RunningCalls } from './running-calls.ts';
@@ -68,7 +68,6 @@ export class GrpcTransport implements Transport {
     this.hasInterceptors = options.interceptor !== undefined;
     this.#options = options;
     this.#metadata = new CallMetadata(options.headers, options.authenticator, options.deadlineMs);
-    allowManyListeners(this.#closing.signal);
   }
 
   async unary<Q, A>(method: Method<Q, A>, request: Q, traits: CallTraits, options?: CallOptions): Promise<A> {
@@ -76,7 +75,6 @@ export class GrpcTransport implements Transport {
     const signal = options?.signal;
     if (this.#closed !== undefined) throw closedError(name);
     if (signal?.aborted) throw abortedError(name);
-    if (signal !== undefined) allowManyListeners(signal);
     const { deadlineMs, headers, interceptor, retry } = this.#options;
     const ownDeadlineMs = options?.deadline === undefined ? undefined : parseDuration(options.deadline);
     const call: Call<Q> = {
@@ -239,7 +237,6 @@ export class GrpcTransport implements Transport {
     const connectUntilMs = Date.now() + Math.min(deadlineMs ?? this.#options.deadlineMs, this.#options.deadlineMs);
     const deadline = deadlineMs === undefined ? {} : { deadline: Date.now() + timerMs(deadlineMs) };
     const signal = options?.signal;
-    if (signal !== undefined) allowManyListeners(signal);
     const headers = await this.#metadata.headersOf(name, options?.headers);
     const { metadata, authorization } = await withDeadline(this.#metadata.prepare(name, headers), connectUntilMs, signal, 'token');
     const slot = this.#options.connections.reserve(name === 'Work' || name === 'ExchangeWork');

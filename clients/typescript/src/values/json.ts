@@ -35,10 +35,8 @@ const MANY_DIGITS = numberWith(16);
 const EXPONENT_FROM = 2 ** 64;
 const TWENTY_DIGITS = numberWith(20);
 const BIG_INTEGER = /^-?\d{16,}$/;
-/**
- * Finds the strings and numbers of a valid JSON text. A string with a colon behind it is a name.
- */
-const STRINGS_AND_NUMBERS = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
+/** TypeScript's library does not declare it yet. */
+const { rawJSON } = JSON as JSON & { rawJSON(text: string): unknown };
 
 /**
  * Parses JSON. Integers beyond Number.MAX_SAFE_INTEGER become bigint, if they have neither fraction
@@ -48,8 +46,7 @@ const STRINGS_AND_NUMBERS = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|-?\d+(?:\.\d+)?(?
  * parseJson('{"id":12345678901234567890}'); // { id: 12345678901234567890n }
  */
 export function parseJson(text: string): unknown {
-  const value: unknown = JSON.parse(text);
-  return MANY_DIGITS.test(text) ? parseDigits(text) : value;
+  return JSON.parse(text, MANY_DIGITS.test(text) ? reviveDigits : undefined);
 }
 
 /**
@@ -74,33 +71,15 @@ export function stringifyJson(value: unknown): string | undefined {
   }
 }
 
-/**
- * Marks every string with `s`, turns every big integer into a string marked `b`, and lets
- * JSON.parse do the rest. With the marks, the two cannot be confused.
- */
-function parseDigits(text: string): unknown {
-  const marked = text.replace(STRINGS_AND_NUMBERS, (token: string, quoted: string | undefined, colon: string | undefined) => {
-    if (colon !== undefined) return token;
-    if (quoted !== undefined) return `"s${quoted.slice(1)}`;
-    return BIG_INTEGER.test(token) && !Number.isSafeInteger(Number(token)) ? `"b${token}"` : token;
-  });
-  return JSON.parse(marked, (_name, value: unknown) => {
-    if (typeof value !== 'string') return value;
-    return value.startsWith('b') ? BigInt(value.slice(1)) : value.slice(1);
-  });
+function reviveDigits(_name: string, value: unknown, { source = '' }: { readonly source?: string } = {}): unknown {
+  return typeof value === 'number' && !Number.isSafeInteger(value) && BIG_INTEGER.test(source) ? BigInt(source) : value;
 }
 
-/** Writes the same marks as `parseDigits` reads, then removes them from the text. */
 function stringifyDigits(value: unknown): string | undefined {
-  const marked: string | undefined = JSON.stringify(value, function (this: Record<string, unknown>, name: string, member: unknown) {
+  return JSON.stringify(value, function (this: Record<string, unknown>, name: string, member: unknown) {
     const raw = this[name];
-    if (typeof raw === 'bigint') return `b${raw}`;
-    if (typeof member === 'number' && Math.abs(member) >= EXPONENT_FROM && Number.isFinite(member)) return `b${member.toExponential()}`;
-    if (typeof member === 'string' || member instanceof String) return `s${member}`;
-    return member;
-  });
-  return marked?.replace(STRINGS_AND_NUMBERS, (token: string, quoted: string | undefined, colon: string | undefined) => {
-    if (quoted === undefined || colon !== undefined) return token;
-    return quoted.startsWith('"b') ? quoted.slice(2, -1) : `"${quoted.slice(2)}`;
+    if (typeof raw === 'bigint') return rawJSON(String(raw));
+    const needsExponent = typeof member === 'number' && Math.abs(member) >= EXPONENT_FROM && Number.isFinite(member);
+    return needsExponent ? rawJSON(member.toExponential()) : member;
   });
 }

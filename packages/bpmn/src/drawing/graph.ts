@@ -31,7 +31,7 @@ export function graphOf({ flowElements = [], artifacts = [] }: Element): Graph {
     return source && target && all.has(source) && all.has(target) ? { element, source, from: hostOf(source), to: hostOf(target) } : [];
   });
   const attached = [...all].filter((one) => hostOf(one) !== one);
-  return { nodes, flows, boundaryEvents: grouped(attached, hostOf) };
+  return { nodes, flows, boundaryEvents: Map.groupBy(attached, hostOf) };
 }
 
 /** The part of a graph that has only these nodes. */
@@ -49,16 +49,5 @@ export function componentsOf(graph: Graph): Graph[] {
     return root;
   };
   for (const { from, to } of graph.flows) if (rootOf(from) !== rootOf(to)) parents.set(rootOf(to), rootOf(from));
-  return [...grouped(graph.nodes, rootOf).values()].map((nodes) => subgraph(graph, nodes));
-}
-
-/** `Map.groupBy`, which Node 20 lacks. */
-export function grouped<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>();
-  for (const item of items) {
-    const group = groups.get(keyOf(item)) ?? [];
-    group.push(item);
-    groups.set(keyOf(item), group);
-  }
-  return groups;
+  return [...Map.groupBy(graph.nodes, rootOf).values()].map((nodes) => subgraph(graph, nodes));
 }

@@ -3,7 +3,7 @@
  * below all that it encloses. So the blocks of a structured process do not cross.
  */
 import { type Element, known } from './drawing.ts';
-import { type Flow, type Graph, grouped } from './graph.ts';
+import { type Flow, type Graph } from './graph.ts';
 
 export interface Grid {
   readonly columns: ReadonlyMap<Element, number>;
@@ -15,7 +15,7 @@ export interface Grid {
 type Outgoing = (node: Element) => readonly Flow[];
 
 export function gridOf({ nodes, flows }: Graph): Grid {
-  const bySource = grouped(flows, ({ from }) => from);
+  const bySource = Map.groupBy(flows, ({ from }) => from);
   const outgoing: Outgoing = (node) => bySource.get(node) ?? [];
   const order = forwardOrder(nodes, outgoing);
   const columns = columnsOf(order, outgoing);
@@ -44,7 +44,7 @@ function forwardOrder(nodes: readonly Element[], outgoing: Outgoing): Element[] 
 function columnsOf(order: readonly Element[], outgoing: Outgoing): Map<Element, number> {
   const places = new Map(order.map((node, at) => [node, at]));
   const next = (node: Element): Element[] => outgoing(node).flatMap(({ to }) => (known(places, to) > known(places, node) ? to : []));
-  const entries = grouped(order.flatMap(next), (node) => node);
+  const entries = Map.groupBy(order.flatMap(next), (node) => node);
   const isJoin = (node: Element): boolean => (entries.get(node)?.length ?? 0) > 1;
   /** Of the nodes that lead to no join: the columns from each to the end of its branch. */
   const lengths = new Map<Element, number>();

@@ -3,7 +3,7 @@
  * cells between are empty, and otherwise on a track of its own in the gap beside the column. So no flow meets a shape.
  */
 import { type Element, known } from './drawing.ts';
-import { type Flow, type Graph, grouped } from './graph.ts';
+import { type Flow, type Graph } from './graph.ts';
 import type { Grid } from './grid.ts';
 
 /** `level`: the end is in the lane. `below`: straight through its lower side. `track`: through the gap beside it. */
@@ -19,7 +19,7 @@ export interface Route {
 }
 
 export function routesOf({ nodes, flows, boundaryEvents }: Graph, { columns, rows, lanes }: Grid): Route[] {
-  const byColumn = grouped(nodes, (node) => known(columns, node));
+  const byColumn = Map.groupBy(nodes, (node) => known(columns, node));
   const legOf = (node: Element, lane: number, isOpenBelow: boolean): Leg => {
     const row = known(rows, node);
     if (row === lane) return 'level';

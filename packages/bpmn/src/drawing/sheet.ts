@@ -1,7 +1,7 @@
 /** Turns the grid of a connected graph into coordinates. Columns, gaps and rows are as small as their content allows. */
 import { type Bounds, type Drawing, type Element, known, moved, type Part, type Point } from './drawing.ts';
 import { type Figure, figureOf } from './figure.ts';
-import { type Graph, grouped } from './graph.ts';
+import { type Graph } from './graph.ts';
 import { type Grid, gridOf } from './grid.ts';
 import { labelSize } from './label-size.ts';
 import { type Route, routesOf } from './routes.ts';
@@ -72,7 +72,7 @@ export class Sheet implements Drawing {
 
   #placeColumns(nodes: readonly Element[], routes: readonly Route[]): number {
     const columnOf = (node: Element): number => known(this.grid.columns, node);
-    const byColumn = grouped(nodes, columnOf);
+    const byColumn = Map.groupBy(nodes, columnOf);
     let x = 0;
     for (let column = 0; column <= byColumn.size; column++) {
       const leaving = routes
@@ -92,8 +92,8 @@ export class Sheet implements Drawing {
   }
 
   #placeRows(nodes: readonly Element[], routes: readonly Route[]): number {
-    const byRow = grouped(nodes, (node) => known(this.grid.rows, node));
-    const byLane = grouped(routes, ({ lane }) => lane);
+    const byRow = Map.groupBy(nodes, (node) => known(this.grid.rows, node));
+    const byLane = Map.groupBy(routes, ({ lane }) => lane);
     let y = -SPACE.row;
     for (let row = 0; byRow.has(row) || byLane.has(row); row++) {
       const figures = (byRow.get(row) ?? []).map((node) => known(this.#figures, node));

@@ -1,5 +1,4 @@
 /** A journal as a worker gets it with its job: `JournalState` of journal.proto, in base64. */
-import { encodeBase64 } from '../../protocol/base64.ts';
 import { ByteWriter } from '../../protocol/bytes.ts';
 import { ENTRY_KINDS } from '../../protocol/values/journal.ts';
 import type { Entry, Journals } from '../state/journals.ts';
@@ -37,7 +36,7 @@ export function journalHeader(settled: readonly Entry[], parkDelayMs: number, op
     stateOut.byte(STATE.edition);
     stateOut.varint(edition);
   }
-  return encodeBase64(stateOut.view(0, stateOut.length));
+  return stateOut.view(0, stateOut.length).toBase64();
 }
 
 /** Settled entries without an edition say that it has none. Open ones do not, because a worker gets only some of them. */

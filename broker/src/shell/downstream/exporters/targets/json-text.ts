@@ -1,5 +1,8 @@
 /** Changes JSON as text. `JSON.parse` would round keys and other large numbers. */
 
+/** TypeScript's library does not declare it yet. */
+const { rawJSON } = JSON as JSON & { rawJSON(text: string): unknown };
+
 /** Replaces each string, with its quotes, and each number of valid JSON. */
 export function replaceScalars(json: string, replace: (token: string) => string): string {
   // One pattern for a whole string would overflow the stack at some millions of escapes.
@@ -22,8 +25,7 @@ export function replaceScalars(json: string, replace: (token: string) => string)
 
 /** Keeps only the last member of each name in an object, as the engine reads it. Numbers keep their digits. */
 export function withoutRepeatedNames(json: string): string {
-  const marked = replaceScalars(json, (token) => (token.startsWith('"') ? `"s${token.slice(1)}` : `"n${token}"`));
-  return replaceScalars(JSON.stringify(JSON.parse(marked)), (token) =>
-    token.startsWith('"s') ? `"${token.slice(2)}` : token.slice(2, -1),
-  );
+  const keepDigits = (_name: string, value: unknown, { source = '' }: { readonly source?: string } = {}): unknown =>
+    typeof value === 'number' ? rawJSON(source) : value;
+  return JSON.stringify(JSON.parse(json, keepDigits));
 }

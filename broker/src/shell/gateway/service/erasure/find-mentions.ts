@@ -60,14 +60,10 @@ function nameSource({ name }: Subject): string {
   const names = name
     .split('.')
     .slice(-2)
-    .map((part) => `(?<!${ID_CHARACTER})${escaped(part)}`);
+    .map((part) => `(?<!${ID_CHARACTER})${RegExp.escape(part)}`);
   return names.join('[^}]{1,200}') + SEPARATOR;
 }
 
 function valueSource({ text }: Subject): string {
-  return `${escaped(text)}(?!${ID_CHARACTER})`;
-}
-
-function escaped(text: string): string {
-  return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  return `${RegExp.escape(text)}(?!${ID_CHARACTER})`;
 }
