@@ -33,9 +33,10 @@
   events: [expect: { state: incident }, retry]
   expect: { state: completed, effects: 'child a, ship:1, ship:1', value: [[result: { done: a }], ship:1] }
 
-- case: a failure that 323d9dbb has made final runs again
+- case: a failure that 323d9dbb has made final runs again after a retry
   event: job comes again
   next: replaying
   old: step pay:1 failed, step tidy:1
   plan: [finally: [[step: pay], [step: tidy]]]
+  events: [expect: { state: incident, effects: '' }, retry]
   expect: { state: completed, effects: pay:1 }

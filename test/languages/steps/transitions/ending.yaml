@@ -14,12 +14,13 @@
   plan: [ctxRace: [[step: slow], [step: fast]]]
   expect: { state: completed, effects: fast:1, value: [1] }
 
-- case: in an old journal, a failure that is thrown after a clean-up runs again in the next attempt
+- case: in an old journal, a failure that is thrown after a clean-up runs again after a retry
   event: all written
   next: ended
   old: step hold:1
   answers: { 'pay:1': [503] }
   plan: &cleaned-up [step: hold, finally: [[step: pay], [step: tidy]], step: ship]
+  events: &retried [expect: { state: incident, effects: 'pay:1, tidy:1' }, retry]
   expect: { state: completed, effects: 'pay:1, tidy:1, pay:1, ship:1' }
 
 - case: a rerun may fail, too
@@ -28,6 +29,7 @@
   old: step hold:1
   answers: { 'pay:1': [503, 503] }
   plan: *cleaned-up
+  events: *retried
   expect: { state: completed, effects: 'pay:1, tidy:1, pay:1, pay:1, ship:1' }
 
 - case: a failure that is not retryable gets no rerun
