@@ -23,7 +23,7 @@ export function decodeText(bytes: Uint8Array, unmarked = 'utf-8'): string | Prob
 
 /** Like {@link decodeText}, for a resource that is deployed, and so is never refused. Invalid bytes become replacement characters. */
 export function decodeStoredText(bytes: Uint8Array, unmarked = 'utf-8'): string {
-  // Releases up to 0.5.0 deployed UTF-16 without a mark. XML and JSON begin with a character of ASCII.
+  // Releases up to 0.6.0 deployed UTF-16 without a mark. XML and JSON begin with a character of ASCII.
   const stored = bytes[0] === 0 ? 'utf-16be' : bytes[1] === 0 ? 'utf-16le' : unmarked;
   return new TextDecoder(encodingOf(bytes, stored)).decode(bytes).replace(BYTE_ORDER_MARKS, '');
 }

@@ -39,6 +39,7 @@ describe('refused, with the cure', () => {
     ['an unknown encoding', latin1(xml('Shift_JIS', 'a')), "declares the encoding 'Shift_JIS': save it in UTF-8"],
     ['bytes that are no UTF-8', latin1('<x>für</x>'), 'is not valid UTF-8 at line 1, column 5'],
     ['bytes that are not what is declared', latin1(xml('UTF-8', 'für')), 'Expected a file in UTF-8, but it is not valid'],
+    ['two marks of UTF-16', utf16('\uFEFF\uFEFF<x/>', false), 'the file has several'],
     ['half a character', utf16('\uFEFF<x/>', true).subarray(0, 7), 'UTF-16BE, but is cut off'],
   ])('%s', (_, bytes, message) => expect(decoded(bytes)).toContain(message));
 

@@ -4,6 +4,8 @@ import { isProblem, type Problem } from '../../protocol/problem.ts';
 
 /** Longest start of a file in which the declaration is searched, in bytes. */
 const DECLARATION_BYTES_MAX = 200;
+/** Release 0.6.0 skips two marks of UTF-8 and one of UTF-16. After a rollback, it must read what was deployed. */
+const SURPLUS_MARKS = /^(?:(?:\xef\xbb\xbf){3}|(?:\xff\xfe){2}|(?:\xfe\xff){2})/;
 
 /**
  * The encodings that a file may declare, in lower case, with their labels for `TextDecoder`. It knows more, but every broker must read a
@@ -20,6 +22,7 @@ const DECLARABLE: ReadonlyMap<string, string> = new Map([
 
 /** Decodes a file that will be deployed. Unknown encodings and invalid bytes are problems. */
 export function decodeXml(bytes: Uint8Array): string | Problem {
+  if (SURPLUS_MARKS.test(startOf(bytes))) return { problem: 'Expected one byte order mark, but the file has several: save it in UTF-8' };
   const declared = declaredEncoding(bytes);
   const encoding = DECLARABLE.get(declared.toLowerCase());
   if (encoding === undefined) {
@@ -37,6 +40,10 @@ export function decodeStoredXml(bytes: Uint8Array): string {
 
 /** Empty behind a byte order mark. */
 function declaredEncoding(bytes: Uint8Array): string {
-  const start = String.fromCharCode(...bytes.subarray(0, DECLARATION_BYTES_MAX));
-  return /^<\?xml\s[^>]*?\sencoding\s*=\s*["']([^"'>]*)["']/.exec(start)?.[1] ?? '';
+  return /^<\?xml\s[^>]*?\sencoding\s*=\s*["']([^"'>]*)["']/.exec(startOf(bytes))?.[1] ?? '';
+}
+
+/** One character for each byte. */
+function startOf(bytes: Uint8Array): string {
+  return String.fromCharCode(...bytes.subarray(0, DECLARATION_BYTES_MAX));
 }
