@@ -1,6 +1,6 @@
 /** What REST, the command and gRPC without an SDK get by default. */
 import type { Client } from '@millrace/client';
-import { EnqueueJobRequest, IfExists, JobsService, ResultState } from '@millrace/proto/v1/jobs';
+import { type DeepPartial, EnqueueJobRequest, IfExists, JobsService, ResultState } from '@millrace/proto/v1/jobs';
 import { RunsService, SendToRunRequest } from '@millrace/proto/v1/runs';
 import { SchedulesService, SetScheduleRequest } from '@millrace/proto/v1/schedules';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -24,7 +24,7 @@ afterAll(() => cluster.stop());
 
 const open = (): Client => connect(cluster.broker(0), { deadline: '1m' });
 const millrace = (...argv: string[]): Promise<string> => millraceAt(cluster.broker(0).gatewayAddress, ...argv);
-const enqueue = async (request: Parameters<typeof EnqueueJobRequest.fromPartial>[0]): Promise<bigint> =>
+const enqueue = async (request: DeepPartial<EnqueueJobRequest>): Promise<bigint> =>
   (await call(JobsService.enqueueJob, EnqueueJobRequest.fromPartial(request))).processInstanceKey;
 
 async function rest(method: string, path: string, body?: object): Promise<string> {

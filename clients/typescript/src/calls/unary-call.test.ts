@@ -23,7 +23,7 @@ async function clientOf(serve: (stream: ServerHttp2Stream, number: number) => vo
   server.on('stream', (stream) => {
     stream.on('error', () => {});
     stream.resume();
-    serve(stream, ++streams);
+    serve(stream as ServerHttp2Stream, ++streams);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const client = createClient({ address: `127.0.0.1:${(server.address() as AddressInfo).port}`, env: {}, retry: false, deadline: '2s' });

@@ -86,9 +86,9 @@ describe('a packet of Raft', () => {
         replicaEnded: (replica) => seen.push(`${partition} without ${replica}`),
       });
     }
-    for (const packet of await fc.sample(packets, 1))
+    for (const packet of await fc.sample(packets, { numRuns: 1 }))
       for (const kind of ['append', 'heartbeat'] as const) raft.send(2, 3, { ...packet, kind, from: 3, to: 1 });
-    for (const packet of await fc.sample(packets, 1)) raft.send(1, 3, { ...packet, kind: 'append', from: 3, to: 257 });
+    for (const packet of await fc.sample(packets, { numRuns: 1 })) raft.send(1, 3, { ...packet, kind: 'append', from: 3, to: 257 });
     connectionChanged('2', { isOpen: false, isRefused: false });
     connectionChanged('gateway-7', { isOpen: false, isRefused: true });
     connectionChanged('2', { isOpen: false, isRefused: true });
