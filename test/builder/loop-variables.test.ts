@@ -85,10 +85,11 @@ test.each([
   expect(await run((flow) => flow.forEach('each', options, (pass) => pass), start)).toMatchObject({ prices });
 });
 
-test('a parallel branch with an error exit runs, with a warning', async () => {
+test("a parallel branch with an error exit is refused, and with 'warn' only warned of", () => {
   const body: Body = (flow) =>
     flow.parallelGateway('both', [(one) => one.serviceTask('work').onError('refused', {}, (exit) => exit.end('unpaid')), (other) => other]);
-  expect(await run(body, {}, [{ paid: true }])).toEqual({ paid: true });
+  expect(() => define(body)).toThrow("one can end at 'unpaid'");
+  expect(define(body, { endlessJoins: 'warn' }).id).toBe('p');
   expect(warnings).toEqual([expect.stringContaining("one can end at 'unpaid'")]);
   expect(() => define(body, { endlessJoins: true })).toThrow("Expected endlessJoins to be 'warn' or 'refuse'");
 });

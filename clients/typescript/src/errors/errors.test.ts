@@ -56,11 +56,11 @@ describe('MillraceError', () => {
     expect(answered(418, 2).message).toBe('UNKNOWN: Received HTTP status code 418');
   });
 
-  it('names the upgrade that a call of jobs or schedules needs, and no other call', () => {
+  it('says that a call of jobs or schedules needs Millrace, and leaves other calls as they are', () => {
     const lacking = (path: string) =>
       MillraceError.from(Object.assign(new Error(), { code: 12, details: `The server does not implement the method ${path}` })).message;
-    expect(lacking('/millrace.v1.Jobs/EnqueueJob')).toContain("run 'millrace admin finalize'");
-    expect(lacking('/millrace.v1.Partitions/RemovePartitions')).not.toContain('finalize');
+    expect(lacking('/millrace.v1.Jobs/EnqueueJob')).toContain('Only Millrace');
+    expect(lacking('/millrace.v1.Partitions/RemovePartitions')).not.toContain('Only Millrace');
   });
 
   it('says what to do about a message that is too large, in each direction', () => {
