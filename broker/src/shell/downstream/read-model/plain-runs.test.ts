@@ -177,7 +177,7 @@ test('documents are read in their order, and by an index if a filter names a key
   const { database } = (await begin()).plain;
   const questions = new PartitionQuestions({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
   const page = await database.read(planOf(questions.ask({ kind: 'search', collection: 'variables', search: {} }, undefined)));
-  expect(page).toContain('USE TEMP B-TREE FOR RIGHT PART OF ORDER BY');
+  expect(page).toContainEqual(expect.stringMatching(/^USE TEMP B-TREE FOR LAST (TERM|\d TERMS) OF ORDER BY$/));
   const [key, variables] = [String(wireKey(1, 12)), [{ name: 'a', value: '1' }]];
   for (const [collection, filter] of [
     ['variables', { variableKey: key }],
