@@ -259,7 +259,7 @@ async function waitForChange(readers: readonly RecordReader[], demands: Demands,
   if (signal.aborted) return;
   const done = new AbortController();
   const end = (): void => done.abort();
-  // A listener keeps a signal of `AbortSignal.timeout` from being collected before it fires. On Node 20, `AbortSignal.any` does not.
+  // A listener keeps a signal of `AbortSignal.timeout` from being collected before it fires.
   signal.addEventListener('abort', end);
   await Promise.race([...readers.map((reader) => reader.more(done.signal)), demands.change(done.signal)]);
   signal.removeEventListener('abort', end);
