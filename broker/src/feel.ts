@@ -1,4 +1,4 @@
-/** Public API for workers that evaluate FEEL as the broker does, such as the result expressions of HTTP tasks. */
+/** Internal: lets HTTP tasks evaluate FEEL as the broker does. It may change in any release. */
 import { compileExpression } from './core/feel/expression.ts';
 import { fromJson, toJson } from './core/feel/json.ts';
 import { contextOf, type FeelFunction, type FeelValue, isContext } from './core/feel/value.ts';

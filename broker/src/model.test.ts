@@ -1,4 +1,4 @@
-/** Programs of the first release use members of `@millrace/broker/model` that the broker itself does not need. */
+/** What programs use of `@millrace/broker/model`. */
 import assert from 'node:assert/strict';
 import { expect, test } from 'vitest';
 import { type ModelProblem, readBpmn } from './model.ts';
@@ -16,8 +16,8 @@ function modelWith(condition: string) {
   return { ...model, condition: model.processes[0]?.flows.get('bc')?.condition ?? assert.fail('Expected a condition') };
 }
 
-test('problems and warnings have a message', () => {
-  const messageOf = ({ message }: ModelProblem): string => message;
+test('problems and warnings have a text', () => {
+  const messageOf = ({ problem }: ModelProblem): string => problem;
   const broken = readBpmn('<definitions');
   assert.ok('problems' in broken);
   expect(broken.problems.map(messageOf)).toEqual([expect.stringContaining('Expected')]);
@@ -28,7 +28,7 @@ test('an evaluation says whether it is ok, and takes its steps from a plain budg
   const { condition } = modelWith('every n in [3, 4] satisfies n > x');
   const outcome = (budget?: { stepsLeft: number }) => {
     const evaluation = condition.evaluate(scope, clock, budget);
-    return evaluation.ok ? evaluation.value : evaluation.failure;
+    return evaluation.ok ? evaluation.value : evaluation.problem;
   };
   const budget = { stepsLeft: 1_000 };
   expect([outcome(), outcome(budget), outcome({ stepsLeft: 0 })]).toEqual([true, true, expect.stringContaining('within the steps')]);

@@ -1,9 +1,7 @@
 /** The attempts and the stored backoff of a task, from the builder or a diagram to the waits of the engine. */
-import { inspect } from 'node:util';
 import { defineProcess } from '@millrace/bpmn';
 import { expect, test } from 'vitest';
 import { ControlledCluster } from '../../broker/src/core/engine/testing/suspension.suite.ts';
-import { readBpmn } from '../../broker/src/core/model/bpmn-model.ts';
 
 const xmlOf = (options: object): Promise<string> => defineProcess('process', {}, (flow) => flow.serviceTask('work', options)).toXml();
 const xml = await xmlOf({ attempts: 7, backoff: { from: '4s', to: '1m' } });
@@ -52,12 +50,6 @@ test('a failure may ask for a longer wait but not for a shorter one, and one tha
 test('only a worker with fenced attempts is told of the backoff', () => {
   const headers = [{ lostLeasesMax: 0 }, {}].map((rules) => started().activate('work', rules)[0]?.customHeaders);
   expect(headers).toEqual([{ 'millrace:backoff': '4000-60000' }, {}]);
-});
-
-test('below level 3 the backoff does nothing, and the deployment says so', () => {
-  const model = inspect(readBpmn(xml, 2), { depth: null });
-  expect(model).toContain('millrace:backoff does nothing below feature level 3');
-  expect([model, inspect(readBpmn(xml, 3), { depth: null })].map((text) => text.includes('fromMs'))).toEqual([false, true]);
 });
 
 test.each([

@@ -2,7 +2,6 @@
 import { defineProcess, type Flow, type JobTypesOf, layOut, type ProcessDefinition, variables } from '@millrace/bpmn';
 import { readDiagram } from '@millrace/broker/model';
 import { describe, expect, expectTypeOf, it } from 'vitest';
-import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import { EngineInstance } from './random/engine-instance.ts';
 import type { Variables } from './random/program.ts';
 
@@ -31,8 +30,8 @@ const trip = defineProcess('trip', { variables: variables<{ tripId: string }>() 
     .serviceTask('wave'),
 );
 
-async function started(process: ProcessDefinition, start: Variables = {}, level: number = LEVELS.max) {
-  const engine = new EngineInstance(level);
+async function started(process: ProcessDefinition, start: Variables = {}) {
+  const engine = new EngineInstance();
   const warnings = engine.deploy(await process.toResources());
   engine.start(process.id, start);
   const openOf = (id: string) => engine.open.find((one) => one.id === id) ?? expect.fail(`${id} is not open`);
@@ -55,11 +54,6 @@ describe('on the engine', () => {
     finish('cancel-hotel', { fee: 5 });
     finish('apologize');
     expect(engine.result).toEqual({ tripId: 't', bookingId: 'b', fee: 5 });
-  });
-
-  it('warns below the level of the extension', async () => {
-    const { warnings } = await started(trip, { tripId: 't' }, 2);
-    expect(JSON.stringify(warnings)).toContain('millrace:keepCompensation does nothing below feature level 3');
   });
 
   it('repeats a cycle beside the process', async () => {

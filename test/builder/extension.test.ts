@@ -1,4 +1,4 @@
-/** Millrace's extension together with feature levels, new versions, migrations, moves and long lists. */
+/** Millrace's extension together with new versions, migrations, moves and long lists. */
 import { defineProcess, type Resource, variables } from '@millrace/bpmn';
 import { expect, test } from 'vitest';
 import { MovingFleet } from '../../broker/src/core/engine/testing/moving-fleet.suite.ts';
@@ -16,8 +16,8 @@ const order = defineProcess('order', anything, (flow) =>
   flow.parallelGateway('both', [(one) => one.serviceTask('pay'), (other) => other.callActivity('call', packing)]),
 );
 
-function started(level: number, files: readonly Resource[], id: string, start: Variables): EngineInstance {
-  const engine = new EngineInstance(level);
+function started(files: readonly Resource[], id: string, start: Variables): EngineInstance {
+  const engine = new EngineInstance();
   engine.deploy(files);
   engine.start(id, start);
   return engine;
@@ -34,25 +34,17 @@ function runPasses(engine: EngineInstance): Variables | undefined {
   return engine.result;
 }
 
+const withoutExtension = (files: readonly Resource[]): Resource[] =>
+  files.map((file) => ({ ...file, content: file.content.replace(/<\/?millrace:[^>]*>/g, '') }));
+
 const ISOLATED = { items: [1, 2], labels: ['each#1/print', 'each#2/print'] };
 const SHARED = { ...ISOLATED, note: 'each#2/print' };
 
-test('below its level the extension does nothing, and the deployment says so', async () => {
-  const files = await labels.toResources();
-  const message = expect.stringMatching(/isolatePasses does nothing below feature level 3.*millrace admin finalize/);
-  expect(new EngineInstance(2).deploy(files)).toEqual([{ resourceName: 'labels.bpmn', elementId: 'each', message }]);
-  expect(runPasses(started(2, files, 'labels', { items: [1, 2] }))).toEqual(SHARED);
-});
-
-test('when the level rises, the extension counts in running instances, too', async () => {
-  const engine = started(2, await labels.toResources(), 'labels', { items: [1, 2] });
-  engine.raiseLevel(3);
-  expect(runPasses(engine)).toEqual(ISOLATED);
-});
-
-test('a call that began below the level loses no result', async () => {
-  const engine = started(2, await order.toResources(), 'order', { box: 0 });
-  engine.raiseLevel(3);
+test('a call that began without the extension loses no result', async () => {
+  const files = await order.toResources();
+  const engine = started(withoutExtension(files), 'order', { box: 0 });
+  engine.deploy(files);
+  engine.migrate();
   finish(engine, 'pack', () => ({ box: 1 }));
   finish(engine, 'pay');
   expect(engine.result).toEqual({ box: 1 });
@@ -63,8 +55,7 @@ test.each([
   ['gets the new rules by a migration', true, ISOLATED],
 ])('an instance of a file without the extension %s', async (_name, migrates, expected) => {
   const files = await labels.toResources();
-  const plain = files.map((file) => ({ ...file, content: file.content.replace(/<millrace:[^>]*>/g, '') }));
-  const engine = started(3, plain, 'labels', { items: [1, 2] });
+  const engine = started(withoutExtension(files), 'labels', { items: [1, 2] });
   engine.deploy(files);
   if (migrates) engine.migrate();
   expect(runPasses(engine)).toEqual(expected);
@@ -72,7 +63,7 @@ test.each([
 
 test('a long loop collects the output of each pass', async () => {
   const items = Array.from({ length: 130 }, (_, at) => at + 1);
-  const engine = started(3, await labels.toResources(), 'labels', { items, labels: 'before' });
+  const engine = started(await labels.toResources(), 'labels', { items, labels: 'before' });
   expect([...engine.activate('print').values()].at(-1)).toEqual({ items, labels: 'before', item: 130, loopCounter: 130 });
   expect(runPasses(engine)).toEqual({ items, labels: items.map((item) => `each#${item}/print`) });
 });
@@ -83,20 +74,16 @@ test('a process that needs no extension does not mention it', async () => {
 
 test('a part of the extension that is unknown or misplaced gets a warning', async () => {
   const content = (await labels.toXml()).replace('millrace:isolatePasses', 'millrace:returnChanges');
-  expect(new EngineInstance(3).deploy([{ name: 'a.bpmn', content }])).toMatchObject([
+  expect(new EngineInstance().deploy([{ name: 'a.bpmn', content }])).toMatchObject([
     { message: 'millrace:returnChanges is not known at this place, and does nothing' },
   ]);
 });
 
-async function fleetOf(files: Promise<Resource[]>, levels: readonly number[]): Promise<MovingFleet> {
-  const models = (await files).map(({ content }) => content);
-  const fleet = new MovingFleet([1, 1], models);
-  for (const [clusterId, level] of levels.entries()) fleet.submit(clusterId, 'PARTITION', 'RAISE_LEVEL', { level });
-  return fleet;
-}
-
 test('a call that has moved returns only what it has written', async () => {
-  const fleet = await fleetOf(order.toResources(), [3, 3]);
+  const fleet = new MovingFleet(
+    [1, 1],
+    (await order.toResources()).map(({ content }) => content),
+  );
   const key = fleet.create('order', { variables: '{"paid":false}' });
   expect(fleet.move(key, { clusterId: 1 })?.obstacle).toBe('NONE');
   const [pay = -1n, pack = -1n] = fleet.keysIn('jobs');
@@ -105,11 +92,4 @@ test('a call that has moved returns only what it has written', async () => {
   const updated = fleet.events('VARIABLE', 'UPDATED').map(({ value }) => `${value.name} ${value.value}`);
   expect([fleet.roots(), updated]).toEqual([[], ['paid true']]);
   fleet.checkReplay();
-});
-
-test.each([labels, order])('an instance of $id does not move to a cluster that would ignore its extension', async (process) => {
-  const fleet = await fleetOf(process.toResources(), [3, 2]);
-  const key = fleet.create(process.id, { variables: '{"items":[1]}' });
-  expect(fleet.move(key, { clusterId: 1 })).toMatchObject({ obstacle: 'NO_TARGET', reason: expect.stringContaining('feature level 3') });
-  expect(fleet.roots()).toEqual([key]);
 });

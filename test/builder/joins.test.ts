@@ -1,6 +1,5 @@
 /** A join waits for the branches of its own run of its gateway, and for nothing else in the scope. */
 import { expect, test } from 'vitest';
-import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import { EngineInstance } from './random/engine-instance.ts';
 import { type Block, define, type Handler, type Statement } from './random/program.ts';
 
@@ -16,7 +15,7 @@ const gateway = (kind: 'exclusive' | 'inclusive', id: string, ...blocks: Block[]
 const loop = (...body: Block): Statement => ({ id: 'loop', kind: 'loop', until: 'false', body: [...body, task('again')] });
 
 async function started(...program: Block) {
-  const engine = new EngineInstance(LEVELS.max);
+  const engine = new EngineInstance();
   expect(engine.deploy(await define('p', program).toResources())).toEqual([]);
   engine.start('p', {});
   return {

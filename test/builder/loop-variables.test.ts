@@ -18,8 +18,8 @@ beforeEach(() => {
 const define = (body: Body, options = {}) => defineProcess('p', { variables: variables<Variables>(), ...options }, body as never);
 
 /** Completes the jobs of `work` in turn, and returns the variables at the end. */
-async function run(body: Body, start: Variables, results: readonly Variables[] = [], level = 4): Promise<Variables | undefined> {
-  const engine = new EngineInstance(level);
+async function run(body: Body, start: Variables, results: readonly Variables[] = []): Promise<Variables | undefined> {
+  const engine = new EngineInstance();
   warnings.push(...engine.deploy(await define(body).toResources()).map(({ message }) => message));
   engine.start('p', start);
   for (const result of results) for (const open of engine.open.slice(0, 1)) engine.finish(open, result);
@@ -43,11 +43,6 @@ test.each([
 ])('a loop with %j sums up to %i', async (options, total, texts) => {
   expect(await run(sum(options), { total: 0 })).toEqual({ total });
   expect(warnings).toEqual(texts.map((text) => expect.stringContaining(text)));
-});
-
-test('below level 4 nothing is written through, and the deployment says so', async () => {
-  expect(await run(sum({ sequential: true }), { total: 0 }, [], 3)).toEqual({ total: 0 });
-  expect(warnings.at(-1)).toContain('writeThrough does nothing below feature level 4');
 });
 
 test.each([{ blocked: false }, {}])('one parallel pass stops an order that starts with %j', async (start) => {

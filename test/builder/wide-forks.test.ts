@@ -12,7 +12,6 @@ profiler.connect();
 await profiler.post('Profiler.enable');
 await profiler.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
 afterAll(() => profiler.disconnect());
-const { LEVELS } = await import('../../broker/src/core/protocol/levels.ts');
 const { EngineInstance } = await import('./random/engine-instance.ts');
 const { define } = await import('./random/program.ts');
 
@@ -35,7 +34,7 @@ const halfEmpty = (ids: string[]) => ids.map((id, at) => (at < ids.length / 2 ? 
 
 /** The blocks that it takes to define a process, to deploy it, and to run two instances in turn. */
 async function workFor(width: number, shape: (ids: string[]) => Statement): Promise<number[]> {
-  const engine = new EngineInstance(LEVELS.max);
+  const engine = new EngineInstance();
   await blocksRun();
   const files = await define('p', [shape(Array.from({ length: width }, (_, at) => `t${at}`))]).toResources();
   const work = [await blocksRun()];

@@ -14,7 +14,7 @@ import type { FleetRow, RowResult } from './row.ts';
 import { NO_OLDER_BUILD } from './upgrade-rows.ts';
 import { completeAll, createWaiting, historyOf, messageFor, WAITER } from './waiting-instances.ts';
 
-/** A single broker would raise its feature level at once, and could not go back. */
+/** A single broker would raise its feature level at once, and could not go back from a build with a new one. */
 const TWO_BROKERS = { brokers: 2, partitions: 2, replicationFactor: 2 } as const;
 /** Instances that move in each roll. */
 const WAITING = 40;
@@ -119,8 +119,6 @@ function copyArchive(cluster: TestCluster, archive: string, copy: string): strin
 }
 
 async function finalize(cluster: TestCluster): Promise<void> {
-  if ((await stateOf(cluster)).featureLevel === LEVELS.max)
-    throw new Error('Expected the older feature level until the upgrade is finalized');
   await cluster.command('admin', 'finalize');
   await until(async () => ((await stateOf(cluster)).featureLevel === LEVELS.max ? undefined : `a cluster is below level ${LEVELS.max}`));
 }

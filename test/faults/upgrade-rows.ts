@@ -12,13 +12,13 @@ import { nextLeader, nextPartition, type Row, type Running, THREE } from './row.
 const WAIT_MS_MAX = 30_000;
 const PAGE_ITEMS = 1_000;
 
-export const NO_OLDER_BUILD = 'no release has a feature level, so name a commit with --from';
+export const NO_OLDER_BUILD = 'no release has the feature level of this build, so name a commit with --from';
 
 /**
  * Resolves with the program of a built folder or of a commit, which is built if necessary. Without `from`: of the last
- * release that has a feature level; undefined if there is none.
+ * release that can share a cluster with this build; undefined if there is none.
  */
-export async function olderProgram(from = releases.findLast(({ level }) => level > 0)?.commit): Promise<string | undefined> {
+export async function olderProgram(from = releases.findLast(({ level }) => level >= LEVELS.min)?.commit): Promise<string | undefined> {
   if (from === undefined) return undefined;
   if (existsSync(programIn(from))) return programIn(resolve(from));
   const id = commitId(from);

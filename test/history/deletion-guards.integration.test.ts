@@ -9,13 +9,11 @@ import { outbox } from '@millrace/outbox';
 import { deadLetter, silentLogger, worker } from '@millrace/worker';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { type CommandRequest, runCommand } from '../../broker/src/cli/run-command.ts';
-import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
 import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
-import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 import { startCluster } from '../cluster/cluster.ts';
 import { inProcess } from '../cluster/in-process.ts';
-import { clientOf, keysOf, PATIENT, SLOW, started, temporaryFolder } from './customers.ts';
+import { clientOf, keysOf, PATIENT, SLOW, started } from './customers.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-guards-'));
 const [access, hash] = [join(folder, 'access.json'), await hashPassword('secret')];
@@ -308,25 +306,6 @@ test('sweep keeps the objects of rows outside of the cluster', SLOW, async () =>
   const root = clientOf(cluster.broker(0), { auth: authOf('root'), deadline: '1m' });
   await expect(sweep(root, store, { ...old, adopt: true, keep: [utf16(row).toString()] })).rejects.toThrow('contains NUL');
   expect(await codec.decode(JSON.parse(row))).toEqual({ scan });
-});
-
-test('sweep goes on through an upgrade, and keeps what a backup from before it needs', SLOW, async () => {
-  const [{ codec, store, objectFolder }, warnings] = [temporaryCodec(), watchWarnings()];
-  const flags = { dataDir: temporaryFolder() };
-  const platform = { ...systemPlatform, build: { id: 'old', levels: featureLevels({ min: 1, max: 3 }) } };
-  const earlier = await started({ flags }, { platform });
-  const client = clientOf(earlier.broker(0), { codec, deadline: '1m' });
-  const { key } = await client.enqueue('render', { scan });
-  await client.setVariables({ elementInstanceKey: key, variables: { scan: null } });
-  await expect.poll(() => keysOf(client), PATIENT).not.toEqual([]);
-  age(objectFolder);
-  expect(await sweep(client, store, old)).toMatchObject({ deleted: 0 });
-  expect(warnings()).toContain('admin finalize');
-  await earlier.stopBroker(0);
-  const upgraded = clientOf((await started({ flags })).broker(0), { deadline: '1m' });
-  await upgraded.finalizeUpgrade({});
-  await vi.waitFor(() => upgraded.referencedObjects('1d'), PATIENT);
-  expect(await sweep(upgraded, store, old)).toMatchObject({ deleted: 0, unproven: 1 });
 });
 
 test('a worker marks the stores that only it writes', SLOW, async () => {

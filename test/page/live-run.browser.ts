@@ -7,10 +7,8 @@ import { silentLogger, worker } from '@millrace/worker';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
-import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
 import { CLIENT, MockIssuer } from '../../broker/src/shell/api/access/mock-issuer.suite.ts';
 import { freePorts } from '../../broker/src/shell/platform/free-ports.ts';
-import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 import { type Cluster, startCluster } from '../cluster/cluster.ts';
 import { connect } from '../cluster/connect.ts';
 import { Fleet } from '../cluster/fleet.ts';
@@ -268,22 +266,6 @@ test('it is live through a proxy, for a person who has signed in at an issuer', 
   const { lease, emit } = await take(client, 'far');
   await emit({ text: 'from afar' });
   await output(page).toEqual(['from afar']);
-  await client.completeJob(lease);
-  await state(page).toBe('completed');
-});
-
-test('below feature level 5, it asks the history', async () => {
-  const platform = { ...systemPlatform, build: { id: 'old', levels: featureLevels({ min: 1, max: 4 }) } };
-  const old = await startCluster(inProcess({ platform }), { flags: { partitions: 1 } });
-  const before = await startOperator({ ...old.broker(0), stop: () => old.stop() });
-  onTestFinished(() => before.close());
-  const client = connect(old.broker(0));
-  const page = await open((await client.enqueue('old')).key, before);
-  await state(page).toBe('waiting');
-  await expect.poll(() => before.errors.join(), WAIT).toContain('status of 4');
-  const { lease } = await take(client, 'old');
-  await client.reportProgress({ ...lease, progress: { done: 1, of: 2 } });
-  await shown(page, '.instance-facts .job-progress').toEqual(['1 of 2 ']);
   await client.completeJob(lease);
   await state(page).toBe('completed');
 });

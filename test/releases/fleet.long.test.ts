@@ -9,7 +9,6 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { SERVICE_TASK } from '../../broker/src/app/restore/restore.suite.ts';
 import { restore } from '../../broker/src/app/restore/restore.ts';
-import { FLEET_LEVEL } from '../../broker/src/core/protocol/values/fleet.ts';
 import { grpcChannels } from '../../broker/src/shell/gateway/fleet/grpc-channel.ts';
 import { systemTimers } from '../../broker/src/shell/platform/timers.ts';
 import { Fleet } from '../cluster/fleet.ts';
@@ -18,6 +17,8 @@ import { unpackFixture } from './fixture.ts';
 import { fixtureFile, type Release, releases } from './releases.ts';
 
 const timeout = 60_000;
+/** The first feature level of fleets. */
+const FLEET_LEVEL = 2;
 
 function setUp(): { fleet: Fleet<Broker>; place: (name: string) => string } {
   const [fleet, folder] = [new Fleet(inProcess()), mkdtempSync(join(tmpdir(), 'millrace-fleet-'))];

@@ -1,6 +1,5 @@
 /** The releases whose data every later build must open, and the files that are kept of them. */
 import { readFileSync } from 'node:fs';
-import { ENQUEUE_LEVEL, RUNS_LEVEL } from '../../broker/src/core/protocol/job-definition.ts';
 
 export interface Release {
   /** The full id. */
@@ -23,7 +22,7 @@ export function fixtureFile({ commit }: Release): URL {
 
 /** Whether it has enqueued jobs, steps, schedules, the codec and the outbox. */
 export function hasJobs({ level }: Release): boolean {
-  return level >= ENQUEUE_LEVEL;
+  return level >= 3;
 }
 
 /** What the packages of such a release have written; see `jobs/application.ts`. */
@@ -33,7 +32,7 @@ export function jobsFixtureFile({ commit }: Release): URL {
 
 /** Whether it has the runs API, mailboxes, undo and fan-outs. */
 export function hasRuns({ level }: Release): boolean {
-  return level >= RUNS_LEVEL;
+  return level >= 4;
 }
 
 /** What the packages of such a release have written; see `runs/application.ts`. */

@@ -3,8 +3,6 @@ import { readFileSync } from 'node:fs';
 import type { Client, NewJournalEntry } from '@millrace/client';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
-import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
-import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 import { type Cluster, startCluster } from '../cluster/cluster.ts';
 import { connect } from '../cluster/connect.ts';
 import { inProcess } from '../cluster/in-process.ts';
@@ -189,16 +187,4 @@ test('a delay that may be a time is accepted with a warning', async () => {
   expect(warn).not.toHaveBeenCalled();
   await client.enqueue('late', {}, { delay: Date.now() });
   expect(warn.mock.calls).toEqual([[expect.stringContaining("pass it as 'at'"), { code: 'millrace-long-delay' }]]);
-});
-
-test("below feature level 5, only Zeebe's tags pass", async () => {
-  const platform = { ...systemPlatform, build: { id: 'older', levels: featureLevels({ min: 1, max: 4 }) } };
-  const older = await startCluster(inProcess({ platform }), {
-    flags: { partitions: 1 },
-  });
-  onTestFinished(() => older.stop());
-  const client = connect(older.broker(0), { deadline: '1m' });
-  await client.enqueue('any', {}, { tags: ['org:7'] });
-  await expect(client.enqueue('any', {}, { tags: ['7'] })).rejects.toThrow('millrace admin finalize');
-  await expect(inHandler(client, { ...CALL, jobType: 'any', tags: ['7'] })).rejects.toThrow('millrace admin finalize');
 });

@@ -2,19 +2,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { runCommand } from '../../broker/src/cli/run-command.ts';
-import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
-import { partitionOfMessage } from '../../broker/src/core/protocol/partition-of-message.ts';
 import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
-import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
-import { startCluster } from '../cluster/cluster.ts';
 import { connect } from '../cluster/connect.ts';
 import { Fleet } from '../cluster/fleet.ts';
 import { inProcess } from '../cluster/in-process.ts';
-import { until } from '../cluster/until.ts';
-import { all, codeOf, offered } from './calls.ts';
+import { all, codeOf } from './calls.ts';
 
 const IDS = 'abcdef'.split('');
 
@@ -136,43 +131,4 @@ describe('through a proxy', () => {
     const schedule = { id: 'tagged', jobType: 'rest', cron: '0 0 1 1 *', tags: ['a@b.org'] };
     expect(await rest('/schedules', schedule, 'PUT')).toMatchObject({ schedule: { tags: ['a@b.org'] } });
   });
-});
-
-test('at feature level 4, ids and sequences hold when a partition is added, and a repeat starts no run after a cancellation', async () => {
-  const platform = { ...systemPlatform, build: { id: 'old', levels: featureLevels({ min: 1, max: 4 }) } };
-  const cluster = await startCluster(inProcess({ platform }), { flags: { partitions: 1 } });
-  onTestFinished(() => cluster.stop());
-  const client = connect(cluster.broker(0), { deadline: '1m' });
-  const moving = (prefix: string): string[] => 'abcdefghijklmnop'.split('').filter((text) => partitionOfMessage(prefix + text, 2) === 2);
-  const [[a = '', b = '', c = ''], [sequence]] = [moving(''), moving('millrace:sequence:')];
-  const [first] = [await client.enqueue('x', {}, { id: a }), await client.enqueue('x', {}, { id: b })];
-  await client.cancelInstance({ processInstanceKey: (await client.enqueue('x', {}, { id: c })).key });
-  for (const n of [1, 2]) await client.enqueue('ordered', { n }, { sequence });
-  await client.addPartitions({ partitionCount: 2 });
-  await until(async () => BigInt((await client.enqueue('probe', {}, { id: a, keepId: 0, ifExists: 'replace' })).key) >> 51n === 2n, 60_000);
-  expect(await client.runs.get({ job: 'x', id: a })).toMatchObject({ key: first.key, state: 'waiting' });
-  await client.enqueue('x', {}, { id: a, ifExists: 'replace' });
-  await client.enqueue('x', {}, { id: c, ifExists: 'after' });
-  expect(await client.runs.get(first)).toMatchObject({ state: 'canceled' });
-  await expect(client.enqueue('x', {}, { id: b, ifExists: 'after', retry: false })).rejects.toThrow('when they have ended');
-  await client.runs.cancel({ job: 'x', id: b });
-  expect(await client.enqueue('x', {}, { id: b })).toMatchObject({ repeated: false });
-  for (const n of [1, 2]) {
-    expect(await codeOf(client.enqueue('ordered', {}, { sequence, retry: false }))).toBe('UNAVAILABLE');
-    const jobs = await offered(client, 'ordered');
-    expect(jobs.map(({ variables }) => variables)).toEqual([{ n }]);
-    for (const { key: jobKey, leaseToken } of jobs) await client.completeJob({ jobKey, leaseToken });
-  }
-  await until(() => client.enqueue('ordered', {}, { sequence }).catch(() => undefined), 60_000);
-  const twice = connect(cluster.broker(0), {
-    interceptors: [
-      async (call, next) => {
-        await next(call);
-        await client.runs.cancel({ job: 'once', id: a });
-        return next(call);
-      },
-    ],
-  });
-  expect(await twice.enqueue('once', {}, { id: a })).toMatchObject({ repeated: false });
-  expect(await client.runs.count({ job: 'once' })).toMatchObject({ waiting: 0, canceled: 1 });
 });

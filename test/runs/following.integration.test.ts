@@ -8,10 +8,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { runCommand } from '../../broker/src/cli/run-command.ts';
 import { clusterOfKey } from '../../broker/src/core/protocol/key.ts';
-import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
 import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
 import { RunHistory } from '../../broker/src/shell/gateway/service/runs/run-history.ts';
-import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 import { type Cluster, startCluster } from '../cluster/cluster.ts';
 import { connect } from '../cluster/connect.ts';
@@ -372,19 +370,4 @@ test('through a proxy, a caller follows only what it may read, also to another c
   expect(await refusals()).toEqual(['NOT_FOUND', 'NOT_FOUND']);
   await until(() => changes.at(-1)?.state === 'completed');
   expect(new Set(changes.map(({ key }) => key))).toEqual(new Set([shown.key, moved]));
-});
-
-test('below feature level 5, emit and events say the cure, and a watch asks again and again', async () => {
-  const platform = { ...systemPlatform, build: { id: 'old', levels: featureLevels({ min: 1, max: 4 }) } };
-  const cluster = await startCluster(inProcess({ platform }), { brokers: 2, flags: { partitions: 1 } });
-  onTestFinished(() => cluster.stop());
-  const { key } = await connect(cluster.broker(0), { deadline: '1m' }).enqueue('old');
-  await cluster.replace(0, inProcess());
-  const client = connect(cluster.broker(0), { deadline: '1m' });
-  const changes = collect((signal) => client.runs.watch({}, { signal }));
-  await until(() => changes.length > 0);
-  serve(workerOf(client).task('old', async (_job, ctx) => ({ error: await ctx.emit('a').catch(({ message }: Error) => message) })));
-  expect(await client.result(key)).toEqual({ error: expect.stringContaining('millrace admin finalize') });
-  await expect(all(client.runs.events(key))).rejects.toThrow('millrace admin finalize');
-  await until(() => changes.at(-1)?.state === 'completed');
 });

@@ -98,7 +98,6 @@ class Partitions extends EngineCluster {
 
   constructor(count: number, delivery?: () => Delivery) {
     super(count, delivery);
-    for (let id = 1; id <= count; id++) this.give(id, 'PARTITION', 'RAISE_LEVEL', { level: 5 });
     const { resourceName, resource } = jobResource('mail');
     this.deployResource(resourceName, resource);
   }

@@ -1,6 +1,5 @@
 /** Plain runs under random commands, with ordinary process instances as the oracle. `SEEDS` and `FROM` choose the seeds. */
 import { expect, test } from 'vitest';
-import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import type { Tamper } from '../scenarios/driver/checked-engine.ts';
 import { PlainTwin } from './plain-twin.ts';
 import { RandomLives } from './random-lives.ts';
@@ -11,10 +10,10 @@ const COMMANDS = 250;
 class Story extends RandomLives {
   readonly twins: readonly PlainTwin[];
 
-  constructor(seed: number, tamper?: Tamper, level = LEVELS.max) {
+  constructor(seed: number, tamper?: Tamper) {
     super(seed, false);
     this.twins = this.engines.map((engine) => new PlainTwin(engine, tamper));
-    this.begin(level);
+    this.begin();
   }
 
   play(isPaged: boolean): void {
@@ -45,15 +44,12 @@ test.each([
   expect(() => new Story(1, tamper).play(false)).toThrow(/deep-equal/);
 });
 
-test.each([
-  [3, []],
-  [4, ['STARTED', 'COMPLETED']],
-])('at feature level %i, a run that is awaited, fails once and is completed has the plain events %j', (level, intents) => {
-  const story = new Story(1, undefined, level);
+test('a run that is awaited, fails once and is completed has two plain events', () => {
+  const story = new Story(1);
   const started = story.ask('PROCESS_INSTANCE_CREATION', 'ENQUEUE', -1, { bpmnProcessId: 'job.work', variables: '{"a":1}' });
   story.ask('INSTANCE_WATCH', 'WATCH', started?.valueType === 'PROCESS_INSTANCE_CREATION' ? started.value.processInstanceKey : -1);
   story.ask('JOB', 'FAIL', story.take('work'), { retries: 2 });
   story.pass(60);
   story.ask('JOB', 'COMPLETE', story.take('work'), { variables: '{"b":2}' });
-  expect(story.twins[0]?.intents).toEqual(intents);
+  expect(story.twins[0]?.intents).toEqual(['STARTED', 'COMPLETED']);
 });

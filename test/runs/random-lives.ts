@@ -1,9 +1,11 @@
 /** Random commands for runs, on two partitions. They act on the runs of the first. */
+
 import { Engine } from '../../broker/src/core/engine/engine.ts';
 import { randomNumbersOf } from '../../broker/src/core/engine/random-numbers.ts';
 import { ControlledCluster } from '../../broker/src/core/engine/testing/suspension.suite.ts';
 import { ENVELOPE_MEMBER } from '../../broker/src/core/feel/envelope.ts';
 import { jobResource, SEQUENCE_PREFIX } from '../../broker/src/core/protocol/job-definition.ts';
+import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import type { Value } from '../../broker/src/core/protocol/value-types.ts';
 import { jobOptions } from '../../broker/src/core/protocol/values/job-options.ts';
 import { newEntry } from '../../broker/src/core/protocol/values/journal.ts';
@@ -33,14 +35,10 @@ export class RandomLives extends ControlledCluster {
     for (const [index, { config }] of this.engines.entries()) this.engines[index] = new Engine({ ...config, hasPlainRuns });
   }
 
-  begin(level: number): void {
-    this.raiseLevel(level);
+  begin(): void {
+    for (const id of [1, 2]) this.ask('PARTITION', 'CONFIGURE', -1, { level: LEVELS.max }, id);
     this.deployResource('own.bpmn', new TextEncoder().encode(OWN_PROCESS));
     this.#deployJobs();
-  }
-
-  raiseLevel(level: number): void {
-    for (const id of [1, 2]) this.ask('PARTITION', 'CONFIGURE', -1, { level }, id);
   }
 
   playCommand(): void {

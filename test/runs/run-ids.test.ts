@@ -1,4 +1,4 @@
-/** The table of run ids, and the migration of the messages that hold ids below its level. */
+/** The table of run ids, and the migration of the messages in which old releases have held ids. */
 import { describe, expect, test } from 'vitest';
 import { Engine } from '../../broker/src/core/engine/engine.ts';
 import { MIGRATED_AT_ONCE_MAX } from '../../broker/src/core/engine/enqueue/holds.ts';
@@ -12,7 +12,7 @@ import { BatchWriter } from '../../broker/src/core/protocol/batch-codec.ts';
 import { expandRecord } from '../../broker/src/core/protocol/expand-record.ts';
 import { jobResource, SEQUENCE_PREFIX } from '../../broker/src/core/protocol/job-definition.ts';
 import { counterOfKey, partitionOfKey } from '../../broker/src/core/protocol/key.ts';
-import { messageOfHold, withoutSharedHold } from '../../broker/src/core/protocol/legacy-holds.ts';
+import { messageOfHold } from '../../broker/src/core/protocol/legacy-holds.ts';
 import { partitionOfMessage } from '../../broker/src/core/protocol/partition-of-message.ts';
 import type { AnyCommand, AnyRecord } from '../../broker/src/core/protocol/record.ts';
 import { hashOf, ownerOf, type TextHolders } from '../../broker/src/core/protocol/text-owner.ts';
@@ -46,10 +46,9 @@ class Partitions extends EngineCluster {
   routedCount: number;
   #paged: PagedEngine[] = [];
 
-  constructor(count: number, level = 4, delivery?: ConstructorParameters<typeof EngineCluster>[1]) {
+  constructor(count: number, delivery?: ConstructorParameters<typeof EngineCluster>[1]) {
     super(count, delivery);
     this.routedCount = count;
-    this.raise(level);
     const { resourceName, resource } = jobResource('mail');
     this.deployResource(resourceName, resource);
   }
@@ -58,8 +57,15 @@ class Partitions extends EngineCluster {
     return this.run(partitionId, { valueType, intent, key, value: valueTypes[valueType].codec.complete(value) } as AnyCommand);
   }
 
-  raise(level: number): void {
-    for (let id = 1; id <= this.engines.length; id++) this.give(id, 'PARTITION', 'RAISE_LEVEL', { level });
+  /** Goes on with the log that an old release would have written, which has holds as messages. */
+  useOldLog(): void {
+    const old = this.records.map(({ partitionId, record }) => {
+      if (record.valueType === 'PARTITION') return { partitionId, record: { ...record, value: { ...record.value, level: 4 } } };
+      return { partitionId, record: record.valueType === 'RUN_ID' ? (expandRecord(record)[0] as AnyRecord) : record };
+    });
+    this.records.splice(0, old.length, ...old);
+    for (const [index, { config }] of this.engines.entries()) this.engines[index] = new Engine(config);
+    for (const { partitionId, record } of old) this.engines[partitionId - 1]?.replay(record);
   }
 
   enqueue(id: string, options: Partial<JobOptions> = {}, requestId = ''): Run {
@@ -115,7 +121,7 @@ describe('the migration', () => {
     const first = ids.map((id) => cluster.ended(id, {}, `call\n${id}`));
     const some = <T>(all: readonly T[]): T[] => all.filter((_, index) => index % 70 === 0);
     cluster.pass(5);
-    cluster.raise(5);
+    cluster.useOldLog();
     for (const messages of [ids.length, 100, 0]) {
       cluster.kill();
       expect(cluster.sizes).toEqual({ messages, rows: ids.length - messages, used: ids.length });
@@ -133,7 +139,7 @@ describe('the migration', () => {
     const [early, late, open] = [cluster.ended('early', options), cluster.enqueue('late', options), cluster.enqueue('open', options)];
     const freed = cluster.enqueue('freed', { keepIdMs: 0 });
     cluster.pass(HOUR_SECONDS);
-    cluster.raise(5);
+    cluster.useOldLog();
     cluster.kill();
     for (const run of [late, freed]) cluster.end(run);
     expect(cluster.sizes).toEqual({ messages: 2, rows: 1, used: 3 });
@@ -152,10 +158,10 @@ describe('the migration', () => {
     ['removed', 2, 1],
   ])('loses no id between the slices of a transfer, when partitions are %s', (_change, before, after) => {
     let isCut = true;
-    const cluster = new Partitions(before, 4, ({ intent }) => (isCut && intent === 'TAKE' ? 'is lost' : 'arrives'));
+    const cluster = new Partitions(before, ({ intent }) => (isCut && intent === 'TAKE' ? 'is lost' : 'arrives'));
     const ids = idsOf(before * (MIGRATED_AT_ONCE_MAX + 100));
     const first = ids.map((id) => cluster.ended(id));
-    cluster.raise(5);
+    cluster.useOldLog();
     if (after > before) cluster.addPartitions(after);
     else cluster.give(1, 'PARTITION_REMOVAL', 'DRAIN', { partitionCount: after });
     cluster.deliver();
@@ -177,10 +183,10 @@ describe('the migration', () => {
     for (const id of idsOf(20)) cluster.ended(id);
     const list = { era: 1, ownerWeights: [], clusters: [0, 1].map((id) => ({ id, state: 'active' })) } as unknown as TextHolders;
     const hashes = idsOf(20).flatMap((id) => (ownerOf(list, id) === 0 ? [] : hashOf(id)));
+    cluster.useOldLog();
     const search = () => searchTextsOfOthers((cluster.engines[0] as Engine).state, list, 0);
     const begun = search();
     begun.advance();
-    cluster.raise(5);
     cluster.pass(1);
     expect([cluster.sizes.messages, hashes.length > 0]).toEqual([0, true]);
     for (const one of [begun, search()]) expect(one.advance()?.toSorted()).toEqual(hashes.toSorted());
@@ -191,7 +197,7 @@ describe('the migration', () => {
     const run = cluster.ended('a');
     const message = { name: 'millrace:id:job.mail', messageId: 'id', timeToLive: 60_000 };
     cluster.give(1, 'MESSAGE', 'PUBLISH', { ...message, correlationKey: 'b' });
-    cluster.raise(5);
+    cluster.useOldLog();
     cluster.pass(1);
     const answer = cluster.give(1, 'MESSAGE', 'PUBLISH', { ...message, correlationKey: 'a', variables: '{"key":"7"}' });
     expect([answer?.rejectionType, cluster.sizes]).toEqual(['ALREADY_EXISTS', { messages: 1, rows: 1, used: 1 }]);
@@ -201,13 +207,14 @@ describe('the migration', () => {
 
 test('exporters get the records and the snapshot of level 4', () => {
   const [released, typed] = [4, 5].map((level) => {
-    const cluster = new Partitions(1, level);
+    const cluster = new Partitions(1);
     cluster.ended('kept', {}, 'call\n1');
     cluster.ended('freed', { keepIdMs: 0 });
     cluster.ended('expires', { keepIdMs: 1_000 });
     for (const _ of [1, 2]) cluster.enqueue('replaced', { ifExists: 'REPLACE' });
     cluster.enqueue(`${SEQUENCE_PREFIX}s`, { idScope: SEQUENCE_PREFIX, ifExists: 'AFTER' });
     cluster.pass(2);
+    if (level === 4) cluster.useOldLog();
     const batch = new BatchWriter();
     for (const [index, { record }] of cluster.records.entries()) batch.add({ ...record, position: index + 1 }, '');
     const select = recordSelection(
@@ -235,16 +242,11 @@ test('exporters get the records and the snapshot of level 4', () => {
   );
 });
 
-function fleetAt(from: number, to: number) {
+function twoClusters() {
   class Fleet extends MovingFleet {
     override begin(clusterId: number, partitionCount: number): void {
       super.begin(clusterId, partitionCount);
-      this.submit(clusterId, 'PARTITION', 'CONFIGURE', { level: clusterId === 0 ? from : to });
       this.submit(clusterId, 'DEPLOYMENT', 'CREATE', { resources: [jobResource('mail')] });
-      const engine = this.engine(clusterId);
-      const process = engine.process.bind(engine);
-      // As the link does.
-      engine.process = (command) => process(withoutSharedHold(command, engine.state.partition.level) as AnyRecord);
     }
 
     enqueue(clusterId: number, value: object): Run {
@@ -266,16 +268,12 @@ function fleetAt(from: number, to: number) {
 }
 
 describe('a drain', () => {
-  test.each([
-    [4, 5],
-    [5, 5],
-    [5, 4],
-  ])('from level %i to %i moves the holds with their requests, and the end of a run finds its hold', (from, to) => {
-    const fleet = fleetAt(from, to);
+  test('moves the holds with their requests, and the end of a run finds its hold', () => {
+    const fleet = twoClusters();
     const ids = idsOf(6);
     const first = ids.map((id) => fleet.enqueue(0, creation(id, {}, `call\n${id}`)));
     fleet.drain();
-    expect([fleet.used, fleet.keysIn('run-ids').length]).toEqual([[0, 6], to === 5 ? 6 : 0]);
+    expect([fleet.used, fleet.keysIn('run-ids').length]).toEqual([[0, 6], 6]);
     expect(ids.map((id) => fleet.enqueue(1, creation(id, {}, `call\n${id}`)))).toEqual(first);
     for (const key of fleet.keysIn('jobs')) fleet.to(key, 'JOB', 'COMPLETE');
     fleet.pass(23 * HOUR_SECONDS);
@@ -288,8 +286,8 @@ describe('a drain', () => {
     fleet.checkReplay();
   });
 
-  test.each([5, 4])('to level %i tells the hold of a run that joins its line, and holds up no delivery', (to) => {
-    const fleet = fleetAt(5, to);
+  test('tells the hold of a run that joins its line, and holds up no delivery', () => {
+    const fleet = twoClusters();
     const value = creation('a', { ifExists: 'AFTER', keepIdMs: 0 });
     const { runKey } = fleet.enqueue(0, value);
     fleet.drain();
@@ -297,7 +295,7 @@ describe('a drain', () => {
     fleet.pass(2);
     const { runIds } = fleet.engine(1).state;
     const hold = runIds.get(runIds.keyOf({ tenantId: '<default>', idScope: 'job.mail', businessId: 'a' }));
-    expect([hold, fleet.keysIn('fleet-deliveries')]).toMatchObject([{ runKey, latestKey: to === 5 ? joined.runKey : runKey }, []]);
+    expect([hold, fleet.keysIn('fleet-deliveries')]).toMatchObject([{ runKey, latestKey: joined.runKey }, []]);
     for (const key of fleet.keysIn('jobs')) fleet.to(key, 'JOB', 'COMPLETE');
     fleet.pass(2);
     expect(fleet.used).toEqual([0, 0]);

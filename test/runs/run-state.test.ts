@@ -1,11 +1,11 @@
 /** The engine and the history tell the same of each open run, under random commands. `SEEDS` and `FROM` choose the seeds. */
+
 import { expect, test } from 'vitest';
 import type { Engine } from '../../broker/src/core/engine/engine.ts';
 import { definitionRecords, instanceRecords } from '../../broker/src/core/engine/state-records.ts';
-import { RUNS_LEVEL } from '../../broker/src/core/protocol/job-definition.ts';
 import { counterOfKey } from '../../broker/src/core/protocol/key.ts';
-import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import type { RunState } from '../../broker/src/core/protocol/values/run.ts';
+import { HAS_RUN_STATES } from '../../broker/src/shell/downstream/read-model/meta.ts';
 import { SummedHistory } from '../../broker/src/shell/downstream/read-model/time-sums/summed-history.suite.ts';
 import { answered } from '../history/direct-read-model.ts';
 import { RandomLives } from './random-lives.ts';
@@ -47,16 +47,16 @@ async function compare(lives: RandomLives, { readModel }: SummedHistory, when: s
 test.each(SEEDS)('seed %i: the history has the states of the engine, from the log, over an upgrade and from a snapshot', async (seed) => {
   const [lives, history] = [new RandomLives(seed, true), await SummedHistory.open()];
   const { state } = lives.engines[0] as Engine;
-  const upgradeAt = seed % 3 === 0 ? COMMANDS / 3 + 1 : 0;
+  const upgradeAt = seed % 3 === 0 ? 6 * Math.ceil(COMMANDS / 18) : 0;
   // The cluster has begun at the highest level.
   lives.records.length = 0;
-  lives.begin(upgradeAt === 0 ? LEVELS.max : RUNS_LEVEL);
+  lives.begin();
   for (let count = 1; count <= COMMANDS; count++) {
     lives.playCommand();
-    if (count === upgradeAt) lives.raiseLevel(LEVELS.max);
     if (count % 6 !== 0) continue;
     await history.write(lives.records.splice(0).flatMap(({ partitionId, record }) => (partitionId === 1 ? [record] : [])));
     if (count < upgradeAt) continue;
+    if (count === upgradeAt) await history.upgrade(HAS_RUN_STATES);
     await compare(lives, history, `after command ${count}`, upgradeAt > 0);
     if (count % 60 !== 0) continue;
     const [fresh, moment] = [await SummedHistory.open(), { position: 1, timestampMs: lives.nowMs }];
@@ -70,7 +70,7 @@ test.each(SEEDS)('seed %i: a canceled run has the attempt of its last lease', as
   const { state } = lives.engines[0] as Engine;
   const leased = new Map<number, number>();
   lives.records.length = 0;
-  lives.begin(LEVELS.max);
+  lives.begin();
   for (let count = 1; count <= 5 * COMMANDS; count++) {
     const from = lives.records.length;
     lives.playCommand();

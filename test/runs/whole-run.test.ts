@@ -3,7 +3,6 @@ import { GetRunResponse, RunRef, RunState } from '@millrace/proto/v1/runs';
 import { expect, test } from 'vitest';
 import type { Engine } from '../../broker/src/core/engine/engine.ts';
 import { wireKey } from '../../broker/src/core/protocol/key.ts';
-import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import { isProblem } from '../../broker/src/core/protocol/problem.ts';
 import type { AnyCommand } from '../../broker/src/core/protocol/record.ts';
 import { status } from '../../broker/src/core/protocol/status.ts';
@@ -61,7 +60,7 @@ test.each(SEEDS)('seed %i: a read that needs no history has the same answer as o
   const states = new Set<RunState | undefined>();
   const keys = new Set<number>();
   lives.records.length = 0;
-  lives.begin(LEVELS.max);
+  lives.begin();
   for (let count = 1; count <= COMMANDS; count++) {
     if (count % 3 === 0) work(lives);
     else lives.playCommand();

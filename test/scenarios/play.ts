@@ -2,7 +2,6 @@
  * Runs one scenario on a broker in memory. It returns the trace and the errors that were found on
  * the way.
  */
-import { JOURNAL_LEVEL } from '../../broker/src/core/protocol/values/journal.ts';
 import { drive } from '../conformance/runner/drive.ts';
 import type { Scenario } from '../conformance/runner/scenario.ts';
 import type { Trace } from '../conformance/runner/trace.ts';
@@ -32,8 +31,6 @@ export async function play(scenario: Scenario, options: LocalBrokerOptions = {})
 /** Does the same as {@link play} on a broker that is open already. */
 export async function playOn(broker: LocalBroker, scenario: Scenario): Promise<Played> {
   const { client, own } = broker;
-  // All other scenarios must also hold at the level at which their broker has begun.
-  if (scenario.steps.some(({ verb }) => verb === 'take')) broker.raiseLevel(JOURNAL_LEVEL);
   const trace = await drive(scenario, {
     client,
     own,

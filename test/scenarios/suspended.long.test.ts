@@ -31,7 +31,6 @@ function processSuspended(this: Engine, record: AnyRecord): Step {
   const steps: Step[] = [];
   const run = (command: AnyCommand): void => void steps.push(processCommand.call(this, { ...record, requestId: 0, ...command }));
   const { partition, definitions, suspensions } = this.state;
-  if (partition.level < 2) run({ valueType: 'PARTITION', intent: 'RAISE_LEVEL', key: -1, value: { ...partition.configuration, level: 2 } });
   const processes = NOT_SUSPENDED.test(record.valueType) ? [] : [...definitions.table.entries()].sort(([a], [b]) => a - b);
   const change = (intent: 'SUSPEND' | 'RESUME'): void => {
     for (const name of new Set(processes.map(([, { value }]) => value.bpmnProcessId)))

@@ -13,9 +13,7 @@ import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
 import { Fleet } from '../../../test/cluster/fleet.ts';
 import { inProcess } from '../../../test/cluster/in-process.ts';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
-import { featureLevels } from '../core/protocol/levels.ts';
 import { hashPassword } from '../shell/api/access/password.ts';
-import { systemPlatform } from '../shell/platform/platform.ts';
 import { firstOf, ProtocolWorker, SOURCES, WAIT } from './attempts.suite.ts';
 import type { Broker } from './broker.ts';
 
@@ -83,24 +81,6 @@ test('a header that is no count, a checkpoint that is no object, and a missing t
   expect(await worker.call(AttemptsService.saveCheckpoint, { ...job, variables: '[]' })).toBe('INVALID_ARGUMENT');
   expect(await worker.call(AttemptsService.saveCheckpoint, { ...job, leaseToken: '', variables: '{}' })).toBe('INVALID_ARGUMENT');
   expect(await worker.call(AttemptsService.handOverJob, { ...job, leaseToken: '' })).toBe('INVALID_ARGUMENT');
-});
-
-test('below level 3 a job has no token, through another member and a proxy', { timeout }, async () => {
-  const parts = { platform: { ...systemPlatform, build: { id: 'old', levels: featureLevels({ min: 1, max: 2 }) } } };
-  const old = await startCluster(inProcess(parts), { brokers: 2, flags: { readModel: 'off', partitions: '1', replicationFactor: '1' } });
-  const proxies = new Fleet(inProcess());
-  onTestFinished(() => proxies.stop().then(() => old.stop()));
-  const { gatewayAddress } = await old.startGateway(inProcess(parts));
-  // A new cluster raises its level a moment after its start, and a fleet needs level 2.
-  const client = createClient({ address: gatewayAddress, env: {} });
-  await expect.poll(async () => (await client.clusterState()).featureLevel, WAIT).toBe(2);
-  await client.close();
-  addresses.set('level 2', (await proxies.addProxy({ clusters: [gatewayAddress] })).gatewayAddress);
-  const { worker, type, result } = await begin('level 2');
-  const job = await worker.take('job stream', type, 1);
-  expect(job.jobLeaseToken).toBeUndefined();
-  expect(await worker.report(job, { complete: {} })).toEqual(['OK']);
-  expect(await result).toEqual({ page: 0 });
 });
 
 test("the count of lost leases outlasts a restart, and 'millrace retry' cures the incident", { timeout }, async () => {

@@ -2,12 +2,12 @@
 
 import type { ReadModel } from '../shell/downstream/read-model/questions.ts';
 import type { OpenPartition } from '../shell/partition/replica/open-options.ts';
+import type { Partition } from '../shell/partition/replica/partition.ts';
 import { createControlledClock } from '../shell/platform/controlled-clock.ts';
 import type { Logger } from '../shell/platform/logger.ts';
-import { systemPlatform } from '../shell/platform/platform.ts';
+import { type Platform, systemPlatform } from '../shell/platform/platform.ts';
 import { Assembly, type Part } from './assembly.ts';
 import type { Config } from './config/config.ts';
-import { completeParts, type OwnParts, type PublicPartition, publicPartition } from './deprecated.ts';
 import { workerAlerts } from './parts/alerts.ts';
 import { archive, lastLogChunks } from './parts/archive.ts';
 import { batchOperations, dataFolder, leaderHandOver, replicas, singleUpgrade, storage } from './parts/data.ts';
@@ -30,7 +30,7 @@ export interface Broker {
   /** `host:port` of the REST API and the web page. */
   readonly restAddress: string;
   /** The partitions, for tests and tools in the same process. */
-  readonly partitions: readonly PublicPartition[];
+  readonly partitions: readonly Partition[];
   /** Answers questions about instances. Undefined with `--read-model off`. */
   readonly readModel: ReadModel | undefined;
   /**
@@ -44,7 +44,11 @@ export interface Broker {
 export type FleetProxy = Omit<Broker, 'partitions'>;
 
 /** Replacements for parts of the broker. Tests use them. */
-export interface BrokerParts extends OwnParts {
+export interface BrokerParts {
+  /** Clock, random numbers, timers, disk and network. Default: the machine's. */
+  readonly platform?: Platform;
+  /** Opens each partition. Default: the broker's own log, store and engine. */
+  readonly openPartition?: OpenPartition;
   readonly log?: Logger;
   /** Called when the broker has stopped for good, because a promoted standby or a restored copy has replaced its cluster. */
   readonly onSuperseded?: () => void;
@@ -135,7 +139,7 @@ const openOwnPartition: OpenPartition = async (options) =>
 
 async function start(parts: readonly Part[], config: Config, replacements: BrokerParts): Promise<Broker> {
   const assembly = await assemble(parts, config, replacements);
-  const partitions = assembly.get('member').replicas.partitions.map(publicPartition);
+  const partitions = assembly.get('member').replicas.partitions;
   return { ...running(assembly), gatewayAddress: assembly.get('gateway').address, partitions };
 }
 
@@ -143,9 +147,8 @@ async function start(parts: readonly Part[], config: Config, replacements: Broke
 export async function assemble(
   parts: readonly Part[],
   config: Config,
-  { log = silent, onSuperseded, ...replacements }: BrokerParts,
+  { log = silent, onSuperseded, platform: given = systemPlatform, openPartition = openOwnPartition }: BrokerParts,
 ): Promise<Assembly> {
-  const { platform: given = systemPlatform, openPartition = openOwnPartition } = completeParts(replacements);
   const controlledClock = config.clock === 'controlled' ? createControlledClock(given.clock) : undefined;
   const platform = controlledClock === undefined ? given : { ...given, clock: controlledClock };
   const assembly = new Assembly({

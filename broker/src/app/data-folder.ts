@@ -4,7 +4,7 @@
  */
 
 import { dirname, join } from 'node:path';
-import { FIRST_LEVEL, LEVELS, type LevelRange, rangeText } from '../core/protocol/levels.ts';
+import { LEVELS, type LevelRange, rangeText } from '../core/protocol/levels.ts';
 import { isProblem, type Problem } from '../core/protocol/problem.ts';
 import { RECORD_FORMAT } from '../core/protocol/record-codec.ts';
 import type { LogSamples, ProvenanceStore } from '../shell/cluster/peers/provenance.ts';
@@ -71,6 +71,12 @@ interface Identity {
 /** Earlier versions wrote no id of the folder. */
 type StoredIdentity = Omit<Identity, 'folderId'> & Partial<Identity>;
 
+/** The release that opens a folder. */
+interface Software {
+  readonly version: string;
+  readonly levels: LevelRange;
+}
+
 /** A data folder that this broker has locked. */
 export interface DataFolder extends ProvenanceStore, LevelStore {
   readonly path: string;
@@ -90,7 +96,7 @@ export interface DataFolder extends ProvenanceStore, LevelStore {
   setSuperseded(): Promise<void>;
   /** Whether an earlier release can still open the folder. Nothing in it may be written before {@link upgrade}. */
   readonly needsUpgrade: boolean;
-  /** Marks the folder as one with the newest formats, which earlier releases refuse. Resolves when that is durable. */
+  /** Marks the folder as one with the newest form of records. Resolves when that is durable. */
   upgrade(): Promise<void>;
   release(): void;
 }
@@ -105,6 +111,7 @@ export async function openDataFolder(
   version: string,
 ): Promise<DataFolder | Problem> {
   const path = config.dataDir;
+  const levels = build?.levels ?? LEVELS;
   const newId = Buffer.from(random.bytes(ID_BYTES)).toString('hex');
   const unusable = makeDataFolder(disk, path);
   if (unusable !== undefined) return unusable;
@@ -114,15 +121,15 @@ export async function openDataFolder(
       return {
         problem: `data folder ${path} is in use by ${lock.by}: stop that broker, or start this one with another --data-dir and --port-offset`,
       };
-    const checked = levelProblemOf(disk, path, build?.levels ?? LEVELS) ?? (await checkIdentity(disk, path, config, version, newId));
-    const identity = isProblem(checked) ? checked : await withProvenance(disk, path, checked, config.clusterSize === 1);
+    const checked = levelProblemOf(disk, path, levels) ?? (await checkIdentity(disk, path, config, { version, levels }, newId));
+    const identity = isProblem(checked) ? checked : await withProvenance(disk, path, checked, config.clusterSize === 1, levels);
     if (isProblem(identity)) {
       lock.release();
       return identity;
     }
     // A broker that was killed while it deleted a partition has left the rest.
     disk.removeDirectory(join(path, REMOVED));
-    return folderWith(disk, path, identity, lock, version);
+    return folderWith(disk, path, identity, lock, { version, levels });
   } catch (error) {
     return cannotBeUsed(path, error);
   }
@@ -220,7 +227,7 @@ function hasFiles(disk: Disk, folder: string): boolean {
   return [folder, join(folder, 'log')].some((inner) => disk.list(inner).length > 0);
 }
 
-function folderWith(disk: Disk, path: string, found: Identity, lock: DiskLock, version: string): DataFolder {
+function folderWith(disk: Disk, path: string, found: Identity, lock: DiskLock, { version, levels }: Software): DataFolder {
   let identity = found;
   let written: Promise<void> = Promise.resolve();
   let stored = found;
@@ -272,15 +279,16 @@ function folderWith(disk: Disk, path: string, found: Identity, lock: DiskLock, v
     },
     setLevel: (level) => change({ level }),
     get needsUpgrade() {
-      return needsUpgrade(stored);
+      return needsUpgrade(stored, levels);
     },
     upgrade: () => change({ recordFormat: RECORD_FORMAT, version }),
     release: () => lock.release(),
   };
 }
 
-function needsUpgrade({ recordFormat = 0 }: StoredIdentity): boolean {
-  return recordFormat < RECORD_FORMAT;
+/** A folder with the newest records that names no level has not been used yet. */
+function needsUpgrade({ recordFormat = 0, level }: StoredIdentity, { min }: LevelRange): boolean {
+  return recordFormat < RECORD_FORMAT || (level ?? min) < min;
 }
 
 /** Moves a folder to `name`, or to `name-2` and so on if earlier ones are there. */
@@ -294,7 +302,13 @@ async function moveAside(disk: Disk, folder: string, name: string): Promise<stri
 }
 
 /** Completes what the folder knows of its cluster, and refuses replicas of another one. */
-async function withProvenance(disk: Disk, path: string, found: Identity, isSingle: boolean): Promise<Identity | Problem> {
+async function withProvenance(
+  disk: Disk,
+  path: string,
+  found: Identity,
+  isSingle: boolean,
+  levels: LevelRange,
+): Promise<Identity | Problem> {
   const replicas = partitionIdsIn(disk, path).map((id) => {
     const folder = partitionFolder(path, id);
     return { id, folder, identity: readRecord(disk, folder)?.members.configuration.identity };
@@ -317,11 +331,17 @@ async function withProvenance(disk: Disk, path: string, found: Identity, isSingl
     Object.assign(samples, await sampleLog(disk, folder, id));
   const completed = { ...found, clusterIdentity, logSamples: needsSamples ? samples : found.logSamples };
   // Otherwise the upgrade writes it.
-  if (!needsUpgrade(found)) await writeIdentity(disk, path, completed);
+  if (!needsUpgrade(found, levels)) await writeIdentity(disk, path, completed);
   return completed;
 }
 
-async function checkIdentity(disk: Disk, path: string, config: Config, version: string, folderId: string): Promise<Identity | Problem> {
+async function checkIdentity(
+  disk: Disk,
+  path: string,
+  config: Config,
+  { version, levels }: Software,
+  folderId: string,
+): Promise<Identity | Problem> {
   const mark: Identity = {
     format: DATA_FORMAT,
     recordFormat: RECORD_FORMAT,
@@ -363,7 +383,7 @@ async function checkIdentity(disk: Disk, path: string, config: Config, version: 
         problem: `data folder ${path} was made with ${flag} ${found[key]}, but the broker is started with ${flag} ${mark[key]}: use ${flag} ${found[key]}, or another --data-dir`,
       };
   }
-  const renewed = { ...found, folderId: found.folderId ?? folderId, version: needsUpgrade(found) ? found.version : version };
+  const renewed = { ...found, folderId: found.folderId ?? folderId, version: needsUpgrade(found, levels) ? found.version : version };
   if (found.folderId === undefined || found.version !== renewed.version) await writeIdentity(disk, path, renewed);
   return renewed;
 }
@@ -385,18 +405,14 @@ export function supersededProblem(path: string): Problem {
   };
 }
 
-/** Refuses a folder whose feature level this build does not support, before anything in it is written. */
+/** Refuses a folder whose feature level is above those of this build, before anything in it is written. */
 function levelProblemOf(disk: Disk, path: string, levels: LevelRange): Problem | undefined {
   const file = join(path, IDENTITY);
   const found = disk.fileSize(file) === null ? undefined : readIdentity(disk, file);
-  // A folder of a release with levels that names none has not been used yet.
-  if (found === undefined || (found.level === undefined && !needsUpgrade(found))) return undefined;
-  const level = found.level ?? FIRST_LEVEL;
-  const cause = `data folder ${path} is at feature level ${level}, and this version supports ${rangeText(levels)}`;
-  if (level > levels.max)
-    return { problem: `${cause}: start version ${found.version} or a later one. Only a restore from before the upgrade leads back` };
-  if (level >= levels.min || partitionIdsIn(disk, path).length === 0) return undefined;
-  return { problem: `${cause}: upgrade to the releases in between first, and run 'millrace admin finalize' after each` };
+  if (found === undefined || (found.level ?? 0) <= levels.max) return undefined;
+  return {
+    problem: `data folder ${path} is at feature level ${found.level}, and this version supports ${rangeText(levels)}: start version ${found.version} or a later one. Only a restore from before the upgrade leads back`,
+  };
 }
 
 function newerFormat(path: string, format: string, writer: string, known: number): Problem {

@@ -6,7 +6,6 @@ import { type BrokerCounts, perInstance, replicasIn } from './broker-counts.ts';
 function broker(packets: number, ...replicas: readonly (readonly [leads: 0 | 1, syncs: number])[]): BrokerCounts {
   const lines = replicas.flatMap(([leads, syncs], index) => [
     `millrace_partition_leader{partition="${index + 1}"} ${leads}`,
-    `millrace_partition_syncs{partition="${index + 1}"} ${syncs}`,
     `millrace_partition_syncs_total{partition="${index + 1}"} ${syncs}`,
   ]);
   return { process: { packets }, replicas: replicasIn(lines.join('\n')) };

@@ -18,14 +18,6 @@ export class EngineInstance {
   readonly cluster = new EngineCluster(1);
   #key = -1;
 
-  constructor(level: number) {
-    this.raiseLevel(level);
-  }
-
-  raiseLevel(level: number): void {
-    this.#send('PARTITION', 'RAISE_LEVEL', -1, { level });
-  }
-
   /** Returns the warnings. */
   deploy(files: readonly { readonly name: string; readonly content: string }[]): Value<'DEPLOYMENT'>['warnings'] {
     const resources = files.map(({ name, content }) => ({ resourceName: name, resource: new TextEncoder().encode(content) }));

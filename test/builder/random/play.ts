@@ -2,7 +2,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Resource } from '@millrace/bpmn';
-import { LEVELS } from '../../../broker/src/core/protocol/levels.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { chance, pick, weighted } from '../../fuzz/choice.ts';
 import { EngineInstance, type Open } from './engine-instance.ts';
@@ -40,7 +39,7 @@ export async function play(seed: number, tamper = (xml: string) => xml): Promise
       ...one,
       content: tamper(one.content),
     }));
-    const engine = new EngineInstance(LEVELS.max);
+    const engine = new EngineInstance();
     expectSame('the warnings', engine.deploy([...files, { name: 'pair.dmn', content: DECISION }]), []);
     if (signal === undefined) engine.start('main', variables);
     else engine.startBySignal(signal, variables);

@@ -5,9 +5,9 @@
 
 import type { GatewayClient } from '@millrace/proto/gateway';
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
+import { LEVELS } from '../../../broker/src/core/protocol/levels.ts';
 import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
 import { recordJson } from '../../../broker/src/core/protocol/record-json.ts';
-import { valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
 import { createGatewayContext } from '../../../broker/src/shell/gateway/service/create-context.ts';
 import type { ClusterView } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
 import { PartitionList } from '../../../broker/src/shell/partition/replica/partition-list.ts';
@@ -42,8 +42,6 @@ export interface LocalBrokerOptions {
    * its own, processed as late as possible.
    */
   readonly followUpsMax?: number;
-  /** The feature level. Default: the first one. */
-  readonly level?: number;
   /** How long a command takes to another partition. Default 0. Milliseconds. */
   readonly linkMs?: number;
   /** Commands between partitions arrive in the order in which they were sent. Default: the seed decides. */
@@ -73,7 +71,6 @@ export interface LocalBroker {
    * last call.
    */
   settle(): Promise<readonly LogRecord[]>;
-  raiseLevel(level: number): void;
   /** Moves the clock. Milliseconds. */
   wait(ms: number): Promise<void>;
   /** Waits for an answer, and moves the clock if it does not come at once. */
@@ -107,13 +104,8 @@ export function openLocalBroker(options: LocalBrokerOptions = {}): LocalBroker {
     timers.schedule(linkMs, () => (underWay.shift() ?? deliver)());
   };
   const partitions: readonly MemoryPartition[] = engines.map(({ engine }) => openMemoryPartition({ engine, clock, timers, random, send }));
-  const raiseLevel = (level: number): void => {
-    const value = valueTypes.PARTITION.codec.complete({ level });
-    for (const partition of partitions) partition.receive({ valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value });
-  };
-  if (options.level !== undefined && options.level > 0) raiseLevel(options.level);
   const parts = {
-    cluster: cluster(count, options.level ?? 0),
+    cluster: cluster(count),
     partitions: new PartitionList(partitions),
     firstPartitionCount: count,
     clock,
@@ -126,7 +118,6 @@ export function openLocalBroker(options: LocalBrokerOptions = {}): LocalBroker {
     own: localCommands(context),
     partitions,
     engines,
-    raiseLevel,
     async settle() {
       await advance(0);
       return partitions.flatMap((partition) =>
@@ -167,7 +158,7 @@ function readable(partition: MemoryPartition, record: Parameters<typeof recordJs
   return JSON.parse(recordJson(record, origin)) as LogRecord;
 }
 
-function cluster(partitionCount: number, level: number): ClusterView {
+function cluster(partitionCount: number): ClusterView {
   const addPartitions: ClusterView['addPartitions'] = async () => ({ problem: 'the partitions of a scenario are fixed', isGoingOn: false });
   const facts = { clusterId: 0, nodeId: 0, clusterSize: 1, partitionCount, replicationFactor: 1, version: '0.1.0' };
   return {
@@ -177,6 +168,6 @@ function cluster(partitionCount: number, level: number): ClusterView {
     messageMove: async () => undefined,
     restAddress: () => '',
     addPartitions,
-    upgrade: { level, builds: () => [], learn: () => {} },
+    upgrade: { level: LEVELS.max, builds: () => [], learn: () => {} },
   };
 }

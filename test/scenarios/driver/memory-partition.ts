@@ -69,7 +69,6 @@ class InMemory implements MemoryPartition {
     this.number = engine.config.partition;
     this.#dispatch = new JobDispatch({
       countWaiting: (tenantId, type) => engine.state.jobs.queue.count(tenantId, type),
-      level: () => engine.state.partition.level,
       submit: (command) => this.submit(command),
       timers: parts.timers,
     });

@@ -8,7 +8,7 @@ import { JOB_ID_HEADER } from '../../../broker/src/core/protocol/values/job.ts';
 import type { LogRecord } from '../../conformance/runner/record.ts';
 import { type LocalBroker, type LocalBrokerOptions, openLocalBroker } from './local-broker.ts';
 
-export const TWO_PARTITIONS = { partitions: 2, level: 2, isOrdered: true } as const;
+export const TWO_PARTITIONS = { partitions: 2, isOrdered: true } as const;
 
 const KEY = /\b\d{16}\b/g;
 /** Only a job that has moved names its first key, in its last header. */

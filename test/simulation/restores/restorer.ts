@@ -3,7 +3,7 @@ import { partitionFolder } from '../../../broker/src/app/data-folder.ts';
 import { type RestoredFolder, writeRestoredFolder } from '../../../broker/src/app/restore/restored-folder.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
-import { LOSSES_LEVEL, UNTIL_RESUME } from '../../../broker/src/core/protocol/values/timeline.ts';
+import { UNTIL_RESUME } from '../../../broker/src/core/protocol/values/timeline.ts';
 import { readCatalogue } from '../../../broker/src/shell/downstream/archive/catalogue.ts';
 import { archiveSource, type RestorePoint } from '../../../broker/src/shell/downstream/restore/archive-source.ts';
 import { computeCut } from '../../../broker/src/shell/downstream/restore/cut.ts';
@@ -142,7 +142,7 @@ export class Restorer {
       const { store } = orThrow(await stores.open(folderOf(partitionFolder(DATA, id), 'state', 0)));
       const { engine, pages } = orThrow(await StateMachine.load(config, store));
       // A partition that is being added has neither its level nor schedules yet.
-      if (engine.state.partition.level >= LOSSES_LEVEL) this.#checkLostUntil(engine.state.timeline.lostUntil, cut.timeMs);
+      this.#checkLostUntil(engine.state.timeline.lostUntil, cut.timeMs);
       // The end of the lost time and the jump of the keys are the restore's own, and no part of the past.
       const value = valueTypes.TIMELINE.codec.complete({ cutPosition: cut.position, lostUntil: engine.state.timeline.lostUntil });
       const place = { position: origin.index + 1, key: engine.state.partition.lastKey };

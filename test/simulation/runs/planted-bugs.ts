@@ -49,7 +49,7 @@ function walksTo(first: Cell, more?: Partial<WalkPlan>): (random: Random) => Pro
   return (random) => calmWalks(random, Array<WalkPlan>(WALKS).fill(planOf(first, more)));
 }
 
-/** The state keeps no failed run, as below feature level 5, so only the history can tell of later runs. */
+/** The state keeps no failed run, as in the data of an old release, so only the history can tell of later runs. */
 function historyWalksTo(first: Cell, more: Partial<WalkPlan>): PlantedRunBug['stage'] {
   const keepsNone = replacing(FailedRuns.prototype, 'find', async () => undefined);
   return (random) => withMember(keepsNone, () => walksTo(first, more)(random));

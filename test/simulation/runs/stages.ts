@@ -1,6 +1,5 @@
 /** What runs and schedules go through. The machines, faults and operators are those of the other simulators, with right clocks. */
 import { expandRecord } from '../../../broker/src/core/protocol/expand-record.ts';
-import { RUNS_LEVEL } from '../../../broker/src/core/protocol/job-definition.ts';
 import { type Build, featureLevels, LEVELS } from '../../../broker/src/core/protocol/levels.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { type Actors, createActors } from '../fleet/actors.ts';
@@ -24,8 +23,7 @@ const AFTERWARDS_MS = 3_000;
 /** Moves of runs in a second. */
 const MOVE_RATE = 4;
 
-/** The last release, and the last one without the options of runs. */
-const FORMER_LEVELS = [LEVELS.max - 1, RUNS_LEVEL - 1];
+const FORMER: Build = { id: 'former', levels: featureLevels({ min: LEVELS.min, max: LEVELS.min }) };
 const PRESENT: Build = { id: 'present', levels: LEVELS };
 
 export interface Cluster {
@@ -80,14 +78,11 @@ function upgrade(random: Random): Promise<Outcome> {
   const { world, faults, replicas } = cluster;
   const workload = world.add(new Workload(world, clusterChannels(world)));
   const knobs = { route: world.anyOf(ROUTES) ?? 'forward', losesPower: false, setsClockBack: false, isInOrder: false, mistakes: [] };
-  const former: Build = { id: 'former', levels: featureLevels({ min: LEVELS.min, max: world.anyOf(FORMER_LEVELS) ?? LEVELS.min }) };
-  const operator = world.add(new Operator(world, faults, replicas, knobs, former, PRESENT));
-  workload.hasRunsLevel = former.levels.max >= RUNS_LEVEL;
+  const operator = world.add(new Operator(world, faults, replicas, knobs, FORMER, PRESENT));
   workload.confirmed = () => operator.afterAnswer?.();
   return runCluster(cluster, async () => {
     await workload.begin();
     await operator.upgrade();
-    workload.hasRunsLevel ||= knobs.route !== 'back';
     await world.work(AFTERWARDS_MS);
   });
 }

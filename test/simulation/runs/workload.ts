@@ -38,7 +38,7 @@ const FAILING = { id: 'failing', onExhausted: 'fail' } as const;
 
 type Options = Partial<Pick<Ask, 'id' | 'sequence' | 'ifExists' | 'onExhausted'>>;
 
-/** Jobs that need feature level 4. AFTER is drawn twice as often, because its rules need three calls to meet. */
+/** Jobs with options. AFTER is drawn twice as often, because its rules need three calls to meet. */
 const NEWER: readonly Options[] = [
   { sequence: 'line-a' },
   { sequence: 'line-a', onExhausted: 'fail' },
@@ -55,8 +55,6 @@ const NEWER: readonly Options[] = [
 export class Workload implements Part {
   /** Is called when a job was confirmed. */
   confirmed: () => void = () => undefined;
-  /** Whether the cluster is known to be at feature level 4 or higher. */
-  hasRunsLevel = true;
   /** Of the runs that have moved. */
   formerKeys: ReadonlyMap<bigint, bigint> = new Map();
   readonly #world: World;
@@ -107,7 +105,7 @@ export class Workload implements Part {
     const world = this.#world;
     const happens = (rate: number): boolean => this.#phase === 'busy' && world.random.fraction() < (rate * stepMs) / 1_000;
     if (happens(ENQUEUE_RATE)) this.#client.spawn(this.#enqueue({ id: world.anyOf(world.anyOf([[], KEPT_IDS, FREED_IDS]) ?? []) ?? '' }));
-    if (this.hasRunsLevel && happens(NEWER_RATE)) this.#client.spawn(this.#enqueue(world.anyOf(NEWER) ?? {}));
+    if (happens(NEWER_RATE)) this.#client.spawn(this.#enqueue(world.anyOf(NEWER) ?? {}));
     if (!happens(BACKFILL_RATE)) return;
     const fromMs = Math.max(this.#backfillsFromMs, this.#client.nowMs - world.random.integer(BACKFILL_MS_MAX));
     void this.#client.call(
@@ -125,7 +123,7 @@ export class Workload implements Part {
     await this.#checkTimes();
     await world.retry(() => model.unfinishedJob());
     await world.settled(Promise.all(KEPT_IDS.map((id) => this.#enqueue({ id }))), 'no answer: a healed cluster takes no job');
-    for (const freed of [...FREED_IDS.map((id) => ({ id })), ...(this.hasRunsLevel ? [FAILING] : [])])
+    for (const freed of [...FREED_IDS.map((id) => ({ id })), FAILING])
       await world.retry(async () => ((await this.#enqueue(freed)).repeated ? `id not freed: ${freed.id}` : undefined));
     await world.retry(() => model.unfinishedJob());
     model.checkRepeated(this.formerKeys);
@@ -193,7 +191,7 @@ export class Workload implements Part {
       return await this.#retry(run, ref);
     }
     this.#model.ending(run);
-    if ('schedule' in work && this.hasRunsLevel && random.fraction() < INCIDENT_SHARE) {
+    if ('schedule' in work && random.fraction() < INCIDENT_SHARE) {
       this.#world.mark('incidents');
       return void (await giveUp());
     }

@@ -1,10 +1,10 @@
 /** Two builds that differ on purpose. */
 import { processInstanceCreationCommands } from '../../../broker/src/core/engine/commands/process-instance-creation.ts';
-import { type Build, FIRST_LEVEL, featureLevels, LEVELS } from '../../../broker/src/core/protocol/levels.ts';
+import { type Build, featureLevels, LEVELS } from '../../../broker/src/core/protocol/levels.ts';
 import { valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
 import type { PlantedMember } from '../planted-member.ts';
 
-export const OLD: Build = { id: 'old', levels: featureLevels({ min: FIRST_LEVEL, max: LEVELS.max }) };
+export const OLD: Build = { id: 'old', levels: featureLevels({ min: LEVELS.min, max: LEVELS.max }) };
 
 /** The level that only the new build has. It brings signals. */
 export const NEW_LEVEL = LEVELS.max + 1;

@@ -6,7 +6,6 @@ import type { Assembly } from '../assembly.ts';
 
 /** This file names its own inode, which no copy of it has. A snapshot of a whole volume keeps the inodes, and is not noticed. */
 export const ORIGINAL = 'original';
-const ORIGINAL_LEVEL = 3;
 
 const COPIED =
   "the data folder has been copied since its last start. If it was only moved, all is well. If the original has run since, its later work is missing, and is done again with the same keys: stop the brokers, and run 'millrace restore --data-dir FOLDER'. A copy for tests must not reach the brokers, archive or fleet of production";
@@ -19,7 +18,7 @@ export async function folderCopy(assembly: Assembly): Promise<void> {
   const path = join(folder.path, ORIGINAL);
   const inode = async (): Promise<string> => String((await stat(path, { bigint: true })).ino);
   try {
-    const [id, noted] = (await readFile(path, { encoding: 'utf8', flag: mayWrite(folder.level) ? 'a+' : 'r' })).split(' ');
+    const [id, noted] = (await readFile(path, { encoding: 'utf8', flag: 'a+' })).split(' ');
     // A restore gives the folder a new id.
     if (id === folder.id && noted === (await inode())) return;
     if (id === folder.id) log.warn({ data: folder.path }, COPIED);
@@ -27,9 +26,4 @@ export async function folderCopy(assembly: Assembly): Promise<void> {
   } catch {
     // A broker must also start on a full disk.
   }
-}
-
-/** The folder of a new cluster has no level yet. */
-function mayWrite(level: number): boolean {
-  return level === 0 || level >= ORIGINAL_LEVEL;
 }

@@ -5,7 +5,6 @@ import {
   costOfForeign,
   costOfLoss,
   costOfParting,
-  costOfWeight,
   ZERO_WEIGHT,
 } from '../../shell/gateway/service/admin/fleet-consequences.ts';
 import { wholeNumber } from '../arguments.ts';
@@ -57,7 +56,7 @@ const commands: readonly ClientCommand[] = [
       });
       // A cluster that is in the list already keeps its weight in the first call.
       if (weight !== undefined) await client.setClusterWeight({ clusterId: added.clusterId, weight });
-      const costs = added.foreign ? costOfForeign(added.clusterId, options.text('foreignId') !== undefined) : costOfWeight(weight);
+      const costs = added.foreign ? costOfForeign(added.clusterId, options.text('foreignId') !== undefined) : [];
       for (const line of costs) printError(`Warning: ${line}`);
       if (added.foreign) await warnOfDeployed(client, added.clusterId);
       else if (added.state !== 'joining') await warnOfProblems(client, added.clusterId);
@@ -72,8 +71,6 @@ const commands: readonly ClientCommand[] = [
     async run(call) {
       const change = { clusterId: idOf(call), weight: wholeNumber(call.positional[1], 'the weight') ?? 0 };
       await call.client.setClusterWeight(change);
-      // An earlier proxy drops the warning of the response.
-      for (const line of costOfWeight(change.weight)) printError(`Warning: ${line}`);
       const ids = change.weight === 0 ? `; ${ZERO_WEIGHT}` : '';
       return done(call.json, `cluster ${change.clusterId} has the weight ${change.weight}${ids}`, change);
     },

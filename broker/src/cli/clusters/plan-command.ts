@@ -2,7 +2,6 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Duration, type FleetCluster, type FleetClusterReport, type FleetState, parseDuration } from '@millrace/client';
 import { BATCH_ITEMS_MAX } from '../../core/protocol/values/batch-operation.ts';
-import { costOfWeight } from '../../shell/gateway/service/admin/fleet-consequences.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { UsageError } from '../exit.ts';
 import { print, printError, printResult, printTable } from '../output.ts';
@@ -98,7 +97,6 @@ async function apply(call: CommandCall, loads: readonly ClusterLoad[], { weights
     await call.client.setClusterWeight({ clusterId, weight });
     if (!call.json) print(`cluster ${clusterId} has the weight ${weight}`);
   }
-  if (!call.json) for (const line of new Set(weights.flatMap(({ to }) => costOfWeight(to)))) printError(`Warning: ${line}`);
   const outcomes: MoveOutcome[] = [];
   for (const load of loads)
     for await (const outcome of moveFrom(

@@ -26,6 +26,7 @@ import { State } from './state/state.ts';
 import { Callers, type EngineAnswer, type Step } from './step.ts';
 import { gate } from './suspension/gate.ts';
 import { refuseForeignTenant } from './target-tenant.ts';
+import { raiseOldData } from './upgrade/raise-old-data.ts';
 
 /**
  * The engine of one partition: it turns commands into events and keeps the state that follows from
@@ -65,13 +66,14 @@ export class Engine {
   /**
    * Processes one committed command. It never throws: if the engine itself fails, the step is
    * undone, the command is rejected and its process instance is banned.
+   * `isInherited`: a former leader has committed it, and may have answered it.
    */
-  process(command: AnyRecord): Step {
+  process(command: AnyRecord, isInherited = false): Step {
     this.#models.trim(this.#modelBytesMax);
     const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
     this.state.undoLog.begin();
     try {
-      const followUps = this.#run(p);
+      const followUps = this.#run(p, isInherited);
       if (followUps.length > 0 && this.state.moves.isAnyWaiting) postponeMoves(p, followUps);
       this.state.residency.check();
       announcePermits(p);
@@ -86,7 +88,9 @@ export class Engine {
     } catch (fault) {
       this.#undo();
       const missing = this.state.residency.takeMissing();
-      return missing === undefined ? this.#fail(command, fault) : { records: [], followUps: [], answers: [], effects: [], missing };
+      return missing === undefined
+        ? this.#fail(command, fault, isInherited)
+        : { records: [], followUps: [], answers: [], effects: [], missing };
     }
   }
 
@@ -95,6 +99,7 @@ export class Engine {
    * has happened, and it must go through the log.
    */
   processUnwritten(command: AnyRecord): readonly EngineAnswer[] | undefined {
+    if (this.state.partition.level < this.#levels.min) return undefined;
     const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
     this.state.undoLog.begin();
     try {
@@ -116,7 +121,7 @@ export class Engine {
     const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
     this.state.undoLog.begin();
     try {
-      this.#run(p);
+      this.#run(p, false);
       this.state.residency.check();
     } catch (fault) {
       const missing = this.state.residency.takeMissing();
@@ -135,18 +140,19 @@ export class Engine {
    * in the log before the command.
    */
   refusalOf(command: AnyCommand, comingLevel = 0): AnyRecord | undefined {
-    return levelRejection(this.#levels, Math.max(this.state.partition.level, comingLevel), command);
+    return levelRejection(this.#levels, Math.max(this.#levels.min, this.state.partition.level, comingLevel), command);
   }
 
   /**
    * The feature level for the next PARTITION CONFIGURE. One of the first partitions that has not been used yet begins
    * at `firstLevel`. An added one is told its level. One that was restored before its first record has keys but no
-   * level, and takes `clusterLevel`: below that, it would drop commands of the others.
+   * level, and takes `clusterLevel`: below that, it would drop commands of the others. Old data gets at least the lowest level of this build.
    */
   levelToConfigure(firstLevel: number, clusterLevel = 0): number {
     const { partition, distributions } = this.state;
-    if (partition.configuration.level > 0 || this.config.partitionId > this.config.firstPartitionCount) return partition.level;
-    return partition.isUsed || distributions.lastReceived > 0 ? Math.max(partition.level, clusterLevel) : firstLevel;
+    const level = Math.max(partition.level, this.#levels.min);
+    if (partition.configuration.level > 0 || this.config.partitionId > this.config.firstPartitionCount) return level;
+    return Math.max(level, partition.isUsed || distributions.lastReceived > 0 ? clusterLevel : firstLevel);
   }
 
   /** Must be called when another broker leads: the callers ask that one. */
@@ -215,7 +221,8 @@ export class Engine {
   }
 
   /** Returns the commands that did not fit into the step. */
-  #run(p: Processing): readonly AnyCommand[] {
+  #run(p: Processing, isInherited: boolean): readonly AnyCommand[] {
+    raiseOldData(p, isInherited);
     const refusal = refuseForeignTenant(this.state, p.command) ?? this.#processOne(p, p.command);
     if (refusal !== undefined) {
       // A rejected command changes nothing, so the events before the rejection are undone.
@@ -223,6 +230,8 @@ export class Engine {
       p.records.length = 0;
       p.answers.length = 0;
       p.effects.length = 0;
+      this.state.undoLog.begin();
+      raiseOldData(p, isInherited);
       p.reject(markedIfMoved(this.state, p.command, refusal));
       return [];
     }
@@ -259,10 +268,11 @@ export class Engine {
     this.state.partition.rollbackKeys();
   }
 
-  #fail(command: AnyRecord, fault: unknown): Step {
+  #fail(command: AnyRecord, fault: unknown, isInherited: boolean): Step {
     const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
     const message = fault instanceof Error ? fault.message : String(fault);
     const instance = instanceToBan(this.state, command);
+    raiseOldData(p, isInherited);
     p.emit('ERROR', 'CREATED', p.nextKey(), {
       exceptionMessage: message,
       stacktrace: fault instanceof Error ? (fault.stack ?? '') : '',

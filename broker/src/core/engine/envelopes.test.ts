@@ -1,9 +1,8 @@
-/** Expressions pass on the envelopes of the codec, and fail when they read one. Below feature level 3 an envelope is a context. */
+/** Expressions pass on the envelopes of the codec, and fail when they read one. */
 import { describe, expect, test } from 'vitest';
 import { compileExpression } from '../feel/expression.ts';
 import { fromVariable, toJson } from '../feel/json.ts';
 import { isProblem } from '../protocol/problem.ts';
-import { valueTypes } from '../protocol/value-types.ts';
 import { OnePartition } from './testing/one-partition.suite.ts';
 
 const SEALED = `{"millrace:codec":{"v":1,"type":"json","subject":"17","key":"1","data":"${'A'.repeat(120)}"}}`;
@@ -14,10 +13,10 @@ const VARIABLES = new Map([
   ['escaped', '{"millrace:codec~":{"v":1}}'],
 ]);
 
-function evaluated(text: string, level = 3): string {
+function evaluated(text: string): string {
   const expression = compileExpression(text);
   if (isProblem(expression)) throw new Error(expression.problem);
-  const lookup = (name: string) => (VARIABLES.has(name) ? fromVariable(VARIABLES.get(name) ?? '', level) : undefined);
+  const lookup = (name: string) => (VARIABLES.has(name) ? fromVariable(VARIABLES.get(name) ?? '') : undefined);
   const result = expression.evaluate({ lookup }, { nowMs: 0, zone: 'Z', random: () => 0 });
   return isProblem(result) ? result.problem : toJson(result.value);
 }
@@ -31,7 +30,6 @@ describe('an expression', () => {
     ...['[payment][iban = "x"]', '(function(a: string) a)(iban)', 'max([iban, 1])', 'get value(iban, "a")'],
   ])('%s fails', (text) => {
     expect(evaluated(text)).toMatch(/^Expected a value that FEEL can read, but it is a sealed value/);
-    expect(evaluated(text, 2)).not.toContain('FEEL can read');
   });
 
   test.each([
@@ -45,9 +43,8 @@ describe('an expression', () => {
   });
 });
 
-function partitionWith(level: number, source: string, target: string, type = 'work'): OnePartition {
+function partitionWith(source: string, target: string, type = 'work'): OnePartition {
   const partition = new OnePartition();
-  configure(partition, level);
   partition.deploy(
     'p.bpmn',
     `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" id="d" targetNamespace="n">
@@ -60,13 +57,9 @@ function partitionWith(level: number, source: string, target: string, type = 'wo
   return partition;
 }
 
-function configure(partition: OnePartition, level: number): void {
-  partition.run({ valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: valueTypes.PARTITION.codec.complete({ level }) });
-}
-
 describe('the engine', () => {
   test('copies an envelope in a mapping', () => {
-    expect(partitionWith(3, '=account', 'a.b').last('VARIABLE')?.value).toMatchObject({ name: 'a', value: `{"b":${SEALED}}` });
+    expect(partitionWith('=account', 'a.b').last('VARIABLE')?.value).toMatchObject({ name: 'a', value: `{"b":${SEALED}}` });
   });
 
   test.each([
@@ -75,10 +68,6 @@ describe('the engine', () => {
     ['needs a text, and gets', '=1', 'a', '=iban'],
   ])('raises an incident when it %s an envelope', (_what, source, target, type) => {
     const errorMessage = expect.stringContaining('it is a sealed value of the codec') as string;
-    expect(partitionWith(3, source, target, type).last('INCIDENT')?.value).toMatchObject({ errorMessage });
-  });
-
-  test('compares an envelope as a context below level 3', () => {
-    expect(partitionWith(2, '=iban = account', 'a').last('VARIABLE')?.value).toMatchObject({ name: 'a', value: 'true' });
+    expect(partitionWith(source, target, type).last('INCIDENT')?.value).toMatchObject({ errorMessage });
   });
 });

@@ -18,7 +18,7 @@ const losing =
     valueType === 'FLEET_DELIVERY' && intent === lost ? [] : [0];
 
 function fleetOf(partitionCounts: readonly number[], weights: readonly number[]): EngineFleet {
-  const fleet = new EngineFleet(partitionCounts, [AUDIT], 3);
+  const fleet = new EngineFleet(partitionCounts, [AUDIT]);
   fleet.change(Object.fromEntries(partitionCounts.map((_, id) => [id, 'active'])));
   fleet.decide({ hasPlaces: true, clusters: fleet.list.clusters.map((entry) => ({ ...entry, weight: weights[entry.id] ?? 0 })) });
   fleet.pass(1);
@@ -50,13 +50,10 @@ function deploy(fleet: EngineFleet, xml: string): void {
   fleet.deliver();
 }
 
-test.each([
-  [2, ['0.1']],
-  [3, ['0.1', '0.2', '0.3']],
-])('at level %i, the firings of a cycle start in %j', (level, expected) => {
-  const cluster = new EngineFleet([3], [starting('tick', timer('timeCycle', 'R30/PT1S'))], level);
+test('the firings of a cycle start in all partitions', () => {
+  const cluster = new EngineFleet([3], [starting('tick', timer('timeCycle', 'R30/PT1S'))]);
   cluster.pass(40);
-  expect([places(cluster).length, new Set(places(cluster))]).toEqual([30, new Set(expected)]);
+  expect([places(cluster).length, new Set(places(cluster))]).toEqual([30, new Set(['0.1', '0.2', '0.3'])]);
   cluster.checkReplay();
 });
 
@@ -132,7 +129,7 @@ test('a cluster that goes back in time gets the start again that it has not ackn
 
 /** A cluster with starts that partition 2 has invited and not received. */
 function withStartsUnderWay(): EngineFleet {
-  const cluster = new EngineFleet([2], [AUDIT], 3);
+  const cluster = new EngineFleet([2], [AUDIT]);
   cluster.network = losing('RECEIVE');
   broadcast(cluster, 10);
   expect(deliveries(cluster)).toBeGreaterThan(0);

@@ -26,7 +26,7 @@ export function scopeOf(p: Processing, scopeKey: number, extra?: ReadonlyMap<str
       const first = extra?.get(name);
       if (first !== undefined) return first;
       const row = visibleRow(p, scopeKey, name);
-      return row === undefined ? undefined : parsedValueOf(row, p.command, p.state.partition.level);
+      return row === undefined ? undefined : parsedValueOf(row, p.command);
     },
   };
 }
@@ -124,7 +124,6 @@ export function listOf(p: Processing, expression: Expression, scope: Scope, cloc
 
 /** The last list of an expression in a scope, and the variables that it was computed from. */
 interface CachedList {
-  readonly level: number;
   readonly rows: readonly (VariableRow | undefined)[];
   readonly list: readonly FeelValue[];
 }
@@ -142,8 +141,7 @@ export function cachedListOf(p: Processing, expression: Expression, scopeKey: nu
   const kept = cachedLists.get(expression) ?? new Map<number, CachedList>();
   const rows = [...expression.names].map((name) => visibleRow(p, scopeKey, name));
   const known = kept.get(scopeKey);
-  const { level } = p.state.partition;
-  if (known?.level === level && known.rows.every((row, index) => row === rows[index])) return known.list;
+  if (known?.rows.every((row, index) => row === rows[index]) === true) return known.list;
   let isFixed = true;
   const clock = new Proxy(clockOf(p), {
     get(target, member) {
@@ -155,7 +153,7 @@ export function cachedListOf(p: Processing, expression: Expression, scopeKey: nu
   kept.delete(scopeKey);
   const [first] = kept.keys();
   if (first !== undefined && kept.size >= KEPT_LISTS_MAX) kept.delete(first);
-  if (isFixed && !isProblem(list)) kept.set(scopeKey, { level, rows, list });
+  if (isFixed && !isProblem(list)) kept.set(scopeKey, { rows, list });
   cachedLists.set(expression, kept);
   return list;
 }

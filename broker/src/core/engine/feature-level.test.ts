@@ -12,8 +12,8 @@ import { type Delivery, EngineCluster } from './testing/engine-cluster.suite.ts'
 
 /** A build in which signals and the event of a published message are new. */
 const next = featureLevels(
-  { min: 1, max: 2 },
-  { ...valueTypes, SIGNAL: { ...valueTypes.SIGNAL, level: 2 }, MESSAGE: { ...valueTypes.MESSAGE, intentLevels: { PUBLISHED: 2 } } },
+  { min: 5, max: 6 },
+  { ...valueTypes, SIGNAL: { ...valueTypes.SIGNAL, level: 6 }, MESSAGE: { ...valueTypes.MESSAGE, intentLevels: { PUBLISHED: 6 } } },
 );
 const signal: AnyCommand = {
   valueType: 'SIGNAL',
@@ -32,9 +32,9 @@ test('a command above the level is refused with the cure, until the level rises'
   const cluster = new EngineCluster(1, undefined, next);
   expect(cluster.engines[0]?.refusalOf(signal)).toMatchObject({
     rejectionType: 'INVALID_STATE',
-    rejectionReason: expect.stringMatching(/level 2 for the record type SIGNAL, but the cluster is at level 1: .*millrace admin finalize/),
+    rejectionReason: expect.stringMatching(/level 6 for the record type SIGNAL, but the cluster is at level 5: .*millrace admin finalize/),
   });
-  cluster.run(1, settings('RAISE_LEVEL', 2));
+  cluster.run(1, settings('RAISE_LEVEL', 6));
   expect(cluster.engines[0]?.refusalOf(signal)).toBeUndefined();
 });
 
@@ -47,71 +47,71 @@ test('a processor cannot write an event above the level', () => {
 
 test('a model with a newer element is deployed only after the level has risen', () => {
   const { codec } = valueTypes.PROCESS_INSTANCE;
-  const bpmnElementType = word(ELEMENT_TYPES, 'UNSPECIFIED', { SERVICE_TASK: 2 });
+  const bpmnElementType = word(ELEMENT_TYPES, 'UNSPECIFIED', { SERVICE_TASK: 6 });
   const PROCESS_INSTANCE = { codec: shape({ ...codec.fields, bpmnElementType }) };
-  const cluster = new EngineCluster(1, undefined, featureLevels({ min: 1, max: 2 }, { ...valueTypes, PROCESS_INSTANCE }));
+  const cluster = new EngineCluster(1, undefined, featureLevels({ min: 5, max: 6 }, { ...valueTypes, PROCESS_INSTANCE }));
   cluster.deploy('timer-catch');
-  expect(() => cluster.deploy('service-task')).toThrow("level 2 for the element 'task'");
-  cluster.run(1, settings('RAISE_LEVEL', 2));
+  expect(() => cluster.deploy('service-task')).toThrow("level 6 for the element 'task'");
+  cluster.run(1, settings('RAISE_LEVEL', 6));
   cluster.deploy('service-task');
 });
 
 test('so is one that calls a newer function', () => {
   const resource = readFileSync(new URL('../../../../test/models/input-mapping-broken.bpmn', import.meta.url));
   const found = readResources([{ resourceName: 'model.bpmn', resource }]);
-  expect(modelFeatureAbove(next, 1, found, { assert: 2 })).toEqual({ name: 'the function assert()', level: 2 });
-  expect(modelFeatureAbove(next, 1, found, { sert: 2, 'get or else': 2 })).toBeUndefined();
-  expect(modelFeatureAbove(next, 2, found, { assert: 2 })).toBeUndefined();
+  expect(modelFeatureAbove(next, 5, found, { assert: 6 })).toEqual({ name: 'the function assert()', level: 6 });
+  expect(modelFeatureAbove(next, 5, found, { sert: 6, 'get or else': 6 })).toBeUndefined();
+  expect(modelFeatureAbove(next, 6, found, { assert: 6 })).toBeUndefined();
 });
 
 test('the level reaches all partitions over a network that loses and repeats, and added ones, too', () => {
   const fates: Delivery[] = ['is lost', 'arrives twice', 'is lost'];
   const cluster = new EngineCluster(3, () => fates.shift() ?? 'arrives', next);
-  cluster.run(2, settings('CONFIGURE', 1, 'Asia/Tokyo'));
-  expect(cluster.run(1, settings('RAISE_LEVEL', 2))).toBeUndefined();
+  cluster.run(2, settings('CONFIGURE', 5, 'Asia/Tokyo'));
+  expect(cluster.run(1, settings('RAISE_LEVEL', 6))).toBeUndefined();
   cluster.pass(10);
-  expect(levelsOf(cluster)).toEqual([2, 2, 2]);
+  expect(levelsOf(cluster)).toEqual([6, 6, 6]);
   expect(cluster.engines[1]?.state.partition.timeZone).toBe('Asia/Tokyo');
   expect(cluster.engines[0]?.state.distributions.oldest()).toBeUndefined();
   cluster.addPartitions(4);
   cluster.pass(1);
-  expect(levelsOf(cluster)).toEqual([2, 2, 2, 2]);
+  expect(levelsOf(cluster)).toEqual([6, 6, 6, 6]);
 });
 
 test('a partition that the distribution has missed confirms the level to a gateway', () => {
   const cluster = new EngineCluster(2, () => 'is lost', next);
-  cluster.run(1, settings('RAISE_LEVEL', 2));
-  expect(cluster.run(2, settings('RAISE_LEVEL', 2))).toMatchObject({ intent: 'CONFIGURED', value: { level: 2 } });
+  cluster.run(1, settings('RAISE_LEVEL', 6));
+  expect(cluster.run(2, settings('RAISE_LEVEL', 6))).toMatchObject({ intent: 'CONFIGURED', value: { level: 6 } });
 });
 
 test('the level never falls, and never passes that of the build', () => {
   const cluster = new EngineCluster(1, undefined, next);
-  for (const command of [settings('RAISE_LEVEL', 2), settings('CONFIGURE', 1), settings('RAISE_LEVEL', 1)]) cluster.run(1, command);
-  expect(cluster.run(1, settings('RAISE_LEVEL', 3))?.rejectionReason).toContain('supports (1 to 2), but it is 3');
-  expect(levelsOf(cluster)).toEqual([2]);
+  for (const command of [settings('RAISE_LEVEL', 6), settings('CONFIGURE', 5), settings('RAISE_LEVEL', 5)]) cluster.run(1, command);
+  expect(cluster.run(1, settings('RAISE_LEVEL', 7))?.rejectionReason).toContain('supports (5 to 6), but it is 7');
+  expect(levelsOf(cluster)).toEqual([6]);
 });
 
 test('a build stops at a level that it does not know', () => {
   const cluster = new EngineCluster(1, undefined, next);
-  const raised = cluster.run(1, settings('RAISE_LEVEL', 2));
-  const older = new EngineCluster(1, undefined, featureLevels({ min: 1, max: 1 })).engines[0];
-  expect(() => raised && older?.replay(raised)).toThrow('the log has 2: upgrade this broker');
+  const raised = cluster.run(1, settings('RAISE_LEVEL', 6));
+  const older = new EngineCluster(1, undefined, featureLevels({ min: 5, max: 5 })).engines[0];
+  expect(() => raised && older?.replay(raised)).toThrow('the log has 6: upgrade this broker');
 });
 
 test('only a partition that was never used begins at the highest level', () => {
   const cluster = new EngineCluster(2, undefined, next);
-  const levels = (): number[] => cluster.engines.map((engine) => engine.levelToConfigure(2));
-  expect(levels()).toEqual([2, 2]);
+  const levels = (): number[] => cluster.engines.map((engine) => engine.levelToConfigure(6));
+  expect(levels()).toEqual([6, 6]);
   cluster.deploy('service-task');
   cluster.addPartitions(3);
-  expect(levels()).toEqual([1, 1, 1]);
+  expect(levels()).toEqual([5, 5, 5]);
 });
 
 test('a used partition whose log names no level takes that of the cluster, and one with a level keeps it', () => {
   const cluster = new EngineCluster(2, undefined, next);
-  const levels = (): number[] => cluster.engines.map((engine) => engine.levelToConfigure(1, 2));
-  cluster.deploy('service-task');
-  expect(levels()).toEqual([2, 2]);
-  cluster.run(1, settings('CONFIGURE', 1));
-  expect(levels()).toEqual([1, 2]);
+  const levels = (): number[] => cluster.engines.map((engine) => engine.levelToConfigure(5, 6));
+  for (const engine of cluster.engines) engine.state.partition.useKey(1);
+  expect(levels()).toEqual([6, 6]);
+  cluster.run(1, settings('CONFIGURE', 5));
+  expect(levels()).toEqual([5, 6]);
 });

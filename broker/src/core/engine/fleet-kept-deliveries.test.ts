@@ -28,9 +28,8 @@ const ALL_ARRIVE: Network = () => [0];
 /** As while cluster 1 waits for its archive. */
 const UNANSWERED: Network = (_command, from, to) => (from === 1 && to === 0 ? [] : [0]);
 
-function twoClusters(level = 3): EngineFleet {
+function twoClusters(): EngineFleet {
   const fleet = new EngineFleet([1, 1], ['message-catch', 'message-catch-twice', 'signal-catch', 'message-start', STREAM, WAIT_WORK_WAIT]);
-  for (const id of [0, 1]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level });
   fleet.change({ 0: 'active', 1: 'active' });
   fleet.pass(1);
   return fleet;
@@ -128,15 +127,6 @@ test('a tenant whose signals fill the queue for a silent cluster leaves the othe
     const outcome = () => fleet.submit(0, 'SIGNAL', 'BROADCAST', { signalName: 'alarm', tenantId })?.recordType;
     expect([outcome(), outcome()]).toEqual(['EVENT', 'COMMAND_REJECTION']);
   }
-});
-
-test('below level 3 nothing is kept', () => {
-  const fleet = twoClusters(2);
-  fleet.cut.add(1);
-  broadcast(fleet, 1);
-  lose(fleet);
-  broadcast(fleet, 2);
-  expect(deliveriesOf(fleet, 0)).toBe(0);
 });
 
 test('a message without a time to live reaches its instance after the return, and no newer one', () => {

@@ -14,7 +14,6 @@ function create(fleet: EngineFleet, clusterId: number): void {
 /** Cluster 0 has offered a message to an instance of cluster 1, and has no answer. `isTaken`: only the answer was lost. */
 function lostWithOffer(isTaken: boolean): EngineFleet {
   const fleet = new EngineFleet([1, 1], ['message-catch']);
-  for (const id of [0, 1]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level: 3 });
   fleet.change({ 0: 'active', 1: 'active' });
   create(fleet, 1);
   fleet.pass(3);
@@ -60,7 +59,6 @@ test('a message that the lost cluster has taken reaches no second instance, and 
 
 test('an instance that has moved while the cluster with its message was lost gets that message', () => {
   const fleet = new EngineFleet([1, 1, 1], ['message-catch']);
-  for (const id of [0, 1, 2]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level: 3 });
   fleet.change({ 0: 'active', 1: 'active', 2: 'active' });
   create(fleet, 0);
   fleet.pass(3);
@@ -82,7 +80,6 @@ test.each([
   [2, 1],
 ])('an offer for a moving instance arrives when both its source and its target were lost, and %i returns before %i', (first, second) => {
   const fleet = new EngineFleet([1, 1, 1], ['message-catch']);
-  for (const id of [0, 1, 2]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level: 3 });
   fleet.change({ 0: 'active', 1: 'active', 2: 'active' });
   create(fleet, 1);
   fleet.pass(3);
@@ -110,7 +107,6 @@ test.each([
 ])('a cluster that is back lacks the subscription of a frozen instance until $until', ({ seconds, end }) => {
   const fleet = new EngineFleet([1, 1, 1], ['message-catch']);
   const isBehind = (): boolean => new MessagesLeft(fleet.engine(0)).report(fleet.nowMs).behind.includes(1);
-  for (const id of [0, 1, 2]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level: 3 });
   fleet.change({ 0: 'active', 1: 'active', 2: 'active' });
   create(fleet, 0);
   fleet.pass(3);
@@ -131,7 +127,6 @@ test.each([
 
 test('a pairing that the list of a forced home brings back stays ended until it is renewed, and then the offer arrives', () => {
   const fleet = new EngineFleet([1, 1], ['message-catch']);
-  for (const id of [0, 1]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level: 3 });
   fleet.change({ 0: 'active', 1: 'active' });
   create(fleet, 1);
   fleet.pass(3);
@@ -156,7 +151,6 @@ test('a pairing that the list of a forced home brings back stays ended until it 
 
 test('such a pairing also stays ended if the former home has removed the cluster, and has begun to add it again', () => {
   const fleet = new EngineFleet([1, 1], ['message-catch']);
-  for (const id of [0, 1]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level: 3 });
   fleet.change({ 0: 'active', 1: 'active' });
   const forced = { ...fleet.list, epoch: 2, version: 1_000 };
   for (const state of ['lost', 'removed'] as const) fleet.change({ 1: state }, [1]);
@@ -171,7 +165,6 @@ test('such a pairing also stays ended if the former home has removed the cluster
 
 test('a cluster with a pairing that has ended only there takes no instance, whose subscription it could never close', () => {
   const fleet = new EngineFleet([1, 1, 1], ['message-catch']);
-  for (const id of [0, 1, 2]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level: 3 });
   fleet.change({ 0: 'active', 1: 'active', 2: 'active' });
   create(fleet, 1);
   fleet.pass(3);

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { definitions, extended, message, path, referring, tag } from '../model/testing/bpmn-xml.ts';
 import { entryOf } from '../protocol/fleet-list.ts';
 import { LEVELS } from '../protocol/levels.ts';
-import { PLACES_LEVEL, type PlaceFindings, placedEntries } from '../protocol/message-places.ts';
+import { type PlaceFindings, placedEntries } from '../protocol/message-places.ts';
 import { formerOwnersOf, HELD_HASHES_MAX, orderOf, ownerOf } from '../protocol/text-owner.ts';
 import { type Value, valueTypes } from '../protocol/value-types.ts';
 import { MessagesLeft, type MessagesReport } from './messages-left.ts';
@@ -36,7 +36,7 @@ const PAY = definitions(
 
 /** A fleet as an earlier release leaves it. */
 function wideFleet(count = 5, siteOf = (_id: number): string => ''): EngineFleet {
-  const fleet = new EngineFleet(Array<number>(count).fill(1), ['message-catch', PAY], PLACES_LEVEL);
+  const fleet = new EngineFleet(Array<number>(count).fill(1), ['message-catch', PAY]);
   fleet.change(Object.fromEntries(Array.from({ length: count }, (_, id) => [id, 'active'])));
   fleet.decide({ clusters: fleet.list.clusters.map((entry) => ({ ...entry, site: siteOf(entry.id), formerSets: [] })) });
   fleet.pass(3);

@@ -132,8 +132,6 @@ test.each([
       let sent = 0;
       const cluster = new EngineCluster(FIRST, () => wires[sent++] ?? 'arrives');
       const clients = new Clients(cluster);
-      for (const id of [1, FIRST])
-        cluster.run(id, { valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: valueTypes.PARTITION.codec.complete({ level: 2 }) });
       cluster.deploy('message-catch');
       for (const one of before) play(cluster, clients, one);
       for (const count of counts) {

@@ -37,8 +37,6 @@ export class Models {
   #lastRead: { readonly name: string; readonly processes: readonly ExecutableProcess[]; readonly bytes: number } = NOTHING_READ;
   /** A step asks for the same process many times. */
   #lastUsed: { readonly key: number; readonly process: ExecutableProcess } | undefined;
-  /** The feature level at which the kept processes were read. It decides whether Millrace's extension counts. */
-  #level = 0;
 
   constructor(state: State) {
     this.#state = state;
@@ -54,7 +52,6 @@ export class Models {
 
   /** The model of a process definition. Throws if there is none, which is a fault of the engine. */
   process(processDefinitionKey: number): ExecutableProcess {
-    if (this.#level !== this.#state.partition.level) this.#forgetProcesses();
     if (this.#lastUsed?.key !== processDefinitionKey)
       this.#lastUsed = {
         key: processDefinitionKey,
@@ -91,13 +88,6 @@ export class Models {
     return { model, bytes, used: ++this.#uses };
   }
 
-  #forgetProcesses(): void {
-    this.#level = this.#state.partition.level;
-    this.#processes.clear();
-    this.#lastRead = NOTHING_READ;
-    this.#lastUsed = undefined;
-  }
-
   #build(processDefinitionKey: number): ExecutableProcess {
     const row = this.#state.definitions.get(processDefinitionKey);
     if (row === undefined) throw new Error(`Expected process definition ${processDefinitionKey} to exist, but it does not`);
@@ -113,7 +103,7 @@ export class Models {
     const name = `${checksum} ${resourceName}`;
     if (this.#lastRead.name !== name) {
       const xml = decodeStoredXml(resource);
-      this.#lastRead = { name, processes: readStoredBpmn(xml, this.#level), bytes: modelBytes(xml) };
+      this.#lastRead = { name, processes: readStoredBpmn(xml), bytes: modelBytes(xml) };
     }
     return this.#lastRead.processes;
   }

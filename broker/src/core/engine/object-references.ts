@@ -1,6 +1,6 @@
 /** Finds references to objects of the codec, and records when they end: until then, a backup needs the object. */
 import { ENVELOPE_MEMBER } from '../feel/envelope.ts';
-import { OBJECT_PREFIX_DIGITS, OBJECT_REFERENCE_LEVEL } from '../protocol/values/object-reference.ts';
+import { OBJECT_PREFIX_DIGITS } from '../protocol/values/object-reference.ts';
 import type { Processing } from './processing.ts';
 import type { Payload } from './state/row-payloads.ts';
 
@@ -18,7 +18,7 @@ export function objectIdsIn(payload: Payload): readonly string[] {
 /** Call it at the end of a step. Nothing counts references: the last event of an object that the state lacks is the end of its last one. */
 export function releaseObjects(p: Processing): void {
   const { dropped } = p.state.undoLog;
-  if (dropped.length === 0 || p.state.partition.level < OBJECT_REFERENCE_LEVEL) return;
+  if (dropped.length === 0) return;
   let found: Set<number> | undefined;
   for (const payload of dropped)
     for (const id of objectIdsIn(payload)) (found ??= new Set()).add(Number.parseInt(id.slice(0, OBJECT_PREFIX_DIGITS), 16));

@@ -2,8 +2,7 @@
  * The values of variables for expressions. A parsed value takes several times the memory of its text, and most are read in one
  * step only. So it stays with its row only from the second step that reads it.
  */
-import { ENVELOPE_MEMBER } from '../feel/envelope.ts';
-import { ENVELOPE_LEVEL, fromVariable } from '../feel/json.ts';
+import { fromVariable } from '../feel/json.ts';
 import type { FeelValue } from '../feel/value.ts';
 import type { VariableRow } from './state/variables.ts';
 
@@ -15,15 +14,14 @@ const kept = new WeakMap<VariableRow, FeelValue | undefined>();
 let last: { readonly step: object; readonly values: Map<VariableRow, FeelValue> } | undefined;
 
 /** Within one step, a long value is always the same object, whatever this replica has read before. `step`: its command. */
-export function parsedValueOf(row: VariableRow, step: object, level: number): FeelValue {
-  if (row.value.length < KEPT_LENGTH_MIN) return fromVariable(row.value, level);
+export function parsedValueOf(row: VariableRow, step: object): FeelValue {
+  if (row.value.length < KEPT_LENGTH_MIN) return fromVariable(row.value);
   if (last?.step !== step) last = { step, values: new Map() };
   let value = last.values.get(row) ?? kept.get(row);
   if (value === undefined) {
-    value = fromVariable(row.value, level);
+    value = fromVariable(row.value);
     last.values.set(row, value);
-    // What the next level reads in another way must not depend on what this replica has kept.
-    if (level >= ENVELOPE_LEVEL || !row.value.includes(ENVELOPE_MEMBER)) kept.set(row, kept.has(row) ? value : undefined);
+    kept.set(row, kept.has(row) ? value : undefined);
   }
   return value;
 }

@@ -26,7 +26,6 @@ class Shrinking extends EngineCluster {
   }
 
   step(intent: 'DRAIN' | 'CLOSE' | 'DELETE'): AnyRecord {
-    if (intent === 'DRAIN') this.give(1, 'PARTITION', 'RAISE_LEVEL', { level: 2 });
     if (intent === 'CLOSE') this.nowMs += ROUTING_SETTLE_MS;
     this.pass(1);
     return this.give(1, 'PARTITION_REMOVAL', intent, { partitionCount: 2, revision: this.state(1).removal.revision });

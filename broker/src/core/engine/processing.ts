@@ -5,7 +5,6 @@ import { Budget } from '../feel/run.ts';
 import type { CommandIntent, EventIntent } from '../protocol/command-intents.ts';
 import { partitionOfKey } from '../protocol/key.ts';
 import { type FeatureLevels, LEVELS, levelProblem } from '../protocol/levels.ts';
-import { REASONS_LEVEL } from '../protocol/reasons.ts';
 import type { AnyCommand, AnyRecord, CommandCaller, RecordOf, Rejection } from '../protocol/record.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../protocol/value-types.ts';
 import type { CompletedRun } from './enqueue/recent-results.ts';
@@ -286,7 +285,7 @@ export class Processing {
       recordType: 'COMMAND_REJECTION',
       rejectionType: refusal.type,
       rejectionReason: refusal.problem,
-      ...(refusal.reason !== undefined && this.state.partition.level >= REASONS_LEVEL && { typedReason: refusal.reason }),
+      ...(refusal.reason !== undefined && { typedReason: refusal.reason }),
       requestId: 0,
       randomBytes: undefined,
     } as AnyRecord;

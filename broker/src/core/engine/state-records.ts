@@ -16,11 +16,11 @@ import type { EntryRow } from './state/journals.ts';
 import { expandRow } from './state/plain-runs.ts';
 import type { HoldRow } from './state/run-ids.ts';
 import type { State } from './state/state.ts';
-import { completeRow } from './state/stored-rows.ts';
 import type { SuspensionRow } from './state/suspensions.ts';
 import type { TableRow } from './state/table.ts';
 import { TABLES, type TableName } from './state/tables.ts';
 import { type VariableRow, variableRowOf } from './state/variables.ts';
+import { completeRow } from './upgrade/stored-rows.ts';
 
 type Records = Iterable<AnyRecord>;
 

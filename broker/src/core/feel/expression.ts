@@ -47,8 +47,6 @@ export type Evaluation = { readonly ok: true; readonly value: FeelValue; readonl
 export interface EvaluationFailure extends Problem {
   readonly ok: false;
   readonly kind: FailureKind;
-  /** @deprecated Use `problem`. */
-  readonly failure: string;
 }
 
 const grammar: Grammar = { expression: parseExpression, sum: parseSum, operand: parseOperand };
@@ -150,5 +148,5 @@ function evaluate(code: Code, levels: number, run: Run): Evaluation {
 }
 
 function failed(kind: FailureKind, problem: string): EvaluationFailure {
-  return { ok: false, kind, problem, failure: problem };
+  return { ok: false, kind, problem };
 }

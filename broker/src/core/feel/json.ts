@@ -25,12 +25,9 @@ export function fromJson(jsonText: string): FeelValue {
   return value === undefined ? null : value;
 }
 
-/** From this feature level on, an envelope is no context. */
-export const ENVELOPE_LEVEL = 3;
-
-/** Like {@link fromJson}, for the value of a variable at a feature level. */
-export function fromVariable(jsonText: string, level: number): FeelValue {
-  return parseJson(jsonText, level >= ENVELOPE_LEVEL && jsonText.includes(ENVELOPE_MEMBER)) ?? null;
+/** Like {@link fromJson}, for the value of a variable. An envelope in it is no context. */
+export function fromVariable(jsonText: string): FeelValue {
+  return parseJson(jsonText, jsonText.includes(ENVELOPE_MEMBER)) ?? null;
 }
 
 /** The value of a JSON text, or undefined if it is not valid JSON. */

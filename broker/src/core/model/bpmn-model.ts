@@ -2,7 +2,6 @@
 import { isProblem } from '../protocol/problem.ts';
 import { executableProcess } from './bpmn/executable-process.ts';
 import { type BpmnGraph, readGraph } from './bpmn/graph.ts';
-import { extensionContextOf, WRITE_THROUGH_LEVEL } from './bpmn/own-extension.ts';
 import type { ExecutableProcess } from './executable.ts';
 import { firstEngine } from './foreign-engines.ts';
 import { TextCompiler } from './model-text.ts';
@@ -35,28 +34,27 @@ export type BpmnModel =
 
 /**
  * Reads a BPMN 2.0 file. Processes that are not executable, drawings, lanes, data and annotations
- * are ignored. `level`: the feature level in force.
+ * are ignored.
  */
-export function readBpmn(xml: string | Uint8Array, level = WRITE_THROUGH_LEVEL): BpmnModel {
+export function readBpmn(xml: string | Uint8Array): BpmnModel {
   const root = readXml(xml);
   if (isProblem(root)) return { problems: [{ elementId: '', elementType: 'xml', problem: root.problem }] };
   const problems = definitionsRule(root);
-  return problems.length > 0 ? { problems } : readDefinitions(root, level);
+  return problems.length > 0 ? { problems } : readDefinitions(root);
 }
 
 /**
  * Reads a file that is already deployed. Its processes run even if this version would refuse the
  * file. A process that can no longer be built is left out.
  */
-export function readStoredBpmn(xml: string, level = WRITE_THROUGH_LEVEL): readonly ExecutableProcess[] {
+export function readStoredBpmn(xml: string): readonly ExecutableProcess[] {
   const root = readXml(xml);
   if (isProblem(root)) return [];
   const compiler = new TextCompiler();
   const byId = elementsById(root);
-  const extension = extensionContextOf(root, level);
   return executableProcesses(root).flatMap((process) => {
     try {
-      return [executableProcess({ compiler, graph: readGraph(process), elementsById: byId, ...extension })];
+      return [executableProcess({ compiler, graph: readGraph(process), elementsById: byId })];
     } catch (error) {
       // A full stack says nothing about the file, and other replicas would have the process.
       if (error instanceof RangeError) throw error;
@@ -66,12 +64,11 @@ export function readStoredBpmn(xml: string, level = WRITE_THROUGH_LEVEL): readon
   });
 }
 
-function readDefinitions(root: XmlElement, level: number): BpmnModel {
+function readDefinitions(root: XmlElement): BpmnModel {
   const compiler = new TextCompiler();
   const byId = elementsById(root);
   const graphs = executableProcesses(root).map(readGraph);
-  const extension = extensionContextOf(root, level);
-  const context = (graph: BpmnGraph) => ({ compiler, graph, elementsById: byId, ...extension });
+  const context = (graph: BpmnGraph) => ({ compiler, graph, elementsById: byId });
   const problems = [
     ...executableRule(root),
     ...vocabularyRule(root),
@@ -82,7 +79,7 @@ function readDefinitions(root: XmlElement, level: number): BpmnModel {
   if (problems.length > 0) return { problems: distinct([...foreignProblem(root), ...problems]).slice(0, PROBLEMS_MAX) };
   const processes = graphs.map((graph) => executableProcess(context(graph)));
   const beside = root.children.filter(({ name }) => REFERRED.has(name));
-  return { processes, warnings: distinct(warningsOf([...executableProcesses(root), ...beside], compiler, extension)) };
+  return { processes, warnings: distinct(warningsOf([...executableProcesses(root), ...beside], compiler)) };
 }
 
 /** Root elements that processes refer to. */

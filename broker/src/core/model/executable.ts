@@ -15,8 +15,6 @@ export interface ExecutableProcess {
   readonly name: string;
   /** `zeebe:versionTag`; empty when absent. */
   readonly versionTag: string;
-  /** Whether its file uses Millrace's extension, and was read with it. */
-  readonly isExtended?: boolean;
   /** The PROCESS element itself: scope of all others. */
   readonly root: ExecutableElement;
   /**

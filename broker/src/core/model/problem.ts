@@ -13,9 +13,6 @@ export interface ModelProblem extends Problem {
   readonly elementType: string;
   /** The name of the element, or its place in a decision table. Undefined if it has none. */
   readonly label?: string;
-  /** @deprecated Use `problem`. The public `readBpmn` sets it to the same text. */
-  // No other type fits both programs that read it as a string and those that write a problem without it.
-  readonly message?: any; // oxlint-disable-line typescript/no-explicit-any
 }
 
 /** Most problems that are collected for one file. */

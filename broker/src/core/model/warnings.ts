@@ -3,7 +3,7 @@
  * functions that do not exist, and connectors that no worker of Millrace serves.
  */
 import { type FunctionCall, unknownFunctionText } from '../feel/calls.ts';
-import { type ExtensionContext, ownWarnings } from './bpmn/own-extension.ts';
+import { ownWarnings } from './bpmn/own-extension.ts';
 import { connectorWarnings } from './connectors.ts';
 import { isUnified } from './conversion/unified-expression.ts';
 import { isKnownAttribute, isKnownExtension } from './extension-vocabulary.ts';
@@ -19,13 +19,13 @@ const FOR_WORKERS: ReadonlySet<string> = new Set(['header', 'property']);
  * Warnings about executable processes and the elements that they refer to, at most
  * {@link PROBLEMS_MAX}. `compiler` must have compiled all their expressions.
  */
-export function warningsOf(roots: readonly XmlElement[], compiler: TextCompiler, context: ExtensionContext): readonly ModelProblem[] {
+export function warningsOf(roots: readonly XmlElement[], compiler: TextCompiler): readonly ModelProblem[] {
   const warnings: ModelProblem[] = [];
   const unknown = compiler.unknownCalls();
   const visit = (element: XmlElement): void => {
     if (warnings.length >= PROBLEMS_MAX || (element.namespace !== BPMN && element.namespace !== ZEEBE)) return;
     warnings.push(...extensionWarnings(element), ...functionWarnings(element, unknown), ...textWarnings(element));
-    warnings.push(...connectorWarnings(element), ...ownWarnings(element, context));
+    warnings.push(...connectorWarnings(element), ...ownWarnings(element));
     for (const child of element.children) visit(child);
   };
   for (const root of roots) visit(root);

@@ -25,13 +25,6 @@ export function errorPattern(message: string): string {
   return message.replace(VARIABLE_PARTS, '#');
 }
 
-const NUMBER_PARTS = new RegExp(NUMBER, 'gi');
-
-/** The pattern of builds below feature level 4, in which addresses stay. */
-export function numberPattern(message: string): string {
-  return message.replace(NUMBER_PARTS, '#');
-}
-
 /** Both split into text, variable part, text and so on. A # counts as a variable part. */
 const PARTS = new RegExp(`(${VARIABLE_PARTS.source}|#)`, 'i');
 const NUMBERS = new RegExp(`(${NUMBER}|#)`, 'i');

@@ -1,9 +1,6 @@
 /** The process that is generated for a job type. An enqueued job is an instance of it. */
 import { JOB_TYPE_LENGTH_MAX } from './gen/bounds.ts';
 
-/** The feature level of enqueued jobs. */
-export const ENQUEUE_LEVEL = 3;
-
 /** Only generated definitions may have this version tag. */
 export const JOB_VERSION_TAG = 'millrace:job';
 
@@ -39,12 +36,6 @@ export function jobProcessId(type: string): string {
 export function jobTypeOfProcess(processId: string): string {
   return processId.slice('job.'.length).replace(/_x([\dA-F]{4})_/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)));
 }
-
-/** The feature level of runs that can fail, be replaced, wait for each other, and be addressed. */
-export const RUNS_LEVEL = 4;
-
-/** The feature level from which a call follows the runs of its id or sequence to a former partition. */
-export const LINES_LEVEL = 5;
 
 /** The runs of a sequence share a business id, which begins with this. It is also their `idScope`, so a sequence spans job types. */
 export const SEQUENCE_PREFIX = 'millrace:sequence:';

@@ -1,12 +1,10 @@
 /**
  * A hold as a buffered message, which is its released form. The state and the log have it only from below feature level 5. Exporters
- * still get it, and so do other clusters, whose level no sender knows.
+ * still get it, and so do other clusters.
  */
-import type { AnyCommand } from './record.ts';
 import type { Value } from './value-types.ts';
-import { fleetDelivery } from './values/linked-cluster.ts';
 import { LEAVING, message } from './values/message.ts';
-import { type Hold, type HoldName, idHold, RUN_IDS_LEVEL } from './values/run-id.ts';
+import { type Hold, type HoldName, idHold } from './values/run-id.ts';
 
 type Message = Value<'MESSAGE'>;
 type Delivery = Value<'FLEET_DELIVERY'>;
@@ -63,12 +61,6 @@ export function deliveryOfHold(hold: Hold, isMoved: boolean): Partial<Delivery> 
 export function holdOfDelivery(delivery: Delivery): Hold | undefined {
   if (delivery.sharedHold.latestKey >= 0n) return { ...holdOf(delivery), ...delivery.sharedHold };
   return isHold(delivery) ? holdOf(delivery) : undefined;
-}
-
-/** Below the level, a partition takes a delivery as an earlier release does. A refused one would hold up all behind it. */
-export function withoutSharedHold(command: AnyCommand, level: number): AnyCommand {
-  if (command.valueType !== 'FLEET_DELIVERY' || level >= RUN_IDS_LEVEL) return command;
-  return { ...command, value: { ...command.value, sharedHold: fleetDelivery.codec.initial.sharedHold } };
 }
 
 function holdOf({ tenantId, name, correlationKey: businessId, timeToLive, variables, processIds: [requestId = ''] }: Sent): Hold {

@@ -7,13 +7,10 @@ import type { AnyCommand, AnyRecord } from './record.ts';
 import type { ValueTypeLevels } from './value-type.ts';
 import { valueTypes } from './value-types.ts';
 
-/**
- * The first level with rolling upgrades. A log without a level (level 0) is opened only after a full stop, so it may get
- * everything of this level at once.
- */
+/** The level of a log that names none. Its records replay as those of the first level with rolling upgrades. */
 export const FIRST_LEVEL = 1;
 
-/** The lowest and the highest level that a build can work at. */
+/** The lowest and the highest level at which a build processes commands. Stored data of a lower level is raised to `min`. */
 export interface LevelRange {
   readonly min: number;
   readonly max: number;
@@ -61,7 +58,7 @@ export function featureLevels({ min, max }: LevelRange, types: Declarations = va
 }
 
 /** The levels of this build. The first change of what is stored or sent after a release raises `max`. */
-export const LEVELS: FeatureLevels = featureLevels({ min: FIRST_LEVEL, max: 5 });
+export const LEVELS: FeatureLevels = featureLevels({ min: 5, max: 5 });
 
 /** Says why a feature cannot be used at a level, and what helps. */
 export function levelProblem({ name, level }: Feature, inForce: number): string {

@@ -14,9 +14,6 @@ import { CLUSTERS_MAX, entryOf, type FleetEntry, type FleetList, isLinked } from
 import { hashOf, orderOf, ownerSet } from './text-owner.ts';
 import { areSameWeights, type Weights } from './weighted-scores.ts';
 
-/** The feature level that all clusters of a fleet need for places. */
-export const PLACES_LEVEL = 3;
-
 /** Stands in a set of rivals for the weights in force, while others are to follow. Like a rival, they keep keys from a cluster. */
 export const PRESENT_WEIGHTS = 1 << CLUSTERS_MAX;
 

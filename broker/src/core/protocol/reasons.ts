@@ -3,9 +3,6 @@
  * text beside them. They are stored and sent, so names and members never change. docs/errors.md explains each.
  */
 
-/** From this feature level on, a rejection in the log has its reason. */
-export const REASONS_LEVEL = 3;
-
 /** Members are numbers. Optional ones are unknown if an older build has refused. */
 export type Reason =
   | { readonly name: 'RATE_LIMITED'; readonly retryAfterMs: number }

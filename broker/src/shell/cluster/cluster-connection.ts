@@ -123,7 +123,6 @@ export class ClusterConnection {
       refusalOf: (command) => featureLevel.refusalOf(command),
       knowsLevel: () => featureLevel.isKnown,
       learnLevel: (level) => featureLevel.learn(level),
-      levelMaxOf: (member) => this.builds.of(member)?.levelMax ?? featureLevel.level,
     });
     replicas.observe({
       opened: (replica) => this.proxies.attach(replica),

@@ -39,7 +39,12 @@ test('a job fails after its last attempt unless the caller asks for an incident,
   const { api, sent } = answering();
   const options = { failWhenExhausted: true, edition: 2027 };
   await api.enqueueJob({ type: 'pay' });
-  await api.enqueueJobs({ items: [{ type: 'pay', options: { attempts: 2 } }, { type: 'pay', options: { failWhenExhausted: false } }] });
+  await api.enqueueJobs({
+    items: [
+      { type: 'pay', options: { attempts: 2 } },
+      { type: 'pay', options: { failWhenExhausted: false } },
+    ],
+  });
   await api.sendToRun({ ref: { type: 'pay', id: '7' }, name: 'go', orEnqueue: { type: 'pay' } });
   await api.setSchedule({ id: 'a', settings: { jobType: 'pay', every: '1h' } });
   await api.setSchedule({ id: 'b', settings: { processId: 'order', every: '1h' } });

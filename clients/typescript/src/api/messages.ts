@@ -58,7 +58,8 @@ const NULL_IS_GIVEN: ReadonlySet<unknown> = new Set([VALUES.json, VALUES.variabl
 function defaultOf(field: FieldShape, siblings: Members, tenantId: string): unknown {
   if (field.isList) return [];
   if (field.isTenant) return tenantId;
-  if (field.message && (field.isSentEmpty || (field.sentEmptyWith && siblings[field.sentEmptyWith]))) return messageToWire(field.message, {}, tenantId);
+  if (field.message && (field.isSentEmpty || (field.sentEmptyWith && siblings[field.sentEmptyWith])))
+    return messageToWire(field.message, {}, tenantId);
   return field.defaultValue ?? (field.hasPresence ? undefined : field.value?.zero);
 }
 

@@ -38,9 +38,7 @@ function evaluate(p: Processing, command: RecordOf<'CONDITIONAL_EVALUATION'>): R
     return rejection('NOT_FOUND', `Expected to find process definition with key '${name}', but none found`, DEFINITION_NOT_FOUND);
   }
   const key = p.nextKey();
-  const values = new Map(
-    [...documentEntries(variables)].map(([name, value]) => [name, fromVariable(value, p.state.partition.level)] as const),
-  );
+  const values = new Map([...documentEntries(variables)].map(([name, value]) => [name, fromVariable(value)] as const));
   const startedProcessInstances: { processDefinitionKey: number; processInstanceKey: number }[] = [];
   for (const subscription of processDefinitionKey < 0 ? subscriptions.startsOf(tenantId) : subscriptions.ofProcess(processDefinitionKey)) {
     const value = subscriptions.get(subscription)?.value;

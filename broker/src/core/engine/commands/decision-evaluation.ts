@@ -29,19 +29,19 @@ function evaluate(p: Processing, command: RecordOf<'DECISION_EVALUATION'>): Reje
       DEFINITION_NOT_FOUND,
     );
   }
-  const event = recordEvaluation(p, row, scopeOf(variables, p.state.partition.level), {});
+  const event = recordEvaluation(p, row, scopeOf(variables), {});
   // The record holds JSON. The client gets an empty text if there is no output.
   const decisionOutput = event.value.failedDecisionId === '' ? event.value.decisionOutput : '';
   p.answer({ ...event, value: { ...event.value, decisionOutput } });
   return undefined;
 }
 
-function scopeOf(variables: string, level: number): Scope {
+function scopeOf(variables: string): Scope {
   const entries = documentEntries(variables);
   return {
     lookup(name) {
       const json = entries.get(name);
-      return json === undefined ? undefined : fromVariable(json, level);
+      return json === undefined ? undefined : fromVariable(json);
     },
   };
 }

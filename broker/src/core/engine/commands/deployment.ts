@@ -30,7 +30,7 @@ function deploy(p: Processing, command: Command): Rejection | undefined {
   const elsewhere = refuseDecision(p);
   if (elsewhere !== undefined) return elsewhere;
   const { level } = p.state.partition;
-  const found = readResources(resources, level);
+  const found = readResources(resources);
   const problems = [...found.problems, ...startProblems(p, found)];
   if (problems.length > 0) {
     return rejection('INVALID_ARGUMENT', `Expected to deploy new resources, but encountered the following errors:\n${problems.join('\n')}`);

@@ -49,7 +49,7 @@ function activateJobs(p: Processing, command: Command): Rejection | undefined {
   }
   const collected = collectPastSuspended(p, () => collect(p, command));
   const { truncated, jobs, jobKeys, unfitCount } = collected;
-  p.firstLeases = jobKeys.filter((key) => isUntouched(p, p.state.jobs.get(key)));
+  p.firstLeases = jobKeys.filter((key) => isUntouched(p.state.jobs.get(key)));
   const event = p.emit('JOB_BATCH', 'ACTIVATED', p.nextKey(), {
     ...command.value,
     jobKeys,

@@ -1,7 +1,7 @@
 /** Processors of limits and their permits. See the README of `../limits`. */
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { KEPT_RATE_LEVEL, LENDER_PARTITION_ID } from '../../protocol/values/job-limit.ts';
+import { LENDER_PARTITION_ID } from '../../protocol/values/job-limit.ts';
 import { definitionsChanged } from '../fleet/definitions.ts';
 import { isHome } from '../fleet/membership.ts';
 import { acknowledge, answerWhenDistributed, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
@@ -155,7 +155,7 @@ function removeEverywhere(p: Processing, limit: Limit): Command {
 function change(p: Processing, key: number, limit: Limit): Command {
   const { jobs, jobLimits } = p.state;
   const before = jobLimits.get(limit.type);
-  const keepsRate = p.state.partition.level >= KEPT_RATE_LEVEL && before !== undefined && hasSameRate(before, limit);
+  const keepsRate = before !== undefined && hasSameRate(before, limit);
   const unused = keepsRate ? unusedStarts(p, limit) : [];
   const changed = p.emit('JOB_LIMIT', 'CHANGED', key, { ...limit, keepsRate });
   const uncounted = jobs.leases.keys().filter((jobKey) => {

@@ -12,7 +12,7 @@ export const jobProgressCommands: Processors<'JOB_PROGRESS'> = {
       return rejection('NOT_FOUND', `Expected to report the progress of job with key '${wireKey(p.config.partition, key)}', but ${reason}`);
     }
     const { processInstanceKey, processDefinitionKey, tenantId } = row.value;
-    const attempt = lastAttempt(p, row);
+    const attempt = lastAttempt(row);
     p.answer(p.emit('JOB_PROGRESS', 'REPORTED', key, { ...value, attempt, processInstanceKey, processDefinitionKey, tenantId }));
     return undefined;
   },

@@ -2,7 +2,6 @@
 
 import { wireKey } from '../../protocol/key.ts';
 import { GIVEN_BACK, saysGivenBack } from '../../protocol/legacy-texts.ts';
-import { levelProblem } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { job } from '../../protocol/values/job.ts';
@@ -11,7 +10,7 @@ import { keepResult } from '../enqueue/result.ts';
 import { passMailbox, unreadInput } from '../enqueue/send.ts';
 import { NO_CATCH_EVENT_FOUND } from '../events/job.ts';
 import { activationProblem, completeAdHocJob } from '../lifecycle/ad-hoc.ts';
-import { lastAttempt, nextAttempt, renewedRetries, storedBackoffMs } from '../lifecycle/attempt-numbers.ts';
+import { lastAttempt, renewedRetries, storedBackoffMs } from '../lifecycle/attempt-numbers.ts';
 import { findErrorCatch, uncaughtErrorText } from '../lifecycle/catches.ts';
 import { letResultPass } from '../lifecycle/checkpoints.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
@@ -81,7 +80,7 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
   const completed = job.codec.copy(row.value);
   completed.variables = variables;
   completed.result = result;
-  completed.attempt = lastAttempt(p, row);
+  completed.attempt = lastAttempt(row);
   p.answer(p.emitWhole('JOB', 'COMPLETED', command.key, completed));
   if (unread !== undefined) passMailbox(p, row.value.processInstanceKey, unread);
   if (row.value.jobKind === 'EXECUTION_LISTENER') {
@@ -154,7 +153,7 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
   const retryBackoff = storedMs > 0 ? Math.max(storedMs, command.value.retryBackoff) : command.value.retryBackoff;
   const backsOff = retries > 0 && retryBackoff > 0;
   const failed = {
-    ...(command.value.wasCutOff ? asCutOff(p, row.value) : row.value),
+    ...(command.value.wasCutOff ? asCutOff(row.value) : row.value),
     retries,
     attempt,
     errorMessage: message,
@@ -189,7 +188,7 @@ function applyFailure(p: Processing, { key, value: asked }: Command, row: JobRow
 
 /** An outcome that comes after its lease has ended belongs to an attempt that is counted already. */
 function attemptAfter(p: Processing, { state, value }: JobRow): number {
-  return state === 'ACTIVATED' ? nextAttempt(p, value) : value.attempt;
+  return state === 'ACTIVATED' ? value.attempt + 1 : value.attempt;
 }
 
 function isGivenBack({ errorMessage, retries }: Command['value'], { state, value }: JobRow): boolean {
@@ -224,7 +223,7 @@ function yieldJob(p: Processing, command: Command): Rejection | undefined {
   else {
     // Only a broker names the deadline. Then no worker has seen the job.
     const giveBacks = deadline < 0 ? countGiveBack(p, command.key, row) : 0;
-    const ended = command.value.lostLeases > 0 || command.value.wasCutOff ? asCutOff(p, row.value) : row.value;
+    const ended = command.value.lostLeases > 0 || command.value.wasCutOff ? asCutOff(row.value) : row.value;
     const yielded = { ...ended, deadline: -1, handBacks: 0 };
     p.answer(p.emit('JOB', 'YIELDED', command.key, yielded));
     offerGivenBack(p, command.key, yielded, giveBacks);
@@ -302,9 +301,6 @@ function updateJob(p: Processing, command: Command): Rejection | undefined {
 }
 
 function updatePriority(p: Processing, command: Command): Rejection | undefined {
-  const { level } = p.state.partition;
-  const feature = p.levels.above(level, { valueType: 'JOB', intent: 'PRIORITY_UPDATED', value: command.value });
-  if (feature !== undefined) return rejection('INVALID_STATE', levelProblem(feature, level));
   const row = openJob(p, command, 'update the priority of', ANY);
   if (isProblem(row)) return row;
   p.answer(p.emit('JOB', 'PRIORITY_UPDATED', command.key, { ...row.value, priority: command.value.priority }));

@@ -2,7 +2,7 @@
 
 import { isProblem } from '../../protocol/problem.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
-import { runTagProblem, tagLevelProblem } from '../../protocol/tags.ts';
+import { runTagProblem } from '../../protocol/tags.ts';
 import { keptEntry, type NewEntry } from '../../protocol/values/journal.ts';
 import { continueJournal } from '../enqueue/continued-journal.ts';
 import { type KeptChild, takeKeptChild } from '../enqueue/kept-children.ts';
@@ -51,8 +51,7 @@ export function calledDefinition({ p, instance }: ElementContext, call: NewEntry
   if (tooLarge !== undefined) return rejection('INVALID_STATE', tooLarge.problem);
   const problem = call.tags.length === 0 ? undefined : runTagProblem(withTagsOf(p, instance.processInstanceKey, call.tags));
   if (problem !== undefined) return rejection('INVALID_ARGUMENT', `${problem}. A call also has the tags of its caller.`);
-  const tooEarly = tagLevelProblem(call.tags, p.state.partition.level);
-  return tooEarly === undefined ? called : rejection('INVALID_STATE', tooEarly);
+  return called;
 }
 
 function withTagsOf(p: Processing, callerKey: number, tags: readonly string[]): string[] {

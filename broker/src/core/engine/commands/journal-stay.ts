@@ -4,7 +4,6 @@
  */
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { STEP_RULES_LEVEL } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing.ts';
 import { suspensionOf } from '../suspension/holding.ts';
 
@@ -14,11 +13,6 @@ const STAYS_MAX = 10_000;
 const KEEPS_LEASE: ReadonlySet<string> = new Set(['TIMEOUT_UPDATED', 'UPDATED', 'CHECKPOINT_SAVED', 'RETRIES_UPDATED', 'PRIORITY_UPDATED']);
 
 export type Answer = Partial<Value<'JOURNAL'>>;
-
-/** The `edition` of an answer. */
-export function editionAnswer({ state }: Processing, jobKey: number): number {
-  return state.partition.level < STEP_RULES_LEVEL ? -1 : state.journals.of(jobKey).edition;
-}
 
 export function news(p: Processing, jobKey: number, known: number): Answer {
   const journal = p.state.journals.of(jobKey);
@@ -77,5 +71,5 @@ function release(p: Processing, jobKey: number, answer: Answer = {}): void {
   const stay = p.stays.get(jobKey);
   if (stay === undefined) return;
   p.stays.delete(jobKey);
-  p.answerTo(stay.requestId, p.compose('JOURNAL', 'WRITTEN', jobKey, { ...answer, edition: editionAnswer(p, jobKey) }));
+  p.answerTo(stay.requestId, p.compose('JOURNAL', 'WRITTEN', jobKey, { ...answer, edition: p.state.journals.of(jobKey).edition }));
 }

@@ -1,6 +1,5 @@
 /** Processor of JOURNAL WRITE: adds the entries of a worker, tells it what has settled, and parks its job. */
 
-import { RUNS_LEVEL } from '../../protocol/job-definition.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -27,7 +26,7 @@ import type { JobRow, JobState } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
 import { lacksDefinition, openCall } from './journal-call.ts';
 import { addPart, awaitsPart, dropPartial, readOutcomes } from './journal-fan-out.ts';
-import { type Answer, beginStay, editionAnswer, endStay, mayStay, news } from './journal-stay.ts';
+import { type Answer, beginStay, endStay, mayStay, news } from './journal-stay.ts';
 
 type Command = RecordOf<'JOURNAL'>;
 
@@ -58,7 +57,7 @@ function write(p: Processing, command: Command): Rejection | undefined {
   const answer = request.handBack === '' ? continueJob(context, command) : handBack(p, command);
   if (isProblem(answer)) return answer;
   if (answer === 'stays') beginStay(p, command);
-  else p.answer(p.compose('JOURNAL', 'WRITTEN', jobKey, { ...answer, edition: editionAnswer(p, jobKey) }));
+  else p.answer(p.compose('JOURNAL', 'WRITTEN', jobKey, { ...answer, edition: p.state.journals.of(jobKey).edition }));
   return undefined;
 }
 
@@ -210,7 +209,7 @@ function addEntry(context: ElementContext, jobKey: number, added: NewEntry, know
   entry.startTime = startOf(p, added);
   const { edition, settledCount } = p.state.journals.of(jobKey);
   if (edition > 0) entry.openedAfter = added.beganAfter < 0 ? known : Math.min(added.beganAfter, settledCount);
-  else if (kind === 'WAIT' && p.state.partition.level >= RUNS_LEVEL) entry.openedAfter = added.form === 'RECEIVE' ? known : settledCount;
+  else if (kind === 'WAIT') entry.openedAfter = added.form === 'RECEIVE' ? known : settledCount;
   forgetPassedChildren(p, entry);
   if (hasLost(p, entry)) return addLost(p, entry);
   if (added.form === 'FAN_OUT') return addPart(context, entry, added);

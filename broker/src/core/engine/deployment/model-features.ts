@@ -1,6 +1,5 @@
 /** Finds what a deployment uses that a leader with an older build could not run. */
 import { FUNCTION_LEVELS } from '../../feel/builtins/registry.ts';
-import { followsWallClock, parseTimerCycle, WALL_CLOCK_LEVEL } from '../../model/time/timer-value.ts';
 import { decodeText } from '../../protocol/decode-text.ts';
 import type { Feature, FeatureLevels } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
@@ -15,13 +14,10 @@ export function modelFeatureAbove(
   functionLevels = FUNCTION_LEVELS,
 ): Feature | undefined {
   if (level >= levels.max) return undefined;
-  for (const { id, type, eventType, trigger } of processes.flatMap(({ process }) => [...process.elements.values()])) {
+  for (const { id, type, eventType } of processes.flatMap(({ process }) => [...process.elements.values()])) {
     const value = valueTypes.PROCESS_INSTANCE.codec.complete({ bpmnElementType: type, bpmnEventType: eventType });
     const feature = levels.above(level, { valueType: 'PROCESS_INSTANCE', intent: 'ELEMENT_ACTIVATING', value });
     if (feature !== undefined) return { name: `the element '${id}'`, level: feature.level };
-    const cycle = trigger?.kind === 'timer' && trigger.timer === 'cycle' && trigger.value.kind === 'text' ? trigger.value.text : '';
-    if (level < WALL_CLOCK_LEVEL && followsWallClock(parseTimerCycle(cycle)))
-      return { name: `the cron expression of '${id}', which has five fields or a zone`, level: WALL_CLOCK_LEVEL };
   }
   // Expressions are in many places of a model, so its text is searched. A call in a comment only has to wait for the level.
   const texts = [...processes, ...graphs].map(({ resource }) => decodeText(resource.resource));

@@ -25,8 +25,6 @@ const PLAIN: Files = {
 
 function newCluster(): EngineCluster {
   const cluster = new EngineCluster(2);
-  const value = valueTypes.PARTITION.codec.complete({ level: 3 });
-  cluster.run(1, { valueType: 'PARTITION', intent: 'RAISE_LEVEL', key: -1, value });
   cluster.deliver();
   return cluster;
 }

@@ -9,7 +9,6 @@ import type { ExecutableProcess } from '../../model/executable.ts';
 import { type ModelProblem, problemText } from '../../model/problem.ts';
 import { readForm, resourceKind } from '../../model/resource.ts';
 import { decodeText } from '../../protocol/decode-text.ts';
-import { LEVELS } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import type { Value } from '../../protocol/value-types.ts';
 
@@ -49,8 +48,8 @@ export interface FoundResources {
 /** One warning as the deployment shows it. */
 export type Warning = Value<'DEPLOYMENT'>['warnings'][number];
 
-/** Reads all resources; an id may come once only in a deployment. `level`: the feature level in force. */
-export function readResources(resources: readonly Resource[], level = LEVELS.max): FoundResources {
+/** Reads all resources; an id may come once only in a deployment. */
+export function readResources(resources: readonly Resource[]): FoundResources {
   const processes: FoundProcess[] = [];
   const graphs: FoundGraph[] = [];
   const forms: FoundFile[] = [];
@@ -58,7 +57,7 @@ export function readResources(resources: readonly Resource[], level = LEVELS.max
   const warnings: Warning[] = [];
   const problems: string[] = [];
   for (const resource of resources.map(withPlainBytes)) {
-    const problem = readResource(resource, { processes, graphs, forms, files, warnings }, level);
+    const problem = readResource(resource, { processes, graphs, forms, files, warnings });
     if (problem !== undefined) problems.push(problem);
   }
   const decisions = graphs.flatMap(({ resource, graph }) => [...graph.decisions.keys()].map((id) => ({ resource, id })));
@@ -94,11 +93,11 @@ interface Found {
   readonly warnings: Warning[];
 }
 
-function readResource(resource: Resource, found: Found, level: number): string | undefined {
+function readResource(resource: Resource, found: Found): string | undefined {
   const { resourceName } = resource;
   const kind = resourceKind(resourceName);
   if (isProblem(kind)) return kind.problem;
-  if (kind === 'bpmn') return readProcesses(resource, found, level);
+  if (kind === 'bpmn') return readProcesses(resource, found);
   if (kind === 'dmn') return readDecisions(resource, found);
   const isForm = kind === 'form';
   const text = decodeText(resource.resource);
@@ -109,8 +108,8 @@ function readResource(resource: Resource, found: Found, level: number): string |
   return undefined;
 }
 
-function readProcesses(resource: Resource, { processes, warnings }: Found, level: number): string | undefined {
-  const model = readBpmn(resource.resource, level);
+function readProcesses(resource: Resource, { processes, warnings }: Found): string | undefined {
+  const model = readBpmn(resource.resource);
   if ('problems' in model) return problemText(resource.resourceName, model.problems);
   for (const process of model.processes) processes.push({ resource, process });
   warnings.push(...model.warnings.map((one) => warningOf(resource, one)));

@@ -89,7 +89,7 @@ function itemsOf(body: ElementContext): readonly FeelValue[] | Failure {
   const { p, key } = body;
   const loop = loopOf(body);
   const row = loop.shared && p.state.variables.get(key, itemsNameOf(loop));
-  const kept = row === undefined ? null : parsedValueOf(row, p.command, p.state.partition.level);
+  const kept = row === undefined ? null : parsedValueOf(row, p.command);
   return kept !== null && isList(kept) ? kept : cachedListOf(p, loop.inputCollection, key);
 }
 
@@ -164,7 +164,7 @@ function evaluateCondition(body: ElementContext, child: ElementContext): Failure
     ['numberOfTerminatedInstances', counts.terminated],
   ]);
   const outputs = shared && completionCondition.names.has(outputCollection) ? p.state.variables.get(body.key, outputCollection) : undefined;
-  if (outputs !== undefined) extra.set(outputCollection, parsedValueOf(outputs, p.command, p.state.partition.level));
+  if (outputs !== undefined) extra.set(outputCollection, parsedValueOf(outputs, p.command));
   const ends = booleanOf(p, completionCondition, scopeOf(p, child.key, extra));
   if (isProblem(ends)) return ends;
   child.endsLoop = ends;

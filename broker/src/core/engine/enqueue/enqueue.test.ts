@@ -5,7 +5,6 @@ import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type JobOptions, jobOptions } from '../../protocol/values/job-options.ts';
-import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
 import { run } from '../../protocol/values/run.ts';
 import { Watches } from '../step.ts';
 import { MovingFleet } from '../testing/moving-fleet.suite.ts';
@@ -192,7 +191,6 @@ describe('an id', () => {
     /** Deploys before the clusters join, because no engine is the home. */
     override begin(clusterId: number, partitionCount: number): void {
       super.begin(clusterId, partitionCount);
-      this.submit(clusterId, 'PARTITION', 'CONFIGURE', { level: 3 });
       this.submit(clusterId, 'DEPLOYMENT', 'CREATE', { resources: [jobResource('mail')] });
     }
 
@@ -238,34 +236,15 @@ describe('an id', () => {
   });
 });
 
-/** Its first cluster is at feature level 4, and the others at 3. */
-class UpgradingFleet extends MovingFleet {
+class FleetWithJobs extends MovingFleet {
   override begin(clusterId: number, partitionCount: number): void {
     super.begin(clusterId, partitionCount);
-    this.submit(clusterId, 'PARTITION', 'CONFIGURE', { level: clusterId === 0 ? 4 : 3 });
     this.submit(clusterId, 'DEPLOYMENT', 'CREATE', { resources: [jobResource('mail')] });
   }
 }
 
-test('a cluster below feature level 4 refuses the commands and options of runs, and takes a run only after its upgrade', () => {
-  const fleet = new UpgradingFleet([1, 1], []);
-  const failing = processInstanceCreation.codec.complete(creation({ failsWhenExhausted: true }, {}));
-  const commands = [
-    { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value: failing },
-    { valueType: 'RUN', intent: 'GET', key: 1, value: run.codec.initial },
-  ] as const;
-  for (const command of commands) expect(fleet.engine(1).refusalOf(command)?.rejectionReason).toContain('feature level 4');
-  const { key } = runOf(fleet.submit(0, 'PROCESS_INSTANCE_CREATION', 'ENQUEUE', failing));
-  expect(fleet.move(key, { clusterId: 1 })?.reason).toContain('feature level 4');
-  fleet.submit(1, 'PARTITION', 'RAISE_LEVEL', { ...fleet.engine(1).state.partition.configuration, level: 4 });
-  expect(fleet.move(key, { clusterId: 1 })?.obstacle).toBe('NONE');
-  fleet.to(fleet.keysIn('jobs')[0] ?? -1n, 'JOB', 'FAIL', { retries: 0 });
-  expect(fleet.keysIn('jobs')).toEqual([]);
-});
-
 test('runs that a debounce lets overlap stay on their partition, so that a call by id reaches all', () => {
-  const fleet = new UpgradingFleet([1], []);
-  fleet.submit(0, 'PARTITION', 'RAISE_LEVEL', { ...fleet.engine(0).state.partition.configuration, level: 5 });
+  const fleet = new FleetWithJobs([1], []);
   for (const debounceMs of [0, HOUR_MS])
     fleet.submit(0, 'PROCESS_INSTANCE_CREATION', 'ENQUEUE', creation({ debounceMs, delayMs: debounceMs }, { businessId: 'a' }));
   fleet.submit(0, 'PARTITION_ADDITION', 'ADD', { partitionCount: 3 });
@@ -277,7 +256,7 @@ test('runs that a debounce lets overlap stay on their partition, so that a call 
 });
 
 test('runs that wait for each other stay on their partition, and the last one moves', () => {
-  const fleet = new UpgradingFleet([1], []);
+  const fleet = new FleetWithJobs([1], []);
   const members = { businessId: 'millrace:sequence:a' };
   for (const _ of [1, 2])
     fleet.submit(0, 'PROCESS_INSTANCE_CREATION', 'ENQUEUE', creation({ idScope: 'millrace:sequence:', ifExists: 'AFTER' }, members));

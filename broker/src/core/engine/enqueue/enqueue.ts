@@ -1,7 +1,6 @@
 /** Processes PROCESS_INSTANCE_CREATION ENQUEUE: starts a job, or answers with the run that has its id. */
 
 import { verdict } from '../../protocol/claim.ts';
-import { LINES_LEVEL } from '../../protocol/job-definition.ts';
 import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -55,8 +54,7 @@ function refuseWay(p: Processing, value: Creation, key: number): Rejection | und
   if (key < 0 || joinsAway(p, value)) return undefined;
   const frozen = frozenOfLine(p, value);
   // The gateway waits for the move of the run whose key it has.
-  if (p.state.partition.level < LINES_LEVEL || (frozen !== undefined && frozen !== wireKey(p.config.partition, key)))
-    return heldElsewhere(value);
+  if (frozen !== undefined && frozen !== wireKey(p.config.partition, key)) return heldElsewhere(value);
   return rejection('NOT_FOUND', 'Expected an earlier run of the id or sequence that has not ended, but there is none');
 }
 
@@ -104,7 +102,6 @@ function keptUntil(p: Processing, value: Creation, sharedKey: bigint | undefined
 
 /** A debounced run holds its id only so that later calls find it. It does not cut short the `keepId` of another run. */
 function holdsDebounced(p: Processing, value: Creation): boolean {
-  if (p.state.partition.level < LINES_LEVEL) return false;
   const { creations } = p.state;
   const [holder, last] = [holderOf(p, value), creations.get(creations.runningWith(value).at(-1) ?? -1)?.value.enqueued];
   return holder === undefined || (last?.runKey === holder.runKey && last.debounceMs > 0);

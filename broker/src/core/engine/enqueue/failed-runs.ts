@@ -4,7 +4,7 @@ import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import { sharesTexts } from '../../protocol/text-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { FAILED_RUNS_LEVEL, type FailedRun } from '../../protocol/values/failed-run.ts';
+import { type FailedRun } from '../../protocol/values/failed-run.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
 import { jobOptions, RUN_KEEP_MS_MIN } from '../../protocol/values/job-options.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
@@ -41,7 +41,7 @@ type Asked = Value<'FAILED_RUN'>;
 
 /** Must be called before the run is terminated. A child is not kept, because only its caller can be retried. */
 export function keepFailedRun(p: Processing, key: number, error: string): void {
-  const run = p.state.partition.level < FAILED_RUNS_LEVEL ? undefined : openRun(p, key);
+  const run = openRun(p, key);
   if (run?.job === undefined || run.instance.parentProcessInstanceKey >= 0) return;
   const { failedRunKeepMs = KEEP_MS_DEFAULT, partition } = p.config;
   const { tenantId, bpmnProcessId, priority, backoffFromMs, backoffToMs, customHeaders, wasCutOff, run: own } = run.job.value;
@@ -110,11 +110,11 @@ function drop(p: Processing, { value: { processInstanceKey, tenantId, bpmnProces
 
 /** The run was retried. Only the way to its new key stays in the state. Returns the event RUN LINKED. */
 export function linkRun(p: Processing, key: number, type: JobType, nextKey: bigint): ReturnType<Processing['emit']> {
-  const { failedRuns, partition } = p.state;
+  const { failedRuns } = p.state;
   const kept = failedRuns.ofRun(key)?.value;
   const { tenantId, bpmnProcessId } = kept ?? type;
   const run = { processInstanceKey: key, tenantId, bpmnProcessId };
-  if (partition.level >= FAILED_RUNS_LEVEL && kept?.nextKey !== nextKey) {
+  if (kept?.nextKey !== nextKey) {
     const oldest = failedRuns.totals.links < (p.config.runLinksMax ?? LINKS_MAX) ? undefined : failedRuns.oldestLink();
     if (oldest !== undefined) drop(p, oldest);
     const expiresAt = Math.max(kept?.expiresAt ?? 0, p.nowMs + LINK_KEEP_MS);

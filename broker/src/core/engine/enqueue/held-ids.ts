@@ -1,5 +1,4 @@
 /** When runs take, share, keep and free their ids and sequences. */
-import { LINES_LEVEL } from '../../protocol/job-definition.ts';
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -35,7 +34,7 @@ export function shareHold(p: Processing, creation: Creation, latestKey: bigint):
 
 /** Takes the id of a new run. */
 export function holdId(p: Processing, creation: Creation, timeToLive = runningMsOf(p, creation)): void {
-  const requestId = notesRequest(creation, p.state.partition.level) ? creation.requestId : '';
+  const requestId = notesRequest(creation) ? creation.requestId : '';
   const held = holdOf(creation, timeToLive);
   const expired = p.state.runIds.keyOf(held);
   if (expired >= 0 && (creation.enqueued.ifExists !== 'KEEP' || creation.enqueued.debounceMs > 0)) keepRequest(p, creation);
@@ -91,7 +90,7 @@ export function keepId(p: Processing, processInstanceKey: number, isFreed = fals
 
 /** Another run that is still open gets the id. Without a hold, a new owner of the id would not find it. */
 function giveIdUp(p: Processing, creation: Creation, endingKey: number): void {
-  const keys = p.state.partition.level < LINES_LEVEL ? [] : p.state.creations.runningWith(creation).filter((key) => key !== endingKey);
+  const keys = p.state.creations.runningWith(creation).filter((key) => key !== endingKey);
   const { runKey } = creation.enqueued;
   const heir =
     keys.findLast((key) => holdKeyOf(p, key) >= 0n && precedes(holdKeyOf(p, key), runKey) && needsId(p, key)) ?? inherit(p, creation, keys);

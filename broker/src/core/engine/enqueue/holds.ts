@@ -1,7 +1,7 @@
 /** Writes, changes and moves holds, on this partition or through a delivery. `held-ids.ts` says when. */
 import { partitionOfKey } from '../../protocol/key.ts';
-import { deliveryOfHold, MESSAGE_INTENTS, messageOfHold } from '../../protocol/legacy-holds.ts';
-import { type Hold, idHold, RUN_IDS_LEVEL } from '../../protocol/values/run-id.ts';
+import { deliveryOfHold } from '../../protocol/legacy-holds.ts';
+import { type Hold, idHold } from '../../protocol/values/run-id.ts';
 import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing, Processors } from '../processing.ts';
@@ -19,8 +19,7 @@ export const runIdCommands: Processors<'RUN_ID'> = {
 };
 
 export function writeHold(p: Processing, intent: 'HELD' | 'RELEASED', key: number, hold: Hold): void {
-  if (p.state.partition.level >= RUN_IDS_LEVEL) p.emitWhole('RUN_ID', intent, key, { hold, keys: NO_KEYS });
-  else p.emitWhole('MESSAGE', MESSAGE_INTENTS[intent], key, messageOfHold(hold));
+  p.emitWhole('RUN_ID', intent, key, { hold, keys: NO_KEYS });
 }
 
 /** Does {@link changeHold} wherever the hold is. */
@@ -34,7 +33,7 @@ export function sendToOwner(p: Processing, hold: Hold, isMoved: boolean, message
   dispatchMessage(p, { ...deliveryOfHold(hold, isMoved), messageKey, era, asked: clusters.map(({ id }) => id) });
 }
 
-/** Gives the hold of a run back to an earlier run that is still open. Below level 5, the short time to live frees the id. */
+/** Gives the hold of a run back to an earlier run that is still open. */
 export function handBack(p: Processing, hold: Hold, earlierKey: bigint): void {
   sendToHold(p, { ...hold, latestKey: earlierKey, timeToLive: 1 });
 }

@@ -1,6 +1,5 @@
 /** Keeps generated definitions and deployed processes apart. */
-import { ENQUEUE_LEVEL, isJobDefinition, JOB_TASK_ID, JOB_VERSION_TAG, jobResource } from '../../protocol/job-definition.ts';
-import { levelProblem } from '../../protocol/levels.ts';
+import { isJobDefinition, JOB_TASK_ID, JOB_VERSION_TAG, jobResource } from '../../protocol/job-definition.ts';
 import type { FoundProcess } from '../deployment/read-resources.ts';
 import { digest } from '../digest.ts';
 import type { Processing } from '../processing.ts';
@@ -16,8 +15,6 @@ export function jobDefinitionProblem(p: Processing, { process, resource }: Found
     return latest !== undefined && isJobDefinition(latest)
       ? `Expected a process id of its own, but '${process.id}' belongs to enqueued jobs: rename the process`
       : undefined;
-  const { level } = p.state.partition;
-  if (level < ENQUEUE_LEVEL) return levelProblem({ name: 'enqueued jobs', level: ENQUEUE_LEVEL }, level);
   if (digest(resource.resource) !== digest(jobResource(process.elements.get(JOB_TASK_ID)?.name ?? '').resource))
     return `Expected the version tag '${JOB_VERSION_TAG}' only in the generated process of a job type, but '${process.id}' has it: remove it, and rename the process`;
   if (latest !== undefined) return isJobDefinition(latest) ? undefined : takenProblem(process.id);

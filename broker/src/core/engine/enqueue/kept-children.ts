@@ -8,7 +8,7 @@ import { wireKey } from '../../protocol/key.ts';
 import { isProblem, type Problem } from '../../protocol/problem.ts';
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
-import { CUT_OFF, journalEntry, type keptEntry, STEP_RULES_LEVEL } from '../../protocol/values/journal.ts';
+import { CUT_OFF, journalEntry, type keptEntry } from '../../protocol/values/journal.ts';
 import type { Settlement } from '../lifecycle/journal.ts';
 import { awaitingEntry } from '../lifecycle/journal-calls.ts';
 import { addMark, dropMark, needsUndo } from '../lifecycle/journal-marks.ts';
@@ -65,7 +65,7 @@ function mayBeInStep(p: Processing, jobKey: number): boolean {
 
 /** Must be called before the call of a run that ends as failed is settled. */
 export function keepChild(p: Processing, child: ElementInstanceRow, jobKey: number): void {
-  const call = p.state.partition.level < STEP_RULES_LEVEL ? undefined : awaitingEntry(p, child.key, child.parentElementInstanceKey)?.entry;
+  const call = awaitingEntry(p, child.key, child.parentElementInstanceKey)?.entry;
   if (call === undefined) return;
   const { keptChildBytes } = p.state.journals.of(call.jobKey);
   if (keptChildBytes > KEPT_BYTES_MAX) return;
@@ -80,7 +80,6 @@ export function keepChild(p: Processing, child: ElementInstanceRow, jobKey: numb
 
 /** Must be called before a run ends as failed, which cancels its open calls. Those continue at its retry, too. */
 export function keepOpenChildren(p: Processing, failedJobKey: number): void {
-  if (p.state.partition.level < STEP_RULES_LEVEL) return;
   const { journals } = p.state;
   const children: { readonly instance: ElementInstanceRow; readonly jobKey: number }[] = [];
   const callers = [failedJobKey];

@@ -1,5 +1,5 @@
 /** Lines: runs that wait for each other, because they are in one sequence, or have one id and `ifExists: 'after'`. See the README. */
-import { LINES_LEVEL, RUNS_LEVEL, SEQUENCE_PREFIX } from '../../protocol/job-definition.ts';
+import { SEQUENCE_PREFIX } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { offerJobAt } from '../lifecycle/jobs.ts';
 import { decides } from '../lifecycle/routing.ts';
@@ -13,7 +13,7 @@ type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 
 /** Only enqueued runs are in lines. So the end of one of many overlapping runs of a schedule need not look at the others. */
 function ownCreation({ state }: Processing, key: number): Creation | undefined {
-  const row = state.partition.level < RUNS_LEVEL ? undefined : state.creations.get(key);
+  const row = state.creations.get(key);
   return row === undefined || row.isCalled === true || row.value.enqueued.idScope === '' ? undefined : row.value;
 }
 
@@ -36,7 +36,7 @@ export function isAway(p: Processing, { claim, businessId }: Creation): boolean 
 
 /** Whether a new run joins earlier ones on this partition, although it {@link isAway}. */
 export function joinsAway(p: Processing, creation: Creation): boolean {
-  if (creation.businessId === '' || p.state.partition.level < LINES_LEVEL || !isAway(p, creation)) return false;
+  if (creation.businessId === '' || !isAway(p, creation)) return false;
   const isHere = isInSequence(creation) ? p.state.creations.firstOfSequence(creation) !== undefined : lineOfId(p, creation).length > 0;
   return isHere && frozenOfLine(p, creation) === undefined;
 }
@@ -87,6 +87,6 @@ export function isInLine(p: Processing, key: number): boolean {
 
 /** Whether another run with the same id is open, as after a debounce. A call by id reaches only those of one partition. */
 export function overlaps(p: Processing, key: number): boolean {
-  const creation = p.state.partition.level < LINES_LEVEL ? undefined : ownCreation(p, key);
+  const creation = ownCreation(p, key);
   return creation !== undefined && creation.businessId !== '' && !isInSequence(creation) && lineOfId(p, creation).length > 1;
 }

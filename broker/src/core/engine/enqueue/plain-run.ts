@@ -1,6 +1,6 @@
 /** Starts and completes a run with one event each. The result must be that of the lifecycle: `test/runs/plain-runs.test.ts` compares them. */
 import { documentMembers, documentOfVariables } from '../../protocol/document.ts';
-import { JOB_TASK_ID, RESULT_VARIABLE, RUNS_LEVEL } from '../../protocol/job-definition.ts';
+import { JOB_TASK_ID, RESULT_VARIABLE } from '../../protocol/job-definition.ts';
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { job as jobType } from '../../protocol/values/job.ts';
@@ -28,7 +28,7 @@ export function plainInput(
   p: Processing,
   { variables, jobId, journal, fetchVariables, runtimeInstructions }: Creation,
 ): PlainInput | undefined {
-  if (p.config.hasPlainRuns !== true || p.state.partition.level < RUNS_LEVEL) return undefined;
+  if (p.config.hasPlainRuns !== true) return undefined;
   if (jobId.length + journal.length + fetchVariables.length + runtimeInstructions.length > 0) return undefined;
   const members = documentMembers(variables);
   let length = 1;
@@ -66,7 +66,7 @@ export function completePlainRun(p: Processing, command: RecordOf<'JOB'>, row: J
   const job = jobType.codec.copy(value);
   job.variables = variables;
   job.result = result;
-  job.attempt = lastAttempt(p, row);
+  job.attempt = lastAttempt(row);
   const resultKey = variables === '{}' ? -1 : p.nextKey();
   p.completedRun = completedRunOf(p, command.key, job, input);
   keepId(p, value.processInstanceKey);

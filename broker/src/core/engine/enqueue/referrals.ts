@@ -2,7 +2,6 @@
  * Sends a gateway to the partition that has the runs of an id or a sequence. That partition remembers the request, so a repeat must
  * get there even if the runs have ended meanwhile.
  */
-import { LINES_LEVEL } from '../../protocol/job-definition.ts';
 import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { LASTING_PART } from '../../protocol/values/lasting-request.ts';
@@ -26,7 +25,7 @@ export function frozenAmong(p: Processing, keys: readonly number[]): bigint | un
 
 /** The run to which an earlier try of a request was sent. */
 export function referralOf(p: Processing, request: Request): bigint | undefined {
-  if (request.requestId === '' || p.state.partition.level < LINES_LEVEL) return undefined;
+  if (request.requestId === '') return undefined;
   if (request.requestId.endsWith(LASTING_PART)) return p.state.lastingRequests.find(request.requestId)?.runKey;
   const { requests } = p.state;
   const row = requests.creates.size === 0 ? undefined : requests.ofCreate(request.tenantId, nameOfNote(request));
@@ -36,7 +35,7 @@ export function referralOf(p: Processing, request: Request): bigint | undefined 
 
 /** Answers with the key under which the gateway goes on. */
 export function refer(p: Processing, request: Request, otherKey: bigint): undefined {
-  const isNoted = request.requestId !== '' && p.state.partition.level >= LINES_LEVEL && !hasStayed(p, otherKey);
+  const isNoted = request.requestId !== '' && !hasStayed(p, otherKey);
   if (isNoted) note(p, request, otherKey);
   p.answer(p.compose('RUN', 'ANSWERED', -1, { otherKey }));
 }

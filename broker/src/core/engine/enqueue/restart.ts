@@ -1,5 +1,4 @@
 /** Begins a run anew. It gets another job, so no worker can mix up the two journals or their idempotency keys. */
-import { LINES_LEVEL } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { allAttempts } from '../lifecycle/attempt-numbers.ts';
 import type { ElementContext } from '../lifecycle/element-context.ts';
@@ -13,7 +12,7 @@ type Job = Value<'JOB'>;
 export function restartRun(context: ElementContext, jobKey: number, job: Job, input: string): void {
   const { p } = context;
   const { type, priority, processInstanceKey, bpmnProcessId, tenantId, enqueuedAt, parkDelayMs } = job;
-  const run = { ...job.run, renewedIn: 1, hasReceived: hasReceived(p, jobKey, job), hasRestarted: p.state.partition.level >= LINES_LEVEL };
+  const run = { ...job.run, renewedIn: 1, hasReceived: hasReceived(p, jobKey, job), hasRestarted: true };
   withdrawEntries(p, jobKey);
   // The time for which the history keeps the run must not begin yet.
   p.emit('JOB', 'COMPLETED', jobKey, { ...job, run: { ...job.run, keepCompletedMs: -1 } });

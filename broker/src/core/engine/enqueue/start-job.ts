@@ -1,5 +1,5 @@
 /** Starts the instance of an enqueued job. */
-import { isJobDefinition, JOB_TASK_ID, jobProcessId, LINES_LEVEL, RUNS_LEVEL } from '../../protocol/job-definition.ts';
+import { isJobDefinition, JOB_TASK_ID, jobProcessId } from '../../protocol/job-definition.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -89,14 +89,13 @@ export function planOf(p: Processing, definitionKey: number, options: JobOptions
   };
 }
 
-export function membersOf(p: Processing, options: JobOptions, { id = '', jobId }: RunStart): Partial<Value<'JOB'>> | undefined {
-  if (p.state.partition.level < RUNS_LEVEL) return undefined;
+export function membersOf(p: Processing, options: JobOptions, { id = '', jobId }: RunStart): Partial<Value<'JOB'>> {
   const run = runOptionsOf(options, id);
   if (!jobId) return { enqueuedAt: p.nowMs, run, customHeaders: NO_HEADERS };
   // It has the idempotency keys of the run that it continues, so it must not take the input of another call.
   return {
     enqueuedAt: p.nowMs,
-    run: { ...run, hasRestarted: p.state.partition.level >= LINES_LEVEL },
+    run: { ...run, hasRestarted: true },
     customHeaders: { [JOB_ID_HEADER]: jobId },
   };
 }

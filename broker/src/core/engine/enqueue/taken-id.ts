@@ -1,6 +1,6 @@
 /** What ENQUEUE does about the runs that have its id or its sequence. */
 
-import { LINES_LEVEL, namesOfRun } from '../../protocol/job-definition.ts';
+import { namesOfRun } from '../../protocol/job-definition.ts';
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -78,7 +78,7 @@ function openRunOfRequest(p: Processing, value: Creation): bigint | undefined {
   const keys = isInSequence(value) ? [] : creations.runningWith(value);
   const key = keys.find((one) => {
     const first = creations.get(one)?.value;
-    return first?.requestId === value.requestId && notesRequest(first, p.state.partition.level);
+    return first?.requestId === value.requestId && notesRequest(first);
   });
   return key === undefined ? undefined : wireKey(p.config.partition, key);
 }
@@ -101,7 +101,6 @@ function keepInLine(p: Processing, value: Creation, { latestKey, isOver }: Hold,
 
 /** Whether a debounced run with the id may be on another partition, or on its way there. */
 function isOutOfReach(p: Processing, value: Creation, holder: Hold | undefined): boolean {
-  if (p.state.partition.level < LINES_LEVEL) return false;
   if (p.state.creations.runningWith(value).length > 0) return isAway(p, value) && frozenOfLine(p, value) !== undefined;
   // A former owner first hands a kept id over, so that the new run finds it.
   return holder !== undefined && (value.claim === 'IF_HELD' || !(holder.isOver || hasStayed(p, holder.latestKey)));

@@ -5,7 +5,7 @@
 import type { Value } from '../../protocol/value-types.ts';
 import { isUntried } from '../../protocol/values/job.ts';
 import { type RunReports, runReports, runView } from '../../protocol/values/run.ts';
-import { type LastProgress, OUTPUT_LEVEL } from '../../protocol/values/run-output.ts';
+import { type LastProgress } from '../../protocol/values/run-output.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
 import type { Processing } from '../processing.ts';
 import type { JobRow } from '../state/jobs.ts';
@@ -14,13 +14,13 @@ import type { CompletedRun } from './recent-results.ts';
 
 type Run = Value<'RUN'>;
 
-/** Whether a run is plain, and has had neither a lease nor an outcome. Below the level, the state has no progress. */
-export function isUntouched({ state }: Processing, job: JobRow | undefined): boolean {
-  return job?.input !== undefined && isUntried(job.value) && job.value.attempt === 1 && state.partition.level >= OUTPUT_LEVEL;
+/** Whether a run is plain, and has had neither a lease nor an outcome. */
+export function isUntouched(job: JobRow | undefined): boolean {
+  return job?.input !== undefined && isUntried(job.value) && job.value.attempt === 1;
 }
 
 export function reportsOfOpen(p: Processing, { instance, jobKey, job }: OpenRun): RunReports {
-  const startedAt = isUntouched(p, job) ? -1 : p.recentResults.firstLeaseOf(jobKey);
+  const startedAt = isUntouched(job) ? -1 : p.recentResults.firstLeaseOf(jobKey);
   if (startedAt === undefined || job?.input === undefined) return runReports.initial;
   const head = p.state.outputs.get(instance.key)?.head;
   return head !== undefined && head.last > 0 ? runReports.initial : reportsWith(head?.progress, startedAt, -1, '');

@@ -3,8 +3,8 @@
 import { compileLookup } from '../../protocol/compile-lookup.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
 import { type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
-import { LOSSES_LEVEL } from '../../protocol/values/timeline.ts';
 import type { State } from '../state/state.ts';
+import { LOSSES_LEVEL } from '../upgrade/applier-levels.ts';
 import { type Applier, type Appliers, noStateChange } from './applier.ts';
 import {
   commandDistributionEvents,

@@ -4,7 +4,6 @@
  */
 
 import { documentOfVariables } from '../../protocol/document.ts';
-import { LINES_LEVEL } from '../../protocol/job-definition.ts';
 import { counterOfKey } from '../../protocol/key.ts';
 import type { RecordOf } from '../../protocol/record.ts';
 import { JOINING_GATEWAYS } from '../../protocol/values/process-instance.ts';
@@ -13,6 +12,7 @@ import { idOfCreation } from '../state/failed-runs.ts';
 import { notesRequest, type RequestEvent } from '../state/requests.ts';
 import type { State } from '../state/state.ts';
 import { variableRowOf } from '../state/variables.ts';
+import { REQUEST_IN_CREATION_LEVEL, REQUEST_IN_ID_LEVEL } from '../upgrade/applier-levels.ts';
 import { type Appliers, noStateChange } from './applier.ts';
 
 type Record = RecordOf<'PROCESS_INSTANCE'>;
@@ -87,8 +87,8 @@ export function instanceCreated(state: State, record: RequestEvent<'PROCESS_INST
   const { value } = record;
   if (!value.isCalled) state.failedRuns.supersede(idOfCreation(value));
   const { level } = state.partition;
-  const isNoted = notesRequest(value, level);
-  state.creations.add(value.processInstanceKey, isNoted && level < LINES_LEVEL ? { ...value, requestId: '' } : value);
+  const isNoted = level >= REQUEST_IN_ID_LEVEL && notesRequest(value);
+  state.creations.add(value.processInstanceKey, isNoted && level < REQUEST_IN_CREATION_LEVEL ? { ...value, requestId: '' } : value);
   if (!isNoted) (value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);
 }
 

@@ -1,9 +1,11 @@
 /** Appliers of RUN_OUTPUT, and of the progress that readers get with it. */
+
 import { isJobDefinition } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { OUTPUT_LEVEL, type OutputHead, type OutputItem, outputHead } from '../../protocol/values/run-output.ts';
+import { type OutputHead, type OutputItem, outputHead } from '../../protocol/values/run-output.ts';
 import { itemBytes } from '../state/outputs.ts';
 import type { State } from '../state/state.ts';
+import { PROGRESS_LEVEL } from '../upgrade/applier-levels.ts';
 import { type Appliers, noStateChange } from './applier.ts';
 
 /** The last outputs of the names that an instance keeps. Past it, the name goes that has been silent for the longest time. */
@@ -41,7 +43,7 @@ export const jobProgressEvents: Appliers<'JOB_PROGRESS'> = {
     { partition, definitions, outputs },
     { value: { hasProgress, done, total, message, processInstanceKey, processDefinitionKey } },
   ) {
-    const definition = hasProgress && partition.level >= OUTPUT_LEVEL ? definitions.get(processDefinitionKey) : undefined;
+    const definition = hasProgress && partition.level >= PROGRESS_LEVEL ? definitions.get(processDefinitionKey) : undefined;
     if (definition !== undefined && isJobDefinition(definition.value)) outputs.noteProgress(processInstanceKey, { done, total, message });
   },
 };

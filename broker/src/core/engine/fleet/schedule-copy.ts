@@ -1,6 +1,5 @@
 /** How far the timer start events of the home are. The other clusters keep a copy, with which a forced home goes on. */
 import type { Value } from '../../protocol/value-types.ts';
-import { FLEET_MEMORY_LEVEL } from '../../protocol/values/fleet.ts';
 import type { StartTimer } from '../lifecycle/start-schedule.ts';
 import type { Processing } from '../processing.ts';
 import type { ProcessRow } from '../state/definitions.ts';
@@ -42,7 +41,6 @@ export function furthestOf(...schedules: readonly Schedule[]): Schedule {
 
 /** Replaces the copy. A schedule that comes late sets no timer back. */
 export function keepSchedule(p: Processing, given: Schedule): void {
-  if (p.state.partition.level < FLEET_MEMORY_LEVEL) return;
   const timed = given.filter(({ processDefinitionKey }) => timerEventsOf(p, processDefinitionKey).length > 0);
   const keys = new Set(timed.map(({ processDefinitionKey }) => processDefinitionKey));
   const known = p.state.fleet.schedule;

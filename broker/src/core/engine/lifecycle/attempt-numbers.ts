@@ -1,7 +1,6 @@
 /** The number of a job's attempt, and the wait that its stored backoff puts between two of them. */
 
 import type { Value } from '../../protocol/value-types.ts';
-import { ATTEMPTS_LEVEL, GIVE_BACK_LEVEL } from '../../protocol/values/job.ts';
 import type { Processing } from '../processing.ts';
 import type { JobRow } from '../state/jobs.ts';
 
@@ -10,16 +9,11 @@ type Job = Value<'JOB'>;
 /** A wait differs from the doubled one by at most this part of it, so that jobs which failed together do not return together. */
 const JITTER = 0.25;
 
-/** The number of a job's attempt once the running one has ended without a result. */
-export function nextAttempt(p: Processing, { attempt }: Job): number {
-  return p.state.partition.level >= ATTEMPTS_LEVEL ? attempt + 1 : attempt;
-}
-
 /** The attempt from which a report or a result comes. A job that waits after a lost lease has the number of its next one. */
-export function lastAttempt(p: Processing, { state, value, givenBack }: JobRow): number {
+export function lastAttempt({ state, value, givenBack }: JobRow): number {
   if (state === 'ACTIVATED') return value.attempt;
   // The deadline of a lost lease stays until the job is postponed. A give-back shows that the next attempt has begun.
-  const isSuspect = value.lostLeases > 0 && givenBack === undefined && p.state.partition.level >= GIVE_BACK_LEVEL;
+  const isSuspect = value.lostLeases > 0 && givenBack === undefined;
   return value.deadline >= 0 || isSuspect ? Math.max(1, value.attempt - 1) : value.attempt;
 }
 

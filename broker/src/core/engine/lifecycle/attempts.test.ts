@@ -277,10 +277,8 @@ describe('lost leases', () => {
 describe('a move to another cluster', () => {
   const MODEL = 'service-task';
 
-  function asCutOff(levels: readonly number[]) {
+  function asCutOff() {
     const fleet = new MovingFleet([1, 1], [MODEL]);
-    for (const [id, level] of levels.entries())
-      fleet.submit(id, 'PARTITION', 'RAISE_LEVEL', { ...fleet.engine(id).state.partition.configuration, level });
     const key = fleet.create(MODEL);
     const type = [...fleet.engine(0).state.jobs.table.entries()][0]?.[1].value.type ?? '';
     const activate = (timeout: number): string => {
@@ -295,7 +293,7 @@ describe('a move to another cluster', () => {
   }
 
   test('keeps the token and the count', () => {
-    const { fleet, key, late, current } = asCutOff([3, 3]);
+    const { fleet, key, late, current } = asCutOff();
     expect(fleet.move(key, { clusterId: 1 })?.obstacle).toBe('NONE');
     const [job = -1n] = fleet.keysIn('jobs');
     expect(fleet.to(job, 'JOB', 'FAIL', { leaseToken: late })?.rejectionType).toBe('NOT_FOUND');
@@ -304,11 +302,5 @@ describe('a move to another cluster', () => {
     fleet.pass(31);
     expect(fleet.engine(1).state.incidents.ofJob(counterOfKey(job))).toBeDefined();
     fleet.checkReplay();
-  });
-
-  test('is refused below level 3, and the instance goes on where it is', () => {
-    const { fleet, key, current } = asCutOff([3]);
-    expect(fleet.move(key, { clusterId: 1 })).toMatchObject({ obstacle: 'NO_TARGET', reason: expect.stringContaining('admin finalize') });
-    expect(fleet.to(fleet.keysIn('jobs')[0] ?? -1n, 'JOB', 'COMPLETE', { leaseToken: current })?.intent).toBe('COMPLETED');
   });
 });

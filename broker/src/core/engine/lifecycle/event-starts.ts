@@ -18,8 +18,6 @@ type Delivery = Value<'FLEET_DELIVERY'>;
 /** `name`: the id of the start event. */
 type Start = Pick<Delivery, 'processDefinitionKey' | 'tenantId' | 'onlyProcessId' | 'name' | 'variables' | 'asked'>;
 
-/** Below this feature level, all instances begin in partition 1. */
-const SPREAD_LEVEL = 3;
 /** After so many clusters have declined a start or were silent, it stays in the own one. */
 const ASKED_CLUSTERS_MAX = 3;
 
@@ -54,7 +52,7 @@ function drawCluster(p: Processing, asked: readonly number[]): number | undefine
 /** A partition that has not acknowledged all distributed commands may lack a deployment or a suspension, or has no leader. */
 export function startInCluster(p: Processing, start: Start): void {
   const count = Math.min(p.routing.partitionCount, p.state.removal.open?.partitionCount ?? Number.POSITIVE_INFINITY);
-  const maySpread = count > 1 && p.state.ownsDefinitions && p.state.partition.level >= SPREAD_LEVEL;
+  const maySpread = count > 1 && p.state.ownsDefinitions;
   const partitionId = maySpread ? 1 + Math.floor(p.random() * count) : p.config.partitionId;
   if (partitionId === p.config.partitionId || p.state.distributions.oldestFor(partitionId) !== undefined) startHere(p, start);
   else ask(p, partitionId, start);

@@ -9,7 +9,7 @@ import type { Processing } from '../processing.ts';
 import { isKept } from '../state/linked-clusters.ts';
 import { LINK_BACKOFF, type SendAttempts } from '../state/resending.ts';
 import { isDraining, sharedList } from './claims.ts';
-import { KEEPING_LEVEL, mayPairAgain, pairingWith, partitionIn } from './pairing.ts';
+import { mayPairAgain, pairingWith, partitionIn } from './pairing.ts';
 import { hasPlaces, nextPlaceOf } from './places.ts';
 
 type Delivery = Value<'FLEET_DELIVERY'>;
@@ -121,7 +121,7 @@ export function sendKeptSignals(p: Processing, clusterId: number): void {
 /** Whether this partition has something of a cluster that outlasts a pairing. */
 export function keepsDeliveries(p: Processing, clusterId: number): boolean {
   const { fleetDeliveries } = p.state;
-  if (p.state.partition.level < KEEPING_LEVEL || clusterId === clusterIdOf(p.config)) return false;
+  if (clusterId === clusterIdOf(p.config)) return false;
   return fleetDeliveries.keptFor(signalPartitionOf(p, clusterId)) > 0 || fleetDeliveries.received.knowsCluster(clusterId);
 }
 
@@ -167,7 +167,6 @@ function sendDelivery(p: Processing, key: number): void {
   p.emit('FLEET_DELIVERY', 'SENDING', key, { partitionId });
   const firstUnacknowledged = fleetDeliveries.firstFor(partitionId) ?? key;
   const sourceKey = wireKey(p.config.partition, key);
-  // Without places, the receiver may have a lower feature level.
   const isFree = value.isFree && hasPlaces(p);
   const { kind, pairing, processDefinitionKey } = value;
   // A forced home counts revisions anew, so a start names the present one.

@@ -4,11 +4,10 @@ import { file, flow, tag } from '../../model/testing/bpmn-xml.ts';
 import { valueTypes } from '../../protocol/value-types.ts';
 import { EngineCluster } from '../testing/engine-cluster.suite.ts';
 
-function incidentAt(kind: string, conditions: readonly string[], variables: object, level = 2) {
+function incidentAt(kind: string, conditions: readonly string[], variables: object) {
   const ends = conditions.flatMap((text, at) => [tag('bpmn:endEvent', { id: `e${at}`, name: `End ${at}` }), flow('g', `e${at}`, text)]);
   const xml = file([tag('bpmn:startEvent', { id: 's' }), flow('s', 'g'), tag(`bpmn:${kind}Gateway`, { id: 'g' }), ...ends]);
   const cluster = new EngineCluster(1);
-  cluster.run(1, { valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: valueTypes.PARTITION.codec.complete({ level }) });
   cluster.deployResource('p.bpmn', new TextEncoder().encode(xml));
   const creation = { bpmnProcessId: 'process', version: -1, variables: JSON.stringify(variables) };
   const value = valueTypes.PROCESS_INSTANCE_CREATION.codec.complete(creation);
@@ -37,8 +36,4 @@ test('many conditions and long values are cut, and the failed one stays', () => 
   const incident = incidentAt('exclusive', [...Array<string>(30).fill('=text = "a"'), '=text'], { text: 'x'.repeat(100_000) });
   expect(incident?.conditions).toHaveLength(20);
   expect(incident?.conditions.at(-1)).toMatchObject({ result: 'FAILED', values: [{ value: `"${'x'.repeat(199)}…` }] });
-});
-
-test('at feature level 1 the incident has no conditions', () => {
-  expect(incidentAt('exclusive', ['=false', '=false'], {}, 1)).toMatchObject({ errorType: 'CONDITION_ERROR', conditions: [] });
 });

@@ -27,7 +27,6 @@ interface Broken {
 /** Returns the failure of an exclusive or inclusive gateway. Without `broken`, all conditions were false. */
 export function gatewayFailure({ p, key, element }: ElementContext, broken?: Broken): Failure {
   const refused = broken?.failure ?? NONE_TRUE;
-  if (p.state.partition.level < 2) return refused;
   const flows = element.outgoing.filter((flow) => flow !== element.defaultFlow && flow.condition !== undefined);
   const stop = broken === undefined ? flows.length : flows.indexOf(broken.flow);
   const resultOf = (flow: SequenceFlow, index: number): GatewayCondition['result'] => {

@@ -1,6 +1,5 @@
 /** Keeps a job that workers give back again and again from holding up the others. */
 import type { Value } from '../../protocol/value-types.ts';
-import { GIVE_BACK_LEVEL } from '../../protocol/values/job.ts';
 import type { Processing } from '../processing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { announceJob } from './jobs.ts';
@@ -20,7 +19,6 @@ export function keepsComingBack({ givenBack }: JobRow): boolean {
 
 /** Must be called while the job is still leased: a queue reads the place when the job enters it. Returns the new count. */
 export function countGiveBack(p: Processing, jobKey: number, { givenBack, value }: JobRow): number {
-  if (p.state.partition.level < GIVE_BACK_LEVEL) return 0;
   const count = (givenBack?.count ?? 0) + 1;
   const { processInstanceKey, tenantId } = value;
   p.emit('JOB_GIVE_BACK', 'COUNTED', p.nextKey(), { jobKey, count, goesLast: count > KEEPS_PLACE_MAX, processInstanceKey, tenantId });

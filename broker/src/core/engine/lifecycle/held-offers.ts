@@ -10,7 +10,7 @@ import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
 import { timeLeft } from '../state/messages.ts';
 import { isDraining } from './claims.ts';
 import { rejectOffer, sendOffer } from './messages.ts';
-import { isPairingOver, KEEPING_LEVEL, mayPairAgain, pairingWith } from './pairing.ts';
+import { isPairingOver, mayPairAgain, pairingWith } from './pairing.ts';
 import { decides } from './routing.ts';
 
 /** Longest time in which a cluster that is back opens its subscriptions, in milliseconds. */
@@ -77,8 +77,8 @@ function passOffer(p: Processing, key: number, row: MessageSubscriptionRow, newK
  * there goes to the new subscription, if its message is no longer buffered. Returns whether it did.
  */
 export function passToSuccessor(p: Processing, closed: MessageSubscriptionRow): boolean {
-  const { partition, linkedClusters, messageSubscriptions } = p.state;
-  if (partition.level < KEEPING_LEVEL || linkedClusters.all.length === 0 || timeLeftOf(p, closed) > 0) return false;
+  const { linkedClusters, messageSubscriptions } = p.state;
+  if (linkedClusters.all.length === 0 || timeLeftOf(p, closed) > 0) return false;
   const key = messageSubscriptions.successorOf(closed.value) ?? -1;
   const successor = messageSubscriptions.get(key)?.value;
   if (successor !== undefined) offerAgain(p, closed, key, successor);

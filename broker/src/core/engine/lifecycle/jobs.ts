@@ -35,7 +35,7 @@ export interface JobPlan {
   readonly retries: number;
   readonly priority: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** Only from feature level 3 on. Without one, each failure names its own wait. */
+  /** Without one, each failure names its own wait. */
   readonly backoff?: StoredBackoff | undefined;
   /** Milliseconds until workers get the job. Only of enqueued jobs. */
   readonly delayMs?: number;

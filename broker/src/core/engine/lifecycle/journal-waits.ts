@@ -1,5 +1,4 @@
 /** Decides between the waits of a journal, their messages and their time-outs. */
-import { RUNS_LEVEL } from '../../protocol/job-definition.ts';
 import type { Processing } from '../processing.ts';
 import type { Entry } from '../state/journals.ts';
 import type { ProcessMessageSubscriptionRow } from '../state/message-subscriptions.ts';
@@ -10,7 +9,7 @@ const ANSWER_MS_MAX = 15_000;
 /** When a wait may time out. A stored message comes first, so the partitions that may have one must have answered. */
 export function timeOutDateOf(p: Processing, key: number, wait: Entry): number {
   const latest = wait.startTime + ANSWER_MS_MAX;
-  if (p.state.partition.level < RUNS_LEVEL || latest <= wait.dueDate) return wait.dueDate;
+  if (latest <= wait.dueDate) return wait.dueDate;
   return subscriptionsOf(p, key, wait).some(([, { state }]) => state === 'CREATING') ? latest : wait.dueDate;
 }
 

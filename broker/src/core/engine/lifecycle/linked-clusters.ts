@@ -12,7 +12,7 @@ import { UNANSWERED_COPYING_MAX } from '../state/linked-clusters.ts';
 import { isLate, uncopiedRivals } from './copy-progress.ts';
 import { keepsDeliveries, receiverOf, sendKeptSignals, unpairDelivery } from './fleet-deliveries.ts';
 import { dropSubscription, holdsOffer, outlivesPromotion, releaseSubscription } from './held-offers.ts';
-import { KEEPING_LEVEL, mayPairAgain, pairingWith } from './pairing.ts';
+import { mayPairAgain, pairingWith } from './pairing.ts';
 import { openMissingCopy } from './subscription-copies.ts';
 
 type LinkedCluster = Value<'LINKED_CLUSTER'>;
@@ -72,8 +72,13 @@ function placingOf(p: Processing, clusterId: number): Pick<LinkedCluster, 'rival
 }
 
 function pair(p: Processing, cluster: Pick<LinkedCluster, 'clusterId' | 'pairing' | 'timelines'>, isRolledBack: boolean): void {
-  const history = p.state.partition.level < KEEPING_LEVEL ? {} : { pairedAtMs: p.nowMs, isRolledBack };
-  p.emit('LINKED_CLUSTER', 'CHANGED', -1, { ...cluster, ...history, ...placingOf(p, cluster.clusterId), phase: 'COPYING' });
+  p.emit('LINKED_CLUSTER', 'CHANGED', -1, {
+    ...cluster,
+    pairedAtMs: p.nowMs,
+    isRolledBack,
+    ...placingOf(p, cluster.clusterId),
+    phase: 'COPYING',
+  });
   sendKeptSignals(p, cluster.clusterId);
   repeatReturns(p, cluster.clusterId);
 }

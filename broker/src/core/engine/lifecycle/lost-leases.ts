@@ -5,11 +5,9 @@
 
 import { LOST_ITS_LEASE } from '../../protocol/legacy-texts.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { STEP_RULES_LEVEL } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing.ts';
 import { randomNumbersOf } from '../random-numbers.ts';
 import type { JobRow } from '../state/jobs.ts';
-import { nextAttempt } from './attempt-numbers.ts';
 import { contextOf, failure } from './element-context.ts';
 import { keepsComingBack } from './given-back.ts';
 import { raiseIncident } from './incident.ts';
@@ -34,15 +32,15 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
   const lostLeases = job.lostLeases + (job.lostLeasesMax > 0 ? 1 : 0);
   const isLast = job.lostLeasesMax > 0 && lostLeases >= Math.max(job.lostLeasesMax, intent === 'YIELDED' ? SUSPECT_LOSSES_MIN : 1);
   const context = isLast ? contextOf(p, job.elementInstanceKey) : undefined;
-  const attempt = nextAttempt(p, job);
+  const attempt = job.attempt + 1;
   if (context === undefined) {
-    const event = p.emit('JOB', intent, key, { ...asCutOff(p, job), attempt, lostLeases, handBacks: 0 });
+    const event = p.emit('JOB', intent, key, { ...asCutOff(job), attempt, lostLeases, handBacks: 0 });
     announceJob(p, job);
     return event;
   }
   // The count begins anew for the time after the incident.
   const ended = { attempt, lostLeases: 0, recurringTime: -1, leaseToken: tokenAfterAttempt(job) };
-  const event = p.emit('JOB', intent, key, { ...asCutOff(p, job), ...ended });
+  const event = p.emit('JOB', intent, key, { ...asCutOff(job), ...ended });
   const retry = job.run.failsWhenExhausted ? 'millrace runs retry' : 'millrace retry';
   // Incidents are grouped by their messages, so this one names neither the job nor the worker.
   const problem =
@@ -55,8 +53,8 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
 }
 
 /** Patches must know that a step may have run without an entry, also after a lost lease that is not counted. */
-export function asCutOff(p: Processing, job: Job): Job {
-  return p.state.partition.level < STEP_RULES_LEVEL || job.leaseToken === '' ? job : { ...job, wasCutOff: true };
+export function asCutOff(job: Job): Job {
+  return job.leaseToken === '' ? job : { ...job, wasCutOff: true };
 }
 
 /**

@@ -41,7 +41,6 @@ type Content = Pick<Slice, 'messages' | 'subscriptions' | 'locks' | 'requests' |
 export function beginTransfer(p: Processing): void {
   const { partitionId } = p.config;
   const { partitionCount, previousCount } = p.routing;
-  // Below the level of lasting requests there are none, so no older build meets their stage.
   const until = stage(p.state.lastingRequests.table.size > 0 ? 'requests' : 'messages');
   if (partitionId <= previousCount) p.emit('MESSAGE_TRANSFER', 'SENDING', -1, { partitionId, partitionCount, until });
 }

@@ -110,15 +110,12 @@ export function offerBuffered(p: Processing, subscriptionKey: number): boolean {
   return true;
 }
 
-/** Earlier builds would give a message that waits for its turn to new subscriptions. */
-const TURNS_LEVEL = 3;
-
 /**
  * Whether a message without a time to live waits for its turn: an element of another partition takes any number of messages, and has
  * not answered the offer of an earlier one.
  */
 export function waitsForTurn(p: Processing, message: MessageRow): boolean {
-  if (message.value.timeToLive > 0 || p.state.partition.level < TURNS_LEVEL) return false;
+  if (message.value.timeToLive > 0) return false;
   for (const key of p.state.messageSubscriptions.busy(message.value)) {
     const { bpmnProcessId = '', elementInstanceKey = -1n } = p.state.messageSubscriptions.get(key)?.value ?? {};
     if (partitionIdOf(p.config, elementInstanceKey) !== p.config.partitionId && !isSpentFor(message, bpmnProcessId)) return true;
@@ -222,7 +219,7 @@ export function sendOffer(p: Processing, subscriptionKey: number): void {
   const row = p.state.messageSubscriptions.get(subscriptionKey);
   if (row === undefined) return;
   const { value } = row;
-  const timeToLive = p.state.partition.level < 2 ? 0 : timeLeft(p.state.messages.get(value.messageKey)?.value, p.nowMs);
+  const timeToLive = timeLeft(p.state.messages.get(value.messageKey)?.value, p.nowMs);
   p.send(partitionIdOf(p.config, value.elementInstanceKey), 'PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATE', -1, {
     subscriptionKey: counterOfKey(value.subscriptionKey),
     offer: value.offer,

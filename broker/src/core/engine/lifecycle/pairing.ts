@@ -33,7 +33,7 @@ export function endedPairings(p: Processing, known: Value<'FLEET'>, next: FleetL
       pairing <= known.list.version && ![clusterIdOf(p.config), clusterId].some((id) => isFirstJoin(entryOf(known.list, id)));
     return hasBegun && pairing !== pairingWith(p, clusterId) ? pairing : 0;
   });
-  return p.state.partition.level >= KEEPING_LEVEL && ended.some((pairing) => pairing > 0) ? { endedPairings: ended } : {};
+  return ended.some((pairing) => pairing > 0) ? { endedPairings: ended } : {};
 }
 
 /** Whether the list has a pairing that has ended here, and that the home has not renewed yet. */
@@ -42,14 +42,11 @@ export function hasEndedPairing(p: Processing): boolean {
   return value?.endedPairings.some((pairing, id) => pairing > 0 && pairing === pairingIn(value.list, clusterIdOf(p.config), id)) === true;
 }
 
-/** From this level, signals and offers outlast a pairing. Earlier builds would repeat them for ever. */
-export const KEEPING_LEVEL = 3;
-
 /** Whether the end of a pairing can be undone: this cluster and the other one have joined, and neither was removed. */
 export function mayPairAgain(p: Processing, clusterId: number): boolean {
   const { list } = p.state.fleet;
   const ownId = clusterIdOf(p.config);
-  if (list === undefined || clusterId === ownId || p.state.partition.level < KEEPING_LEVEL) return false;
+  if (list === undefined || clusterId === ownId) return false;
   return [entryOf(list, ownId), entryOf(list, clusterId)].every((entry) => entry?.isForeign === false && entry.identity !== '');
 }
 

@@ -2,7 +2,6 @@
 
 import { isJobDefinition } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { FAILED_RUNS_LEVEL } from '../../protocol/values/failed-run.ts';
 import { ENTRY_TEXT_LENGTH_MAX } from '../../protocol/values/journal.ts';
 import { keepFailedRun } from '../enqueue/failed-runs.ts';
 import { keepChild, keepOpenChildren } from '../enqueue/kept-children.ts';
@@ -57,8 +56,14 @@ export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number,
   endStepCheckpoints(p, jobKey);
   keepOpenChildren(p, jobKey);
   const failed = { jobKey, errorMessage, keepMs: run.keepFailedMs, longEntries: longEntriesOf(p, jobKey, processInstanceKey) };
-  const later = p.state.partition.level >= FAILED_RUNS_LEVEL && { processDefinitionKey };
-  p.emit('RUN', 'FAILED', processInstanceKey, { processInstanceKey, bpmnProcessId, tenantId, businessId: run.id, ...failed, ...later });
+  p.emit('RUN', 'FAILED', processInstanceKey, {
+    processInstanceKey,
+    bpmnProcessId,
+    tenantId,
+    businessId: run.id,
+    ...failed,
+    processDefinitionKey,
+  });
   keepFailedRun(p, processInstanceKey, errorMessage);
   p.effects.push({ kind: 'runFailed', type, tenantId });
   keepChild(p, root, jobKey);

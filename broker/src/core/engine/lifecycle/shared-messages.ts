@@ -2,7 +2,7 @@
  * A message goes to one instance of each process. Enqueued jobs have a process in common only because they have one type, so all of them
  * that wait get it.
  */
-import { ENQUEUE_LEVEL, isJobDefinition } from '../../protocol/job-definition.ts';
+import { isJobDefinition } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing.ts';
 
@@ -14,7 +14,7 @@ const CHARACTERS_MAX = 256 * 1024;
 
 /** Whether a free subscription, the first of its process, is that of an enqueued job, and another job of the type waits, too. */
 export function isShared(p: Processing, first: Subscription): boolean {
-  if (p.state.partition.level < ENQUEUE_LEVEL || firstFrom(p, first, first.elementInstanceKey + 1n) === undefined) return false;
+  if (firstFrom(p, first, first.elementInstanceKey + 1n) === undefined) return false;
   const definition = p.state.definitions.latest(first.tenantId, first.bpmnProcessId);
   return definition !== undefined && isJobDefinition(definition.value);
 }

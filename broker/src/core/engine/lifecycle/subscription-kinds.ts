@@ -9,18 +9,9 @@ import type { FeelValue } from '../../feel/value.ts';
 import type { ExecutableElement } from '../../model/executable.ts';
 import { instantOf } from '../../model/time/date-time.ts';
 import { boundedPeriod, type Period } from '../../model/time/period.ts';
-import {
-  firstDueMs,
-  followsWallClock,
-  parseTimerCycle,
-  parseTimerDate,
-  parseTimerDuration,
-  type TimerValue,
-  WALL_CLOCK_LEVEL,
-} from '../../model/time/timer-value.ts';
+import { firstDueMs, parseTimerCycle, parseTimerDate, parseTimerDuration, type TimerValue } from '../../model/time/timer-value.ts';
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
-import { levelProblem } from '../../protocol/levels.ts';
-import { isProblem, type Problem } from '../../protocol/problem.ts';
+import { isProblem } from '../../protocol/problem.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { correlationKeyOf, evaluate, evaluateText, scopeOf, stringOf, wrongType } from '../expressions.ts';
 import type { Processing } from '../processing.ts';
@@ -271,16 +262,10 @@ export function timerOf(p: Processing, event: ExecutableElement, scopeKey: numbe
     const source = value.kind === 'text' ? value.text : value.expression.text;
     return timerOfValue(outcome.value, timer, p.state.partition.timeZone) ?? wrongType(source, EXPECTED[timer], outcome);
   }
-  const parsed = atLevel(PARSERS[timer](outcome.value), p.state.partition.level);
+  const parsed = PARSERS[timer](outcome.value);
   return isProblem(parsed)
     ? failure('EXTRACT_VALUE_ERROR', `Invalid timer value '${outcome.value}' of element '${event.id}': ${parsed.problem}`)
     : parsed;
-}
-
-/** A leader with an older build could not repeat the timer. */
-function atLevel(timer: TimerValue | Problem, level: number): TimerValue | Problem {
-  if (level >= WALL_CLOCK_LEVEL || !followsWallClock(timer)) return timer;
-  return { problem: levelProblem({ name: 'a cron expression with five fields or a zone', level: WALL_CLOCK_LEVEL }, level) };
 }
 
 type TimerKind = TimerValue['kind'];

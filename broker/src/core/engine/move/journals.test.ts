@@ -5,10 +5,8 @@ import { MovingFleet } from '../testing/moving-fleet.suite.ts';
 
 const MODEL = 'service-task';
 
-function withParkedJob(levels: readonly number[]) {
+function withParkedJob() {
   const fleet = new MovingFleet([1, 1], [MODEL]);
-  for (const [id, level] of levels.entries())
-    fleet.submit(id, 'PARTITION', 'RAISE_LEVEL', { ...fleet.engine(id).state.partition.configuration, level });
   const key = fleet.create(MODEL);
   const answer = fleet.submit(0, 'JOB_BATCH', 'ACTIVATE', { type: 'work', timeout: 1_000, maxJobsToActivate: 1, lostLeasesMax: 2 });
   const leaseToken = (answer?.valueType === 'JOB_BATCH' && answer.value.jobs[0]?.leaseToken) || '';
@@ -23,7 +21,7 @@ function withParkedJob(levels: readonly number[]) {
 }
 
 test('the open entries settle at the target, and a wait takes one message of all clusters', () => {
-  const { fleet, key, write } = withParkedJob([3, 3]);
+  const { fleet, key, write } = withParkedJob();
   expect(fleet.move(key, { clusterId: 1 })?.obstacle).toBe('NONE');
   fleet.pass(1);
   for (const id of [0, 1]) fleet.submit(id, 'MESSAGE', 'PUBLISH', { name: 'paid', correlationKey: 'a', variables: '{"n":1}' });
@@ -32,12 +30,4 @@ test('the open entries settle at the target, and a wait takes one message of all
   fleet.pass(8);
   expect(write()).toEqual(['first1', 'paid{"n":1}', 'sub{"n":2}', 'nap']);
   expect([fleet.engine(0).state.journals.entries.size, fleet.keysIn('process-message-subscriptions')]).toEqual([0, []]);
-});
-
-test('a cluster below their level refuses them, and the job goes on where it is', () => {
-  const { fleet, key, write } = withParkedJob([3, 2]);
-  expect(fleet.move(key, { clusterId: 1 })?.obstacle).not.toBe('NONE');
-  fleet.submit(1, 'MESSAGE', 'PUBLISH', { name: 'paid', correlationKey: 'a' });
-  fleet.pass(8);
-  expect(write()).toEqual(['first1', 'paid{}', 'nap']);
 });

@@ -6,7 +6,7 @@ const NO_VERDICT: Network = ({ valueType }, from) => (valueType === 'INSTANCE_MO
 const NO_IMPORT: Network = ({ valueType }) => (valueType === 'INSTANCE_MOVE' ? [] : [0]);
 
 function frozenInstance(network: Network): EngineFleet {
-  const fleet = new EngineFleet([1, 1, 1], ['message-catch'], 3);
+  const fleet = new EngineFleet([1, 1, 1], ['message-catch']);
   fleet.change({ 0: 'active', 1: 'active', 2: 'active' });
   fleet.pass(1);
   fleet.submit(0, 'PROCESS_INSTANCE_CREATION', 'CREATE', { bpmnProcessId: 'message-catch', variables: '{"orderId":"k"}' });

@@ -4,7 +4,6 @@
  */
 import { entryOf, isLinked } from '../../protocol/fleet-list.ts';
 import { wireKey } from '../../protocol/key.ts';
-import { FLEET_MEMORY_LEVEL } from '../../protocol/values/fleet.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import type { EngineConfig, Processing } from '../processing.ts';
 import type { Move } from '../state/moves.ts';
@@ -38,7 +37,7 @@ export function isStranded(p: Processing, move: Move): boolean {
 export function rememberReleased(p: Processing, moveKeys: readonly string[]): void {
   const { released } = p.state.moves;
   const releasedMoves = moveKeys.filter((key) => !released.has(key)).slice(0, RELEASED_MAX - released.size);
-  if (releasedMoves.length > 0 && p.state.partition.level >= FLEET_MEMORY_LEVEL) p.emit('FLEET', 'MOVES_RELEASED', -1, { releasedMoves });
+  if (releasedMoves.length > 0) p.emit('FLEET', 'MOVES_RELEASED', -1, { releasedMoves });
 }
 
 /** The wire keys of the moves that are released, or will be when they are due. */

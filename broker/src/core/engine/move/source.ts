@@ -1,8 +1,6 @@
 /** A move at its source: the instance is frozen and sent, and then ends here or runs again. */
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
-import { saysCalledOff } from '../../protocol/legacy-texts.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { FLEET_LEVEL, FLEET_MEMORY_LEVEL } from '../../protocol/values/fleet.ts';
 import { instanceMove } from '../../protocol/values/instance-move.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import { handOverNext, sendRelease } from '../lifecycle/messages.ts';
@@ -78,7 +76,7 @@ export function cancelMove(p: Processing, { key }: Command): Rejection | undefin
 /** Thaws an instance that is to be canceled, if its move cannot end. A copy at the target then keeps the lost cluster from returning. */
 export function releaseStranded(p: Processing, rootKey: number): void {
   const row = moveOfRoot(p, rootKey);
-  if (row?.phase === 'SEALED' && p.state.partition.level >= FLEET_MEMORY_LEVEL && isStranded(p, row.value)) release(p, row, CANCELED);
+  if (row?.phase === 'SEALED' && isStranded(p, row.value)) release(p, row, CANCELED);
 }
 
 /** Does what is due for a move. */
@@ -100,7 +98,7 @@ export function continueMove(p: Processing, { key, value: due }: Command): undef
 export function concludeMove(p: Processing, { key, value: verdict }: Command): undefined {
   const row = p.state.moves.departures.get(key);
   if (row === undefined || row.phase === 'WAITING' || row.phase === 'SETTLED') return;
-  if (row.phase === 'SEALED' && verdict.obstacle !== 'NONE') return refuse(p, row, obstacleOf(p, row.value, verdict));
+  if (row.phase === 'SEALED' && verdict.obstacle !== 'NONE') return refuse(p, row, obstacle(verdict.obstacle, verdict.reason));
   if (row.phase === 'SEALED') leave(p, row, verdict);
   if (verdict.isSettled && verdict.returnedJobs.length === row.value.returnedJobs.length)
     settle(p, row.value, verdict.needs.members === row.value.needs.members);
@@ -168,37 +166,13 @@ function askTarget(p: Processing, move: Move, withRows: boolean): undefined {
   const rows = withRows ? withJobIds(move.rows, p.config.partition) : NO_ROWS;
   const request = {
     ...(withRows ? { ...move, rows } : { moveKey, keys }),
-    ...(withRows && mayBeTooNew(p, move) && { rows: NO_ROWS, [`rowsOfLevel${levelOf(p, move)}`]: rows }),
+    // Clusters are upgraded one at a time. One of an old release finds no rows, and refuses the instance.
+    ...(withRows && clusterId !== clusterIdOf(p.config) && { rows: NO_ROWS, rowsOfLevel5: rows }),
     processInstanceKey: -1,
     firstUnsettled,
     returnedJobs: returnsForTarget(move),
   };
   p.send(partitionIn(clusterId - clusterIdOf(p.config), partitionId), 'INSTANCE_MOVE', 'IMPORT', -1, request);
-}
-
-/** Clusters are upgraded one at a time, and none knows the level of another. */
-function mayBeTooNew(p: Processing, move: Move): boolean {
-  if (move.clusterId === clusterIdOf(p.config)) return false;
-  // A lower level would ignore Millrace's extension.
-  if (move.needs.definitions.some(({ key }) => p.state.definitions.get(key) !== undefined && p.models.process(key).isExtended)) return true;
-  return needsMoreThan(p, FLEET_LEVEL, move);
-}
-
-function levelOf(p: Processing, move: Move): number {
-  return needsMoreThan(p, 4, move) ? 5 : needsMoreThan(p, 3, move) ? 4 : 3;
-}
-
-function needsMoreThan(p: Processing, level: number, move: Move): boolean {
-  return p.levels.above(level, { valueType: 'INSTANCE_MOVE', intent: 'IMPORT', value: move }) !== undefined;
-}
-
-function obstacleOf(p: Processing, move: Move, verdict: Move): Obstacle {
-  if (move.obstacle !== 'NONE' || !saysCalledOff(verdict.reason) || !mayBeTooNew(p, move))
-    return obstacle(verdict.obstacle, verdict.reason);
-  return obstacle(
-    'NO_TARGET',
-    `it needs feature level ${levelOf(p, move)}, which cluster ${move.clusterId} lacks: upgrade it, and run 'millrace admin finalize' there`,
-  );
 }
 
 function refuse(p: Processing, { phase, value, sinceMs }: DepartureRow, refusal: Obstacle, subscribe = reopenSubscriptions): undefined {

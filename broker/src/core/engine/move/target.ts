@@ -30,10 +30,8 @@ export function importInstance(p: Processing, { value: request }: RecordOf<'INST
 }
 
 function decide(p: Processing, sent: Move): Move {
-  const level = ([5, 4] as const).find((one) => !isEmpty(sent[`rowsOfLevel${one}`])) ?? 3;
-  const field = `rowsOfLevel${level}` as const;
-  const isReadable = !isEmpty(sent[field]) && p.state.partition.level >= level;
-  const request = isReadable ? { ...sent, rows: sent[field], [field]: sent.rows } : sent;
+  const field = (['rowsOfLevel5', 'rowsOfLevel4', 'rowsOfLevel3'] as const).find((name) => !isEmpty(sent[name]));
+  const request = field === undefined ? sent : { ...sent, rows: sent[field], [field]: sent.rows };
   const { moveKey, firstUnsettled } = request;
   const refusal = isEmpty(request.rows) ? CANCELED : targetObstacle(p, request);
   if (refusal === undefined) return arrive(p, request);

@@ -1,4 +1,4 @@
-/** From feature level 4 on, neither a failed run nor a backfill costs a schedule its times. */
+/** Neither a failed run nor a backfill costs a schedule its times. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Value } from '../../protocol/value-types.ts';
 import { MINUTE_MS, SchedulingFleet } from '../testing/schedules.suite.ts';
@@ -7,7 +7,6 @@ import { QUEUED_MAX } from './schedule-draft.ts';
 let fleet: SchedulingFleet;
 beforeEach(() => {
   fleet = new SchedulingFleet();
-  fleet.submit(0, 'PARTITION', 'RAISE_LEVEL', { level: 4 });
 });
 afterEach(() => fleet.checkReplay());
 
@@ -53,17 +52,6 @@ test('a run that is retried counts as an overlap', () => {
   expect([fleet.started(), fleet.view().lastRun.failedAttempts, failing()]).toEqual([[1], 1, [1, 1]]);
   fleet.finish();
   expect(failing()).toEqual([0, 0]);
-});
-
-test('a schedule that an incident has stopped at level 3 goes on after the upgrade', () => {
-  fleet = new SchedulingFleet();
-  fleet.set();
-  fleet.runTo(1);
-  failFirstJob();
-  fleet.runTo(2);
-  fleet.submit(0, 'PARTITION', 'RAISE_LEVEL', { level: 4 });
-  fleet.runTo(3);
-  expect(fleet.started()).toEqual([1, 3]);
 });
 
 test.each([

@@ -37,7 +37,6 @@ test('after partitions were added, each schedule is at its new owner with its ru
 
 test('a partition that is removed is not closed before its schedules have left', () => {
   const cluster = new EngineFleet([3], ['service-task']);
-  cluster.submit(0, 'PARTITION', 'RAISE_LEVEL', { level: 3 });
   cluster.pass(1);
   const settings = scheduleSettings.complete({ processId: 'service-task', everyMs: MINUTE_MS });
   for (const scheduleId of IDS) cluster.submit(0, 'SCHEDULE', 'SET', { scheduleId, settings });

@@ -2,7 +2,7 @@
 
 import { saysGivenBack } from '../../protocol/legacy-texts.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
-import { KEPT_TIMES_LEVEL, scheduleName, scheduleText } from '../../protocol/values/schedule.ts';
+import { scheduleName, scheduleText } from '../../protocol/values/schedule.ts';
 import type { Processing } from '../processing.ts';
 import type { BusinessId } from '../state/creations.ts';
 import { ScheduleDraft } from './schedule-draft.ts';
@@ -12,12 +12,11 @@ const TEXT_PREFIX = scheduleText('');
 /** Must be called after each command with the index of its first record. */
 export function noteRunEvents(p: Processing, from: number): void {
   if (p.state.schedules.table.size === 0) return;
-  const notesFailures = p.state.partition.level >= KEPT_TIMES_LEVEL;
   for (let at = from; at < p.records.length; at++) {
     const record = p.records[at] as AnyRecord;
     if (record.intent === 'ELEMENT_COMPLETED' || record.intent === 'ELEMENT_TERMINATED') noteEnd(p, record);
-    else if (notesFailures && record.valueType === 'INCIDENT') noteIncident(p, record);
-    else if (notesFailures && record.valueType === 'JOB') noteAttempt(p, record);
+    else if (record.valueType === 'INCIDENT') noteIncident(p, record);
+    else if (record.valueType === 'JOB') noteAttempt(p, record);
     else if (record.valueType === 'RUN' && record.intent === 'FAILED') noteFailedEnd(p, record);
   }
 }

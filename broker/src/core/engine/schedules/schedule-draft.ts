@@ -3,13 +3,7 @@ import { firstTimes, lastTimes, type Recurrence, recurrenceOf } from '../../mode
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { hashOf } from '../../protocol/text-owner.ts';
-import {
-  KEPT_TIMES_LEVEL,
-  type ScheduleProgress,
-  type ScheduleSettings,
-  type ScheduleValue,
-  scheduleProgress,
-} from '../../protocol/values/schedule.ts';
+import { type ScheduleProgress, type ScheduleSettings, type ScheduleValue, scheduleProgress } from '../../protocol/values/schedule.ts';
 import { instanceValue } from '../lifecycle/element-context.ts';
 import type { Processing } from '../processing.ts';
 import { areSchedulesHeld, mayHaveCopy } from './placement.ts';
@@ -67,10 +61,6 @@ export class ScheduleDraft {
   get #isRunActive(): boolean {
     const { runKey, lastRun } = this.progress;
     return runKey >= 0 && lastRun.state !== 'INCIDENT';
-  }
-
-  get #keepsTimes(): boolean {
-    return this.#p.state.partition.level >= KEPT_TIMES_LEVEL;
   }
 
   /** Whether a time has started, or waits. */
@@ -148,7 +138,7 @@ export class ScheduleDraft {
   addBacklog(times: readonly number[]): void {
     const { progress } = this;
     progress.waiting = [...progress.waiting, ...times];
-    if (this.#keepsTimes) progress.backlog = Math.min(progress.backlog + times.length, WAITING_MAX);
+    progress.backlog = Math.min(progress.backlog + times.length, WAITING_MAX);
   }
 
   pause(): void {
@@ -168,7 +158,7 @@ export class ScheduleDraft {
   noteIncidents(): void {
     const { progress } = this;
     const { incidents, partition } = this.#p.state;
-    if (progress.runKey < 0 || !this.#keepsTimes) return;
+    if (progress.runKey < 0) return;
     const hasFailed = partition.isBanned(progress.runKey) || incidents.isAnyIn(progress.runKey);
     if (hasFailed !== this.#isRunActive) return;
     if (hasFailed) {

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { file, tag, timer } from '../../model/testing/bpmn-xml.ts';
 import { jobResource } from '../../protocol/job-definition.ts';
-import { type Value, valueTypes } from '../../protocol/value-types.ts';
+import { type Value } from '../../protocol/value-types.ts';
 import { jobOptions } from '../../protocol/values/job-options.ts';
 import { scheduleSettings } from '../../protocol/values/schedule.ts';
 import { EngineFleet } from '../testing/engine-fleet.suite.ts';
@@ -234,16 +234,15 @@ test('a fault of the engine in a run skips its time, so that it is not due for e
   fleet = new SchedulingFleet();
 });
 
-test('an incident of the run is shown with the times that it makes the schedule skip', () => {
+test('an incident of the run is shown until the run ends', () => {
   fleet.set();
   fleet.runTo(1);
   fleet.to(fleet.keysIn('jobs')[0] ?? 0n, 'JOB', 'FAIL', { retries: 0, errorMessage: 'disk full' });
-  fleet.runTo(4);
-  expect(list({ isFailing: true }).views).toMatchObject([{ skipped: 3, lastRun: { state: 'INCIDENT', error: 'disk full' } }]);
+  expect(list({ isFailing: true }).views).toMatchObject([{ skipped: 0, lastRun: { state: 'INCIDENT', error: 'disk full' } }]);
   fleet.to(fleet.roots()[0] ?? 0n, 'PROCESS_INSTANCE', 'CANCEL');
   expect(fleet.view().lastRun.state).toBe('CANCELED');
-  fleet.runTo(5);
-  expect([fleet.started(), fleet.view().skipped]).toEqual([[1, 5], 0]);
+  fleet.runTo(2);
+  expect([fleet.started(), fleet.view().skipped]).toEqual([[1, 2], 0]);
 });
 
 test('a removal leaves the run alone', () => {
@@ -290,7 +289,6 @@ test.each([
 
 test('over a year, a daily schedule in each zone and a timer start event run once a day', () => {
   const year = new EngineFleet([1], [file([tag('bpmn:startEvent', { id: 'x' })])]);
-  year.submit(0, 'PARTITION', 'RAISE_LEVEL', { level: 3 });
   year.nowMs = Date.UTC(2027, 0, 1, 20);
   for (const timeZone of ['Europe/Berlin', 'America/New_York', 'Australia/Lord_Howe'])
     year.submit(0, 'SCHEDULE', 'SET', {
@@ -306,15 +304,6 @@ test('over a year, a daily schedule in each zone and a timer start event run onc
   const ids = year.events('PROCESS_INSTANCE_CREATION', 'CREATED').map(({ value }) => value.businessId);
   const counts = [...new Set(ids)].map((id) => ids.filter((other) => other === id).length);
   expect([...counts, year.events('TIMER', 'TRIGGERED').length]).toEqual([365, 365, 365, 365]);
-});
-
-test('below level 3, schedules and timers with five fields are refused', () => {
-  const old = new EngineFleet([1], []);
-  const command = { valueType: 'SCHEDULE', intent: 'SET', key: -1, value: valueTypes.SCHEDULE.codec.initial } as const;
-  expect(old.engine(0).refusalOf(command)?.rejectionReason).toMatch('feature level 3');
-  for (const cycle of ['30 2 * * *', '0 30 2 * * * UTC', '="30 2 * * *"'])
-    expect(old.submit(0, 'DEPLOYMENT', 'CREATE', timerStart(cycle))?.rejectionReason).toMatch('feature level 3');
-  expect(old.submit(0, 'DEPLOYMENT', 'CREATE', timerStart('0 30 2 * * *'))?.rejectionReason).toBe('');
 });
 
 test.each([

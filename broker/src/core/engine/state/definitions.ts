@@ -63,7 +63,7 @@ export class Definitions {
     const known = this.#latest.get(name);
     if (known !== undefined) return known;
     let latest: ProcessRow | undefined;
-    for (const row of this.versionsOf(tenantId, bpmnProcessId)) {
+    for (const row of this.#newestFirst(tenantId, bpmnProcessId)) {
       if (row.state === 'ACTIVE' && row.value.version > (latest?.value.version ?? 0)) latest = row;
     }
     if (latest !== undefined) this.#latest.set(name, latest);
@@ -71,12 +71,12 @@ export class Definitions {
   }
 
   version(tenantId: string, bpmnProcessId: string, version: number): ProcessRow | undefined {
-    return this.versionsOf(tenantId, bpmnProcessId).find((row) => row.value.version === version && row.state === 'ACTIVE');
+    return this.#newestFirst(tenantId, bpmnProcessId).find((row) => row.value.version === version && row.state === 'ACTIVE');
   }
 
   /** The latest version that carries a version tag. */
   tagged(tenantId: string, bpmnProcessId: string, versionTag: string): ProcessRow | undefined {
-    const rows = this.versionsOf(tenantId, bpmnProcessId).filter((row) => row.value.versionTag === versionTag && row.state === 'ACTIVE');
+    const rows = this.#newestFirst(tenantId, bpmnProcessId).filter((row) => row.value.versionTag === versionTag && row.state === 'ACTIVE');
     return rows.sort((a, b) => b.value.version - a.value.version)[0];
   }
 
@@ -94,6 +94,11 @@ export class Definitions {
     this.table.put(key, row);
     const name = idName(row.value.tenantId, row.value.bpmnProcessId);
     if (row.value.version > (this.versions.get(name)?.highest ?? 0)) this.versions.put(name, { highest: row.value.version });
+  }
+
+  /** A version can arrive again under a new key, see `upgrade/raise-old-data.ts`. That key counts. */
+  #newestFirst(tenantId: string, bpmnProcessId: string): readonly ProcessRow[] {
+    return this.versionsOf(tenantId, bpmnProcessId).toSorted((a, b) => b.value.processDefinitionKey - a.value.processDefinitionKey);
   }
 
   #enter(row: ProcessRow, key: number): void {

@@ -223,11 +223,6 @@ export class ElementInstances {
     return flowIdsTo(this.#flowsRow(scopeKey), targetId);
   }
 
-  /** @deprecated Use {@link arrivedFlows} or {@link takenFlows}. */
-  takenCount(scopeKey: number, flowId: string): number {
-    return this.takenFlows(scopeKey).find((flow) => flow.flowId === flowId)?.count ?? 0;
-  }
-
   /** A flow was taken towards its target. */
   takeFlow(scopeKey: number, targetId: string, flowId: string): void {
     const row = this.#flowsRow(scopeKey);

@@ -2,6 +2,7 @@
 
 import type { Value } from '../../protocol/value-types.ts';
 import { isUntried } from '../../protocol/values/job.ts';
+import { PAGED_BACKOFF_LEVEL } from '../upgrade/applier-levels.ts';
 import type { RunExpansion } from './element-instances.ts';
 import { DueIndex, Heap } from './heap.ts';
 import { type JobLanes, laneOf } from './job-lanes.ts';
@@ -45,9 +46,6 @@ interface GivenBack {
 export function waitingJobOf(key: number, { value: { priority }, givenBack }: JobRow): WaitingJob {
   return givenBack === undefined ? { key, priority } : { key, priority, place: givenBack.place };
 }
-
-/** From this feature level on, jobs that back off can be paged out. Earlier builds cannot read such a page. */
-const PAGED_BACKOFF_LEVEL = 4;
 
 /** Whether a job backs off, and only its own row says until when. So it must stay in memory. */
 export function backsOffInMemory(row: JobRow): boolean {

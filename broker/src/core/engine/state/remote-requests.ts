@@ -33,11 +33,6 @@ export class Deliveries<T extends 'MESSAGE' | 'SIGNAL'> {
     this.#keys = indexBy(this.table, () => ALL);
   }
 
-  /** @deprecated Use {@link table}. */
-  get deliveries(): Table<number, DeliveryRow<T>> {
-    return this.table;
-  }
-
   /** The lowest key that is not acknowledged; infinite if all are. */
   get firstKey(): number {
     return this.#keys.first(ALL) ?? Number.POSITIVE_INFINITY;
@@ -58,8 +53,6 @@ type RemoteRequest = Pick<Value<'SIGNAL' | 'MESSAGE'>, 'sourceKey' | 'firstUnack
 export class HandledRequests {
   /** By wire key of the thing that the sender passes on. */
   readonly table: Table<string, object>;
-  /** @deprecated No request is forgotten by its age, so nothing is ever due here. */
-  readonly byAge = { next: (): number | undefined => undefined, expireFew(_nowMs: number): void {}, expireMany(_nowMs: number): void {} };
   /** By the partition number of the sender. */
   readonly #firstUnacknowledged: Table<number, { readonly counter: number }>;
   readonly #countersBySender = new GroupIndex<number, number>();

@@ -141,14 +141,9 @@ function nameOfCreate(tenantId: string, requestId: string): string {
   return tenantId === DEFAULT_TENANT ? requestId : `PROCESS_INSTANCE_CREATION\n${tenantId}\n${requestId}`;
 }
 
-/** An earlier build would answer the repeat of a request like a second call with the id. */
-const REQUEST_IN_ID_LEVEL = 4;
-
 /** Whether a new run holds an id that outlasts its request. Then the id notes the request, which saves a row for each job. */
-export function notesRequest({ requestId, enqueued, processInstanceKey }: Value<'PROCESS_INSTANCE_CREATION'>, level: number): boolean {
+export function notesRequest({ requestId, enqueued, processInstanceKey }: Value<'PROCESS_INSTANCE_CREATION'>): boolean {
   const holdsId = enqueued.runKey >= 0n && counterOfKey(enqueued.runKey) === processInstanceKey;
   // The hold of a sequence does not last for `keepIdMs`.
-  return (
-    holdsId && enqueued.inSequence.id === '' && requestId !== '' && enqueued.keepIdMs >= REQUEST_KEPT_MS && level >= REQUEST_IN_ID_LEVEL
-  );
+  return holdsId && enqueued.inSequence.id === '' && requestId !== '' && enqueued.keepIdMs >= REQUEST_KEPT_MS;
 }

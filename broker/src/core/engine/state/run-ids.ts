@@ -1,7 +1,7 @@
 /** The ids and sequences that runs hold. Until a hold is migrated, it is a message with the same key, and is found there. */
 import { holdOfMessage, isHold, messageNamed } from '../../protocol/legacy-holds.ts';
 import type { TenantUse } from '../../protocol/shared-limit.ts';
-import { type Hold, type HoldName, RUN_IDS_LEVEL } from '../../protocol/values/run-id.ts';
+import { type Hold, type HoldName } from '../../protocol/values/run-id.ts';
 import { groupName } from './group-index.ts';
 import { DueIndex } from './heap.ts';
 import type { Messages } from './messages.ts';
@@ -38,7 +38,7 @@ export class RunIds {
       tenants: { use: this.use, of: ({ value }) => value.tenantId },
     });
     this.deadlines = new DueIndex(this.table, deadlineOf, this.paged.dates);
-    this.migration = { next: () => (this.#legacyKeys.size > 0 && partition.level >= RUN_IDS_LEVEL ? 0 : undefined) };
+    this.migration = { next: () => (this.#legacyKeys.size > 0 ? 0 : undefined) };
     this.#byName = new PagedIndex(this.paged, ({ value }) => [nameOf(value)]);
     this.#messages = messages;
     messages.table.watch((key, before, after) => {

@@ -1,9 +1,9 @@
 /** The table: rows of one kind, with indexes, undo, and hand-over to the store on disk. */
 
+import { completeRow } from '../upgrade/stored-rows.ts';
 import { PagedMap } from './paged-map.ts';
 import { rowBytes } from './row-bytes.ts';
 import { type Payload, ROW_PAYLOADS } from './row-payloads.ts';
-import { completeRow } from './stored-rows.ts';
 import { TABLES, type TableName } from './tables.ts';
 import type { Undoable, UndoLog } from './undo-log.ts';
 

@@ -53,12 +53,15 @@ export class VersionIndex<R extends object> {
   #best(tenantId: string, id: string, fits: (name: VersionName) => boolean): R | undefined {
     let best: R | undefined;
     let highest = 0;
+    let bestKey = 0;
     for (const key of this.#byId.keys(groupOf({ tenantId, id }))) {
       const row = this.#table.get(key);
       if (row === undefined) continue;
       const name = this.#nameOf(row);
-      if (name.version <= highest || !fits(name)) continue;
+      // A version can arrive again under a new key, see `upgrade/raise-old-data.ts`. That key counts.
+      if ((name.version - highest || key - bestKey) < 0 || !fits(name)) continue;
       best = row;
+      bestKey = key;
       highest = name.version;
     }
     return best;

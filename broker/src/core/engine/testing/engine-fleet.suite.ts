@@ -1,13 +1,15 @@
 /** Runs the engines of several clusters as a fleet. The test plays the home, and decides what the network does. For tests only. */
+
 import { deepStrictEqual } from 'node:assert';
 import { readFileSync } from 'node:fs';
 import type { CommandIntent } from '../../protocol/command-intents.ts';
 import type { FleetEntry, FleetList } from '../../protocol/fleet-list.ts';
 import { clustersAway, partitionNumber } from '../../protocol/key.ts';
+import { LEVELS } from '../../protocol/levels.ts';
 import type { AnyCommand, AnyRecord } from '../../protocol/record.ts';
 import { redirectedTo } from '../../protocol/redirection.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
-import { clusterEntry, clusterList, FLEET_LEVEL } from '../../protocol/values/fleet.ts';
+import { clusterEntry, clusterList } from '../../protocol/values/fleet.ts';
 import { definitionsDigest } from '../deployment/stored-deployments.ts';
 import { Engine } from '../engine.ts';
 import { following } from '../fleet/next-list.ts';
@@ -37,14 +39,12 @@ export class EngineFleet {
   nowMs = 1_000;
   readonly #firstCounts = new Map<number, number>();
   readonly #models: readonly Model[];
-  readonly #level: number;
   #wire: { readonly atMs: number; readonly to: number; readonly command: AnyCommand }[] = [];
   #position = 0;
 
   /** `partitionCounts`: by cluster id. */
-  constructor(partitionCounts: readonly number[], models: readonly Model[], level = FLEET_LEVEL) {
+  constructor(partitionCounts: readonly number[], models: readonly Model[]) {
     this.#models = models;
-    this.#level = level;
     for (const [clusterId, count] of partitionCounts.entries()) this.begin(clusterId, count);
   }
 
@@ -70,7 +70,7 @@ export class EngineFleet {
       const firstPartitionCount = this.#firstCounts.get(clusterId) ?? count;
       const deploymentPartition = partitionNumber(clusterId, 1);
       this.engines.set(partition, new Engine({ partitionId, partition, firstPartitionCount, deploymentPartition, ...limits }));
-      if (partitionId <= firstPartitionCount) this.submit(clusterId, 'PARTITION', 'CONFIGURE', { level: this.#level }, partitionId);
+      if (partitionId <= firstPartitionCount) this.submit(clusterId, 'PARTITION', 'CONFIGURE', { level: LEVELS.max }, partitionId);
     }
   }
 

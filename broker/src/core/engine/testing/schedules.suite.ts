@@ -1,4 +1,4 @@
-/** A fleet of engines at feature level 3, with the calls that tests of schedules need. For tests only. */
+/** A fleet of engines, with the calls that tests of schedules need. For tests only. */
 import { between, file, serviceTask } from '../../model/testing/bpmn-xml.ts';
 import { verdictOf } from '../../protocol/claim.ts';
 import type { CommandIntent } from '../../protocol/command-intents.ts';
@@ -24,7 +24,6 @@ const MODELS = [
 export class SchedulingFleet extends MovingFleet {
   constructor(partitionCounts: readonly number[] = [1], models: readonly string[] = []) {
     super(partitionCounts, [...MODELS, ...models]);
-    for (const clusterId of partitionCounts.keys()) this.submit(clusterId, 'PARTITION', 'RAISE_LEVEL', { level: 3 });
     this.pass(1);
   }
 

@@ -3,11 +3,11 @@ import { parseDuration } from '../../feel/duration.ts';
 import { isProblem, type Problem } from '../../protocol/problem.ts';
 import { backoffProblem, type StoredBackoff } from '../../protocol/stored-backoff.ts';
 import { attribute, type XmlElement } from '../xml/xml-element.ts';
-import { type ExtensionContext, ownExtension } from './own-extension.ts';
+import { ownExtension } from './own-extension.ts';
 
 /** The backoff of an element, or why it cannot have it; undefined if it names none. */
-export function backoffOf(owner: XmlElement, context: ExtensionContext): StoredBackoff | Problem | undefined {
-  const element = ownExtension(owner, 'backoff', context);
+export function backoffOf(owner: XmlElement): StoredBackoff | Problem | undefined {
+  const element = ownExtension(owner, 'backoff');
   if (element === undefined) return undefined;
   const [from, to] = [waitOf(element, 'from'), waitOf(element, 'to')];
   if (isProblem(from)) return from;

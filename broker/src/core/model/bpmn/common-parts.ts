@@ -24,8 +24,8 @@ export function mappingsOf(node: BpmnNode, name: 'input' | 'output', context: Re
 
 /** An input without a source is null. An output always has a source. */
 function mappingOf(mapping: XmlElement, context: ReadContext): Mapping {
-  const exact = variableNameOf(mapping, 'target', context);
-  const variable = variableNameOf(mapping, 'source', context);
+  const exact = variableNameOf(mapping, 'target');
+  const variable = variableNameOf(mapping, 'source');
   const expression = nameAsExpression(variable, context);
   return {
     source: expression === undefined ? textAttribute(mapping, 'source', context, '=null') : { kind: 'feel', expression },
@@ -58,7 +58,7 @@ export function loopOf(node: BpmnNode, context: ReadContext): MultiInstance | un
     outputCollection: attribute(characteristics, 'outputCollection'),
     outputElement: optionalExpressionOf(characteristics, 'outputElement', context),
     completionCondition: optionalTextExpression(bpmnChild(loop, 'completionCondition'), context),
-    shared: sharedNamesOf(node.xml, context),
+    shared: sharedNamesOf(node.xml),
     writeThrough: writeThroughOf(node.xml, characteristics, context),
   };
 }

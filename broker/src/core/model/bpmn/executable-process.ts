@@ -44,7 +44,6 @@ export function executableProcess(context: ReadContext): ExecutableProcess {
     id: root.id,
     name: root.name,
     versionTag: versionTag === undefined ? '' : attribute(versionTag, 'value'),
-    isExtended: context.readsExtension,
     root,
     elements: new Map([...drafts.values()].map((element) => [element.id, element])),
     flows,
@@ -52,7 +51,7 @@ export function executableProcess(context: ReadContext): ExecutableProcess {
 }
 
 function draft(node: BpmnNode, context: ReadContext): Draft {
-  const join = ownExtension(node.xml, 'joinBranches', context);
+  const join = ownExtension(node.xml, 'joinBranches');
   return {
     id: node.id,
     name: attribute(node.xml, 'name'),
@@ -64,9 +63,9 @@ function draft(node: BpmnNode, context: ReadContext): Draft {
     defaultFlow: undefined,
     inputs: mappingsOf(node, 'input', context).map((mapping) => withSecretPlaceholders(mapping, node.xml, context)),
     outputs: mappingsOf(node, 'output', context),
-    propagatesResult: ownExtension(node.xml, 'propagateResult', context) !== undefined,
-    propagatesErrors: ownExtension(node.xml, 'propagateErrors', context) !== undefined,
-    keepsCompensation: ownExtension(node.xml, 'keepCompensation', context) !== undefined,
+    propagatesResult: ownExtension(node.xml, 'propagateResult') !== undefined,
+    propagatesErrors: ownExtension(node.xml, 'propagateErrors') !== undefined,
+    keepsCompensation: ownExtension(node.xml, 'keepCompensation') !== undefined,
     splitId: join && attribute(join, 'split'),
     loop: loopOf(node, context),
     boundaryEvents: [],

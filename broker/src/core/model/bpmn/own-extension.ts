@@ -9,23 +9,6 @@ import { ACTIVITIES } from './vocabulary.ts';
 
 const MILLRACE = 'urn:millrace:bpmn:1';
 
-/** Below this feature level the extension is not read, so that all builds of a cluster run a model alike. */
-const EXTENSION_LEVEL = 3;
-
-/** The feature level from which `millrace:writeThrough` is read. */
-export const WRITE_THROUGH_LEVEL = 4;
-
-/** Whether the extension is read. */
-export interface ExtensionContext {
-  readonly readsExtension: boolean;
-  readonly readsWriteThrough?: boolean;
-}
-
-/** What is read of a file at a feature level. */
-export function extensionContextOf(root: XmlElement, level: number): ExtensionContext {
-  return { readsExtension: level >= EXTENSION_LEVEL && usesExtension(root), readsWriteThrough: level >= WRITE_THROUGH_LEVEL };
-}
-
 const isLoop = (element: XmlElement): boolean => bpmnChild(element, 'multiInstanceLoopCharacteristics') !== undefined;
 
 /** The elements of the extension, and where each has an effect. */
@@ -55,19 +38,19 @@ function ownElements(owner: XmlElement): readonly XmlElement[] {
   return bpmnChildren(owner, 'extensionElements').flatMap(ownChildren);
 }
 
-export function ownExtension(owner: XmlElement, name: keyof typeof PLACES, context: ExtensionContext): XmlElement | undefined {
-  return context.readsExtension && PLACES[name](owner) ? ownElements(owner).find((one) => one.name === name) : undefined;
+export function ownExtension(owner: XmlElement, name: keyof typeof PLACES): XmlElement | undefined {
+  return PLACES[name](owner) ? ownElements(owner).find((one) => one.name === name) : undefined;
 }
 
 /** The variables that isolated passes share with the scope around their loop; undefined if they are not isolated. */
-export function sharedNamesOf(activity: XmlElement, context: ExtensionContext): ReadonlySet<string> | undefined {
-  const isolation = ownExtension(activity, 'isolatePasses', context);
+export function sharedNamesOf(activity: XmlElement): ReadonlySet<string> | undefined {
+  const isolation = ownExtension(activity, 'isolatePasses');
   return isolation && new Set(ownChildren(isolation).flatMap((one) => (one.name === 'shared' ? attribute(one, 'name') : [])));
 }
 
 /** The variable that the extension names for an attribute of one of Zeebe's elements. */
-export function variableNameOf(element: XmlElement, name: string, context: ExtensionContext): string | undefined {
-  return context.readsExtension && NAMING.get(element.name)?.includes(name) ? element.attributes.get(`{${MILLRACE}}${name}`) : undefined;
+export function variableNameOf(element: XmlElement, name: string): string | undefined {
+  return NAMING.get(element.name)?.includes(name) ? element.attributes.get(`{${MILLRACE}}${name}`) : undefined;
 }
 
 /** An expression that gives the variable of this name where there is one. */
@@ -98,21 +81,9 @@ function usesAt(element: XmlElement): readonly { readonly name: string; readonly
   ];
 }
 
-/** Whether the extension has an effect anywhere in a file, or would have one from its level on. */
-function usesExtension(element: XmlElement): boolean {
-  return usesAt(element).some(({ hasEffect }) => hasEffect) || element.children.some(usesExtension);
-}
-
 /** Warns about each part of the extension at an element that does nothing. */
-export function ownWarnings(element: XmlElement, context: ExtensionContext): readonly ModelProblem[] {
-  return usesAt(element).flatMap(({ name, hasEffect }) => {
-    if (!hasEffect) return about(element, `millrace:${name} is not known at this place, and does nothing`);
-    const isWriteThrough = name === 'writeThrough';
-    // Passes that are not isolated write outward anyway.
-    const works = isWriteThrough ? context.readsWriteThrough || !ownExtension(element, 'isolatePasses', context) : context.readsExtension;
-    const level = isWriteThrough ? WRITE_THROUGH_LEVEL : EXTENSION_LEVEL;
-    const cure = `upgrade all brokers and gateways, then run 'millrace admin finalize'`;
-    const text = `millrace:${name} does nothing below feature level ${level}, so the process may not do what its code says: ${cure}`;
-    return works ? [] : about(element, text);
-  });
+export function ownWarnings(element: XmlElement): readonly ModelProblem[] {
+  return usesAt(element).flatMap(({ name, hasEffect }) =>
+    hasEffect ? [] : about(element, `millrace:${name} is not known at this place, and does nothing`),
+  );
 }

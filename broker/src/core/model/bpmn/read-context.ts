@@ -5,10 +5,10 @@ import type { ModelText } from '../executable.ts';
 import type { TextCompiler } from '../model-text.ts';
 import { attribute, extension, reference, type XmlElement, zeebeChildren } from '../xml/xml-element.ts';
 import type { BpmnGraph } from './graph.ts';
-import { type ExtensionContext, preferring, variableNameOf } from './own-extension.ts';
+import { preferring, variableNameOf } from './own-extension.ts';
 
 /** What readers of elements need beside the element. */
-export interface ReadContext extends ExtensionContext {
+export interface ReadContext {
   readonly compiler: TextCompiler;
   readonly graph: BpmnGraph;
   readonly elementsById: ReadonlyMap<string, XmlElement>;
@@ -51,7 +51,7 @@ export function optionalExpressionOf(element: XmlElement | undefined, name: stri
 
 /** An attribute as an expression. Millrace's extension may name a variable for it. */
 export function attributeExpression(element: XmlElement, name: string, context: ReadContext): Expression {
-  const variable = variableNameOf(element, name, context);
+  const variable = variableNameOf(element, name);
   return preferring(variable, nameAsExpression(variable, context) ?? expressionOf(attribute(element, name), context));
 }
 

@@ -40,7 +40,7 @@ export function jobOf(node: BpmnNode, context: ReadContext): JobDefinition | und
   const definition = extension(node.xml, 'taskDefinition');
   if (definition === undefined || !isJob(node)) return undefined;
   const priority = extension(node.xml, 'jobPriorityDefinition') ?? context.graph.jobPriority;
-  const backoff = backoffOf(node.xml, context);
+  const backoff = backoffOf(node.xml);
   return {
     type: textAttribute(definition, 'type', context),
     retries: textAttribute(definition, 'retries', context, RETRIES_DEFAULT),
@@ -85,7 +85,7 @@ export function calledElementOf(node: BpmnNode, context: ReadContext): CalledEle
     processId: textAttribute(called, 'processId', context),
     propagateAllChildVariables: flag(called, 'propagateAllChildVariables', true),
     propagateAllParentVariables: flag(called, 'propagateAllParentVariables', true),
-    returnsChanges: ownExtension(node.xml, 'returnChanges', context) !== undefined,
+    returnsChanges: ownExtension(node.xml, 'returnChanges') !== undefined,
     binding: bindingOf(called),
     businessId: called.attributes.has('businessId') ? textAttribute(called, 'businessId', context) : undefined,
   };

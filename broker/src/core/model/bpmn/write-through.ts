@@ -14,17 +14,17 @@ const namesByScope = new WeakMap<XmlElement, ReadonlySet<string>>();
 
 /** Undefined unless the passes of the activity are isolated and write through. `loop`: its `zeebe:loopCharacteristics`. */
 export function writeThroughOf(activity: XmlElement, loop: XmlElement, context: ReadContext): WriteThrough | undefined {
-  if (!context.readsWriteThrough || !isIsolated(activity, context) || !ownExtension(activity, 'writeThrough', context)) return undefined;
+  if (!isIsolated(activity) || !ownExtension(activity, 'writeThrough')) return undefined;
   const [, quoted, plain] = PATH.exec(attribute(loop, 'outputElement')) ?? [];
-  const output = [variableNameOf(loop, 'outputElement', context), quoted ?? plain].filter((name) => name !== undefined);
+  const output = [variableNameOf(loop, 'outputElement'), quoted ?? plain].filter((name) => name !== undefined);
   const readAround: ReadonlySet<string>[] = [];
   for (let scope = activity.parent; scope !== undefined; scope = scope.parent)
-    if (scope.name === 'process' || isIsolated(scope, context)) readAround.push(namesReadIn(scope, context));
+    if (scope.name === 'process' || isIsolated(scope)) readAround.push(namesReadIn(scope, context));
   return { local: new Set(['loopCounter', attribute(loop, 'inputElement'), attribute(loop, 'outputCollection'), ...output]), readAround };
 }
 
-function isIsolated(element: XmlElement, context: ReadContext): boolean {
-  return ownExtension(element, 'isolatePasses', context) !== undefined;
+function isIsolated(element: XmlElement): boolean {
+  return ownExtension(element, 'isolatePasses') !== undefined;
 }
 
 /** The names that the expressions of a process or a pass read. Of an isolated loop in it, only the list counts. */
@@ -34,7 +34,7 @@ function namesReadIn(scope: XmlElement, context: ReadContext): ReadonlySet<strin
   const names = new Set<string>();
   const elements = new Set(scope.children);
   for (const element of elements) {
-    const isLoop = isIsolated(element, context);
+    const isLoop = isIsolated(element);
     for (const name of isLoop ? namesOfList(element, context) : namesAt(element, context)) names.add(name);
     if (isLoop) continue;
     for (const child of element.children) elements.add(child);
@@ -57,7 +57,7 @@ function namesAt(element: XmlElement, context: ReadContext): readonly string[] {
 }
 
 function namesInAttribute(element: XmlElement, name: string, context: ReadContext): readonly string[] {
-  const exact = variableNameOf(element, name, context);
+  const exact = variableNameOf(element, name);
   return [...namesIn(attribute(element, name), context), ...(exact === undefined || name === 'target' ? [] : [exact])];
 }
 

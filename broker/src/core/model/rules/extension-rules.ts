@@ -93,8 +93,7 @@ const listenerMoments: Rule = (node) => {
   ];
 };
 
-/** It is checked below its feature level too, because it counts as soon as the level is raised. */
-const backoff: Rule = ({ xml }) => compiled(xml, '', backoffOf(xml, { readsExtension: true }));
+const backoff: Rule = ({ xml }) => compiled(xml, '', backoffOf(xml));
 
 /** Rules of shared extensions. */
 export const extensionRules: readonly Rule[] = [mappings, listeners, listenerMoments, backoff];

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { isProblem } from '../../protocol/problem.ts';
 import { firstTimes, lastTimes, type Recurrence, type RecurrenceSettings, recurrenceOf } from './recurrence.ts';
-import { firstDueMs, followsWallClock, parseTimerCycle } from './timer-value.ts';
+import { firstDueMs, parseTimerCycle } from './timer-value.ts';
 
 const NONE: RecurrenceSettings = { cron: '', timeZone: '', everyMs: 0 };
 
@@ -74,16 +74,13 @@ test.each([
 });
 
 test.each([
-  ['30 2 * * * Europe/Berlin', '2027-03-28T01:00Z', true],
-  ['CRON_TZ=Europe/Berlin 0 30 2 * * *', '2027-03-28T01:00Z', true],
-  ['30 2 * * *', '2027-03-28T06:30Z', true],
-  ['30 2 1 * MON', '2027-03-29T06:30Z', true],
-  ['0 30 2 1 * MON', '2027-11-01T06:30Z', false],
-])('the timer %s, in a partition in New York', (text, due, isNew) => {
+  ['30 2 * * * Europe/Berlin', '2027-03-28T01:00Z'],
+  ['CRON_TZ=Europe/Berlin 0 30 2 * * *', '2027-03-28T01:00Z'],
+  ['30 2 * * *', '2027-03-28T06:30Z'],
+  ['30 2 1 * MON', '2027-03-29T06:30Z'],
+  ['0 30 2 1 * MON', '2027-11-01T06:30Z'],
+])('the timer %s, in a partition in New York', (text, due) => {
   const timer = parseTimerCycle(text);
   if (isProblem(timer)) throw new Error(timer.problem);
-  expect([firstDueMs(timer, Date.parse('2027-03-27T12:00Z'), 'America/New_York'), followsWallClock(timer)]).toEqual([
-    Date.parse(due),
-    isNew,
-  ]);
+  expect(firstDueMs(timer, Date.parse('2027-03-27T12:00Z'), 'America/New_York')).toBe(Date.parse(due));
 });

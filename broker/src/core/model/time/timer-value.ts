@@ -29,9 +29,6 @@ interface CronInterval {
   readonly zone?: string;
 }
 
-/** The first feature level of cron expressions with five fields or a zone. */
-export const WALL_CLOCK_LEVEL = 3;
-
 /** The meaning of a timer's text. */
 export type TimerValue =
   { readonly kind: 'date'; readonly dueAtMs: number } | { readonly kind: 'duration'; readonly period: Period } | TimerCycle;
@@ -77,11 +74,6 @@ function parseCronInterval(words: readonly string[]): CronInterval | Problem {
   const cron = (fields.length === 5 ? parseCrontab : parseCron)(fields.join(' '));
   if (isProblem(cron)) return cron;
   return fields.length === 5 || zone !== undefined ? { kind: 'cron', cron, zone: zone ?? '' } : { kind: 'cron', cron };
-}
-
-/** Whether a timer needs {@link WALL_CLOCK_LEVEL}. */
-export function followsWallClock(timer: TimerValue | Problem): boolean {
-  return !isProblem(timer) && timer.kind === 'cycle' && timer.interval.kind === 'cron' && timer.interval.zone !== undefined;
 }
 
 function nextOfCron({ cron, zone }: CronInterval, afterMs: number, partitionZone: string): number | undefined {

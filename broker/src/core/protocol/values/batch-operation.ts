@@ -23,8 +23,6 @@ export type BatchOperationState = (typeof BATCH_OPERATION_STATES)[number];
 
 /** Most items for one key. The keys of their rows, in state and history, are derived from it. */
 export const BATCH_ITEMS_MAX = 100_000;
-/** From this feature level, an operation with more items reserves the keys behind its own. */
-export const LARGE_BATCH_LEVEL = 4;
 /** Most items from that level on. All must be written within the ten minutes that an operation has to begin. */
 export const LARGE_BATCH_ITEMS_MAX = 10_000_000;
 
@@ -61,6 +59,6 @@ export const batchOperation = valueType({
     completedCount: int(),
     failedCount: int(),
     tenantId: text(),
-    reservedKeys: since(LARGE_BATCH_LEVEL, int()),
+    reservedKeys: since(4, int()),
   },
 });

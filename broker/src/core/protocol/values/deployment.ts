@@ -2,9 +2,6 @@
 import { bytes, definitionKey, type Field, flag, int, list, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
-/** From this feature level on, a deployment can leave unchanged files at their versions. */
-export const ONLY_CHANGED_LEVEL = 3;
-
 /**
  * Describes one resource of a deployment. In JSON, Zeebe names `isDuplicate` `duplicate`; both names are written, because
  * readers of our records may use either.
@@ -92,7 +89,7 @@ export const deployment = valueType({
     deploymentKey: definitionKey(),
     resourceMetadata: list(resourceMetadata),
     warnings: list(shape({ resourceName: text(), elementId: text(), message: text() })),
-    onlyChanged: since(ONLY_CHANGED_LEVEL, flag()),
+    onlyChanged: since(3, flag()),
   },
 });
 

@@ -6,8 +6,6 @@ import { entryFields, form } from './journal.ts';
 import { runView } from './run.ts';
 import { scopes } from './schedule.ts';
 
-export const FAILED_RUNS_LEVEL = 5;
-
 export const keptFailedEntry = shape({ ...entryFields, form, order: int(), startTime: int(-1), endTime: int(-1), openedAfter: int() });
 
 const runFields = {
@@ -53,7 +51,7 @@ export type FailedRun = FieldValue<typeof run>;
  */
 export const failedRun = valueType({
   number: 219,
-  level: FAILED_RUNS_LEVEL,
+  level: 5,
   intents: { KEPT: 0, LINKED: 1, DROPPED: 2, EXPIRE: 3, GET: 4, ANSWERED: 5, MAILED: 6, SEALED: 7 },
   fields: {
     ...runFields,

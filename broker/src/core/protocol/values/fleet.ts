@@ -5,11 +5,6 @@ import { valueType } from '../value-type.ts';
 import { limitFields } from './job-limit.ts';
 import { suspensionFields } from './suspension.ts';
 
-/** The feature level from which a cluster can be a member of a fleet. */
-export const FLEET_LEVEL = 2;
-/** The feature level from which it keeps the home's due dates, its released moves, and the fleet's time zone. */
-export const FLEET_MEMORY_LEVEL = 3;
-
 /** See `ClusterEntry` in `fleet.proto`. */
 export const clusterEntry = shape({
   id: int(),
@@ -96,7 +91,7 @@ const scheduledProcess = shape({
  */
 export const fleet = valueType({
   number: 221,
-  level: FLEET_LEVEL,
+  level: 2,
   keyOwner: 'deployment',
   intents: {
     JOIN: 0,
@@ -150,7 +145,7 @@ export const fleet = valueType({
  */
 export const fleetCopy = valueType({
   number: 222,
-  level: FLEET_LEVEL,
+  level: 2,
   keyOwner: 'deployment',
   intents: { APPLY: 0 },
   fields: {

@@ -113,11 +113,10 @@ export const instanceMove = valueType({
     /** Leases that were given back at the source after SEALED. CONCLUDE repeats those that the target has got. */
     returnedJobs: list(shape({ key: key(), deadline: int() })),
     /**
-     * Of IMPORT to another cluster: rows with fields of level 3, in place of `rows`. An older build would misread them there, but
-     * skips the end of a record. A target below that level then finds no rows, and refuses the instance.
+     * Of IMPORT to another cluster, in place of `rows`: the level that the target needs to read them. An older build would misread
+     * them there, but skips the end of a record. It then finds no rows, and refuses the instance.
      */
     rowsOfLevel3: since(3, newerRows),
-    /** The same for rows with fields of level 4. */
     rowsOfLevel4: since(4, newerRows),
     rowsOfLevel5: since(5, newerRows),
   },

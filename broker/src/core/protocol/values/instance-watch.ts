@@ -1,6 +1,5 @@
 /** Records of callers that wait for the outcome of a process instance. */
 import { since, text, word } from '../field.ts';
-import { RUNS_LEVEL } from '../job-definition.ts';
 import { valueType } from '../value-type.ts';
 import { scopes } from './schedule.ts';
 
@@ -15,12 +14,12 @@ export const instanceWatch = valueType({
   number: 210,
   level: 3,
   intents: { WATCH: 0, NOTICED: 1, GET: 2 },
-  intentLevels: { GET: RUNS_LEVEL },
+  intentLevels: { GET: 4 },
   fields: {
     /** Of GET: what the caller may see. Empty: everything. */
-    scopes: since(RUNS_LEVEL, scopes),
+    scopes: since(4, scopes),
     /** Of the answer to GET. UNKNOWN: it is no run, has an incident, has ended otherwise or earlier, is paged out, or is hidden. */
-    outcome: since(RUNS_LEVEL, word(['UNKNOWN', 'RUNNING', 'COMPLETED'], 'UNKNOWN')),
-    result: since(RUNS_LEVEL, text()),
+    outcome: since(4, word(['UNKNOWN', 'RUNNING', 'COMPLETED'], 'UNKNOWN')),
+    result: since(4, text()),
   },
 });

@@ -5,9 +5,6 @@ import { valueType } from '../value-type.ts';
 /** The deployment partition decides about limits, and lends the permits. */
 export const LENDER_PARTITION_ID = 1;
 
-/** The feature level from which a rate outlasts a change of its limit. */
-export const KEPT_RATE_LEVEL = 3;
-
 export const limitFields = {
   type: text(),
   /** Most activated jobs; 0: any number. */
@@ -40,7 +37,7 @@ export const jobLimit = valueType({
     awaited: list(int()),
     partitionCount: int(),
     reserve: int(),
-    keepsRate: since(KEPT_RATE_LEVEL, flag()),
+    keepsRate: since(3, flag()),
   },
 });
 

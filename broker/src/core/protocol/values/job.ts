@@ -47,9 +47,6 @@ export const JOB_ID_HEADER = 'millrace:jobId';
 /** Ends the lease token of an outcome whose attempt has ended inside a step. Zeebe's FailJob, which all workers may use, has no field for that. */
 export const CUT_OFF_SUFFIX = '+interrupted';
 
-/** The feature level of fenced attempts. */
-export const ATTEMPTS_LEVEL = 3;
-
 /** The fields of a job, also used inside JOB_BATCH. */
 export const jobFields = {
   type: text(),
@@ -191,13 +188,10 @@ export const jobBatch = valueType({
 /** The backoff of a YIELD for a job that needs memory or disk space which the broker does not have, in milliseconds. */
 export const ROOM_PAUSE_MS = 2_000;
 
-/** The feature level from which the broker counts how often a job is given back. */
-export const GIVE_BACK_LEVEL = 5;
-
 /** JOB_GIVE_BACK: a worker gives a job back. The record has a new key. */
 export const jobGiveBack = valueType({
   number: 249,
-  level: GIVE_BACK_LEVEL,
+  level: 5,
   intents: { COUNTED: 0 },
   fields: {
     jobKey: key(),

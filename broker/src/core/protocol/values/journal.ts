@@ -3,10 +3,6 @@ import { type FieldValue, flag, int, key, list, longText, shape, since, text, wo
 import { valueType } from '../value-type.ts';
 import { jobOptions } from './job-options.ts';
 
-export const JOURNAL_LEVEL = 3;
-/** From this feature level on, journals have editions, races and marks. */
-export const STEP_RULES_LEVEL = 5;
-
 /** In the order of their numbers in the contract, which begin at 1. */
 export const ENTRY_KINDS = ['STEP', 'SLEEP', 'WAIT', 'CALL'] as const;
 
@@ -83,7 +79,7 @@ export const ENTRY_TEXT_LENGTH_MAX = 1_000;
  */
 export const journalEntry = valueType({
   number: 214,
-  level: JOURNAL_LEVEL,
+  level: 3,
   intents: { OPENED: 0, SETTLED: 1, WITHDRAWN: 2, CONTINUE: 3 },
   intentLevels: { CONTINUE: 4 },
   fields: {
@@ -150,7 +146,7 @@ export type NewEntry = FieldValue<typeof newEntry>;
  */
 export const journal = valueType({
   number: 213,
-  level: JOURNAL_LEVEL,
+  level: 3,
   intents: { WRITE: 0, WRITTEN: 1, READ: 2, END_STAY: 3 },
   intentLevels: { READ: 4, END_STAY: 4 },
   fields: {

@@ -1,6 +1,5 @@
 /** The two events of a plain run. `engine/enqueue/README.md` explains them. */
 import { documentText, type Field, type FieldValue, int, key } from '../field.ts';
-import { RUNS_LEVEL } from '../job-definition.ts';
 import { valueType } from '../value-type.ts';
 import { job } from './job.ts';
 import { processInstanceCreation } from './process-instance.ts';
@@ -16,7 +15,7 @@ const creationField: Field<PlainCreation> = processInstanceCreation.codec;
  */
 export const plainRun = valueType({
   number: 248,
-  level: RUNS_LEVEL,
+  level: 4,
   intents: { STARTED: 0, COMPLETED: 1 },
   fields: {
     /** As in JOB CREATED or JOB COMPLETED. */

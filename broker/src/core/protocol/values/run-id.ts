@@ -2,9 +2,6 @@
 import { type FieldValue, flag, int, key, list, remoteKey, shape, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
-/** The feature level from which holds have a table. Below it they are messages: see `legacy-holds.ts`. */
-export const RUN_IDS_LEVEL = 5;
-
 /** The hold of an id, of a sequence, or of an id within a sequence. */
 export const idHold = shape({
   tenantId: text('<default>'),
@@ -42,7 +39,7 @@ export type HoldName = Pick<Hold, 'tenantId' | 'idScope' | 'businessId'>;
  */
 export const runId = valueType({
   number: 243,
-  level: RUN_IDS_LEVEL,
+  level: 5,
   intents: { HELD: 0, RELEASED: 1, MIGRATE: 2, MIGRATED: 3, INHERITED: 4 },
   fields: { hold: idHold, keys: list(key()) },
 });

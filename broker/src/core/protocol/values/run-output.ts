@@ -4,8 +4,6 @@ import { valueType } from '../value-type.ts';
 import { RUN_STATES } from './run.ts';
 import { scopes } from './schedule.ts';
 
-export const OUTPUT_LEVEL = 5;
-
 export const outputItem = shape({ name: text(), data: longText(), step: text(), execution: int() });
 export type OutputItem = FieldValue<typeof outputItem>;
 
@@ -66,7 +64,7 @@ export function stampOf({ state, hasEnded, progress }: Pick<OutputPage, 'state' 
  */
 export const runOutput = valueType({
   number: 239,
-  level: OUTPUT_LEVEL,
+  level: 5,
   intents: { EMIT: 0, EMITTED: 1, READ: 2, FOLLOW: 3, ANSWERED: 4, EXPIRE: 5, DROPPED: 6 },
   fields: {
     leaseToken: text(),

@@ -16,7 +16,6 @@ import {
   text,
   word,
 } from '../field.ts';
-import { LINES_LEVEL, RUNS_LEVEL } from '../job-definition.ts';
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
 import { jobOptions } from './job-options.ts';
@@ -78,7 +77,7 @@ export const runReports: Field<RunReports> & ShapeValues<RunReports> = reports;
  */
 export const run = valueType({
   number: 247,
-  level: RUNS_LEVEL,
+  level: 4,
   intents: {
     GET: 0,
     CANCEL: 1,
@@ -102,7 +101,7 @@ export const run = valueType({
     SUPERSEDE: 32,
     SUPERSEDED: 33,
   },
-  intentLevels: { DELETE: 5, DELETED: 5, SEAL: 5, UNSEAL: 5, SUPERSEDE: 5, SUPERSEDED: 5, REFER: LINES_LEVEL },
+  intentLevels: { DELETE: 5, DELETED: 5, SEAL: 5, UNSEAL: 5, SUPERSEDE: 5, SUPERSEDED: 5, REFER: 5 },
   fields: {
     processInstanceKey: key(),
     tenantId: text('<default>'),

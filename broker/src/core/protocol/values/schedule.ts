@@ -26,9 +26,6 @@ export const MISSED_RULES = ['ONCE', 'SKIP', 'ALL'] as const;
 /** UNSPECIFIED: the schedule has moved without it. Below level 4, only answers have INCIDENT. */
 const RUN_STATES = ['UNSPECIFIED', 'RUNNING', 'INCIDENT', 'COMPLETED', 'CANCELED', 'NOT_STARTED', 'FAILED'] as const;
 
-/** From this level on, a schedule notes the failures of its runs, and neither they nor a backfill make it skip a time. */
-export const KEPT_TIMES_LEVEL = 4;
-
 /** The business id of the runs of a schedule. Its owner has the schedule. */
 export function scheduleText(scheduleId: string): string {
   return `schedule:${scheduleId}`;

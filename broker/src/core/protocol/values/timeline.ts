@@ -5,9 +5,6 @@ import { valueType } from '../value-type.ts';
 /** The feature level of planned promotions. */
 export const PROMOTION_LEVEL = 2;
 
-/** From this feature level on, a restore or a forced promotion makes the next versions of definitions skip numbers. */
-export const LOSSES_LEVEL = 3;
-
 /** As `lostUntil`: the former timeline may go on until this one is resumed. */
 export const UNTIL_RESUME = -1;
 
@@ -39,7 +36,7 @@ export const timeline = valueType({
     promotion: since(PROMOTION_LEVEL, word(['NONE', 'PLANNED', 'FORCED'], 'NONE')),
     attempt: since(PROMOTION_LEVEL, int()),
     intake: since(PROMOTION_LEVEL, word(INTAKES, 'OPEN')),
-    lostUntil: since(LOSSES_LEVEL, int()),
-    cutKey: since(LOSSES_LEVEL, int()),
+    lostUntil: since(3, int()),
+    cutKey: since(3, int()),
   },
 });

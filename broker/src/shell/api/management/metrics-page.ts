@@ -144,11 +144,9 @@ interface Total {
   readonly name: string;
   readonly help: string;
   readonly divisor?: number;
-  /** It never had a gauge. */
-  readonly isCounterOnly?: boolean;
 }
 
-/** The numbers of a partition that only grow, as counters. Their gauges are deprecated, and stay for existing queries. */
+/** The numbers of a partition that only grow, as counters. */
 const totals: Readonly<Record<string, Total>> = {
   commands: { name: 'commands', help: 'Commands processed' },
   commandsRefused: { name: 'commands_refused', help: 'Commands refused because of overload, or for lack of memory or disk space' },
@@ -159,7 +157,6 @@ const totals: Readonly<Record<string, Total>> = {
   subscriptionWaitsExpired: {
     name: 'subscription_waits_expired',
     help: 'Commands that timed out waiting for another partition to confirm their message subscriptions before the response',
-    isCounterOnly: true,
   },
 };
 
@@ -185,10 +182,10 @@ function addCounters({ registry, counters }: Metrics, view: ManagementView): voi
     if (counters.has(name)) continue;
     counters.add(name);
     const total = totals[name];
-    if (total?.isCounterOnly !== true)
+    if (total === undefined)
       new Gauge({
         name: `millrace_partition_${snakeCase(name)}`,
-        help: total ? `Deprecated: use millrace_partition_${total.name}_total` : (gaugeHelp[name] ?? `${name}, as the partition counts it`),
+        help: gaugeHelp[name] ?? `${name}, as the partition counts it`,
         labelNames: ['partition'],
         registers: [registry],
         collect() {
@@ -196,18 +193,18 @@ function addCounters({ registry, counters }: Metrics, view: ManagementView): voi
           for (const { id } of view.partitions()) this.set({ partition: String(id) }, view.partitionMetrics(id)[name] ?? 0);
         },
       });
-    if (total === undefined) continue;
-    new Counter({
-      name: `millrace_partition_${total.name}_total`,
-      help: total.help,
-      labelNames: ['partition'],
-      registers: [registry],
-      collect() {
-        this.reset();
-        for (const { id } of view.partitions())
-          this.inc({ partition: String(id) }, (view.partitionMetrics(id)[name] ?? 0) / (total.divisor ?? 1));
-      },
-    });
+    else
+      new Counter({
+        name: `millrace_partition_${total.name}_total`,
+        help: total.help,
+        labelNames: ['partition'],
+        registers: [registry],
+        collect() {
+          this.reset();
+          for (const { id } of view.partitions())
+            this.inc({ partition: String(id) }, (view.partitionMetrics(id)[name] ?? 0) / (total.divisor ?? 1));
+        },
+      });
   }
 }
 

@@ -113,7 +113,6 @@ export function addExporterMetrics(registry: Registry, view: ManagementView): vo
     position: ['Last exported position', 'position'],
     behind_records: ['Records that are not yet exported', 'behindRecords'],
     behind_milliseconds: ['For how long the oldest record that is not exported has waited', 'behindMs'],
-    missed_records: ['Deprecated: use millrace_exporter_missed_records_total', 'missedRecords'],
   } as const;
   for (const [name, [help, field]] of Object.entries(gauges))
     new Gauge({

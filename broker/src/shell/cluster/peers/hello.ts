@@ -98,7 +98,7 @@ export function problemBetween(own: Hello, other: Hello): string | undefined {
   return foreignBetween(own, other) ?? levelsBetween(own, other);
 }
 
-/** Builds may differ, as long as both support the level in force. */
+/** Builds may differ, as long as both support the level in force, or both would raise it. */
 function levelsBetween(own: Hello, other: Hello): string | undefined {
   if (own.build === undefined && other.build === undefined) return undefined;
   const [older, newer] = (own.build?.levelMax ?? 0) < (other.build?.levelMax ?? 0) ? [own, other] : [other, own];
@@ -113,8 +113,8 @@ function levelsBetween(own: Hello, other: Hello): string | undefined {
   // Members without data know no level. Then any that both support will do.
   const [demanding, needs] = older.build.levelMin > newer.build.levelMin ? [older, older.build] : [newer, newer.build];
   const reached = level === 0 ? older.build.levelMax : level;
-  if (reached >= needs.levelMin) return undefined;
-  return `the cluster is at feature level ${reached}, and ${supports(demanding, needs)}: upgrade to the releases in between first, and run 'millrace admin finalize' after each`;
+  if (reached >= needs.levelMin || older.build.levelMin === newer.build.levelMin) return undefined;
+  return `the cluster is at feature level ${reached}, and ${supports(demanding, needs)}: upgrade to the releases in between first, and run 'millrace admin finalize' after each. Or stop all brokers and gateways, copy the data folders, and start all with the new release`;
 }
 
 /** Returns why two members belong to different clusters, or undefined. */

@@ -63,8 +63,6 @@ export interface ProxyParts {
   readonly knowsLevel?: (() => boolean) | undefined;
   /** Takes the feature level that a leader has named. */
   readonly learnLevel?: ((level: number) => void) | undefined;
-  /** The highest feature level that the build of another member supports. Default: 0. */
-  readonly levelMaxOf?: ((member: string) => number) | undefined;
 }
 
 interface OpenRequest {

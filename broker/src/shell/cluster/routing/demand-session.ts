@@ -3,7 +3,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Timers } from '../../platform/timers.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { ProxyDemand } from './job-demands.ts';
-import { type DemandChange, encodeJobsMessage, type JobSelection } from './jobs-codec.ts';
+import { type DemandChange, encodeJobsMessage } from './jobs-codec.ts';
 import { SlotReports } from './slot-reports.ts';
 
 /** Longest wait for the leader to take over changes, in milliseconds. */
@@ -18,9 +18,6 @@ export interface DemandSessionParts {
   readonly leader: string;
   readonly peers: Peers;
   heldJobs(): readonly number[];
-  /** Whether the leader's build can read rules for attempts. It applies them as soon as its feature level allows. */
-  readonly readsAttemptRules: boolean;
-  readonly readsSlotReports: boolean;
   readonly timers: Timers;
   /** Called once when the leader does not know the session, or cannot be reached. */
   failed(): void;
@@ -47,7 +44,7 @@ export class DemandSession {
     this.leader = parts.leader;
     this.number = parts.number;
     this.#parts = parts;
-    if (parts.readsSlotReports) this.#reports = new SlotReports(parts.timers, () => this.#report());
+    this.#reports = new SlotReports(parts.timers, () => this.#report());
     for (const demand of demands) this.#changed.add(demand);
     this.#send();
   }
@@ -116,10 +113,6 @@ export class DemandSession {
     const report = this.#reports?.reportOf(demand);
     if (isClosed) return this.#known.delete(demand) ? [{ id, isClosed, granted, received, selection: undefined }] : [];
     this.#known.add(demand);
-    return [{ id, isClosed, granted, received, selection: isKnown ? undefined : this.#selectionOf(subscription), report }];
-  }
-
-  #selectionOf(subscription: JobSelection): JobSelection {
-    return this.#parts.readsAttemptRules ? subscription : { ...subscription, lostLeasesMax: undefined };
+    return [{ id, isClosed, granted, received, selection: isKnown ? undefined : subscription, report }];
   }
 }

@@ -1,14 +1,12 @@
 /** What a member tells the leader of a partition about the demands of its workers. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ATTEMPTS_LEVEL } from '../../../core/protocol/values/job.ts';
 import { JobDispatch } from '../../partition/replica/jobs/job-dispatch.ts';
 import { SimCluster } from '../testing/sim-cluster.suite.ts';
 
-it('gives the rules for attempts to each leader that can read them, before any feature level is known', async () => {
+it('gives the rules for attempts to each leader', async () => {
   const opened = vi.spyOn(JobDispatch.prototype, 'open');
   onTestFinished(() => opened.mockRestore());
   const cluster = new SimCluster(1);
-  cluster.levelsMax.set('0', ATTEMPTS_LEVEL).set('1', ATTEMPTS_LEVEL - 1);
   await cluster.start('0');
   await cluster.start('1');
   const { partition } = await cluster.start('gateway', false);
@@ -21,5 +19,5 @@ it('gives the rules for attempts to each leader that can read them, before any f
     return [...new Set(opened.mock.calls.map(([{ lostLeasesMax }]) => lostLeasesMax))];
   };
   expect(await rulesAt('0')).toEqual([5]);
-  expect(await rulesAt('1')).toEqual([undefined]);
+  expect(await rulesAt('1')).toEqual([5]);
 });

@@ -3,7 +3,6 @@
  * moves with it.
  */
 import type { Problem } from '../../../core/protocol/problem.ts';
-import { ATTEMPTS_LEVEL } from '../../../core/protocol/values/job.ts';
 import { CancelNotices } from '../../partition/replica/jobs/cancel-notices.ts';
 import type {
   ActivatedJob,
@@ -17,7 +16,7 @@ import type { Cancel } from '../../platform/timers.ts';
 import type { ProxyParts } from './command-sender.ts';
 import { DemandSession } from './demand-session.ts';
 import type { HeldJobs } from './held-jobs.ts';
-import { type DeliveryMessage, encodeReceipt, SLOT_REPORTS_LEVEL } from './jobs-codec.ts';
+import { type DeliveryMessage, encodeReceipt } from './jobs-codec.ts';
 
 /** Pause before the demands are registered again after a failure, in milliseconds. */
 const REGISTER_PAUSE_MS = 100;
@@ -140,11 +139,8 @@ export class JobDemands {
     if (this.#demands.size === 0 && !this.#canceled.hasListeners && heldJobs().length === 0) return;
     const { peers } = this.#parts;
     const failed = (): void => this.#after(REGISTER_PAUSE_MS, () => this.#register());
-    // Not by the level in force: this member learns of that late, and jobs would come without their journals meanwhile.
-    const levelMax = this.#parts.levelMaxOf?.(leader) ?? 0;
-    const reads = { readsAttemptRules: levelMax >= ATTEMPTS_LEVEL, readsSlotReports: levelMax >= SLOT_REPORTS_LEVEL };
     const { timers } = this.#parts.platform;
-    const parts = { partitionId: this.#partitionId, number: ++this.#lastSession, leader, peers, timers, heldJobs, ...reads, failed };
+    const parts = { partitionId: this.#partitionId, number: ++this.#lastSession, leader, peers, timers, heldJobs, failed };
     this.#session = new DemandSession(parts, this.#demands.values());
     this.#after(CHECK_MS, () => this.#check());
   }

@@ -16,9 +16,6 @@ export interface JobCounts {
   readonly received: number;
 }
 
-/** A leader whose build knows this feature level can read a {@link SlotReport}. */
-export const SLOT_REPORTS_LEVEL = 5;
-
 /** How full the worker of a demand is. Its id holds within one session. */
 export interface SlotReport {
   readonly workerId: number;
@@ -101,10 +98,9 @@ const HAS_HELD_JOBS = 1;
 const READS_CANCELED = 1;
 const IS_CLOSED = 1;
 const HAS_SELECTION = 2;
-/** An older leader ignores this bit, and gives no tokens. */
 const WITH_LEASE = 4;
 const TOKEN_OPTIONAL = 8;
-/** From feature level 3 on: the limit of lost leases follows the selection. */
+/** The limit of lost leases follows the selection. */
 const HAS_ATTEMPT_RULES = 16;
 const HAS_REPORT = 32;
 const SERVES_EDITION = 64;

@@ -35,7 +35,7 @@ export interface LocalReplica {
   activationsAnswered(): Promise<void>;
 }
 
-export interface PartitionProxiesOptions extends Pick<ProxyParts, 'refusalOf' | 'knowsLevel' | 'learnLevel' | 'levelMaxOf' | 'requests'> {
+export interface PartitionProxiesOptions extends Pick<ProxyParts, 'refusalOf' | 'knowsLevel' | 'learnLevel' | 'requests'> {
   readonly peers: Peers;
   readonly leaders: Leaders;
   readonly platform: Pick<Platform, 'clock' | 'timers' | 'random'>;
@@ -61,7 +61,7 @@ export class PartitionProxies {
 
   constructor(options: PartitionProxiesOptions) {
     this.#options = options;
-    const { peers, requests, leaders, platform, refusalOf, knowsLevel, learnLevel, levelMaxOf } = options;
+    const { peers, requests, leaders, platform, refusalOf, knowsLevel, learnLevel } = options;
     this.#parts = {
       peers,
       requests,
@@ -70,7 +70,6 @@ export class PartitionProxies {
       refusalOf,
       knowsLevel,
       learnLevel,
-      levelMaxOf,
       nextRequestId: requestNumbers(platform.random),
     };
     this.#answerMembers();

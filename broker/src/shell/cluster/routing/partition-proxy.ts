@@ -3,7 +3,6 @@
  * broker.
  */
 
-import { withoutDispensable } from '../../../core/protocol/dispensable.ts';
 import { partitionNumber } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
@@ -61,10 +60,7 @@ export class PartitionProxy implements Partition {
   }
 
   async submit(command: AnyCommand, options?: SubmitOptions): Promise<Answer> {
-    const refusal = this.#parts.refusalOf?.(command);
-    const plain = refusal && withoutDispensable(command);
-    if (plain !== undefined) return this.submit(plain, options);
-    if (refusal !== undefined) return this.#submitAboveLevel(command, options);
+    if (this.#parts.refusalOf?.(command) !== undefined) return this.#submitAboveLevel(command, options);
     if (command.valueType !== 'JOB' && command.valueType !== 'JOURNAL') return this.#sender.submit(command, options);
     const deadlineMs = this.held.deadlineOf(command.key);
     const answer = await this.#sender.submit(command, options);
@@ -85,7 +81,6 @@ export class PartitionProxy implements Partition {
 
   openJobDemand: Partition['openJobDemand'] = (subscription) => this.demands.open(subscription);
 
-  /** A leader of an older build answers with a problem. */
   nextJobs: NonNullable<Partition['nextJobs']> = async (tenantId, type) => {
     const { leaders, requests } = this.#parts;
     const leader = leaders.leaderOf(this.id);
@@ -94,7 +89,6 @@ export class PartitionProxy implements Partition {
     return isProblem(answer) ? undefined : answer?.runs;
   };
 
-  /** A leader of an older build answers with a problem. */
   referencedObjects: NonNullable<Partition['referencedObjects']> = async (after) => {
     if (this.#local?.status().role === 'leader' && this.#local.referencedObjects) return this.#local.referencedObjects(after);
     const { leaders, requests } = this.#parts;

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { NEXT_REQUEST_MS } from '../../partition/replica/jobs/job-dispatch.ts';
 import { WorkerSlots } from '../../partition/replica/jobs/worker-slots.ts';
 import { createInstance, SimCluster, type SimMember } from '../testing/sim-cluster.suite.ts';
-import { SLOT_REPORTS_LEVEL } from './jobs-codec.ts';
 
 /** Like an idle credit pool, it offers one credit, and all others when that is used. */
 function openWorker({ partition }: SimMember, max: number, asksAgain = true) {
@@ -29,9 +28,8 @@ function openWorker({ partition }: SimMember, max: number, asksAgain = true) {
   return worker;
 }
 
-async function openCluster(levelMax = SLOT_REPORTS_LEVEL) {
+async function openCluster() {
   const cluster = new SimCluster(1);
-  cluster.levelsMax.set('0', levelMax);
   const members = [await cluster.start('0'), await cluster.start('1'), await cluster.start('gateway', false)] as const;
   cluster.lead('0');
   await cluster.scheduler.runFor(100);
@@ -60,14 +58,6 @@ test('the leader learns what a worker holds of other partitions and types', asyn
   workers[2]?.slots.set(0, 8);
   await burst(3);
   expect(workers.map(({ jobs }) => jobs)).toEqual([3, 3, 3]);
-});
-
-test('a leader of an older build is told nothing about slots, and still serves all', async () => {
-  const { members, burst } = await openCluster(SLOT_REPORTS_LEVEL - 1);
-  const workers = members.map((member) => openWorker(member, 8));
-  workers[2]?.slots.set(7, 1);
-  await burst(3);
-  expect(workers.map(({ jobs }) => jobs)).toEqual([1, 1, 1]);
 });
 
 test('the part of a worker that does not ask for it goes to the others', async () => {

@@ -49,8 +49,6 @@ export class SimCluster {
   readonly members = new Map<string, SimMember>();
   /** Whether members learn of a new leader late. */
   slowGossip = false;
-  /** The highest feature level of each member's build. Default: 0. */
-  readonly levelsMax = new Map<string, number>();
   readonly engine = new Engine({
     partitionId: 1,
     partition: 1,
@@ -97,7 +95,7 @@ export class SimCluster {
       },
     };
     const replica = this.#replica(id, platform);
-    const proxies = new PartitionProxies({ peers, leaders, platform, clusterId: 0, levelMaxOf: (other) => this.levelsMax.get(other) ?? 0 });
+    const proxies = new PartitionProxies({ peers, leaders, platform, clusterId: 0 });
     const activationsAnswered = async (): Promise<void> => this.#dispatches.get(id)?.answered();
     if (hasReplica) proxies.attach({ partition: replica, leases: () => this.engine.state.jobs.leases.dueDates(), activationsAnswered });
     const partition = proxies.partition(1);

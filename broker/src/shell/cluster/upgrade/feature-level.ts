@@ -1,6 +1,6 @@
 /** The feature level of the cluster and the builds of its members, as far as one member knows them. */
 import type { BuildProperties } from '../../../core/membership/properties.ts';
-import { type Build, FIRST_LEVEL, levelRejection } from '../../../core/protocol/levels.ts';
+import { type Build, levelRejection } from '../../../core/protocol/levels.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
@@ -47,9 +47,9 @@ export class FeatureLevel {
     this.build = parts.build;
   }
 
-  /** The level in force. The partitions reach a new one within moments of each other. */
+  /** The level in force. The partitions reach a new one within moments of each other, and leaders raise old data at once. */
   get level(): number {
-    return Math.max(FIRST_LEVEL, this.#known);
+    return Math.max(this.build.levels.min, this.#known);
   }
 
   /** False in the first moments of a new cluster, until a log has named its level. */
@@ -98,7 +98,7 @@ export class FeatureLevel {
   follow(): void {
     this.#cancelLook?.();
     void this.#store();
-    const isOpen = Math.max(FIRST_LEVEL, this.#parts.store?.level ?? 0) < this.build.levels.max;
+    const isOpen = (this.#parts.store?.level ?? 0) < this.build.levels.max;
     if (isOpen) this.#cancelLook = this.#parts.timers.schedule(LOOK_MS, () => this.follow());
   }
 

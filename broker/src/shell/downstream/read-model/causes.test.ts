@@ -3,10 +3,8 @@ import { expect, test } from 'vitest';
 import { ControlledCluster } from '../../../core/engine/testing/suspension.suite.ts';
 import { file, flow, path, serviceTask, tag } from '../../../core/model/testing/bpmn-xml.ts';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
-import { withLevelOf } from './journal-history.suite.ts';
 import { PartitionQuestions } from './questions/partition-questions.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
-import { UPGRADES } from './schema.ts';
 import { testDatabase } from './test-database.suite.ts';
 
 const { open } = testDatabase();
@@ -19,14 +17,14 @@ const xml = file([
   ...['a', 'b'].flatMap((id) => [tag('bpmn:endEvent', { id }), flow('g', id, `=way = "${id}"`)]),
 ]);
 
-test('a history from before the columns answers without causes, and then with the last trace and the conditions', async () => {
+test('a history answers without causes, and then with the last trace and the conditions', async () => {
   const cluster = new ControlledCluster([xml]);
   const database = await open();
   let written = 0;
-  const write = async (upgrades = UPGRADES): Promise<void> => {
-    const writer = await ReadModelWriter.open(database, 1, upgrades);
+  const write = async (): Promise<void> => {
+    const writer = await ReadModelWriter.open(database, 1);
     const out = new BatchWriter();
-    for (const { record } of cluster.records.slice(written)) out.add({ ...withLevelOf(upgrades, record), position: ++written }, '');
+    for (const { record } of cluster.records.slice(written)) out.add({ ...record, position: ++written }, '');
     const range = { term: 1, firstPosition: (writer?.position ?? 0) + 1, lastPosition: written };
     await writer?.write({ ...range, snapshot: 'no', packed: [{ ...range, bytes: new Uint8Array(out.take()), start: 0 }] });
   };
@@ -38,12 +36,9 @@ test('a history from before the columns answers without causes, and then with th
   const fail = (stackTrace: string) => cluster.ask('JOB', 'FAIL', cluster.take('work'), { retries: 1, stackTrace });
 
   cluster.create();
-  // No job fails until the history hears of the full level: a failure needs later tables than these.
-  const causes = UPGRADES.findIndex(({ script }) => script.includes('stack_trace'));
-  await write(UPGRADES.slice(0, causes));
+  await write();
   expect([await found('stackTraces'), await found('gatewayConditions')]).toEqual([[], []]);
 
-  cluster.records.push(...cluster.records.filter(({ record }) => record.valueType === 'PARTITION'));
   fail('at first');
   fail('at second');
   await write();

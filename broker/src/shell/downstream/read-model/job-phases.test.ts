@@ -5,7 +5,6 @@ import { wireKey } from '../../../core/protocol/key.ts';
 import { jobsByPhase } from '../../../summaries/job-counts.ts';
 import { JOB_PHASES_MAX } from './job-phase-collection.ts';
 import { journalHistory } from './journal-history.suite.ts';
-import { UPGRADES } from './schema.ts';
 
 const started = journalHistory();
 const at = (seconds: number): string => new Date(seconds * 1_000).toISOString();
@@ -141,9 +140,4 @@ test('a job keeps its first lease and its latest phases', async () => {
     cluster.ask('JOB', 'FAIL', key, { retries: 3, errorMessage: `${failure}` });
   const page = await ask({ kind: 'search', collection: 'jobPhases', search: { page: { limit: 2 } } });
   expect(page).toMatchObject({ count: JOB_PHASES_MAX, items: [{ item: { errorMessage: '0' } }, { item: { errorMessage: '3' } }] });
-});
-
-test('a history below level 3 has no phases', async () => {
-  const { found } = await started({ upgrades: UPGRADES.filter(({ level }) => level < 3) });
-  expect([await found('jobPhases'), await found('jobs')]).toMatchObject([[], [{ phase: 'WAITING' }]]);
 });

@@ -4,24 +4,22 @@ import { ControlledCluster } from '../../../core/engine/testing/suspension.suite
 import { between, file, serviceTask } from '../../../core/model/testing/bpmn-xml.ts';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
-import { withLevelOf } from './journal-history.suite.ts';
 import { PartitionQuestions } from './questions/partition-questions.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
-import { UPGRADES } from './schema.ts';
 import { testDatabase } from './test-database.suite.ts';
 
 const { open } = testDatabase();
 
-async function started(upgrades = UPGRADES) {
+async function started() {
   const cluster = new ControlledCluster([file(between('work', serviceTask('work')))]);
   const database = await open();
   onTestFinished(() => database.close());
-  const writer = (await ReadModelWriter.open(database, 1, upgrades)) as ReadModelWriter;
+  const writer = (await ReadModelWriter.open(database, 1)) as ReadModelWriter;
   const questions = new PartitionQuestions({ number: 1, partitionId: 1, deploymentPartition: 1 }, database.dialect);
   let written = 0;
   const found = async (collection: 'jobs' | 'jobProgress' | 'jobLogs', visible?: readonly { processIds: string[] }[]) => {
     const out = new BatchWriter();
-    for (const { record } of cluster.records.slice(written)) out.add({ ...withLevelOf(upgrades, record), position: ++written }, '');
+    for (const { record } of cluster.records.slice(written)) out.add({ ...record, position: ++written }, '');
     const range = { term: 1, firstPosition: writer.position + 1, lastPosition: written };
     if (written > writer.position)
       await writer.write({ ...range, snapshot: 'no', packed: [{ ...range, bytes: new Uint8Array(out.take()), start: 0 }] });
@@ -90,10 +88,4 @@ test.each(['its age', 'a command'])('the lines are deleted with their instance, 
     await writer.deleteOld({ keepMs: 0, keepBytes: 2 ** 40 }, 2 ** 45, 1);
   }
   expect([await found('jobs'), await found('jobProgress'), await found('jobLogs')]).toEqual([[], [], []]);
-});
-
-test('a history below level 3 has no reports, and its jobs are in their first attempt', async () => {
-  const { writer, found } = await started(UPGRADES.filter(({ level }) => level < 3));
-  expect([await found('jobs'), await found('jobProgress'), await found('jobLogs')]).toMatchObject([[{ attempt: 1 }], [], []]);
-  expect(await writer.deleteOld({ keepMs: 0, keepBytes: 2 ** 40 }, 2 ** 45, 1)).toBe(false);
 });

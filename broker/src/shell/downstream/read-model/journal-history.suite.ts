@@ -9,7 +9,6 @@ import { PartitionQuestions } from './questions/partition-questions.ts';
 import type { Question } from './questions/thread-messages.ts';
 import type { Statistics } from './questions.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
-import { UPGRADES } from './schema.ts';
 import { testDatabase } from './test-database.suite.ts';
 
 export const FILES = [ONE_TASK, asChild(file(between('inner', serviceTask('inner'))))];
@@ -17,7 +16,6 @@ export const FILES = [ONE_TASK, asChild(file(between('inner', serviceTask('inner
 type Visible = readonly { processIds: string[] }[];
 
 interface Options {
-  readonly upgrades?: typeof UPGRADES;
   readonly cluster?: JournalCluster;
   readonly id?: number;
 }
@@ -35,13 +33,6 @@ interface History {
   readonly skipToSnapshot: () => Promise<void>;
 }
 
-/** A build never gets a log with a higher level than its tables have. */
-export function withLevelOf(upgrades: typeof UPGRADES, record: AnyRecord): AnyRecord {
-  if (record.valueType !== 'PARTITION') return record;
-  const level = Math.min(record.value.level, Math.max(...upgrades.map((upgrade) => upgrade.level)));
-  return { ...record, value: { ...record.value, level } };
-}
-
 /** Returns a function that starts the history of one partition. */
 export function journalHistory(): (options?: Options) => Promise<History> {
   const databases = testDatabase();
@@ -49,16 +40,15 @@ export function journalHistory(): (options?: Options) => Promise<History> {
 }
 
 async function started({ open }: ReturnType<typeof testDatabase>, options: Options): Promise<History> {
-  const { upgrades = UPGRADES, cluster = new JournalCluster(FILES), id = 1 } = options;
+  const { cluster = new JournalCluster(FILES), id = 1 } = options;
   const database = await open();
   onTestFinished(() => database.close());
-  const writer = (await ReadModelWriter.open(database, id, upgrades)) as ReadModelWriter;
+  const writer = (await ReadModelWriter.open(database, id)) as ReadModelWriter;
   const questions = new PartitionQuestions({ number: id, partitionId: id, deploymentPartition: 1 }, database.dialect);
   const write = async (records: readonly AnyRecord[], snapshot: 'no' | 'end'): Promise<void> => {
     const out = new BatchWriter();
     const range = { term: 1, firstPosition: writer.position + 1, lastPosition: cluster.records.length };
-    for (const [index, record] of records.entries())
-      out.add({ ...withLevelOf(upgrades, record), position: range.firstPosition + index }, '');
+    for (const [index, record] of records.entries()) out.add({ ...record, position: range.firstPosition + index }, '');
     if (records.length > 0) await writer.write({ ...range, snapshot, packed: [{ ...range, bytes: new Uint8Array(out.take()), start: 0 }] });
   };
   const ask: History['ask'] = async (question, visible) => {

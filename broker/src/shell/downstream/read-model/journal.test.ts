@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { call, JournalCluster, sleep, step, wait } from '../../../core/engine/testing/journal.suite.ts';
 import { FILES, journalHistory } from './journal-history.suite.ts';
-import { UPGRADES } from './schema.ts';
 
 const started = journalHistory();
 
@@ -91,9 +90,4 @@ test('after a move, only the history of the target has the journal', async () =>
   expect(await source.found('journalEntries')).toEqual([]);
   expect(await target.found('journalEntries')).toMatchObject([{ value: '1' }, { state: 'OPEN', calledInstanceKey: expect.any(String) }]);
   expect(await target.found('jobs')).toMatchObject([{ isParked: true }, { type: 'inner' }]);
-});
-
-test('a history below the level of journals has none', async () => {
-  const { found } = await started({ upgrades: UPGRADES.filter(({ level }) => level < 3) });
-  expect(await found('journalEntries')).toEqual([]);
 });

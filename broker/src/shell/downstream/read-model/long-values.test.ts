@@ -1,9 +1,11 @@
-/** A history that shares long values must answer like one below feature level 2, and keep no value without a variable. */
+/** A history that shares long values must answer like one that has just been opened, and keep no value without a variable. */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
 import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { createSeededRandom } from '../../platform/random.ts';
 import { LONG_VALUE_MIN } from './long-values.ts';
+import { forget, HAS_VARIABLE_PACKS } from './meta.ts';
 import { RECENT_VALUES_MAX } from './projection/variable-rows.ts';
 import { PartitionQuestions } from './questions/partition-questions.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
@@ -18,7 +20,6 @@ const TEXT = `"${FILLER}a"`;
 /** Equal beginnings, equal values in other spellings, one that answers cut, and a surrogate pair at the end of the indexed part. */
 const VALUES = ['1', LIST, `["${FILLER}", 1.0]`, TEXT, `"${FILLER}b"`, `"${FILLER}\\u0061"`, `"${'😀'.repeat(9_000)}"`];
 
-const finalized = event('PARTITION', 'CONFIGURED', -1, { level: 2 });
 const variable = (intent: string, key: number, value: string) =>
   event('VARIABLE', intent, key + 100_000, { processInstanceKey: key, scopeKey: key, name: 'data', value });
 const instance = (intent: string, key: number) => event('PROCESS_INSTANCE', intent, key, { processInstanceKey: key, flowScopeKey: -1 });
@@ -33,6 +34,8 @@ async function openHistory() {
   onTestFinished(() => database.close());
   const reopen = async () => (await ReadModelWriter.open(database, 1)) as ReadModelWriter;
   let writer = await reopen();
+  // These snapshots end instances, unlike real ones, and packs do not expect that.
+  await database.transaction(forget(HAS_VARIABLE_PACKS));
   const questions = new PartitionQuestions({ number: 1, partitionId: 1, deploymentPartition: 1 }, database.dialect);
   const search = async (collection: 'variables' | 'processInstances', asked: object, defersLarge = false) => {
     const { answer } = await database.read(questions.ask({ kind: 'search', collection, search: asked, defersLarge }, undefined));
@@ -58,7 +61,6 @@ type History = Awaited<ReturnType<typeof openHistory>>;
 
 test('copies share one row, which goes with the last of them and comes back for the next', async () => {
   const history = await openHistory();
-  await history.write([finalized]);
   await history.write([...started(1, LIST), ...started(2, LIST)]);
   await history.write(started(3, LIST));
   expect([await history.count('long_value'), await history.count('variable WHERE length(value) > 64')]).toEqual([1, 0]);
@@ -72,7 +74,6 @@ test('copies share one row, which goes with the last of them and comes back for 
 
 test('the value of a transaction that was rolled back is written again', async () => {
   const history = await openHistory();
-  await history.write([finalized]);
   const rename = (from: string, to: string) => history.database.transaction(inOrder(change(`ALTER TABLE ${from} RENAME TO ${to}`)));
   await rename('variable', 'away');
   await expect(history.write(started(1, LIST))).rejects.toThrow(/variable/);
@@ -83,7 +84,6 @@ test('the value of a transaction that was rolled back is written again', async (
 
 test('a value that is no longer recent is stored once more', async () => {
   const history = await openHistory();
-  await history.write([finalized]);
   await history.write(Array.from({ length: RECENT_VALUES_MAX + 1 }, (_, key) => variable('CREATED', key, `["${FILLER}",${key + 1}]`)));
   await history.write([variable('CREATED', 50_000, LIST), variable('CREATED', 50_001, LIST)]);
   expect(await history.count('long_value')).toBe(RECENT_VALUES_MAX + 2);
@@ -99,7 +99,7 @@ async function answersOf({ search }: History, value: string): Promise<readonly u
   return answers;
 }
 
-test('answers stay the same through an upgrade, updates, deletions, snapshots and restarts', async () => {
+test('answers stay the same through updates, deletions, snapshots and restarts', async () => {
   const [sharing, plain] = [await openHistory(), await openHistory()];
   const random = createSeededRandom(1);
   const below = (count: number) => Math.floor(random.fraction() * count);
@@ -113,7 +113,8 @@ test('answers stay the same through an upgrade, updates, deletions, snapshots an
     for (const ended of running.length > 4 ? running.splice(below(running.length), 1) : [])
       records.push(...(key % 2 === 0 ? erased(ended) : [instance('ELEMENT_COMPLETED', ended)]));
     if (key % 11 === 0) await sharing.restart();
-    await sharing.write(key === 5 ? [finalized, ...records] : records, isSnapshot ? 'end' : 'no');
+    await sharing.write(records, isSnapshot ? 'end' : 'no');
+    await plain.restart();
     await plain.write(records, isSnapshot ? 'end' : 'no');
     if (key % 3 === 0) await Promise.all([sharing.expire(), plain.expire()]);
     const value = anyValue();

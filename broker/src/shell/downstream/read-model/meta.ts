@@ -5,11 +5,11 @@ import { change, put, query, type Statement, type Statements } from './statement
 export const POSITION = 'position';
 /** Finished instances that ended before this time may be missing. */
 export const COMPLETE_SINCE = 'complete-since';
-/** There once the table `suspension` has had a row. Below feature level 2 the table does not exist. */
+/** There once the table `suspension` has had a row. */
 export const HAS_SUSPENSIONS = 'has-suspensions';
-/** There once a stack trace or a gateway's conditions were noted. Below feature level 2 their columns do not exist. */
+/** There once a stack trace or a gateway's conditions were noted. Release 0.6.0 needs it after a rollback. */
 export const HAS_CAUSES = 'has-causes';
-/** There once an instance has left or arrived. Below feature level 2 the columns for its other key do not exist. */
+/** There once an instance has left or arrived. Release 0.6.0 needs it after a rollback. */
 export const HAS_MOVES = 'has-moves';
 /** There from the upgrade that adds the table `long_value`. */
 export const HAS_LONG_VALUES = 'has-long-values';

@@ -12,7 +12,7 @@ export const ANY_OBJECT = -1;
 export const objectReleases = { prefix: integer, releaseTime: date } as const;
 
 export const objectReleaseSource = {
-  from: ':objectReleases x',
+  from: 'object_release x',
   key: 'x.key',
   tenant: 'CAST(NULL AS TEXT)',
   // A sort by the bare key goes partition by partition.

@@ -1,8 +1,8 @@
 /** Estimates how much of the history belongs to instances that have not ended. Retention cannot delete that, so it does not count. */
 import { type Dialect, isAmong } from './dialect.ts';
 import { wholeValueSql } from './long-values.ts';
-import { HAS_LONG_VALUES, remembered } from './meta.ts';
-import { tablesOfInstance } from './schema.ts';
+import { remembered } from './meta.ts';
+import { TABLES_OF_INSTANCE } from './schema.ts';
 import { query, type Statements } from './statements.ts';
 
 /** Instances that one transaction measures: some milliseconds of work. */
@@ -57,8 +57,8 @@ function* bytesOf(dialect: Dialect, keys: string): Statements<number> {
   const marks = yield* remembered();
   const length = (column: string): string => `coalesce(octet_length(${column}), 0)`;
   let bytes = 0;
-  for (const table of ['instance', ...tablesOfInstance(marks)]) {
-    const isShared = (column: string): boolean => table === 'variable' && column === 'value' && marks.has(HAS_LONG_VALUES);
+  for (const table of ['instance', ...TABLES_OF_INSTANCE]) {
+    const isShared = (column: string): boolean => table === 'variable' && column === 'value';
     const lengths = (TEXTS[table] ?? []).map((column) => (isShared(column) ? wholeValueSql('x', length) : length(`x.${column}`)));
     const [sum] = yield query(
       `SELECT sum(${dialect.rowBytes} + n + CASE WHEN n < ${SLACK_BYTES_MAX} THEN n ELSE ${SLACK_BYTES_MAX} END) AS bytes

@@ -7,8 +7,7 @@ import { RESULT_VARIABLE } from '../../../core/protocol/job-definition.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
 import { SqlDatabase } from './database.ts';
 import { testDatabase } from './test-database.suite.ts';
-import { eventAt, levelRaised, SummedHistory } from './time-sums/summed-history.suite.ts';
-import { CHECKSUMS_LEVEL } from './variable-checksums.ts';
+import { eventAt, SummedHistory } from './time-sums/summed-history.suite.ts';
 import { verifyHistory } from './verify-history.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'millrace-outcomes-'));
@@ -31,7 +30,7 @@ test.each([
   const path = join(root, name);
   const database = new SqlDatabase(path);
   const history = await SummedHistory.open({ ...testDatabase(), open: async () => database });
-  await history.write([levelRaised(CHECKSUMS_LEVEL), instance('ELEMENT_ACTIVATING', 10)]);
+  await history.write([instance('ELEMENT_ACTIVATING', 10)]);
   await history.write([result(10), instance('ELEMENT_ACTIVATING', 30), result(30)]);
   await history.write([instance('ELEMENT_COMPLETED', 10), result(30, 'DELETED')]);
   await history.write([instance('ELEMENT_ACTIVATING', 20), result(20), instance('ELEMENT_COMPLETED', 20)]);

@@ -1,10 +1,12 @@
 /** Engines with plain runs, and random commands for them. For tests only. */
+
 import { chance, pick } from '../../../../../test/fuzz/choice.ts';
 import { JSON_TEXTS } from '../../../../../test/history/random-rows.ts';
 import { Engine } from '../../../core/engine/engine.ts';
 import { ControlledCluster } from '../../../core/engine/testing/suspension.suite.ts';
 import { documentOf } from '../../../core/protocol/document.ts';
-import { jobResource, RUNS_LEVEL } from '../../../core/protocol/job-definition.ts';
+import { jobResource } from '../../../core/protocol/job-definition.ts';
+import { LEVELS } from '../../../core/protocol/levels.ts';
 import type { AnyRecord } from '../../../core/protocol/record.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
 import { jobOptions } from '../../../core/protocol/values/job-options.ts';
@@ -21,7 +23,7 @@ export class PlainRunCluster extends ControlledCluster {
     super([], 2);
     for (const [index, { config }] of this.engines.entries()) {
       this.engines[index] = new Engine({ ...config, hasPlainRuns: true });
-      this.ask('PARTITION', 'CONFIGURE', -1, { level: RUNS_LEVEL }, index + 1);
+      this.ask('PARTITION', 'CONFIGURE', -1, { level: LEVELS.max }, index + 1);
     }
     this.deployResource('own.bpmn', new TextEncoder().encode(OWN_PROCESS));
     this.ask('DEPLOYMENT', 'CREATE', -1, { resources: [jobResource('work')] });

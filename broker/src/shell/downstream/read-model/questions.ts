@@ -137,7 +137,7 @@ export interface Search<C extends CollectionName> {
   readonly fullValues?: boolean | undefined;
   /** Whether a page of more than 16 MiB ends early, see {@link Page.isShortened}. Default: it is refused. */
   readonly mayShorten?: boolean | undefined;
-  /** The caller does not read `totalItems`, which costs more than a page. An older broker still counts. */
+  /** The caller does not read `totalItems`, which costs more than a page. */
   readonly skipsTotal?: boolean | undefined;
 }
 
@@ -310,7 +310,7 @@ export interface Statistics {
       readonly errorHashCode: number;
       /** The message with a # for each number and each hexadecimal id. */
       readonly errorPattern: string;
-      /** The message with a # only for the numbers and ids that differ in the group. Missing from older brokers. */
+      /** The message with a # only for the numbers and ids that differ in the group. */
       readonly commonErrorMessage?: string;
       /** The first and the last of the messages, in the order of their characters. If they are equal, all are. */
       readonly errorMessage: string;
@@ -412,7 +412,7 @@ export interface Statistics {
       readonly lastCompletionTime: string | null;
     };
   };
-  /** For each partition: no run has changed after `timeMs`, and `position` rises with each change. It needs feature level 5. */
+  /** For each partition: no run has changed after `timeMs`, and `position` rises with each change. */
   readonly lastRunChange: {
     readonly about: Readonly<Record<never, never>>;
     readonly item: { readonly partition: number; readonly timeMs: number; readonly position: number };

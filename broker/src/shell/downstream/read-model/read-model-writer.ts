@@ -1,32 +1,17 @@
 /** Writes the records of one partition into its database. */
 
-import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
+import { PARTITIONS_PER_CLUSTER } from '../../../core/protocol/key.ts';
+import { LEVELS } from '../../../core/protocol/levels.ts';
 import { firstOf, type PackedRecords } from '../../partition/replica/records/packed-records.ts';
 import { systemPlatform } from '../../platform/platform.ts';
 import type { KnownRecord } from '../exporters/exporter.ts';
 import { TargetChanged } from '../exporters/target-changed.ts';
 import { SqlDatabase } from './database.ts';
 import type { Dialect } from './dialect.ts';
-import {
-  COMPLETE_SINCE,
-  forget,
-  HAS_FORMER_VALUES,
-  HAS_JOB_PROGRESS,
-  HAS_LONG_VALUES,
-  HAS_REFERENCES,
-  HAS_TIME_SUMS,
-  HAS_VARIABLE_PACKS,
-  NEEDS_REWRITE,
-  noteSumsIncomplete,
-  POSITION,
-  readNumber,
-  remember,
-  remembered,
-} from './meta.ts';
+import { COMPLETE_SINCE, forget, NEEDS_REWRITE, noteSumsIncomplete, POSITION, readNumber, remember, remembered } from './meta.ts';
 import { ANY_OBJECT, noteReleases } from './object-releases.ts';
 import { OpenSize } from './open-size.ts';
 import { project } from './projection/all-projections.ts';
-import { FORMER_VALUES_LEVEL } from './projection/former-values.ts';
 import { Tables } from './projection/tables.ts';
 import { deleteSlice, type Retention } from './retention.ts';
 import { hasDocuments } from './run-documents.ts';
@@ -34,7 +19,8 @@ import { prepareSchema, type SchemaUpgrade, UPGRADES } from './schema.ts';
 import { beginSnapshot, endSnapshot, keepPresent } from './snapshot.ts';
 import type { Database, Statements } from './statements.ts';
 import { withChecksums } from './text-checksums.ts';
-import { CHECKSUMS_LEVEL, hasChecksums } from './variable-checksums.ts';
+import { completeOldHistory, RELEASES_LEVEL } from './upgrade/old-history.ts';
+import { hasChecksums } from './variable-checksums.ts';
 
 /** Rows after which a transaction is written, so that it does not need much memory. */
 const ROWS_MAX = 20_000;
@@ -190,7 +176,10 @@ export class ReadModelWriter {
 
   /** Creates or upgrades the tables, and takes the database over. Returns false if it cannot be used. */
   *#begin(partition: number): Statements<boolean> {
-    if (!(yield* prepareSchema(this.database.dialect, FIRST_LEVEL, this.#upgrades))) return false;
+    const { dialect } = this.database;
+    const complete = (marks: ReadonlyMap<string, string>): Statements<void> =>
+      completeOldHistory(dialect, marks, this.#tables.sums, systemPlatform.clock.nowMs());
+    if (!(yield* prepareSchema(dialect, LEVELS.min, this.#upgrades, complete))) return false;
     // This waits for the last transaction of another writer. What that has written is read behind it.
     yield remember(WRITER, this.#mark(0));
     const known = yield* remembered();
@@ -215,18 +204,17 @@ export class ReadModelWriter {
     this.#tables.marks = new Set(known.keys());
     // Only a further erasure tries again.
     this.#tables.marks.delete(NEEDS_REWRITE);
-    this.#tables.variables.sharesValues = known.has(HAS_LONG_VALUES);
     this.#tables.variables.hasChecksums = hasChecksums(dialect, known);
     this.#tables.variables.documents.areKept = hasDocuments(dialect, known);
-    this.#tables.variables.former.isKept = known.has(HAS_FORMER_VALUES);
-    // An earlier build of this level has projected the record that raised it.
-    if (known.has(HAS_JOB_PROGRESS) && !known.has(HAS_VARIABLE_PACKS)) this.#tables.level = 3;
     const isSnapshot = snapshot !== 'no';
     if (isSnapshot) this.#tables.sums.clear();
     // A snapshot is a state, and has no term.
     if (!isSnapshot) yield* checkTerm(term, Number(known.get(TERM) ?? 0));
     const nowMs = systemPlatform.clock.nowMs();
     if (isSnapshot && !this.#isInSnapshot) yield* beginSnapshot(dialect, nowMs);
+    // The first partition speaks for all, since an old release begins an added one at the first level.
+    if (!isSnapshot && this.#position === 0 && this.#tables.partition % PARTITIONS_PER_CLUSTER === 1 && beginsOldLog(packed))
+      yield noteReleases(dialect, [ANY_OBJECT], nowMs);
     for (const piece of packed) {
       project(this.#tables, piece, isSnapshot);
       if (this.#tables.size > ROWS_MAX) yield* this.#writeTables(isSnapshot);
@@ -237,7 +225,7 @@ export class ReadModelWriter {
       yield* endSnapshot(nowMs);
       yield remember(COMPLETE_SINCE, nowMs);
       yield* noteSumsIncomplete(nowMs);
-      if (this.#tables.marks.has(HAS_REFERENCES)) yield noteReleases(dialect, [ANY_OBJECT], nowMs);
+      yield noteReleases(dialect, [ANY_OBJECT], nowMs);
       this.#completeSinceMs = nowMs;
     }
     if (snapshot !== 'part') yield remember(POSITION, lastPosition);
@@ -249,12 +237,7 @@ export class ReadModelWriter {
     const { level = 0 } = this.#tables;
     this.#tables.level = undefined;
     // In the transaction of the record that raises the level, so a crash cannot skip it.
-    if (level > FIRST_LEVEL) {
-      yield* prepareSchema(this.database.dialect, level, this.#upgrades);
-      yield* this.#tables.sums.upgraded(this.#tables.marks, systemPlatform.clock.nowMs());
-    }
-    if (level >= FORMER_VALUES_LEVEL) this.#tables.variables.former.isKept = (yield* remembered()).has(HAS_FORMER_VALUES);
-    if (level >= CHECKSUMS_LEVEL) this.#tables.variables.hasChecksums = hasChecksums(this.database.dialect, yield* remembered());
+    if (level > LEVELS.min) yield* prepareSchema(this.database.dialect, level, this.#upgrades);
     if (isSnapshot) yield* keepPresent(this.database.dialect, this.#tables.keys());
     yield* this.#tables.write(this.#rowDialect, isSnapshot);
   }
@@ -265,7 +248,7 @@ export class ReadModelWriter {
     // Before the first batch, a shared database can turn out to belong to another cluster. A file on a full disk gets no batch.
     const known = this.#batches > 0 || this.database instanceof SqlDatabase ? yield* remembered(dialect.locking) : undefined;
     if (known?.get(WRITER) !== this.#mark(this.#batches)) return false;
-    const hasOldSums = known.has(HAS_TIME_SUMS) && (yield* this.#tables.sums.rollUp(dialect, nowMs));
+    const hasOldSums = yield* this.#tables.sums.rollUp(dialect, nowMs);
     const hasMore = yield* deleteSlice(dialect, retention, nowMs, partitions, this.#openSize);
     const sinceMs = (yield* readNumber(COMPLETE_SINCE)) ?? 0;
     if (sinceMs > Math.max(Number(known.get(COMPLETE_SINCE) ?? 0), nowMs - retention.keepMs)) this.#shortenedToMs = nowMs - sinceMs;
@@ -277,6 +260,12 @@ export class ReadModelWriter {
 function followsCut({ packed: [piece] }: Batch, position: number): boolean {
   const first = piece && firstOf(piece);
   return first?.valueType === 'TIMELINE' && first.value.promotion === 'PLANNED' && first.value.cutPosition <= position;
+}
+
+/** Whether a log begins at a feature level that has no records of released objects. */
+function beginsOldLog([piece]: readonly PackedRecords[]): boolean {
+  const first = piece && firstOf(piece);
+  return first !== undefined && (first.valueType !== 'PARTITION' || first.value.level < RELEASES_LEVEL);
 }
 
 /** A leader that was replaced must not write any more. */

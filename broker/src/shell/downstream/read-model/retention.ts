@@ -5,10 +5,10 @@
 import { RUN_KEEP_MS_MIN } from '../../../core/protocol/values/job-options.ts';
 import { type Dialect, isAmong } from './dialect.ts';
 import { releaseLongValues } from './long-values.ts';
-import { COMPLETE_SINCE, HAS_LONG_VALUES, HAS_REFERENCES, HAS_RUNS, readNumber, remember, remembered } from './meta.ts';
+import { COMPLETE_SINCE, readNumber, remember, remembered } from './meta.ts';
 import { RELEASES_KEPT_MS } from './object-releases.ts';
 import type { OpenSize } from './open-size.ts';
-import { tablesOfInstance } from './schema.ts';
+import { TABLES_OF_INSTANCE } from './schema.ts';
 import { change, query, type SqlRow, type Statement, type Statements } from './statements.ts';
 import { deletePacks, hasPacks } from './variable-packs.ts';
 
@@ -64,7 +64,6 @@ export function* deleteSlice(
 }
 
 function* deleteReleases(dialect: Dialect, until: number): Statements<boolean> {
-  if ((yield* readNumber(HAS_REFERENCES)) === undefined) return false;
   const found = yield query('SELECT key FROM object_release WHERE at < ? LIMIT ?', [until, RELEASES_PER_SLICE]);
   if (found.length > 0) yield deleteRows(dialect, 'object_release', 'key', keysOf(found));
   return found.length > 0;
@@ -122,7 +121,6 @@ function* deleteInstances(dialect: Dialect, until: number): Statements<boolean> 
 
 /** Deletes runs whose option `keep` is over. */
 function* deleteExpiredRuns(dialect: Dialect, nowMs: number): Statements<boolean> {
-  if ((yield* readNumber(HAS_RUNS)) === undefined) return false;
   const roots = yield query(
     `SELECT i.key, i.ended, (SELECT 1 FROM instance c WHERE c.root = i.key LIMIT 1) AS calls
       FROM run r JOIN instance i ON i.key = r.key WHERE r.expires < ? AND +i.ended IS NOT NULL ORDER BY r.expires LIMIT ?`,
@@ -183,10 +181,10 @@ function* deleteTrees(dialect: Dialect, roots: readonly SqlRow[]): Statements<nu
     lastEndedMs = Number(ended);
   }
   const marks = yield* remembered();
-  if (marks.has(HAS_LONG_VALUES)) yield releaseLongValues({ text: isAmong(dialect, 'instance'), parameters: [JSON.stringify(deleted)] });
+  yield releaseLongValues({ text: isAmong(dialect, 'instance'), parameters: [JSON.stringify(deleted)] });
   if (hasPacks(dialect, marks))
     yield* deletePacks({ text: `SELECT m.value FROM ${dialect.items('?')}`, parameters: [JSON.stringify(deleted)] });
-  for (const table of tablesOfInstance(marks)) yield deleteRows(dialect, table, 'instance', deleted);
+  for (const table of TABLES_OF_INSTANCE) yield deleteRows(dialect, table, 'instance', deleted);
   yield deleteRows(dialect, 'instance', 'key', deleted);
   return lastEndedMs;
 }

@@ -34,9 +34,9 @@ export const runs = {
   isEndUnknown: flag,
   /** A later run with its id was deleted before it, so the id no longer names it. */
   hasLostId: flag,
-  /** That run had completed or failed. An older broker says so of any, and does not answer with `hasLostId`. */
+  /** That run had completed or failed. */
   isSuperseded: flag,
-  /** The workers that have asked for it cannot continue its journal. An older broker does not answer with it. */
+  /** The workers that have asked for it cannot continue its journal. */
   lacksWorker: flag,
   attempt: integer,
   tags: textList,
@@ -49,7 +49,7 @@ export const runs = {
   progressMessage: nullable(text),
   /** When it was enqueued. A sort places a moved run at its arrival, so that an index gives the order. */
   startDate: date,
-  /** When a worker first got it. An older broker does not answer with it. */
+  /** When a worker first got it. */
   firstLeaseDate: nullable(date),
   dueDate: nullable(date),
   endDate: nullable(date),

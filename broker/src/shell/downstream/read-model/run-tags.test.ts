@@ -1,7 +1,7 @@
 /** The index of tags has each run that the history has, however it came there, and keeps no tag of a deleted one. */
 import { expect, onTestFinished, test } from 'vitest';
 import { call, JournalCluster, ONE_TASK } from '../../../core/engine/testing/journal.suite.ts';
-import { JOB_VERSION_TAG, jobResource, RUNS_LEVEL } from '../../../core/protocol/job-definition.ts';
+import { JOB_VERSION_TAG, jobResource } from '../../../core/protocol/job-definition.ts';
 import { type JobOptions, jobOptions } from '../../../core/protocol/values/job-options.ts';
 import { journalHistory } from './journal-history.suite.ts';
 import { KEEP_DEFAULT } from './keep.ts';
@@ -68,10 +68,10 @@ test('an upgrade enters the tags of earlier runs, and a lost entry counts as dam
   const database = await databases.open();
   onTestFinished(() => database.close());
   const run = (text: string) => database.transaction(inOrder(change(text)));
-  await database.transaction(prepareSchema(database.dialect, RUNS_LEVEL - 1));
+  await database.transaction(prepareSchema(database.dialect, 3));
   await run(`INSERT INTO definition (key, version_tag) VALUES (1, '${JOB_VERSION_TAG}'), (2, NULL)`);
   await run(`INSERT INTO instance (key, definition, tags) VALUES (3, 1, '["a","b"]'), (4, 1, NULL), (5, 2, '["process"]')`);
-  await database.transaction(prepareSchema(database.dialect, RUNS_LEVEL));
+  await database.transaction(prepareSchema(database.dialect));
   expect(await indexed(database)).toEqual(['a', 'b']);
   await database.read(checkRunTags(database.dialect));
   await run("UPDATE run_tag SET tag = 'c' WHERE tag = 'b'");

@@ -15,7 +15,6 @@ function entries({ items }: Dialect): string {
 
 /** Enters the runs among these instances, or all runs. Their rows and their definitions must have been written. */
 export function* indexRunTags(dialect: Dialect, keys?: readonly number[]): Statements<void> {
-  if ((yield* readNumber(HAS_RUNS)) === undefined) return;
   const [condition, parameters] = keys === undefined ? ['TRUE', []] : [isAmong(dialect, 'x.key'), [JSON.stringify(keys)]];
   yield change(`INSERT INTO run_tag (tag, instance) ${entries(dialect)} AND ${condition} ON CONFLICT DO NOTHING`, parameters);
 }

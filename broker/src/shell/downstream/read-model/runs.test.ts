@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { directReadModel } from '../../../../../test/history/direct-read-model.ts';
 import { JournalCluster, ONE_TASK } from '../../../core/engine/testing/journal.suite.ts';
-import { JOB_VERSION_TAG, jobResource, RUNS_LEVEL } from '../../../core/protocol/job-definition.ts';
+import { JOB_VERSION_TAG, jobResource } from '../../../core/protocol/job-definition.ts';
 import { type JobOptions, jobOptions } from '../../../core/protocol/values/job-options.ts';
 import { journalHistory } from './journal-history.suite.ts';
 import { KEEP_DEFAULT } from './keep.ts';
@@ -183,7 +183,7 @@ test('the jobs that workers could have are counted by queue', async () => {
 test.each([10, 2_001])('a search by state finds exactly its runs among %i candidates', async (n) => {
   const database = await databases.open();
   onTestFinished(() => database.close());
-  await database.transaction(prepareSchema(database.dialect, RUNS_LEVEL));
+  await database.transaction(prepareSchema(database.dialect));
   const rows = [
     `INSERT INTO definition (key, name, version_tag) VALUES (1, 'mail', '${JOB_VERSION_TAG}')`,
     `INSERT INTO instance (key, definition, started, state, incidents, tags) WITH RECURSIVE n (k) AS (SELECT 1 UNION ALL SELECT k + 1 FROM n

@@ -1,6 +1,8 @@
 /** Databases of earlier versions keep their content. */
+
 import { expect, test } from 'vitest';
 import { answered, directReadModel } from '../../../../../test/history/direct-read-model.ts';
+import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
 import { prepareSchema, UPGRADES } from './schema.ts';
 import { change, put, query } from './statements.ts';
 import { inOrder, testDatabase } from './test-database.suite.ts';
@@ -21,7 +23,7 @@ const TO_VERSION_10 = [
 test('rows of version 10 are found by their values, and keep their spelling', async () => {
   const database = await open();
   const { dialect } = database;
-  await database.transaction(prepareSchema(dialect));
+  await database.transaction(prepareSchema(dialect, FIRST_LEVEL));
   const old = ['"M\\u00fcller"', '19.90', '{"b": 1.0, "a": []}', `"${'x'.repeat(5_000_000)}\\/"`];
   const values = [...old, ...Array<string>(5_000).fill('1'), '1e2'];
   const variables = values.map((value, key) => ({ key, instance: 1, scope: 1, name: 'a', value }));
@@ -53,7 +55,7 @@ test('a database of version 4 gets the newer tables and keeps its rows; others a
   const { dialect } = database;
   const run = (...texts: readonly string[]) => database.transaction(inOrder(...texts.map((text) => change(text))));
   const rows = (text: string) => database.read(inOrder(query(text)));
-  expect(await database.transaction(prepareSchema(dialect))).toBe(true);
+  expect(await database.transaction(prepareSchema(dialect, FIRST_LEVEL))).toBe(true);
   await run(
     ...TO_VERSION_10,
     'DROP TABLE batch_item',

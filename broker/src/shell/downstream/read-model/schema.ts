@@ -6,7 +6,7 @@
  * `collections.ts`), so these lists only grow at their end.
  */
 
-import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
+import { FIRST_LEVEL, LEVELS } from '../../../core/protocol/levels.ts';
 import { JOB_STATES } from './collections.ts';
 import type { Dialect, RowChange } from './dialect.ts';
 import { comparedForms } from './json-value.ts';
@@ -23,6 +23,7 @@ import {
   HAS_RUNS,
   HAS_TIME_SUMS,
   HAS_VARIABLE_PACKS,
+  remembered,
 } from './meta.ts';
 import { indexRunTags } from './run-tags.ts';
 import { change, query, type Statements } from './statements.ts';
@@ -316,7 +317,7 @@ INSERT INTO meta VALUES ('${HAS_RUN_STATES}', '1');
 export interface SchemaUpgrade {
   /**
    * The upgrade waits for this feature level, so that a broker can go back to the older build with its history. Until then,
-   * projections and questions must do without what it adds.
+   * projections and questions must do without what it adds. Those up to the lowest level of this build are made at once.
    */
   readonly level: number;
   readonly script: string;
@@ -354,7 +355,7 @@ const UPGRADE_ROWS_MAX = 5_000;
 const UPGRADE_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Tables whose rows belong to a process instance and are deleted with it. */
-const TABLES_OF_INSTANCE = [
+export const TABLES_OF_INSTANCE = [
   'element',
   'variable',
   'incident',
@@ -365,34 +366,31 @@ const TABLES_OF_INSTANCE = [
   'subscription',
   'correlation',
   'evaluation',
+  'job_log',
+  'journal_entry',
+  'job_phase',
+  'run',
+  'run_tag',
+  'run_document',
 ] as const;
-
-/** More such tables, each with the mark in the table `meta` from which it exists. */
-const LATER_TABLES_OF_INSTANCE = [
-  ['job_log', HAS_JOB_PROGRESS],
-  ['journal_entry', HAS_JOURNALS],
-  ['job_phase', HAS_JOB_PHASES],
-  ['run', HAS_RUNS],
-  ['run_tag', HAS_RUNS],
-  ['run_document', HAS_RUN_DOCUMENTS],
-] as const;
-
-/** The tables whose rows are deleted with their instance, in a database with these marks. */
-export function tablesOfInstance(marks: Pick<ReadonlySet<string>, 'has'>): readonly string[] {
-  return [...TABLES_OF_INSTANCE, ...LATER_TABLES_OF_INSTANCE.flatMap(([table, mark]) => (marks.has(mark) ? table : []))];
-}
 
 /**
  * Creates the tables in an empty database, and upgrades older ones with their content as far as the feature
- * level allows. Returns false if that is not possible.
+ * level allows. Returns false if that is not possible. `complete` runs after an upgrade, with the former table `meta`.
  */
-export function* prepareSchema(dialect: Dialect, level = FIRST_LEVEL, upgrades = UPGRADES): Statements<boolean> {
+export function* prepareSchema(
+  dialect: Dialect,
+  level = LEVELS.min,
+  upgrades = UPGRADES,
+  complete?: (marks: ReadonlyMap<string, string>) => Statements<void>,
+): Statements<boolean> {
   const allowed = upgrades.filter((upgrade) => upgrade.level <= level);
   const wanted = FIRST_VERSION + allowed.length;
   const [found] = yield query(dialect.version);
   const version = Number(found?.['version']);
   if (version !== 0 && (version < FIRST_VERSION || version > FIRST_VERSION + upgrades.length)) return false;
   if (version >= wanted) return true;
+  const marks = version === 0 ? undefined : yield* remembered();
   if (version === 0) yield* eachOf(dialect.definition(SCHEMA));
   for (const { script, fill } of allowed.slice(Math.max(0, version - FIRST_VERSION))) {
     yield* eachOf(dialect.definition(script));
@@ -400,6 +398,7 @@ export function* prepareSchema(dialect: Dialect, level = FIRST_LEVEL, upgrades =
   }
   if (version !== 0 && version < COMPARED_FORMS_VERSION)
     for (const [table, column] of Object.entries(JSON_COLUMNS)) yield* addComparedForms(dialect, table, column);
+  if (marks !== undefined && complete !== undefined) yield* complete(marks);
   yield change(dialect.setVersion(wanted));
   return true;
 }

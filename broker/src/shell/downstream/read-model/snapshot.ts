@@ -8,7 +8,6 @@ import { ELEMENT_TYPES } from '../../../core/protocol/values/process-instance.ts
 import { BATCH_ITEM_STATES } from './collections.ts';
 import type { Dialect } from './dialect.ts';
 import { ENTRY_STATES } from './journal-collection.ts';
-import { HAS_JOURNALS, HAS_SUSPENSIONS, readNumber } from './meta.ts';
 import { change, type Statements } from './statements.ts';
 
 /** Bodies of multi-instance activities are not counted, see `element-counts.ts`. */
@@ -30,7 +29,7 @@ export function* beginSnapshot({ definition, temporary }: Dialect, nowMs: number
   yield change('UPDATE instance SET incidents = 0 WHERE incidents > 0');
   yield change('UPDATE element SET incidents = 0, incident = NULL WHERE state = 0 AND incidents > 0');
   yield change('DELETE FROM timer');
-  if ((yield* readNumber(HAS_SUSPENSIONS)) !== undefined) yield change('DELETE FROM suspension WHERE ended IS NULL');
+  yield change('DELETE FROM suspension WHERE ended IS NULL');
   // The snapshot begins those again that still run.
   const open = '(SELECT key FROM batch_operation WHERE ended IS NULL)';
   yield change(`UPDATE batch_item SET state = ?, ended = ? WHERE ended IS NULL AND operation IN ${open}`, [ITEM_DONE, nowMs]);
@@ -53,8 +52,7 @@ export function* endSnapshot(nowMs: number): Statements<void> {
   yield change(`UPDATE element SET state = 1, ended = ?, incidents = 0, incident = NULL WHERE state = 0 AND ${isGone('element')}`, [nowMs]);
   yield change(`UPDATE incident SET state = 1, resolved = ? WHERE state = 0 AND ${isGone('incident')}`, [nowMs]);
   yield change(`UPDATE job SET state = 1, ended = ? WHERE ended IS NULL AND ${isGone('job')}`, [nowMs]);
-  if ((yield* readNumber(HAS_JOURNALS)) !== undefined)
-    yield change(`UPDATE journal_entry SET state = ${WITHDRAWN}, ended = ? WHERE state = 0 AND ${isGone('journal_entry')}`, [nowMs]);
+  yield change(`UPDATE journal_entry SET state = ${WITHDRAWN}, ended = ? WHERE state = 0 AND ${isGone('journal_entry')}`, [nowMs]);
   yield change(`UPDATE user_task SET state = 5, ended = ? WHERE ended IS NULL AND ${isGone('user_task')}`, [nowMs]);
   yield change(`UPDATE message SET state = 1 WHERE state = 0 AND ${isGone('message')}`);
   yield change(`UPDATE subscription SET state = 2, updated = ? WHERE state = 0 AND ${isGone('subscription')}`, [nowMs]);

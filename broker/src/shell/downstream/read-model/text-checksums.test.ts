@@ -9,8 +9,7 @@ import type { CollectionName } from './collections.ts';
 import { SqlDatabase } from './database.ts';
 import { event, testDatabase } from './test-database.suite.ts';
 import { CHECKED_COLUMNS, CHECKED_FIELDS } from './text-checksums.ts';
-import { levelRaised, SummedHistory } from './time-sums/summed-history.suite.ts';
-import { CHECKSUMS_LEVEL } from './variable-checksums.ts';
+import { SummedHistory } from './time-sums/summed-history.suite.ts';
 import { verifyHistory } from './verify-history.ts';
 
 const TEXT = '\ufeffa\0😀\ufffd';
@@ -27,9 +26,8 @@ async function openHistory() {
   const path = join(folder, 'history.sqlite');
   const database = new SqlDatabase(path);
   const history = await SummedHistory.open({ ...testDatabase(), open: async () => database });
-  await history.write([levelRaised(3), of('JOB', 'CREATED', 11, { customHeaders })]);
+  await history.write([of('JOB', 'CREATED', 11, { customHeaders })]);
   await history.write([
-    levelRaised(CHECKSUMS_LEVEL),
     event('FORM', 'CREATED', 2, { formKey: 2, resource: Buffer.from(JSON_TEXT) }),
     of('PROCESS_INSTANCE', 'ELEMENT_ACTIVATING', 10, { flowScopeKey: -1 }),
     of('PROCESS_INSTANCE_CREATION', 'CREATED', 10, { businessId: TEXT, tags: ['a'] }),

@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { SqlDatabase } from './database.ts';
 import { testDatabase } from './test-database.suite.ts';
-import { eventAt, levelRaised, SummedHistory } from './time-sums/summed-history.suite.ts';
-import { CHECKSUMS_LEVEL } from './variable-checksums.ts';
+import { eventAt, SummedHistory } from './time-sums/summed-history.suite.ts';
 import { verifyHistory } from './verify-history.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'millrace-checksums-'));
@@ -27,8 +26,10 @@ test.each([
   const path = join(root, name);
   const database = new SqlDatabase(path);
   const history = await SummedHistory.open({ ...testDatabase(), open: async () => database });
-  await history.write([levelRaised(3), instance('ELEMENT_ACTIVATING', 10), variable(11, 10, 'old', '1'), variable(12, 10, 'b', '1')]);
-  await history.write([variable(12, 10, 'b', '2', 'UPDATED'), levelRaised(CHECKSUMS_LEVEL), variable(13, 10, 'c\0\ud800', '4')]);
+  await history.write([instance('ELEMENT_ACTIVATING', 10), variable(11, 10, 'old', '1'), variable(12, 10, 'b', '1')]);
+  // An old release has stored no checksums.
+  database.exec('UPDATE variable SET checksum = NULL');
+  await history.write([variable(12, 10, 'b', '2', 'UPDATED'), variable(13, 10, 'c\0\ud800', '4')]);
   await history.write([
     variable(14, 10, '', `"${'😀'.repeat(10_000)}z"`),
     instance('ELEMENT_ACTIVATING', 20),

@@ -4,7 +4,6 @@ import { HAS_CHECKSUMS } from './meta.ts';
 import { damageError } from './sqlite-texts.ts';
 import { readableText, type SqlRow } from './statements.ts';
 
-export const CHECKSUMS_LEVEL = 4;
 const KNOWN_NAMES_MAX = 1_000;
 const KNOWN_NAME_LENGTH_MAX = 256;
 

@@ -3,6 +3,7 @@
  *
  * SEEDS=n runs n seeds, FROM=n starts at another one.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
 import { chance, pick } from '../../../../../test/fuzz/choice.ts';
@@ -15,13 +16,14 @@ import { wireKey } from '../../../core/protocol/key.ts';
 import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { createSeededRandom, type Random } from '../../platform/random.ts';
 import { SqlDatabase } from './database.ts';
+import { forget, HAS_CHECKSUMS, HAS_RUN_DOCUMENTS } from './meta.ts';
 import { PartitionQuestions } from './questions/partition-questions.ts';
 import type { Question } from './questions/thread-messages.ts';
 import type { ReadModel } from './questions.ts';
 import { sqliteDialect } from './sqlite-dialect.ts';
 import { put, query } from './statements.ts';
 import { inOrder, planOf, testDatabase } from './test-database.suite.ts';
-import { eventAt, levelRaised, SummedHistory } from './time-sums/summed-history.suite.ts';
+import { eventAt, SummedHistory } from './time-sums/summed-history.suite.ts';
 import { deletePacks, INDEXED_START, PACKED_VALUES, PACKED_VARIABLES } from './variable-packs.ts';
 
 const { SEEDS = '1', FROM = '1' } = process.env;
@@ -34,7 +36,8 @@ const VALUES = [...JSON_TEXTS, `"${'y'.repeat(600)}"`, `"${'y'.repeat(601)}"`, `
 async function openHistory(packsVariables: boolean): Promise<SummedHistory> {
   const open = async () => Object.assign(new SqlDatabase(':memory:'), { dialect: { ...sqliteDialect, packsVariables } });
   const history = await SummedHistory.open({ ...testDatabase(), open });
-  await history.write([levelRaised(3)]);
+  // Checksums and documents have tests of their own.
+  for (const mark of [HAS_CHECKSUMS, HAS_RUN_DOCUMENTS]) await history.database.transaction(forget(mark));
   return history;
 }
 

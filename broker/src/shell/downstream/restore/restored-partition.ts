@@ -1,11 +1,12 @@
 /** Writes the folder of a restored partition: its state at the cut, a new log far ahead, and a group with one member. */
 
 import type { State } from '../../../core/engine/state/state.ts';
+import { LOSSES_LEVEL } from '../../../core/engine/upgrade/applier-levels.ts';
 import { partitionNumber } from '../../../core/protocol/key.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
 import { job } from '../../../core/protocol/values/job.ts';
-import { LOSSES_LEVEL, PROMOTION_LEVEL, timeline } from '../../../core/protocol/values/timeline.ts';
+import { PROMOTION_LEVEL, timeline } from '../../../core/protocol/values/timeline.ts';
 import { EMPTY_CONFIGURATION } from '../../../core/raft/configuration.ts';
 import { openLog } from '../../partition/log/open-log.ts';
 import { RecordBatch } from '../../partition/replica/leader/record-batch.ts';

@@ -134,7 +134,7 @@ export class RestoredState {
       const rows: RowChange[] = [];
       for (const table of this.state.tables.values()) table.takeDirty(rows);
       const { level } = this.state.partition;
-      const changes = rows.concat(await pages.changesOf(taken, level));
+      const changes = rows.concat(await pages.changesOf(taken));
       orThrow(await this.#store.commit(await summaries.addTo({ position, level, changes })));
       await pages.stored(taken);
     } while (this.state.pages.hasMore);

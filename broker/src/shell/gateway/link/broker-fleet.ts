@@ -7,7 +7,6 @@ import { entryOf, type FleetEntry, type FleetList } from '../../../core/protocol
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { FLEET_MEMORY_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import { jumpFrom } from '../../downstream/restore/jump.ts';
 import { Backoff } from '../../platform/backoff.ts';
 import type { Platform } from '../../platform/platform.ts';
@@ -95,9 +94,7 @@ export class BrokerFleet implements FleetService {
       const refusal = entry && refuseRemoval(survey, entry, confirmEmpty);
       if (entry === undefined || refusal !== undefined) return refusal;
       // The instances of a drained cluster may run on in others, so the home remembers its released moves.
-      const home = survey.members().find((one) => one.entry.id === list.homeId);
-      const inherits = entry.state === 'draining' && (home?.seen.report.level ?? 0) >= FLEET_MEMORY_LEVEL;
-      const [seen] = inherits ? await this.#details(survey, [entry]) : [];
+      const [seen] = entry.state === 'draining' ? await this.#details(survey, [entry]) : [];
       return changeCommand('REMOVE', list, { id }, { releasedMoves: seen?.releasedMoves ?? [] });
     });
     return afterwards(changed);
@@ -118,7 +115,7 @@ export class BrokerFleet implements FleetService {
     const nowMs = this.#platform.clock.nowMs();
     const highest = Math.max(knownRevision, ...survey.members().map((member) => member.seen.fleet?.knownRevision ?? 0));
     // The new home may have missed a copy of the due dates that another cluster has got.
-    const others = seen.report.level < FLEET_MEMORY_LEVEL ? [] : list.clusters.filter((one) => one !== entry);
+    const others = list.clusters.filter((one) => one !== entry);
     const schedule = furthestOf(...(await this.#details(survey, others)).map(({ fleet }) => fleet?.schedule ?? []));
     const command = fleetCommand('FORCE', { list, succession, schedule, revision: jumpFrom(highest, { nowMs, newestMs: nowMs }) });
     const forced = await this.#clusters.of(entry).submit({ ...command, actor: caller?.name });

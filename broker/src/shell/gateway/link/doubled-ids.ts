@@ -4,7 +4,6 @@
  */
 import { entryOf, type FleetEntry, type FleetList, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import { FLEET_MEMORY_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Inspection } from '../service/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
@@ -39,7 +38,7 @@ export class DoubledIds {
     const own = entryOf(list, this.#clusters.own.id);
     const others = list.clusters.filter((entry) => entry !== own && isLinked(entry));
     for (const id of this.#searches.keys()) if (!others.some((entry) => entry.id === id)) this.#searches.delete(id);
-    if (own === undefined || own.joinedAt <= 1 || (seen.get(own.id)?.report.level ?? 0) < FLEET_MEMORY_LEVEL) return;
+    if (own === undefined || own.joinedAt <= 1 || !seen.has(own.id)) return;
     const place = `${own.joinedAt} ${own.state}`;
     for (const other of others) {
       const report = seen.get(other.id)?.report;

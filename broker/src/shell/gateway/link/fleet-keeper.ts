@@ -8,7 +8,6 @@ import { scheduleOf } from '../../../core/engine/fleet/schedule-copy.ts';
 import type { State } from '../../../core/engine/state/state.ts';
 import { entryOf, type FleetEntry, type FleetList, isLinked, isNewerList } from '../../../core/protocol/fleet-list.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
-import { FLEET_MEMORY_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import { jumpFrom } from '../../downstream/restore/jump.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
@@ -262,8 +261,7 @@ export class FleetKeeper {
       watch.isWoken ||= revision !== known.revision;
     }
     watch.isInStep ||= known !== undefined && watch.revision >= fleet.revision;
-    const keepsSchedule = known !== undefined && seen.report.level >= FLEET_MEMORY_LEVEL;
-    return keepsSchedule ? await this.#copySchedule(entry, watch) : undefined;
+    return known === undefined ? undefined : await this.#copySchedule(entry, watch);
   }
 
   /** A cluster keeps only the timers of versions that it has, so it needs the present revision. */

@@ -4,7 +4,6 @@ import type { FleetList } from '../../../core/protocol/fleet-list.ts';
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
-import { FLEET_MEMORY_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import type { Member } from '../../cluster/member.ts';
 import type { HealthComponent } from '../../platform/health-component.ts';
 import type { Logger } from '../../platform/logger.ts';
@@ -140,11 +139,10 @@ export class FleetLink {
     this.#clusters.close();
   }
 
-  /** Below the level, the listed address may lead to a member that cannot confirm the process. A gateway sends no partition's work. */
+  /** A member without replicas sends no partition's work. */
   #asSender(random: Platform['random']): LinkSenderId | undefined {
     const { nodeId, replicas } = this.#member;
-    const isDue = [...replicas.byId.values()].some((replica) => replica.state().partition.level >= FLEET_MEMORY_LEVEL);
-    if (nodeId === undefined || !isDue) return undefined;
+    if (nodeId === undefined || replicas.byId.size === 0) return undefined;
     this.#processId ??= `${random.uint32()}-${random.uint32()}`;
     return { clusterId: this.own.id, nodeId, processId: this.#processId };
   }

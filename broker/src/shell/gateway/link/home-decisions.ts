@@ -1,14 +1,12 @@
 /** What the home changes in the list by itself, from what the clusters report. */
 import { type FleetEntry, type FleetList, isLinked, isNewerList, pairingIn } from '../../../core/protocol/fleet-list.ts';
-import { isReweighing, PLACES_LEVEL, placedEntries } from '../../../core/protocol/message-places.ts';
+import { isReweighing, placedEntries } from '../../../core/protocol/message-places.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Fleet, Inspection } from '../service/cluster-link.ts';
 import { changeCommand, fleetCommand } from './member-cluster.ts';
 
 /** Returns the next change; undefined if none is due. `seen` has the clusters that answer and are what the list means. */
 export function nextChange({ list, revision }: Fleet, seen: ReadonlyMap<number, Inspection>): AnyCommand | undefined {
-  // A cluster below the level could not read the list.
-  if (list.hasPlaces && [...seen.values()].some(({ report }) => report.level < PLACES_LEVEL)) return placeCommand(list, false);
   const answering = list.clusters.flatMap((entry) => {
     const inspection = entry.state === 'lost' ? undefined : seen.get(entry.id);
     return inspection?.fleet?.list.fleetId === list.fleetId ? { ...inspection, entry } : [];
@@ -45,7 +43,7 @@ function nextPlacing(list: FleetList, current: ReadonlyMap<number, Inspection>):
     return isReweighing(list) && mayReweigh(list, current) ? placeCommand({ ...list, ownerWeights: list.nextWeights }, true) : undefined;
   }
   const members = list.clusters.filter(({ isForeign }) => !isForeign);
-  const isAble = members.length > 1 && members.every(({ id }) => (current.get(id)?.report.level ?? 0) >= PLACES_LEVEL);
+  const isAble = members.length > 1 && members.every(({ id }) => current.has(id));
   return isAble ? placeCommand(list, true) : undefined;
 }
 

@@ -1,7 +1,6 @@
 /** What a broker answers about the partitions that it leads: their reports, and whether they take commands of another cluster. */
 
 import { isLinked } from '../../../core/protocol/fleet-list.ts';
-import { withoutSharedHold } from '../../../core/protocol/legacy-holds.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Member } from '../../cluster/member.ts';
@@ -69,7 +68,7 @@ function receive(replica: LocalReplica | undefined, address: LinkAddress, bytes:
   // A cluster that may lack subscriptions invites no message, so that goes to another place.
   for (const command of commands)
     if (command.valueType !== 'FLEET_DELIVERY' || command.intent !== 'ASK' || !hold.isHolding(replica.state().fleet))
-      replica.receive(withoutSharedHold(command, replica.state().partition.level));
+      replica.receive(command);
   return undefined;
 }
 

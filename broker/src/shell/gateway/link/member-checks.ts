@@ -1,7 +1,8 @@
 /** Decides whether a cluster is the one that the list means, and whether it may join. Each problem names its cure. */
+
 import { entryOf, type FleetEntry, type FleetList } from '../../../core/protocol/fleet-list.ts';
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
-import { FLEET_LEVEL } from '../../../core/protocol/values/fleet.ts';
+import { LEVELS } from '../../../core/protocol/levels.ts';
 import { FORMER_TIMELINE, replacementOf } from '../fleet/cures.ts';
 import type { Inspection } from '../service/cluster-link.ts';
 import { settingsProblem } from './shared-settings.ts';
@@ -33,11 +34,16 @@ export function identityProblem({ fleetId, homeId }: FleetList, entry: FleetEntr
 
 /** Why the fleet does not work with what answers at the addresses of an entry. */
 export function memberProblem(list: FleetList, entry: FleetEntry, seen: Inspection): string | undefined {
-  const problem = identityProblem(list, entry, seen);
+  const problem = identityProblem(list, entry, seen) ?? oldLevelProblem(entry, seen);
   if (problem !== undefined || entry.identity === '' || Number(seen.report.timeline) === entry.timeline) return problem;
   if (Number(seen.report.timeline) < entry.timeline) return `${nameOf(entry)}: ${FORMER_TIMELINE}`;
   const cure = entry.id === list.homeId ? "force-home ID' with the cluster that has the newest deployments" : `activate ${entry.id}'`;
   return `${nameOf(entry)} was restored from a backup, and has lost what came after it: to accept that, run 'millrace clusters ${cure}`;
+}
+
+function oldLevelProblem(place: Place, { report: { level } }: Inspection): string | undefined {
+  if (level >= LEVELS.min) return undefined;
+  return `${nameOf(place)} is at feature level ${level}, and this release needs ${LEVELS.min}: upgrade that cluster, and run 'millrace admin finalize' there`;
 }
 
 export function otherFleetProblem(place: Place): string {
@@ -49,9 +55,7 @@ export function otherFleetProblem(place: Place): string {
  * inspections must have the definitions.
  */
 export function joinProblem(place: Place, seen: Inspection, home: Inspection): string | undefined {
-  if (seen.report.level < FLEET_LEVEL)
-    return `${nameOf(place)} is at feature level ${seen.report.level}, and a fleet needs ${FLEET_LEVEL}: run 'millrace admin finalize' there, or add it with --foreign`;
-  const unlike = settingsProblem(seen, home);
+  const unlike = oldLevelProblem(place, seen) ?? settingsProblem(seen, home);
   if (unlike !== undefined) return unlike;
   // What a former member has is from this fleet. The home deletes what is left over.
   if (seen.fleet !== undefined && seen.fleet.list.fleetId === home.fleet?.list.fleetId) return undefined;

@@ -3,7 +3,6 @@
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import { withinLimits } from '../../../core/engine/fleet/business-ids.ts';
 import { type ReportDetails, SCHEDULE_NAMES_MAX } from '../../../core/engine/fleet/report.ts';
-import { completeRow } from '../../../core/engine/state/stored-rows.ts';
 import { entryOf } from '../../../core/protocol/fleet-list.ts';
 import type { PlaceFindings } from '../../../core/protocol/message-places.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
@@ -64,9 +63,7 @@ export class OwnCluster implements MemberCluster {
       .sort((left, right) => right.term - left.term);
     const reports = ids.flatMap((id) => all.find(({ partitionId }) => partitionId === id) ?? []);
     const first = reports.find(({ partitionId }) => partitionId === 1);
-    const known = first === undefined ? newestOf(reports.map((report) => report.fleet)) : first.fleet;
-    // A leader of an earlier release knows fewer fields.
-    const fleet = known && (Object.hasOwn(known.list, 'hasPlaces') ? known : completeRow('fleet', { value: known }).value);
+    const fleet = first === undefined ? newestOf(reports.map((report) => report.fleet)) : first.fleet;
     if (reports.length === 0)
       return refuse(status.UNAVAILABLE, 'no partition of the cluster has a leader that answers', { name: 'NO_LEADERS' });
     if (first === undefined && (isDetailed || fleet === undefined))
@@ -143,9 +140,10 @@ export class OwnCluster implements MemberCluster {
       void requests.ask(leader, 'linkReturned', {}, ANSWER_MS);
   }
 
-  /** A new cluster begins at the level that all its members support. */
+  /** A new cluster begins at the level that all its members support. Old data is raised before any command is processed. */
   #levelOf({ level, isUsed }: LeaderReport): number {
-    return isUsed ? level : this.#member.replicas.featureLevel.common;
+    const { featureLevel } = this.#member.replicas;
+    return isUsed ? Math.max(level, featureLevel.build.levels.min) : featureLevel.common;
   }
 
   #leaderOf(partitionId: number): string | undefined {

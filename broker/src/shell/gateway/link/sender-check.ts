@@ -46,7 +46,7 @@ export class SenderCheck {
     return this.#verdicts.get(sender.processId)?.refusal?.problem ?? '';
   }
 
-  /** Resolves with undefined if the commands of a sender count. One below feature level 3 names no process, and is believed. */
+  /** Resolves with undefined if the commands of a sender count. One that names no process is believed. */
   async refuse(sender: LinkSenderId | undefined, offered?: FleetList): Promise<Refusal | undefined> {
     if (sender === undefined) return undefined;
     const known = this.#verdicts.get(sender.processId);

@@ -1,6 +1,5 @@
 /** The flags that change what a model does. In a fleet, that must not depend on the cluster in which an instance runs. */
 import { entryOf, isLinked } from '../../../core/protocol/fleet-list.ts';
-import { FLEET_MEMORY_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import type { InstanceLimitOptions } from '../../../core/protocol/values/partition.ts';
 import { partition } from '../../../core/protocol/values/partition.ts';
 import { isSameZone } from '../../platform/time-zones.ts';
@@ -41,15 +40,11 @@ export interface SettingsProblem {
   readonly reason?: 'OTHER_SETTINGS';
 }
 
-/**
- * What is wrong with the settings of a member. `seen`: the clusters that answer, by id. Below the level that compares settings, a
- * fleet may have run with different ones for long, so its work stays divided as it was.
- */
+/** What is wrong with the settings of a member. `seen`: the clusters that answer, by id. */
 export function memberSettingsProblem(own: Inspection, seen: ReadonlyMap<number, Inspection>, homeId: number): SettingsProblem | undefined {
   const usual = usualMember([...seen.values()], homeId) ?? own;
   const text = settingsProblem(own, usual);
-  if (text !== undefined && !actsAlike(own, usual))
-    return own.report.level < FLEET_MEMORY_LEVEL ? { text } : { text, reason: 'OTHER_SETTINGS' };
+  if (text !== undefined && !actsAlike(own, usual)) return { text, reason: 'OTHER_SETTINGS' };
   const [zone, kept = ''] = [own.settings[TIME_ZONE], own.fleet?.keptZone];
   if (zone === undefined || kept === '' || isSameZone(zone, kept)) return text === undefined ? undefined : { text };
   return {
@@ -74,7 +69,7 @@ function actsAlike(one: Inspection, other: Inspection): boolean {
 export function agreedZone({ list, keptZone: kept }: Fleet, ownId: number, seen: ReadonlyMap<number, Inspection>): string | undefined {
   const own = seen.get(ownId);
   const zone = own?.settings[TIME_ZONE];
-  if (own === undefined || zone === undefined || own.report.level < FLEET_MEMORY_LEVEL) return undefined;
+  if (own === undefined || zone === undefined) return undefined;
   if (kept !== '' && isSameZone(kept, zone)) return undefined;
   const zones = list.clusters.filter(isLinked).map(({ id }) => seen.get(id)?.settings[TIME_ZONE]);
   return zones.every((other) => other !== undefined && isSameZone(other, zone)) ? zone : undefined;

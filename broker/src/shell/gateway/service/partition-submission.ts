@@ -6,7 +6,6 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
-import { FLEET_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import type { Answer, Partition } from '../../partition/replica/partition.ts';
 import type { Caller } from './authorization/caller.ts';
 import { limitedToTenants, refusalOfTarget, withScopes } from './authorization/command-limits.ts';
@@ -173,9 +172,9 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
 
   /** Keys of a partition that is gone, or of several partitions, may be former keys of one instance. */
   #refuseUnsent(refusal: Refusal): void {
-    const { router, cluster } = this.context;
+    const { router } = this.context;
     const key = this.rpc.keyOf?.(this.request) ?? 0n;
-    const canMove = partitionOfKey(key) > 0 && (cluster.upgrade?.level ?? 0) >= FLEET_LEVEL && followsMoves(this.rpc.operation);
+    const canMove = partitionOfKey(key) > 0 && followsMoves(this.rpc.operation);
     if (canMove && (isProblem(router.ofKey(key)) || new Set(keysOf(this.request, key).map(partitionOfKey)).size > 1))
       void this.follow(refusal, undefined);
     else this.end(refusal, undefined);

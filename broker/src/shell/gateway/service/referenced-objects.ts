@@ -1,7 +1,7 @@
 /** Lists the objects of the codec that running work or a backup needs. Callers delete the others, so the list is whole or refused. */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { OBJECT_PREFIX_DIGITS, OBJECT_REFERENCE_LEVEL } from '../../../core/protocol/values/object-reference.ts';
+import { OBJECT_PREFIX_DIGITS } from '../../../core/protocol/values/object-reference.ts';
 import type { FindReferencedObjectsRequest, FindReferencedObjectsResponse } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { ANY_OBJECT, RELEASES_KEPT_MS } from '../../downstream/read-model/object-releases.ts';
 import type { QuestionProblem } from '../../downstream/read-model/questions.ts';
@@ -27,13 +27,8 @@ export function partialViewDenial({ caller }: Requester): Refusal | undefined {
 
 /** Returns one page for all partitions of one cluster. */
 export async function objectsOfCluster({ after, releasedWithinMs }: ObjectSearch, context: GatewayContext): Promise<ObjectPage | Refusal> {
-  const { storeOwner, upgrade } = context.cluster;
+  const { storeOwner } = context.cluster;
   if (context.router.all.length === 0) return refuse(status.UNAVAILABLE, 'no partition is open yet');
-  if (upgrade !== undefined && upgrade.level < OBJECT_REFERENCE_LEVEL)
-    return refuse(
-      status.FAILED_PRECONDITION,
-      `below feature level ${OBJECT_REFERENCE_LEVEL}, nothing records which objects a backup needs: run 'millrace admin finalize'`,
-    );
   const page = await (releasedWithinMs > 0n ? released(after, Number(releasedWithinMs), context) : inState(after, context));
   return isProblem<Refusal>(page) ? page : { ...page, identities: storeOwner === undefined ? [] : [storeOwner] };
 }

@@ -1,12 +1,8 @@
 /** What the streams that a reader can resume have in common, whether gRPC or server-sent events carry them. */
 import { status } from '../../../core/protocol/status.ts';
-import { OUTPUT_LEVEL } from '../../../core/protocol/values/run-output.ts';
 import type { ServiceContext } from './gateway-context.ts';
 import { type Refusal, refuse } from './refusal.ts';
-import { runsLevelProblem } from './runs/run-history.ts';
 import type { Requester } from './submit.ts';
-
-export const FOLLOWING = { name: 'following runs', level: OUTPUT_LEVEL };
 
 /** Streams of one gateway. A reader that does not read keeps one response in memory. */
 const READERS_MAX = 10_000;
@@ -37,8 +33,6 @@ export async function serveStream<Response>(
   transport: { readonly gone: AbortSignal; send(response: Response, signal: AbortSignal): Promise<void> },
   context: ServiceContext,
 ): Promise<Refusal | undefined> {
-  const problem = runsLevelProblem(context, FOLLOWING);
-  if (problem !== undefined) return refuse(status.FAILED_PRECONDITION, problem);
   const count = (change: number): void => void readers.set(context, (readers.get(context) ?? 0) + change);
   if ((readers.get(context) ?? 0) >= READERS_MAX)
     return refuse(status.RESOURCE_EXHAUSTED, `Expected at most ${READERS_MAX} readers of runs at one gateway: retry later, or use another`);

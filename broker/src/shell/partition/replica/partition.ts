@@ -126,11 +126,11 @@ export interface JobSubscription {
   readonly timeoutMs: number;
   /** Names of the variables to send; all variables when empty. */
   readonly fetchVariables: readonly string[];
-  /** Whether each job gets a lease token. Below feature level 2 it gets none. */
+  /** Whether each job gets a lease token. */
   readonly withLease?: boolean | undefined;
   /** With lease tokens: an outcome without its token is accepted, too. */
   readonly isTokenOptional?: boolean | undefined;
-  /** Asks for fenced attempts, and an incident after so many lost leases in a row; 0: never. Ignored below feature level 3. */
+  /** Asks for fenced attempts, and an incident after so many lost leases in a row; 0: never. */
   readonly lostLeasesMax?: number | undefined;
   /** The worker can continue journals of the edition. */
   readonly servesEdition?: boolean | undefined;
@@ -191,10 +191,6 @@ export interface JobDemand {
    * if there are none now.
    */
   firstDelivery(): Promise<boolean>;
-  /** @deprecated Use `openCredits`. Only demands from `Broker.partitions` have it. */
-  readonly open?: number;
-  /** @deprecated Use `firstDelivery`. Only demands from `Broker.partitions` have it. */
-  probed?(): Promise<boolean>;
 }
 
 /** Reads committed records on request. */
@@ -237,7 +233,7 @@ export interface PartitionStatus {
   readonly isPaused?: boolean;
   /** Its data is damaged, and other replicas can give it a new copy. A restart does not help. */
   readonly needsCopy?: boolean;
-  /** The feature level in its state. Absent from a broker of 0.5.0 or earlier. */
+  /** The feature level in its state. */
   readonly level?: number;
   /** Of the deployment partition: how many partitions take commands since their number has changed. Absent during a change. */
   readonly partitionCount?: number;

@@ -89,7 +89,6 @@ export class Replica implements Partition, CommittedLog {
     this.#health = this.#contents.health;
     this.sender = new SnapshotSender({ timers, store: () => this.#contents.store, ended: (to) => this.consensus.snapshotEnded(to) });
     this.dispatch = new JobDispatch({
-      level: () => this.state.partition.level,
       countWaiting: (tenantId, type) => (this.#loop === undefined ? 0 : offeredJobs(this.state, tenantId, type)),
       contested: (tenantIds, type) => {
         const { lanes } = this.state.jobs;

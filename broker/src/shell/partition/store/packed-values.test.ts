@@ -9,7 +9,7 @@ import { job } from '../../../core/protocol/values/job.ts';
 import { PAGES } from './packed-values.ts';
 import { openRocksStore } from './rocksdb-store.ts';
 
-test('a store reads the rows and pages of both forms, and packs them only from feature level 4', async () => {
+test('a store packs rows and pages, and reads them as they were', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'millrace-packed-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const opened = await openRocksStore(folder);
@@ -17,15 +17,15 @@ test('a store reads the rows and pages of both forms, and packs them only from f
   const { store } = opened;
   const row = { state: 'ACTIVATED', value: job.codec.complete({ type: 'größe', deadline: 2 ** 42, customHeaders: { a: '😀' } }) };
   const page = { rows: [TABLES.variables, 1, { value: '1' }, TABLES.jobs, 2, row] };
-  for (const level of [3, 4]) {
+  for (const key of [3, 4]) {
     const changes = [
-      { table: TABLES.jobs, key: level, row },
-      { table: PAGES, key: level, row: page },
+      { table: TABLES.jobs, key, row },
+      { table: PAGES, key, row: page },
     ];
-    await store.commit({ position: level, level, changes });
+    await store.commit({ position: key, changes });
     const found = await store.read(changes);
     expect(JSON.stringify(found)).toBe(JSON.stringify([row, page]));
-    expect((found as readonly (typeof row)[])[0]?.value.result === job.codec.initial.result).toBe(level === 4);
+    expect((found as readonly (typeof row)[])[0]?.value.result === job.codec.initial.result).toBe(true);
   }
   const rows: object[] = [];
   await store.load((_table, _key, loaded) => rows.push(loaded));

@@ -1,5 +1,5 @@
 /**
- * The most numerous rows keep the value of a record, most of whose members have their defaults. From feature level 4, the store has that
+ * The most numerous rows keep the value of a record, most of whose members have their defaults. The store has that
  * value in the binary form of the log, which leaves them out. Decoded values then share the defaults, as new ones do.
  */
 
@@ -10,8 +10,6 @@ import { valueTypes } from '../../../core/protocol/value-types.ts';
 import { idHold } from '../../../core/protocol/values/run-id.ts';
 import type { Allocate } from './row-key.ts';
 import type { Row } from './state-store.ts';
-
-export const PACKED_VALUES_LEVEL = 4;
 
 /** Pages by process instance. Their `rows` have table, key and row of each row, one after the other. */
 export const PAGES = 1_000;

@@ -2,13 +2,13 @@
 
 import type RocksDB from 'rocksdb-native';
 import type { WriteBatch } from 'rocksdb-native';
-import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
+import { FIRST_LEVEL, LEVELS } from '../../../core/protocol/levels.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { turn } from '../../platform/event-loop.ts';
 import { explainRocksDbFailure } from '../../platform/system-requirements.ts';
 import { BatchMemory } from './batch-memory.ts';
 import { chunksOf, unpackRows } from './copied-rows.ts';
-import { PACKED_VALUES_LEVEL, packValues, unpackValues } from './packed-values.ts';
+import { packValues, unpackValues } from './packed-values.ts';
 import { openProblemKind } from './rocksdb-errors.ts';
 import { RocksFiles, writeBufferBytes } from './rocksdb-files.ts';
 import { decodeRow, encodeRow, RowCodec, type RowForm } from './row-codec.ts';
@@ -48,7 +48,7 @@ const LARGE_ROWS_PER_READ = 64;
  */
 export const STORE_FORMATS: readonly StoreFormat[] = [
   { level: FIRST_LEVEL, format: 4 },
-  { level: PACKED_VALUES_LEVEL, format: 5 },
+  { level: 4, format: 5 },
 ];
 
 interface StoreFormat {
@@ -185,7 +185,7 @@ class RocksStore implements StateStore {
       const { forms } = this.#codec;
       if (forms !== this.#storedForms) write.tryPut(encodeRowKey(META_TABLE, FORMS_NAME), encodeRow({ forms }));
       write.tryPut(encodeRowKey(META_TABLE, POSITION_NAME), uint64(batch.position));
-      const { format = 0 } = this.#formats.findLast(({ level }) => level <= (batch.level ?? FIRST_LEVEL)) ?? {};
+      const { format = 0 } = this.#formats.findLast(({ level }) => level <= Math.max(batch.level ?? 0, LEVELS.min)) ?? {};
       write.tryPut(encodeRowKey(META_TABLE, FORMAT_NAME), uint32(format));
       // The database takes about 1 us for each row before its own thread begins.
       if (batch.changes.length > ROWS_PER_TURN) await turn();
@@ -332,19 +332,19 @@ class RocksStore implements StateStore {
   }
 
   /** Encodes the rows in pieces, so that a large batch does not stop the partition meanwhile. */
-  async #addChanges(write: WriteBatch, { changes, level = FIRST_LEVEL }: StateBatch): Promise<void> {
+  async #addChanges(write: WriteBatch, { changes }: StateBatch): Promise<void> {
     // The batch before is written, or the disk has refused it.
     this.#memory.reset();
     for (let start = 0; start < changes.length; start += ROWS_PER_TURN) {
       if (start > 0) await turn();
-      changes.slice(start, start + ROWS_PER_TURN).forEach((change) => this.#addChange(write, change, level));
+      changes.slice(start, start + ROWS_PER_TURN).forEach((change) => this.#addChange(write, change));
     }
   }
 
-  #addChange(write: WriteBatch, { table, key, row }: StateBatch['changes'][number], level: number): void {
+  #addChange(write: WriteBatch, { table, key, row }: StateBatch['changes'][number]): void {
     const allocate = this.#allocate;
     const keyBytes = encodeRowKey(table, key, allocate);
-    if (row) write.tryPut(keyBytes, this.#codec.encode(level < PACKED_VALUES_LEVEL ? row : packValues(table, row, allocate), allocate));
+    if (row) write.tryPut(keyBytes, this.#codec.encode(packValues(table, row, allocate), allocate));
     else write.tryDelete(keyBytes);
   }
 

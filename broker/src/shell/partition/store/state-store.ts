@@ -30,7 +30,7 @@ export interface StateBatch {
    * other work goes on. The database then blocks the thread for about 1 us a row.
    */
   readonly changes: readonly RowChange[];
-  /** The feature level of the state. The store writes the format of that level. Default: the first one. */
+  /** The feature level of the state. The store writes the format of that level, or of the lowest one of this build. */
   readonly level?: number;
 }
 

@@ -2,12 +2,12 @@
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { BATCH_OPERATION_TYPES, type BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
+import { BATCH_OPERATION_TYPES, type BatchOperationType, LARGE_BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import { refusalOfScope } from '../../../gateway/service/authorization/command-limits.ts';
 import type { BatchControl } from '../../../gateway/service/batch-operations/batch-records.ts';
 import type { BatchPlan } from '../../../gateway/service/batch-operations/item-commands.ts';
 import type { ChosenItems } from '../../../gateway/service/batch-operations/item-list.ts';
-import { type Choice, chosenItems, itemsMaxOf } from '../../../gateway/service/batch-operations/items.ts';
+import { type Choice, chosenItems } from '../../../gateway/service/batch-operations/items.ts';
 import { sourcePartitions } from '../../../gateway/service/batch-operations/move-plan.ts';
 import { type BatchAction, batchScope, startBatch, type WrittenBatch } from '../../../gateway/service/batch-operations/start-batch.ts';
 import { type OperationName, operations } from '../../../gateway/service/operations.ts';
@@ -48,12 +48,11 @@ async function itemsOf(
   const source = type === 'MOVE_PROCESS_INSTANCE' ? await sourceOf(plan, request, context) : {};
   // An instance that has moved has a history at each of its places.
   const oldKeys = type === 'DELETE_PROCESS_INSTANCE' ? 'both' : 'followed';
-  const itemsMax = itemsMaxOf(context.gateway.cluster.upgrade?.level);
   const find = (chosen: Choice, within: typeof scope): Promise<ChosenItems> =>
     read(
       request,
       context,
-      (readModel, options) => chosenItems(readModel, type, chosen, itemsMax, { ...options, ...within, ...source }),
+      (readModel, options) => chosenItems(readModel, type, chosen, LARGE_BATCH_ITEMS_MAX, { ...options, ...within, ...source }),
       oldKeys,
     );
   const items = await find(choice, scope);

@@ -6,9 +6,6 @@ import type { Deletion } from '../../../../core/engine/state/partition-removal.t
 import { DamagedObject, getDocument, putDocument } from './objects.ts';
 import { type PartitionPlace, partitionFolder, sortable } from './timelines.ts';
 
-/** The feature level from which marks have {@link SiteSettings}. */
-export const SITE_SETTINGS_LEVEL = 3;
-
 /** What a standby compares with its own. */
 export interface SiteSettings {
   /** Values by flag, without secrets. */
@@ -16,9 +13,6 @@ export interface SiteSettings {
   /** The highest feature level of the release. */
   readonly levelMax: number;
 }
-
-/** The feature level from which marks have a `formerCount`. */
-export const FORMER_COUNT_LEVEL = 3;
 
 /** How many partitions the cluster had at a time. */
 export type Counted = Pick<Mark, 'partitionCount' | 'untilMs'>;

@@ -119,7 +119,7 @@ export class BaseSchedule {
   async #deleteOld(passedMs: number): Promise<void> {
     const { parts, replica, place } = this.#order;
     this.#isDeleting = true;
-    const run = { partitionCount: partitionCountOf(parts, replica), level: replica.state().partition.level, passedMs };
+    const run = { partitionCount: partitionCountOf(parts, replica), passedMs };
     await applyRetention(place, run, parts.settings).catch((error: unknown) =>
       this.#warn(`old objects of the archive cannot be deleted, and are tried again later: ${(error as Error).message}`),
     );

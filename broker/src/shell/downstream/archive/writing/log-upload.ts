@@ -7,7 +7,7 @@ import { beginsLog } from '../../../partition/replica/raft/raft-entries.ts';
 import { readCommitted } from '../../../partition/replica/records/record-reader.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import { putChunk } from '../format/log-chunks.ts';
-import { FORMER_COUNT_LEVEL, keepMark, type Mark, SITE_SETTINGS_LEVEL } from '../format/marks.ts';
+import { keepMark, type Mark } from '../format/marks.ts';
 import type { PartitionPlace } from '../format/timelines.ts';
 import { ArchiveError } from '../stores/archive-store.ts';
 import type { ArchiveEnd } from './archive-end.ts';
@@ -155,11 +155,11 @@ export class LogUpload {
   }
 
   #markOf({ counts = [], ...end }: ArchiveEnd): Mark {
-    const [{ flags }, { partition, removal }] = [this.#parts, this.#replica.state()];
-    const hasSettings = flags !== undefined && this.#place.partitionId === 1 && partition.level >= SITE_SETTINGS_LEVEL;
+    const [{ flags }, { removal }] = [this.#parts, this.#replica.state()];
+    const hasSettings = flags !== undefined && this.#place.partitionId === 1;
     const settings = hasSettings ? { flags, levelMax: LEVELS.max } : undefined;
     const partitionCount = partitionCountOf(this.#parts, this.#replica);
-    const hasFormer = this.#place.partitionId === 1 && partition.level >= FORMER_COUNT_LEVEL;
+    const hasFormer = this.#place.partitionId === 1;
     const formerCount = counts.find((count) => hasFormer && count !== undefined && count.partitionCount < partitionCount);
     return { ...end, partitionCount, formerCount, deletion: removal.deletion, settings };
   }

@@ -17,7 +17,7 @@ function mark(archive: WrittenArchive, partitionId: number, position: number, ti
 
 /** A run of the retention, after the leader has seen so many days pass. */
 function expire(archive: WrittenArchive, partitionId: number, partitionCount: number, days = 1): Promise<void> {
-  return applyRetention(archive.place(partitionId), { partitionCount, level: 3, passedMs: days * DAY * STEP_MS }, KEEP);
+  return applyRetention(archive.place(partitionId), { partitionCount, passedMs: days * DAY * STEP_MS }, KEEP);
 }
 
 /** The base of partition 2 is `delay` positions later than that of partition 1. */

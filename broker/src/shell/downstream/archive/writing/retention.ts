@@ -21,16 +21,11 @@ const UNFINISHED_MS_MAX = 86_400_000;
 /** Keys that are collected for one deletion. */
 const KEYS_MAX = 1_000;
 
-/** From this feature level on, every leader notes what it deletes. */
-const NOTES_LEVEL = 3;
-
 type Keep = Pick<ArchiveSettings, 'keepLogMs' | 'keepBasesMs'>;
 
 /** What a leader knows at a run of the retention. */
 export interface RetentionRun {
   readonly partitionCount: number;
-  /** The feature level in force. */
-  readonly level: number;
   /** Since its last run, by the monotonic clock; 0 at its first. In milliseconds. */
   readonly passedMs: number;
 }
@@ -44,7 +39,7 @@ interface OldBase {
 const ignore = (): void => undefined;
 
 /** Applies the retention to one partition. Partition 1 also deletes other timelines and partitions that have ended long ago. */
-export async function applyRetention(place: PartitionPlace, { partitionCount, level, passedMs }: RetentionRun, keep: Keep): Promise<void> {
+export async function applyRetention(place: PartitionPlace, { partitionCount, passedMs }: RetentionRun, keep: Keep): Promise<void> {
   const places = Array.from({ length: partitionCount }, (_, index) => ({ ...place, partitionId: index + 1 }));
   let newestMs = Number.POSITIVE_INFINITY;
   for (const other of places) newestMs = Math.min(newestMs, (await getMark(other))?.restorableMs ?? 0);
@@ -62,7 +57,7 @@ export async function applyRetention(place: PartitionPlace, { partitionCount, le
     moments,
     ended: place.partitionId === 1 ? await endsOfOthers(place, before?.ended ?? {}, totalMs) : {},
     deletedBefore: Math.max(before?.deletedBefore ?? 0, firstPosition),
-    notedFrom: level < NOTES_LEVEL ? undefined : (before?.notedFrom ?? bases.at(-1)?.firstLogPosition),
+    notedFrom: before?.notedFrom ?? bases.at(-1)?.firstLogPosition,
   };
   // They come first, so that a deletion that fails halfway leaves no hole that looks like a loss.
   await putRetentionNotes(place, notes);

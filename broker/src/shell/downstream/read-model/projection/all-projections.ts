@@ -1,25 +1,22 @@
 /** The table of projections, and the function that projects the records of the log. */
 
 import { ReusingBatchReader } from '../../../../core/protocol/batch-codec.ts';
-import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import { eventNumber, eventNumberOf, hasCaller } from '../../../../core/protocol/record-codec.ts';
 import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
-import { OBJECT_REFERENCE_LEVEL } from '../../../../core/protocol/values/object-reference.ts';
 import type { PackedRecords } from '../../../partition/replica/records/packed-records.ts';
-import { HAS_JOB_PHASES, HAS_RUNS } from '../meta.ts';
 import { batchOperations } from './batch-operations.ts';
 import { noteConditions, noteStackTrace } from './causes.ts';
 import { projectDeed } from './deeds.ts';
 import { decisionRequirements, decisions, evaluations, forms, processes, resources } from './definitions.ts';
 import { historyDeletions } from './deletions.ts';
 import { began, incidents, processInstanceCreations, processInstances, variables } from './instances.ts';
-import { JOB_PHASES_LEVEL, runEnded } from './job-phases.ts';
+import { runEnded } from './job-phases.ts';
 import { jobProgress, noteAttempt, noteLateResult } from './job-progress.ts';
 import { jobBatches, jobFailed, jobs, timers, userTaskBegan, userTasks } from './jobs.ts';
 import { foundEntries, journalEntries } from './journal.ts';
 import { messages, startSubscriptions, subscriptionBegan, subscriptions } from './messages.ts';
 import { instanceMoves } from './moves.ts';
-import { beginReleases, objectReferences, partitionRemovals, timelines } from './object-references.ts';
+import { objectReferences, partitionRemovals, timelines } from './object-references.ts';
 import { plainRuns } from './plain-runs.ts';
 import type { Project, Projection } from './projection.ts';
 import { foundRunStates, runStates } from './run-states.ts';
@@ -72,11 +69,8 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   TIMELINE: timelines,
   PARTITION_REMOVAL: partitionRemovals,
   PARTITION: {
-    CONFIGURED(tables, { value, timestampMs }) {
+    CONFIGURED(tables, { value }) {
       tables.level = Math.max(tables.level ?? 0, value.level);
-      if (value.level >= JOB_PHASES_LEVEL) tables.marks.add(HAS_JOB_PHASES);
-      if (value.level >= RUNS_LEVEL) tables.marks.add(HAS_RUNS);
-      if (value.level >= OBJECT_REFERENCE_LEVEL) beginReleases(tables, timestampMs);
     },
   },
 };

@@ -1,13 +1,10 @@
-/** Projects what explains a failure: the stack trace of a job, and the conditions of a gateway. Both need feature level 2. */
+/** Projects what explains a failure: the stack trace of a job, and the conditions of a gateway. */
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { HAS_CAUSES, remember } from '../meta.ts';
 import { change, type Statement } from '../statements.ts';
 import type { Tables } from './tables.ts';
 
-/**
- * The trace is noted with the number of its failure. So a later failure without one need not delete it, which it could
- * not do below level 2, where the column does not exist.
- */
+/** The trace is noted with the number of its failure, so a later failure without one need not delete it. */
 export function noteStackTrace(tables: Tables, { key, value }: RecordOf<'JOB'>): void {
   if (value.stackTrace === '') return;
   note(tables, change('UPDATE job SET stack_trace = ?2, traced_failure = failures WHERE key = ?1', [key, value.stackTrace]));
@@ -22,8 +19,6 @@ export function noteConditions(tables: Tables, { key, value }: RecordOf<'INCIDEN
 }
 
 function note(tables: Tables, statement: Statement): void {
-  // An earlier build may have projected the record that raised the level, without these columns.
-  tables.level = Math.max(tables.level ?? 0, 2);
   tables.add(statement);
   tables.add(remember(HAS_CAUSES, 1));
 }

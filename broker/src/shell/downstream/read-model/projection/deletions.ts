@@ -3,8 +3,8 @@ import { BATCH_OPERATION_TYPES } from '../../../../core/protocol/values/batch-op
 import { INSTANCE_STATES } from '../collections.ts';
 import { type Dialect, isAmong } from '../dialect.ts';
 import { releaseLongValues } from '../long-values.ts';
-import { HAS_SUSPENSIONS, NEEDS_REWRITE, remember } from '../meta.ts';
-import { tablesOfInstance } from '../schema.ts';
+import { NEEDS_REWRITE, remember } from '../meta.ts';
+import { TABLES_OF_INSTANCE } from '../schema.ts';
 import { change, type Statement } from '../statements.ts';
 import { deletePacks, hasPacks } from '../variable-packs.ts';
 import type { Projection } from './projection.ts';
@@ -20,12 +20,11 @@ const VARIABLES = '"variables":';
 
 export const historyDeletions: Projection<'HISTORY_DELETION'> = {
   DELETED(tables, { value: { processInstanceKey } }) {
-    if (tables.variables.sharesValues)
-      tables.add(releaseLongValues({ text: `instance IN (${FINISHED_TREE})`, parameters: [processInstanceKey] }));
+    tables.add(releaseLongValues({ text: `instance IN (${FINISHED_TREE})`, parameters: [processInstanceKey] }));
     tables.addFor((dialect) =>
       hasPacks(dialect, tables.marks) ? deletePacks({ text: FINISHED_TREE, parameters: [processInstanceKey] }) : [],
     );
-    for (const table of [...tablesOfInstance(tables.marks), ...(tables.marks.has(HAS_SUSPENSIONS) ? ['suspension'] : [])])
+    for (const table of [...TABLES_OF_INSTANCE, 'suspension'])
       tables.add(change(`DELETE FROM ${table} WHERE instance IN (${FINISHED_TREE})`, [processInstanceKey]));
     tables.add(change(`DELETE FROM instance WHERE key IN (${FINISHED_TREE})`, [processInstanceKey]));
   },

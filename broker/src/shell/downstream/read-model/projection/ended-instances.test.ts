@@ -1,8 +1,10 @@
 /** Rows of ended instances are written before their transaction ends. The history must be the same as without that. */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { BatchWriter } from '../../../../core/protocol/batch-codec.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import { LONG_VALUE_MIN, wholeValueSql } from '../long-values.ts';
+import { forget, HAS_VARIABLE_PACKS } from '../meta.ts';
 import { ReadModelWriter } from '../read-model-writer.ts';
 import { query } from '../statements.ts';
 import { event, inOrder, testDatabase } from '../test-database.suite.ts';
@@ -45,7 +47,9 @@ function pack(pieces: readonly (readonly AnyRecord[])[]) {
 async function openWriter() {
   const writer = (await ReadModelWriter.open(await open(), 1)) as ReadModelWriter;
   onTestFinished(() => writer.close());
-  const packed = pack([[event('PARTITION', 'CONFIGURED', -1, { level: 2 })]]);
+  // Which variables share a pack depends on the size of a transaction.
+  await writer.database.transaction(forget(HAS_VARIABLE_PACKS));
+  const packed = pack([[event('PARTITION', 'CONFIGURED', -1, { level: 5 })]]);
   await writer.write({ term: 1, firstPosition: 1, lastPosition: 1, snapshot: 'no', packed });
   return writer;
 }
@@ -61,7 +65,7 @@ test('only the rows of ended instances are written early', async () => {
   const tables = new Tables(1);
   for (const piece of pack([callerWithEndedChildren])) project(tables, piece, false);
   await writer.database.transaction(tables.writeEnded(writer.database.dialect));
-  expect((await rowsOf(writer)).map((rows) => rows.length)).toEqual([keys.length, keys.length, keys.length, 0, keys.length, 0]);
+  expect((await rowsOf(writer)).map((rows) => rows.length)).toEqual([keys.length, keys.length, keys.length, 0, keys.length, 1]);
   expect([...tables.jobs.createdKeys(), ...tables.variables.createdKeys()]).toEqual([CALLER + 2, CALLER + 3]);
 });
 

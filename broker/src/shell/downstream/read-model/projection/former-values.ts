@@ -7,8 +7,6 @@ import { fingerprintOf, idsIn, type JsonId, PATH_DIGITS } from '../json-ids.ts';
 import { wholeValueSql } from '../long-values.ts';
 import { query, type Statements } from '../statements.ts';
 
-/** The feature level from which the column exists. */
-export const FORMER_VALUES_LEVEL = 3;
 /** Longer values are not read, in UTF-16 units. Neither are lists, which loops overwrite with each item. */
 const VALUE_LENGTH_MAX = 4_096;
 /** A variable keeps its first fingerprints: so many in all, and so many of one path. */
@@ -41,8 +39,6 @@ export function withLostIds(kept: readonly string[], before: string, after: stri
 
 /** Those of one transaction. */
 export class FormerValues {
-  /** Whether the database has the column. */
-  isKept = false;
   /** The first new value of each variable that the database has. */
   readonly #firstValues = new Map<number, string>();
   readonly #lost = new Map<number, readonly string[]>();
@@ -61,7 +57,7 @@ export class FormerValues {
 
   /** Call it while the database has the former values. */
   *read(dialect: Dialect): Statements<void> {
-    if (!this.isKept || this.#firstValues.size === 0) return;
+    if (this.#firstValues.size === 0) return;
     const text = `SELECT key, former, CASE WHEN substr(x.value, 1, 1) = '[' THEN '[]' ELSE ${STORED_VALUE} END AS stored_value
       FROM variable x WHERE ${isAmong(dialect, 'key')}`;
     for (const row of yield query(text, [JSON.stringify([...this.#firstValues.keys()])])) {
@@ -75,7 +71,7 @@ export class FormerValues {
 
   /** Call it when the database has the new variables. */
   *write(dialect: Dialect): Statements<void> {
-    if (!this.isKept || this.#lost.size === 0) return;
+    if (this.#lost.size === 0) return;
     const changes = Array.from(this.#lost, ([key, all]): RowChange => [key, { former: all.join(' ') }]);
     yield* dialect.update('variable', changes);
   }

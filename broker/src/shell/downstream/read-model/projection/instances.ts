@@ -1,13 +1,12 @@
 /** Projects process instances, their elements, variables and incidents. */
 
 import { NO_CATCH_EVENT_FOUND } from '../../../../core/engine/events/job.ts';
-import { errorPattern, numberPattern } from '../../../../core/protocol/error-pattern.ts';
+import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { ERROR_TYPES } from '../../../../core/protocol/values/incident.ts';
 import { ELEMENT_TYPES } from '../../../../core/protocol/values/process-instance.ts';
 import { JOB_STATES } from '../collections.ts';
-import { HAS_RUNS } from '../meta.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
 import { instanceCreated } from './deeds.ts';
@@ -170,7 +169,7 @@ export const incidents: Projection<'INCIDENT'> = {
       type: ERROR_TYPES.indexOf(value.errorType),
       message: value.errorMessage,
       // Searches and batch operations select a group by it, so replicas of all builds must agree.
-      hash: textHash((tables.marks.has(HAS_RUNS) ? errorPattern : numberPattern)(value.errorMessage)),
+      hash: textHash(errorPattern(value.errorMessage)),
       state: 0,
       created: timestampMs,
       resolved: null,

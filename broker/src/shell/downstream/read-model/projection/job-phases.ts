@@ -1,16 +1,12 @@
 /**
  * Notes the phases of a job when they end. The row of the job has its last phase, so a job that succeeds at its first attempt
- * costs nothing here. Below feature level 3, nothing is noted.
+ * costs nothing here.
  */
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { isUntried } from '../../../../core/protocol/values/job.ts';
 import { attemptOfLastLease, JOB_PHASES, JOB_PHASES_MAX, RUN_ENDS } from '../job-phase-collection.ts';
-import { HAS_JOB_PHASES } from '../meta.ts';
 import { change, type SqlValue } from '../statements.ts';
 import { type Tables, textOrNull } from './tables.ts';
-
-/** The feature level of the table `job_phase`. */
-export const JOB_PHASES_LEVEL = 3;
 
 /** Characters of its message that each failure keeps. The job has the last one whole. */
 export const FAILURE_MESSAGE_LENGTH = 500;
@@ -44,10 +40,6 @@ const DELETE_OLDEST = `DELETE FROM job_phase WHERE instance = ?1 AND job = ?2 AN
   AND key <= (SELECT key FROM job_phase WHERE instance = ?1 AND job = ?2 ORDER BY key DESC LIMIT 1 OFFSET ${JOB_PHASES_MAX - 1})
   AND key != coalesce((SELECT key FROM job_phase WHERE instance = ?1 AND job = ?2 AND key > 0 AND phase = ${JOB_PHASES.indexOf('RUNNING')} ORDER BY key LIMIT 1), 0)`;
 
-export function keepsPhases(tables: Tables): boolean {
-  return tables.marks.has(HAS_JOB_PHASES);
-}
-
 /** Must come before the record changes the job. An outcome without a lease is a phase without a length. */
 export function runEnded(outcome: (typeof RUN_ENDS)[number]): (tables: Tables, record: RecordOf<'JOB'>) => void {
   return (tables, record) => {
@@ -76,7 +68,6 @@ export function pauseEnded(tables: Tables, record: RecordOf<'JOB'>, phase: 'SLEE
 type PhaseEnd = Pick<RecordOf<'JOB'>, 'key' | 'position' | 'timestampMs'> & { readonly value: { readonly processInstanceKey: number } };
 
 function phaseEnded(tables: Tables, record: PhaseEnd, phase: (typeof JOB_PHASES)[number], facts: readonly SqlValue[]): void {
-  if (!keepsPhases(tables)) return;
   const { key, position, value, timestampMs } = record;
   const row = [value.processInstanceKey, key, JOB_PHASES.indexOf(phase), timestampMs, ...facts];
   const { updated, deadline = null } = tables.jobs.written(key) ?? {};
@@ -90,8 +81,7 @@ function phaseEnded(tables: Tables, record: PhaseEnd, phase: (typeof JOB_PHASES)
 
 /** Changes a job whose phase goes on. */
 export function touchJob(tables: Tables, { key, timestampMs }: RecordOf<'JOB'>, members: Record<string, SqlValue>): void {
-  tables.jobs.change(key, { ...members, [keepsPhases(tables) ? 'touched' : 'updated']: timestampMs });
+  tables.jobs.change(key, { ...members, touched: timestampMs });
   // New rows are written without this column.
-  if (keepsPhases(tables) && tables.jobs.created(key) !== undefined)
-    tables.add(change('UPDATE job SET touched = ?2 WHERE key = ?1', [key, timestampMs]));
+  if (tables.jobs.created(key) !== undefined) tables.add(change('UPDATE job SET touched = ?2 WHERE key = ?1', [key, timestampMs]));
 }

@@ -1,9 +1,8 @@
-/** Projects the attempt, the progress and the log of a job. They need feature level 3. */
+/** Projects the attempt, the progress and the log of a job. */
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { LOG_LEVELS } from '../../../../core/protocol/values/job-progress.ts';
 import { JOB_LOG_LINES_MAX } from '../collections.ts';
-import { HAS_JOB_PROGRESS } from '../meta.ts';
-import { change, type Statement } from '../statements.ts';
+import { change } from '../statements.ts';
 import { checksumColumn, textChecksum } from '../text-checksums.ts';
 import type { Projection } from './projection.ts';
 import { type Tables, textOrNull } from './tables.ts';
@@ -23,13 +22,13 @@ const COUNT_LINES = `UPDATE job SET ${COUNTS} WHERE key = ?1`;
 const COUNT_WITH_PROGRESS = `UPDATE job SET ${COUNTS}, done = ?5, total = ?6, progress_message = ?7 WHERE key = ?1`;
 
 export function noteAttempt(tables: Tables, { key, value: { attempt } }: RecordOf<'JOB'>): void {
-  if (attempt > 1) note(tables, change(SET_ATTEMPT, [key, attempt]));
+  if (attempt > 1) tables.add(change(SET_ATTEMPT, [key, attempt]));
 }
 
 /** The end of a lease has counted an attempt that never begins if the late result is accepted. */
 export function noteLateResult(tables: Tables, { key, timestampMs, value }: RecordOf<'JOB'>): void {
   const mayBeLate = value.lostLeases > 0 || (value.deadline >= 0 && value.deadline <= timestampMs);
-  if (mayBeLate && tables.marks.has(HAS_JOB_PROGRESS)) tables.add(change(SET_ATTEMPT, [key, value.attempt > 1 ? value.attempt : null]));
+  if (mayBeLate) tables.add(change(SET_ATTEMPT, [key, value.attempt > 1 ? value.attempt : null]));
 }
 
 export const jobProgress: Projection<'JOB_PROGRESS'> = {
@@ -37,7 +36,7 @@ export const jobProgress: Projection<'JOB_PROGRESS'> = {
     const { processInstanceKey, processDefinitionKey, attempt, lines } = value;
     const counts = [key, lines.length, value.droppedLines, timestampMs];
     const progress = [value.done, value.total === 0 ? null : value.total, textOrNull(value.message)];
-    note(tables, value.hasProgress ? change(COUNT_WITH_PROGRESS, [...counts, ...progress]) : change(COUNT_LINES, counts));
+    tables.add(value.hasProgress ? change(COUNT_WITH_PROGRESS, [...counts, ...progress]) : change(COUNT_LINES, counts));
     for (const { level, message } of lines) {
       const row = [processInstanceKey, processDefinitionKey, key, attempt, LOG_LEVELS.indexOf(level), message, timestampMs];
       // An upgrade in this transaction may add the column.
@@ -48,10 +47,3 @@ export const jobProgress: Projection<'JOB_PROGRESS'> = {
     if (lines.length > 0) tables.add(change(DELETE_OLDEST, [key]));
   },
 };
-
-function note(tables: Tables, statement: Statement): void {
-  // An earlier build may have projected the record that raised the level, without these columns.
-  if (!tables.marks.has(HAS_JOB_PROGRESS)) tables.level = Math.max(tables.level ?? 0, 3);
-  tables.marks.add(HAS_JOB_PROGRESS);
-  tables.add(statement);
-}

@@ -4,7 +4,7 @@ import { isUntried, JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/pro
 import { BACKING_OFF, JOB_STATES, PARKED_JOB, UNPARKED_JOB, USER_TASK_STATES } from '../collections.ts';
 import { dateMs } from '../date-text.ts';
 import { change } from '../statements.ts';
-import { FAILURE_MESSAGE_LENGTH, keepsPhases, pauseEnded, touchJob } from './job-phases.ts';
+import { FAILURE_MESSAGE_LENGTH, pauseEnded, touchJob } from './job-phases.ts';
 import type { Project, Projection } from './projection.ts';
 import { jsonOrNull, keyOrNull, type Place, type Tables, textOrNull } from './tables.ts';
 
@@ -86,7 +86,7 @@ export const jobs: Projection<'JOB'> = {
     const retried = value.retries > 0 ? { retried: 1 } : {};
     const error_message = textOrNull(value.errorMessage);
     const { worker, retries } = value;
-    const state = JOB_STATES.indexOf('FAILED') + (value.recurringTime >= 0 && keepsPhases(tables) ? BACKING_OFF : 0);
+    const state = JOB_STATES.indexOf('FAILED') + (value.recurringTime >= 0 ? BACKING_OFF : 0);
     tables.jobs.change(key, { state, worker, retries, error_message, ...retried, deadline: null, updated: timestampMs });
     tables.add(change(ADD_FAILURE, [key, JSON.stringify(worker)]));
   },
@@ -98,14 +98,13 @@ export const jobs: Projection<'JOB'> = {
   RETRIES_UPDATED(tables, record) {
     const { key, value } = record;
     const before = tables.jobs.written(key)?.['state'];
-    const state = JOB_STATES.indexOf('RETRIES_UPDATED') + (value.recurringTime >= 0 && keepsPhases(tables) ? BACKING_OFF : 0);
+    const state = JOB_STATES.indexOf('RETRIES_UPDATED') + (value.recurringTime >= 0 ? BACKING_OFF : 0);
     if (before === undefined) tables.addFirst(change(`UPDATE job SET state = ?2 WHERE key = ?1 AND state != ${PARKED_JOB}`, [key, state]));
     else if (before !== PARKED_JOB) tables.jobs.change(key, { state });
     touchJob(tables, record, { retries: value.retries });
   },
   POSTPONED(tables, { key, value, timestampMs }) {
     if (value.handBacks > 0) tables.jobs.change(key, { error_message: textOrNull(value.errorMessage) });
-    if (!keepsPhases(tables)) return;
     const before = tables.jobs.written(key)?.['state'];
     if (before === undefined) tables.addFirst(change(`UPDATE job SET state = state + ${BACKING_OFF} WHERE key = ?1`, [key]));
     else tables.jobs.change(key, { state: Number(before) + BACKING_OFF });
@@ -154,8 +153,6 @@ export function jobFailed(tables: Tables, { position, intent, value, timestampMs
 
 function jobEnded(tables: Tables, { key, value, timestampMs }: RecordOf<'JOB'>, state: JobState): void {
   tables.jobs.change(key, { state: JOB_STATES.indexOf(state), worker: value.worker, ended: timestampMs });
-  // An older build, to which the broker may go back, reads the last change from this column alone.
-  if (!keepsPhases(tables)) tables.jobs.change(key, { updated: timestampMs });
 }
 
 /** A backoff or a delay has ended. */
@@ -166,7 +163,7 @@ function backoffEnded(tables: Tables, record: RecordOf<'JOB'>): void {
 }
 
 function offeredAgain(tables: Tables, record: RecordOf<'JOB'>): void {
-  waitsAgain(tables, record, keepsPhases(tables) ? UNPARKED_JOB : JOB_STATES.indexOf('CREATED'));
+  waitsAgain(tables, record, UNPARKED_JOB);
 }
 
 function waitsAgain(tables: Tables, { key, value, timestampMs }: RecordOf<'JOB'>, state: number): void {

@@ -2,10 +2,9 @@
 
 import { markOf } from '../../../../core/protocol/entry-values.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
-import { ENTRY_KINDS, ENTRY_TEXT_LENGTH_MAX, JOURNAL_LEVEL } from '../../../../core/protocol/values/journal.ts';
+import { ENTRY_KINDS, ENTRY_TEXT_LENGTH_MAX } from '../../../../core/protocol/values/journal.ts';
 import { ENTRY_STATES } from '../journal-collection.ts';
 import { outlineOf } from '../json-ids.ts';
-import { HAS_JOURNALS, HAS_REFERENCES } from '../meta.ts';
 import { change } from '../statements.ts';
 import type { Project, Projection } from './projection.ts';
 import { keyOrNull, type Tables, textOrNull } from './tables.ts';
@@ -22,9 +21,6 @@ const ADD_OUTLINE = `INSERT INTO journal_entry (key, instance, job, state, is_cu
 const DELETE = 'DELETE FROM journal_entry WHERE key = ?';
 
 const create: Project<'JOURNAL_ENTRY'> = (tables, { key, value: entry }) => {
-  // An earlier build may have projected the record that raised the level, without this table.
-  if (!tables.marks.has(HAS_JOURNALS)) tables.level = Math.max(tables.level ?? 0, JOURNAL_LEVEL);
-  tables.marks.add(HAS_JOURNALS);
   if (isEngineMark(entry)) return;
   if (entry.form === 'INPUTS' || entry.form === 'CHILD') {
     if (entry.value.length > '{}'.length)
@@ -78,7 +74,7 @@ function isEngineMark({ form }: Entry): boolean {
 
 /** An erasure must find an id behind the cut, too. */
 function noteOutline(tables: Tables, key: number, { value }: Entry): void {
-  if (value.length > ENTRY_TEXT_LENGTH_MAX && tables.marks.has(HAS_REFERENCES))
+  if (value.length > ENTRY_TEXT_LENGTH_MAX)
     tables.add(change('UPDATE journal_entry SET outline = ? WHERE key = ?', [outlineOf(value), key]));
 }
 

@@ -2,7 +2,7 @@
 import { ELEMENT_TYPES } from '../../../../core/protocol/values/process-instance.ts';
 import { collections, INSTANCE_STATES, JOB_STATES, USER_TASK_STATES } from '../collections.ts';
 import { type Dialect, isAmong, type RowChange } from '../dialect.ts';
-import { HAS_JOURNALS, HAS_MOVES, remember } from '../meta.ts';
+import { HAS_MOVES, remember } from '../meta.ts';
 import { change, query, type Statements } from '../statements.ts';
 import type { ElementCounts } from './element-counts.ts';
 
@@ -35,17 +35,17 @@ export class MovedRows {
     this.#arrived.push([key, { moved_from: String(formerKey) }]);
   }
 
-  /** The row of an arrived run begins with the arrival, so its enqueue time needs a column. That is there from feature level 5. */
+  /** The row of an arrived run begins with the arrival, so its enqueue time needs a column. */
   enqueued(key: number, atMs: number): void {
     this.#enqueued.push([key, { enqueued: atMs }]);
   }
 
   /** Must run after the rows of the transaction were written, and before the counts are. */
-  *write(dialect: Dialect, counts: ElementCounts, marks: ReadonlySet<string>): Statements<void> {
+  *write(dialect: Dialect, counts: ElementCounts): Statements<void> {
     if (this.#left.length + this.#arrived.length === 0) return;
     yield remember(HAS_MOVES, 1);
     for (const changes of [this.#arrived, this.#enqueued, this.#left]) if (changes.length > 0) yield* dialect.update('instance', changes);
-    if (this.#left.length > 0) yield* this.#endRows(dialect, counts, marks);
+    if (this.#left.length > 0) yield* this.#endRows(dialect, counts);
     this.clear();
   }
 
@@ -55,7 +55,7 @@ export class MovedRows {
     this.#enqueued = [];
   }
 
-  *#endRows(dialect: Dialect, counts: ElementCounts, marks: ReadonlySet<string>): Statements<void> {
+  *#endRows(dialect: Dialect, counts: ElementCounts): Statements<void> {
     const keys = [JSON.stringify(this.#left.map(([key]) => key))];
     const hasLeft = isAmong(dialect, 'instance');
     // The target counts these elements, so here they are neither active nor cancelled.
@@ -63,7 +63,7 @@ export class MovedRows {
       counts.of({ definition: Number(row['definition']), element: String(row['element']) }).activated--;
     // The target has the whole journal of a job that goes on there.
     const isOfOpenJob = 'EXISTS (SELECT 1 FROM job j WHERE j.key = journal_entry.job AND +j.ended IS NULL)';
-    if (marks.has(HAS_JOURNALS)) yield change(`DELETE FROM journal_entry WHERE ${hasLeft} AND ${isOfOpenJob}`, keys);
+    yield change(`DELETE FROM journal_entry WHERE ${hasLeft} AND ${isOfOpenJob}`, keys);
     for (const [table, changes, time, isOpen] of ENDS) {
       const leftAt = `(SELECT i.ended FROM instance i WHERE i.key = ${table}.instance)`;
       yield change(`UPDATE ${table} SET ${changes}, ${time} = ${leftAt} WHERE ${hasLeft} AND ${isOpen}`, keys);

@@ -1,6 +1,4 @@
 /** Projects the ends of references to objects, and the events by which such ends are lost. */
-import { PARTITIONS_PER_CLUSTER } from '../../../../core/protocol/key.ts';
-import { HAS_REFERENCES } from '../meta.ts';
 import { ANY_OBJECT, noteReleases } from '../object-releases.ts';
 import type { Projection } from './projection.ts';
 import type { Tables } from './tables.ts';
@@ -24,15 +22,6 @@ export const partitionRemovals: Projection<'PARTITION_REMOVAL'> = {
   DELETED: (tables, { timestampMs }) => release(tables, [ANY_OBJECT], timestampMs),
 };
 
-/** The partition has a level that records releases. If it had a process before, earlier backups may need objects without a record. */
-export function beginReleases(tables: Tables, atMs: number): void {
-  if (tables.marks.has(HAS_REFERENCES)) return;
-  tables.marks.add(HAS_REFERENCES);
-  // The first partition speaks for all, since one that is added gets copies of processes.
-  if (tables.partition % PARTITIONS_PER_CLUSTER === 1)
-    tables.addFor((dialect) => [noteReleases(dialect, [ANY_OBJECT], atMs, 'EXISTS (SELECT 1 FROM definition)')]);
-}
-
 function release(tables: Tables, prefixes: readonly number[], atMs: number): void {
-  if (tables.marks.has(HAS_REFERENCES)) tables.addFor((dialect) => [noteReleases(dialect, prefixes, atMs)]);
+  tables.addFor((dialect) => [noteReleases(dialect, prefixes, atMs)]);
 }

@@ -22,8 +22,7 @@ export function splitRows<R>(rows: ReadonlyMap<number, R>, isTaken: (row: R) => 
 /** The rows of one table, by key. `R` has the columns as members. */
 export class RowBuffer<R extends { readonly [C in keyof R]: SqlValue }> {
   readonly #table: string;
-  readonly #first: Columns;
-  #columns: Columns;
+  readonly #columns: Columns;
   #created = new Map<number, R>();
   #changed = new Map<number, Partial<R>>();
   #increased = new Map<string, { readonly key: number; readonly column: string; by: number }>();
@@ -33,14 +32,7 @@ export class RowBuffer<R extends { readonly [C in keyof R]: SqlValue }> {
 
   constructor(table: string, columns: ColumnsOf<R>) {
     this.#table = table;
-    this.#first = this.#columns = columns;
-  }
-
-  /** Says whether the database has a common column that an upgrade adds. A table can have one such. */
-  useLaterColumn(column: keyof R & string, isThere: boolean): void {
-    // A dialect keeps its statements by the identity of their columns.
-    if (isThere === (this.#columns !== this.#first)) return;
-    this.#columns = isThere ? { ...this.#first, common: [...this.#first.common, column] } : this.#first;
+    this.#columns = columns;
   }
 
   /** Number of rows that the next {@link write} touches. */

@@ -1,10 +1,8 @@
-/** Copies into the row of a job the state that the engine gives its run. The column is there from feature level 5. */
+/** Copies into the row of a job the state that the engine gives its run. */
 import type { JobState } from '../../../../core/engine/state/jobs.ts';
 import { dueAtOf, JOB_STATE_AFTER, lacksWorker, runStateOf } from '../../../../core/engine/state/run-state.ts';
 import type { Value, ValueTypeName } from '../../../../core/protocol/value-types.ts';
 import { job } from '../../../../core/protocol/values/job.ts';
-import { FILL_RUN_STATES } from '../legacy-run-state.ts';
-import { HAS_RUN_STATES } from '../meta.ts';
 import { LACKS_WORKER, runStateNumber } from '../run-collection.ts';
 import { change } from '../statements.ts';
 import type { Project, Projection } from './projection.ts';
@@ -12,15 +10,13 @@ import type { Tables } from './tables.ts';
 
 type Projections = { readonly [T in ValueTypeName]?: Projection<T> };
 
-const RUN_STATES_LEVEL = 5;
-
 const COUNT_FAILURE = 'UPDATE job SET failing = coalesce(failing, 0) + 1 WHERE key = ?1';
 const SET_RETRY_DUE = 'UPDATE job SET retry_due = ?2 WHERE key = ?1';
 const FORGET_FAILURES = 'UPDATE job SET failing = NULL WHERE key = ?1 AND failing IS NOT NULL';
 
 /** Events of other value types do not have the job. They end its delay, if it had one. */
 function note(tables: Tables, jobKey: number, state: JobState, value: Value<'JOB'> = job.codec.initial): void {
-  if (jobKey < 0 || !tables.marks.has(HAS_RUN_STATES)) return;
+  if (jobKey < 0) return;
   const runState = runStateOf({ state, value });
   const run_state = runStateNumber(runState) + (lacksWorker({ state, value }) ? LACKS_WORKER : 0);
   const created = tables.jobs.created(jobKey);
@@ -30,7 +26,7 @@ function note(tables: Tables, jobKey: number, state: JobState, value: Value<'JOB
 }
 
 function countFailure(tables: Tables, jobKey: number, hasFailed: boolean): void {
-  if (jobKey >= 0 && tables.marks.has(HAS_RUN_STATES)) tables.add(change(hasFailed ? COUNT_FAILURE : FORGET_FAILURES, [jobKey]));
+  if (jobKey >= 0) tables.add(change(hasFailed ? COUNT_FAILURE : FORGET_FAILURES, [jobKey]));
 }
 
 const ofJobs = Object.entries(JOB_STATE_AFTER).map(([intent, after]): [string, Project<'JOB'>] => [
@@ -59,14 +55,6 @@ export const runStates: Projections = {
     },
   },
   HELD_COMMAND: { HELD: (tables, { value }) => note(tables, value.kind === 'OUTCOME' ? value.targetKey : -1, 'REPORTED') },
-  PARTITION: {
-    CONFIGURED(tables, { value }) {
-      if (value.level < RUN_STATES_LEVEL || tables.marks.has(HAS_RUN_STATES)) return;
-      tables.marks.add(HAS_RUN_STATES);
-      // Not with the upgrade, which comes before the earlier changes of this transaction.
-      tables.add(change(FILL_RUN_STATES));
-    },
-  },
 };
 
 /** A snapshot tells a leased job as created, with its deadline. */

@@ -2,12 +2,10 @@
 
 import { markOf } from '../../../../core/protocol/entry-values.ts';
 import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
-import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { isUntried } from '../../../../core/protocol/values/job.ts';
 import { hasRunDefaults, jobOptions, RUN_KEEP_MS_MIN } from '../../../../core/protocol/values/job-options.ts';
 import { isOutdatedBy } from '../../../../core/protocol/values/run.ts';
-import { HAS_RUNS } from '../meta.ts';
 import { supersedeEarlierRuns, supersedeRun } from '../retention.ts';
 import type { StoredRunOptions } from '../run-collection.ts';
 import { change } from '../statements.ts';
@@ -57,15 +55,12 @@ export const runs: Projection<'RUN'> = {
   INHERITED: (tables, { key, value }) => tables.add(change(INHERIT, [key, value.processInstanceKey, markOf('MESSAGE')])),
   DELETED(tables, { key }) {
     // Otherwise its id would name an earlier run, which a bulk retry would repeat, and a repeated deletion would delete.
-    needTable(tables);
     tables.addFor((dialect) => supersedeEarlierRuns(dialect, [key]));
   },
   SUPERSEDED(tables, { key, value }) {
-    needTable(tables);
     tables.add(supersedeRun(key, isOutdatedBy(value.states)));
   },
   LINKED(tables, { key, value }) {
-    needTable(tables);
     tables.add(change(LINK, [String(value.otherKey), key]));
   },
 };
@@ -103,7 +98,6 @@ export function runCanceled(tables: Tables, { value: { run, processInstanceKey }
 }
 
 function keepOptions(tables: Tables, { processInstanceKey: key, run, backoffFromMs, backoffToMs }: Job['value']): void {
-  needTable(tables);
   const options: StoredRunOptions = [
     run.attempts,
     backoffFromMs,
@@ -122,10 +116,4 @@ function keepOptions(tables: Tables, { processInstanceKey: key, run, backoffFrom
     failed: 0,
     queue: run.queue || null,
   });
-}
-
-/** The record that raised the level may be in this transaction. */
-function needTable(tables: Tables): void {
-  if (!tables.marks.has(HAS_RUNS)) tables.level = Math.max(tables.level ?? 0, RUNS_LEVEL);
-  tables.marks.add(HAS_RUNS);
 }

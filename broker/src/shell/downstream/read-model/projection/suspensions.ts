@@ -56,7 +56,6 @@ function suspended(tables: Tables, record: Record): void {
     ),
   );
   tables.add(remember(HAS_SUSPENSIONS, 1));
-  tables.marks.add(HAS_SUSPENSIONS);
   cleanUp(tables, timestampMs);
 }
 

@@ -1,6 +1,5 @@
 /** The changes of one transaction, in all tables that belong to instances, and what they need to look up. */
 import type { Dialect } from '../dialect.ts';
-import { HAS_RUN_STATES, HAS_TIME_SUMS } from '../meta.ts';
 import { indexRunTags } from '../run-tags.ts';
 import { change, type SqlValue, type Statement, type Statements } from '../statements.ts';
 import { checksumColumn, textChecksum } from '../text-checksums.ts';
@@ -120,6 +119,7 @@ export class Tables {
       'headers',
       'priority',
       'tags',
+      'run_state',
     ],
     ['deadline', 'created', 'updated', 'ended'],
     ['created'],
@@ -208,18 +208,16 @@ export class Tables {
 
   /** Writes all changes into the current transaction of the database. */
   *write(dialect: Dialect, isSnapshot = false): Statements<void> {
-    this.jobs.useLaterColumn('run_state', this.marks.has(HAS_RUN_STATES));
     yield* this.#lookups.resolve(this, dialect);
     // A row that was there before a snapshot keeps its own start.
     if (!isSnapshot) this.#keepStarts();
     if (this.#ended.size > 0 && hasPacks(dialect, this.marks)) yield* this.variables.writeFinal(dialect, this.#ended, true);
     this.#ended = new Set();
     yield* this.#addedFirst.splice(0);
-    if (!this.marks.has(HAS_TIME_SUMS)) this.sums.clear();
     yield* this.sums.stopwatches.resolve(dialect);
     for (const buffer of this.#buffers) yield* buffer.write(dialect, isSnapshot);
     yield* this.sums.countLeft(dialect);
-    yield* this.moves.write(dialect, this.counts, this.marks);
+    yield* this.moves.write(dialect, this.counts);
     yield* this.counts.write(dialect);
     for (const added of this.#added) yield* typeof added === 'function' ? added(dialect) : [added];
     this.#added = [];
@@ -234,9 +232,7 @@ export class Tables {
   *writeEnded(dialect: Dialect): Statements<void> {
     yield* this.variables.documents.writeMany(dialect);
     const ended = this.#ended;
-    // While a level is named, the marks may be ahead of the tables.
-    if (ended.size < ENDED_INSTANCES_MAX || (this.level !== undefined && this.marks.has(HAS_RUN_STATES))) return;
-    this.jobs.useLaterColumn('run_state', this.marks.has(HAS_RUN_STATES));
+    if (ended.size < ENDED_INSTANCES_MAX) return;
     this.#ended = new Set();
     yield* this.#lookups.inherit(this, dialect);
     yield* this.instances.writeFinal(dialect, (row) => row.ended !== null);

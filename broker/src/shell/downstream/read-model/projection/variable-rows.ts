@@ -16,9 +16,8 @@ import { splitRows } from './row-buffer.ts';
 /** Most long values whose rows are remembered. A copy of an older one gets a row of its own, which the next copies share. */
 export const RECENT_VALUES_MAX = 2_000;
 
-const COLUMNS: Columns = { own: ['key', 'instance', 'scope', 'value', 'plain', 'digest'], common: ['name'] };
-const SHARING_COLUMNS: Columns = { ...COLUMNS, own: [...COLUMNS.own, 'long_value'] };
-const CHECKED_COLUMNS: Columns = { ...COLUMNS, own: [...SHARING_COLUMNS.own, 'checksum'] };
+const COLUMNS: Columns = { own: ['key', 'instance', 'scope', 'value', 'plain', 'digest', 'long_value'], common: ['name'] };
+const CHECKED_COLUMNS: Columns = { ...COLUMNS, own: [...COLUMNS.own, 'checksum'] };
 const VALUE_COLUMNS: Columns = { own: ['key', 'value'], common: [] };
 
 type Row = SqlRow & { value: string };
@@ -42,8 +41,6 @@ function rowsOfInput({ instance, document }: SqlRow): readonly NewRow[] {
 }
 
 export class VariableRows {
-  /** Whether the database has the table of `long-values.ts`. */
-  sharesValues = false;
   /** See `hasChecksums`. */
   hasChecksums = false;
   readonly former = new FormerValues();
@@ -74,7 +71,7 @@ export class VariableRows {
     if (created === undefined) this.#changedNames.set(key, name);
     this.former.overwritten(key, (created ?? this.#changed.get(key))?.value, value);
     if (created !== undefined) created.value = value;
-    else this.#changed.set(key, { value, plain: null, digest: null, ...(this.sharesValues && { long_value: null }) });
+    else this.#changed.set(key, { value, plain: null, digest: null, long_value: null });
   }
 
   delete(key: number): void {
@@ -88,8 +85,7 @@ export class VariableRows {
     yield* this.documents.write(dialect, (inputs) => this.#writeNew(dialect, inputs.flatMap(rowsOfInput)));
     yield* this.former.read(dialect);
     const replaced = [...this.#changed.keys(), ...this.#deleted, ...(isSnapshot ? this.#created.keys() : [])];
-    if (this.sharesValues && replaced.length > 0)
-      yield releaseLongValues({ text: isAmong(dialect, 'key'), parameters: [JSON.stringify(replaced)] });
+    if (replaced.length > 0) yield releaseLongValues({ text: isAmong(dialect, 'key'), parameters: [JSON.stringify(replaced)] });
     if (this.#deleted.length > 0) yield change(`DELETE FROM variable WHERE ${isAmong(dialect, 'key')}`, [JSON.stringify(this.#deleted)]);
     yield* this.#writeNew(dialect, [...this.#created.values()]);
     if (this.hasChecksums)
@@ -135,7 +131,7 @@ export class VariableRows {
 
   #insert(dialect: Dialect, rows: readonly Row[]): Iterable<Statement> {
     if (this.hasChecksums) return dialect.insert('variable', CHECKED_COLUMNS, rows);
-    return dialect.insert('variable', this.sharesValues ? SHARING_COLUMNS : COLUMNS, rows);
+    return dialect.insert('variable', COLUMNS, rows);
   }
 
   /** Call it while the rows have their whole values. */
@@ -148,7 +144,7 @@ export class VariableRows {
     const forms = new KnownForms();
     const long: Row[] = [];
     for (const row of rows) {
-      if (this.sharesValues && row.value.length >= LONG_VALUE_MIN) long.push(row);
+      if (row.value.length >= LONG_VALUE_MIN) long.push(row);
       else ({ plain: row['plain'], digest: row['digest'] } = forms.of(row.value));
     }
     if (long.length > 0) yield* this.#share(dialect, long);

@@ -1,4 +1,4 @@
-/** Where stack traces and the conditions of gateways are. `later-columns.ts` fills in the placeholders. */
+/** Where stack traces and the conditions of gateways are. */
 
 function rowsOf(table: string, condition: string): { from: string; key: string; tenant: string } {
   return {
@@ -11,6 +11,9 @@ function rowsOf(table: string, condition: string): { from: string; key: string; 
 const place = { processInstanceKey: 'x.instance', tenantId: 'd.tenant' };
 
 export const causeSources = {
-  stackTraces: { ...rowsOf('job', ':hasStackTrace'), columns: { jobKey: 'x.key', stackTrace: ':stackTrace', ...place } },
-  gatewayConditions: { ...rowsOf('incident', ':hasConditions'), columns: { incidentKey: 'x.key', conditions: ':conditions', ...place } },
+  stackTraces: { ...rowsOf('job', 'traced_failure = failures'), columns: { jobKey: 'x.key', stackTrace: 'x.stack_trace', ...place } },
+  gatewayConditions: {
+    ...rowsOf('incident', 'conditions IS NOT NULL'),
+    columns: { incidentKey: 'x.key', conditions: 'x.conditions', ...place },
+  },
 };

@@ -2,6 +2,7 @@
 
 import { BATCH_OPERATION_STATES } from '../../../../core/protocol/values/batch-operation.ts';
 import { BATCH_ITEM_STATES, type CollectionName, type Fields } from '../collections.ts';
+import { wholeValueSql } from '../long-values.ts';
 import { objectReleaseSource } from '../object-releases.ts';
 import { batchPlaceSql, partKeySql } from '../part-keys.ts';
 import { causeSources } from './cause-sql.ts';
@@ -56,7 +57,7 @@ export const FILTER_COLUMNS: { readonly [C in CollectionName]?: Readonly<Record<
     hasRetriesLeft: 'EXISTS (SELECT 1 FROM job j WHERE j.instance = x.key AND j.retried = 1 AND j.ended IS NULL)',
     isSuspendedItself: ':isSuspendedItself',
   },
-  variables: { formerValues: ':formerValues' },
+  variables: { formerValues: 'x.former' },
   incidents: { errorHashCode: 'x.hash' },
   jobs: { businessId },
   userTasks: { businessId },
@@ -134,8 +135,8 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       businessId: 'x.business',
       tenantId: 'd.tenant',
       isEndUnknown: 'x.end_unknown = 1',
-      movedToKey: ':movedTo',
-      movedFromKey: ':movedFrom',
+      movedToKey: 'x.moved_to',
+      movedFromKey: 'x.moved_from',
     },
   },
   elementInstances: {
@@ -164,8 +165,8 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
     columns: {
       variableKey: 'x.key',
       name: 'x.name',
-      value: 'x.:value',
-      isTruncated: `length(substr(x.:value, 1, ${VALUE_CHARACTERS_MAX + 1})) > ${VALUE_CHARACTERS_MAX}`,
+      value: wholeValueSql('x'),
+      isTruncated: `length(substr(${wholeValueSql('x')}, 1, ${VALUE_CHARACTERS_MAX + 1})) > ${VALUE_CHARACTERS_MAX}`,
       scopeKey: 'x.scope',
       processInstanceKey: 'x.instance',
       rootProcessInstanceKey: 'coalesce(i.root, x.instance)',
@@ -210,7 +211,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       failureCount: 'coalesce(x.failures, 0)',
       failedWorkers: 'x.failed_workers',
       timeoutCount: 'coalesce(x.timeouts, 0)',
-      attempt: ':attempt',
+      attempt: 'coalesce(x.attempt, 1)',
     },
   },
   userTasks: {

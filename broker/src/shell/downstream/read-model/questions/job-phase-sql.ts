@@ -1,4 +1,4 @@
-/** Where the phases of jobs are. `later-columns.ts` fills in the placeholders. */
+/** Where the phases of jobs are. */
 import { BACKING_OFF, JOB_STATES, PARKED_JOB, UNPARKED_JOB } from '../collections.ts';
 import { JOB_PHASES } from '../job-phase-collection.ts';
 
@@ -14,7 +14,7 @@ const IS_STOPPED = `x.state = ${JOB_STATES.indexOf('FAILED')} AND x.retries <= 0
 /** The columns of the job `x` that follow from its phase. */
 export const jobPhaseColumns = {
   state: `CASE WHEN x.state % ${BACKING_OFF} IN (${PARKED_JOB}, ${UNPARKED_JOB}) THEN 0 ELSE x.state % ${BACKING_OFF} END`,
-  lastUpdateTime: later('x.ended', later(':touched', 'x.updated')),
+  lastUpdateTime: later('x.ended', later('x.touched', 'x.updated')),
   isParked: `x.state = ${PARKED_JOB}`,
   phase: `CASE WHEN x.ended IS NOT NULL THEN NULL WHEN x.state = ${PARKED_JOB} THEN ${numberOf('SLEEPING')}
     WHEN x.deadline IS NOT NULL THEN ${numberOf('RUNNING')} WHEN ${IS_STOPPED} THEN ${numberOf('STOPPED')}
@@ -23,7 +23,7 @@ export const jobPhaseColumns = {
 };
 
 export const jobPhaseSource = {
-  from: 'job xj JOIN :jobPhases x ON x.instance = xj.instance AND x.job = xj.key LEFT JOIN definition d ON d.key = xj.definition',
+  from: 'job xj JOIN job_phase x ON x.instance = xj.instance AND x.job = xj.key LEFT JOIN definition d ON d.key = xj.definition',
   key: 'x.key',
   tenant: 'd.tenant',
   columns: {

@@ -1,4 +1,7 @@
-/** Where the progress and the logs of jobs are. `later-columns.ts` fills in the placeholders. */
+/** Where the progress and the logs of jobs are. */
+
+export const REPORTED_JOBS = '(SELECT * FROM job WHERE reported IS NOT NULL)';
+
 import { JOB_LOG_LINES_MAX } from '../collections.ts';
 
 function rowsOf(placeholder: string): { from: string; key: string; tenant: string } {
@@ -9,7 +12,7 @@ const place = { processInstanceKey: 'x.instance', tenantId: 'd.tenant' };
 
 export const jobProgressSources = {
   jobProgress: {
-    ...rowsOf(':reportedJobs'),
+    ...rowsOf(REPORTED_JOBS),
     columns: {
       jobKey: 'x.key',
       done: 'x.done',
@@ -21,7 +24,7 @@ export const jobProgressSources = {
     },
   },
   jobLogs: {
-    ...rowsOf(':jobLog'),
+    ...rowsOf('job_log'),
     columns: { lineKey: 'x.key', jobKey: 'x.job', attempt: 'x.attempt', level: 'x.level', message: 'x.message', time: 'x.at', ...place },
   },
 };

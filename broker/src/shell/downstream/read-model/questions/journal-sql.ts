@@ -1,7 +1,7 @@
-/** Where the entries of journals are. They have the place of their job. `later-columns.ts` fills in the placeholder. */
+/** Where the entries of journals are. They have the place of their job. */
 
 export const journalSource = {
-  from: 'job xj JOIN :journalEntries x ON x.instance = xj.instance AND x.job = xj.key LEFT JOIN definition d ON d.key = xj.definition',
+  from: 'job xj JOIN journal_entry x ON x.instance = xj.instance AND x.job = xj.key LEFT JOIN definition d ON d.key = xj.definition',
   key: 'x.key',
   tenant: 'd.tenant',
   columns: {
@@ -30,8 +30,8 @@ export const journalSource = {
 };
 
 export const cutEntrySource = {
-  from: ':cutEntries x LEFT JOIN instance i ON i.key = x.instance LEFT JOIN definition d ON d.key = i.definition',
+  from: '(SELECT * FROM journal_entry WHERE is_cut = 1) x LEFT JOIN instance i ON i.key = x.instance LEFT JOIN definition d ON d.key = i.definition',
   key: 'x.key',
   tenant: 'd.tenant',
-  columns: { entryKey: 'x.key', outline: ':outline', processInstanceKey: 'x.instance', tenantId: 'd.tenant' },
+  columns: { entryKey: 'x.key', outline: 'x.outline', processInstanceKey: 'x.instance', tenantId: 'd.tenant' },
 };

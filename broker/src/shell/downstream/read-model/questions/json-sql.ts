@@ -40,7 +40,7 @@ export function jsonSql(
   sql: string,
   test: Exclude<Test, { operator: '$exists' }>,
 ): Result {
-  const [table] = sql.split('.');
+  const [, table] = /(\w+)\./.exec(sql) ?? [];
   const plain = `coalesce(${table}.plain, ${sql})`;
   if ('values' in test) {
     const forms = test.values.map(operandForms);

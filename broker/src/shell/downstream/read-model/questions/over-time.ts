@@ -2,7 +2,7 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { boundOf, type Durations, durationsOf } from '../../../../summaries/durations.ts';
 import { dateMs } from '../date-text.ts';
-import { HAS_TIME_SUMS, remembered, SUMS_INCOMPLETE_UNTIL } from '../meta.ts';
+import { remembered, SUMS_INCOMPLETE_UNTIL } from '../meta.ts';
 import type { QuestionProblem } from '../questions.ts';
 import { query, type Sql, type SqlRow, type Statement } from '../statements.ts';
 import { IS_STOPPED_BY_ERROR } from '../time-sums/open-jobs-sql.ts';
@@ -29,7 +29,6 @@ export function* overTime(_numbers: PartitionNumbers, about: OverTime['about'], 
   const intervals = intervalsOf(about);
   if (isProblem<QuestionProblem>(intervals)) return intervals;
   const marks = yield* remembered();
-  if (!marks.has(HAS_TIME_SUMS)) return invalid("sums over time need feature level 3: run 'millrace admin finalize'");
   const { processDefinitionId, tenantId, jobType } = about;
   const visible = yield* condition('processDefinitions', { processDefinitionId, tenantId });
   if (isProblem<QuestionProblem>(visible)) return visible;

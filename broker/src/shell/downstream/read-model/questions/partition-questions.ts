@@ -3,7 +3,8 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type CollectionName, collections } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
-import { COMPLETE_SINCE, readNumber, remembered } from '../meta.ts';
+import { wholeValueSql } from '../long-values.ts';
+import { COMPLETE_SINCE, HAS_RUN_STATES, readNumber, remembered } from '../meta.ts';
 import { checkOutcomes } from '../outcome-check.ts';
 import type { QuestionOptions, QuestionProblem, Search } from '../questions.ts';
 import { DOCUMENTS_PER_READ, hasDocuments, readDocuments } from '../run-documents.ts';
@@ -17,7 +18,6 @@ import { documentMatches } from './document-matches.ts';
 import { documentRows } from './document-sql.ts';
 import { filterSql } from './filter-sql.ts';
 import type { Condition } from './grouped-counts.ts';
-import { withLaterColumns } from './later-columns.ts';
 import { beyondSql, type Order, orderOf, orderSql, type Place, readCursor, selectedOrderSql } from './order.ts';
 import { packRows, rowsOfFilter, type SharedRows } from './pack-sql.ts';
 import { withRunCandidates } from './run-candidates.ts';
@@ -38,6 +38,7 @@ const LIMIT_DEFAULT = 100;
 /** The items of a partition come with their places if they have at most their share of this, or at most this each; bytes. */
 const INLINE_BYTES_MAX = 1024 * 1024;
 const SMALL_ITEM_BYTES = 1024;
+const NOT_UPGRADED: QuestionProblem = { kind: 'unavailable', problem: 'the history of an old release is being upgraded: repeat the call' };
 const NO_TOTAL = { count: 0, hasMore: false };
 const BY_KEY: Order = { columns: [], isDescending: false };
 
@@ -46,7 +47,7 @@ export interface PlacedItem {
   /** Absent if it is large: the question `items` gets it, when it is known to be on the page. */
   readonly item?: Readonly<Record<string, unknown>>;
   readonly place: Place;
-  /** The size of its texts. Older brokers do not send it. */
+  /** The size of its texts. */
   readonly bytes?: number;
 }
 
@@ -99,14 +100,15 @@ export class PartitionQuestions {
     visible: QuestionOptions['visible'],
   ): Statements<{ readonly answer: Answers[keyof Answers] | QuestionProblem; readonly completeSinceMs: number | undefined }> {
     const known = yield* remembered();
+    // A shared database is upgraded by the leader of its partition, which may not have started yet.
+    if (!known.has(HAS_RUN_STATES)) return { answer: NOT_UPGRADED, completeSinceMs: undefined };
     const scope = {
       visible,
       hasPacks: hasPacks(this.#dialect, known),
       hasDocuments: hasDocuments(this.#dialect, known),
       hasChecksums: hasChecksums(this.#dialect, known),
     };
-    const statements = withLaterColumns(this.#answer(question, scope), known);
-    const answer = yield* withSuspensions(statements, known, this.#numbers);
+    const answer = yield* withSuspensions(this.#answer(question, scope), known, this.#numbers);
     return { answer, completeSinceMs: yield* readNumber(COMPLETE_SINCE) };
   }
 
@@ -311,13 +313,13 @@ function inShared(tables: string, rows: SharedRows, isChecked = false): string {
 
 /** Returns the SQL of all fields of an item, and of its size as `bytes`. */
 function selectedColumns(collection: CollectionName, { scope, isCut = false, itemBytesMax }: Selection): readonly string[] {
-  const ofVariables = isCut ? { value: `substr(x.:value, 1, ${VALUE_CHARACTERS_MAX})` } : { isTruncated: 'FALSE' };
+  const ofVariables = isCut ? { value: `substr(${wholeValueSql('x')}, 1, ${VALUE_CHARACTERS_MAX})` } : { isTruncated: 'FALSE' };
   const columns: Readonly<Record<string, string>> = { ...sources[collection].columns, ...(collection === 'variables' && ofVariables) };
   const sizes: string[] = [];
   const selected = Object.entries(columns).map(([name, sql]) => {
     if (!['text', 'json', 'list', 'map'].includes(namedField(collection, name)?.field.kind ?? '')) return `${sql} AS "${name}"`;
     // Neither database reads a text to tell this length.
-    const size = `octet_length(${sql})`;
+    const size = sql === wholeValueSql('x') ? wholeValueSql('x', (column) => `octet_length(${column})`) : `octet_length(${sql})`;
     sizes.push(`coalesce(${size}, 0)`);
     return `${itemBytesMax === undefined ? sql : `CASE WHEN ${size} <= ${itemBytesMax} THEN ${sql} END`} AS "${name}"`;
   });

@@ -5,7 +5,6 @@
 import type { RunState } from '../../../../core/protocol/values/run.ts';
 import { BACKING_OFF, PARKED_JOB } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
-import { HAS_RUN_STATES, HAS_RUNS, readNumber } from '../meta.ts';
 import { query, type Sql, type Statements } from '../statements.ts';
 import { ALL, among, isObject, joined, type LooseFilter } from './conditions.ts';
 import { changedBetween } from './run-changes.ts';
@@ -19,7 +18,7 @@ const COLLECTED_MAX = 100_000;
 const LIMIT_GROWTH = 7;
 
 const TAGGED = 'SELECT instance AS key FROM run_tag WHERE tag = ?';
-const QUEUED = 'SELECT r.key FROM :runRows r WHERE r.queue = ?';
+const QUEUED = 'SELECT r.key FROM run r WHERE r.queue = ?';
 const OPEN = 'x.state = 0';
 const openJobs = (condition: string): string => `SELECT o.instance AS key FROM definition f CROSS JOIN job o
   WHERE o.ended IS NULL AND o.type = f.name AND o.definition = f.key AND ${condition}`;
@@ -34,7 +33,7 @@ const STATES: Readonly<Record<RunState, { readonly row: string; readonly keys?: 
   COMPLETED: { row: 'x.state = 1' },
   FAILED: {
     row: 'x.state != 1',
-    keys: `SELECT r.key FROM :runRows r WHERE ${IS_UNRETRIED_FAILURE} UNION ALL SELECT instance FROM incident WHERE state = 0`,
+    keys: `SELECT r.key FROM run r WHERE ${IS_UNRETRIED_FAILURE} UNION ALL SELECT instance FROM incident WHERE state = 0`,
   },
   CANCELED: { row: 'x.state = 2', keys: 'SELECT key FROM instance WHERE state = 2' },
 };
@@ -97,14 +96,14 @@ function ofStates(filter: LooseFilter): Candidates {
 
 function* ofChanges({ changeDate }: LooseFilter): Statements<Candidates> {
   const [fromMs, untilMs] = ['$gte', '$lte'].map((name) => (isObject(changeDate) ? Date.parse(String(changeDate[name])) : Number.NaN));
-  if (fromMs === undefined || Number.isNaN(fromMs) || (yield* readNumber(HAS_RUN_STATES)) === undefined) return {};
+  if (fromMs === undefined || Number.isNaN(fromMs)) return {};
   return { keys: changedBetween(fromMs, untilMs || Number.MAX_SAFE_INTEGER) };
 }
 
 /** The row of a moved run begins later than the run. */
 function* ofStart({ startDate }: LooseFilter): Statements<Candidates> {
   const beforeMs = isObject(startDate) ? Date.parse(String(startDate['$lt'])) : Number.NaN;
-  if (Number.isNaN(beforeMs) || (yield* readNumber(HAS_RUN_STATES)) === undefined) return {};
+  if (Number.isNaN(beforeMs)) return {};
   const [moved = {}] = yield query('SELECT max(started) AS last FROM instance WHERE enqueued < ?', [beforeMs]);
   return { row: { text: 'x.started <= ?', parameters: [Math.max(beforeMs, Number(moved['last']))] } };
 }
@@ -117,7 +116,7 @@ function* ofTags(dialect: Dialect, filter: LooseFilter): Statements<Candidates> 
     'AND',
     tags.map((tag) => ({ text: `${dialect.indexOf}(x.tags, ?) > 0`, parameters: [JSON.stringify(tag)] })),
   );
-  if (tags[0] === undefined || (yield* readNumber(HAS_RUNS)) === undefined) return { row };
+  if (tags[0] === undefined) return { row };
   let rarest = { tag: tags[0], count: COLLECTED_MAX + 1 };
   for (const tag of tags.length > 1 ? tags : []) {
     const count = yield* countUpTo({ text: TAGGED, parameters: [tag] }, rarest.count);

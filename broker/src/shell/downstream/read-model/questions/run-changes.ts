@@ -1,4 +1,4 @@
-/** Finds runs by the time of their last change. From feature level 5, each source of that time has an index. */
+/** Finds runs by the time of their last change. Each source of that time has an index. */
 import { POSITION, readNumber } from '../meta.ts';
 import { IS_UNFINISHED_JOB } from '../schema.ts';
 import { query, type Sql } from '../statements.ts';

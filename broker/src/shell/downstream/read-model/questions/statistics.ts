@@ -6,7 +6,6 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { ERROR_TYPES } from '../../../../core/protocol/values/incident.ts';
 import { ELEMENT_TYPES } from '../../../../core/protocol/values/process-instance.ts';
 import { BACKING_OFF, collections, JOB_STATES, PARKED_JOB } from '../collections.ts';
-import { HAS_RUN_STATES, remembered } from '../meta.ts';
 import type { QuestionProblem, Statistics } from '../questions.ts';
 import { runStateNumber } from '../run-collection.ts';
 import { FAILURES_IN_A_ROW } from '../schema.ts';
@@ -233,14 +232,12 @@ const FAILING = `SELECT f.type, x.process, x.tenant, sum(f.jobs) AS jobs, max(co
     WHERE ended IS NULL AND failing >= ${FAILURES_IN_A_ROW} AND run_state != ${runStateNumber('FAILED')} GROUP BY definition, type) f
   JOIN job j ON j.key = f.newest JOIN definition x ON x.key = f.definition GROUP BY f.type, x.process, x.tenant`;
 
-/** Finds the jobs of a group that fail again and again. Without the column, it has only those of a task that nothing passes. */
+/** Finds the jobs of a group that fail again and again. */
 function* failingJobs(): Statements<(group: SqlRow) => Pick<Statistics['jobs']['item'], 'failing' | 'failingError'>> {
   const nameOf = ({ type, process, tenant }: SqlRow): string => JSON.stringify([type, process, tenant]);
-  const found = (yield* remembered()).has(HAS_RUN_STATES) && new Map((yield query(FAILING)).map((row) => [nameOf(row), row]));
+  const found = new Map((yield query(FAILING)).map((row) => [nameOf(row), row]));
   return (group) => {
-    const { jobs: count, error = null } = found
-      ? (found.get(nameOf(group)) ?? {})
-      : { jobs: group['retrying'], error: group['repeated_error'] };
+    const { jobs: count, error = null } = found.get(nameOf(group)) ?? {};
     return error === null ? {} : { failing: Number(count), failingError: textOf(error) };
   };
 }
@@ -307,7 +304,7 @@ function* jobQueues(
     WHERE n.ended IS NULL AND n.type = ? AND n.definition = d.key AND n.state != ${PARKED_JOB} AND n.state < ${BACKING_OFF}
       AND NOT (n.state = ${FAILED} AND n.retries <= 0) AND n.key NOT IN (SELECT s.key FROM (${STOPPED}) s)
       AND (n.deadline IS NOT NULL OR NOT (d.is_suspended OR :jobIsSuspended)) LIMIT ${QUEUES_LOOKED_UP_MAX}) o
-    LEFT JOIN :runRows r ON r.key = o.instance GROUP BY r.queue`;
+    LEFT JOIN run r ON r.key = o.instance GROUP BY r.queue`;
   return (yield query(sql, [type, ...found.parameters, type])).map(({ queue, jobs: all, running }) => ({
     queue: queue === null ? null : textOf(queue),
     waiting: Number(all) - Number(running),

@@ -6,7 +6,7 @@
 import { QUEUE_PREFIX } from '../../../../core/protocol/run-queue.ts';
 import { SUSPENSION_KINDS } from '../../../../core/protocol/values/suspension.ts';
 import { PROCESS_INSTANCE_STATES } from '../collections.ts';
-import { HAS_RUNS, HAS_SUSPENSIONS } from '../meta.ts';
+import { HAS_SUSPENSIONS } from '../meta.ts';
 import { query, type Statements } from '../statements.ts';
 import type { PartitionNumbers } from './values.ts';
 
@@ -16,9 +16,6 @@ const JOB_TYPE = SUSPENSION_KINDS.indexOf('JOB_TYPE');
 
 /** PostgreSQL gives a plain 0 only 32 bits, and refuses to compare a date with it. */
 const ZERO = 'CAST(0 AS BIGINT)';
-/** A database below feature level 2 has no such table. */
-const NO_TABLE = `(SELECT ${ZERO} AS key, ${ZERO} AS kind, ${ZERO} AS instance, '' AS name, '' AS tenant, '' AS reason, ${ZERO} AS started,
-  '' AS started_by, ${ZERO} AS ended, '' AS ended_by WHERE FALSE)`;
 
 const COVERS_ANY = `SELECT 1 AS found FROM suspension s LEFT JOIN instance i ON i.key = s.instance
   WHERE s.ended IS NULL AND (s.kind = ${PROCESS} OR i.state = 0) LIMIT 1`;
@@ -46,7 +43,7 @@ const COVERED = `(WITH RECURSIVE covered (key) AS (
 
 /** SQL: whether a job type is suspended. The arguments are SQL, too. */
 export function isTypeSuspended(type: string, tenant: string): string {
-  return `EXISTS (SELECT 1 FROM :everySuspension s WHERE s.instance IS NULL AND s.ended IS NULL AND s.kind = ${JOB_TYPE}
+  return `EXISTS (SELECT 1 FROM suspension s WHERE s.instance IS NULL AND s.ended IS NULL AND s.kind = ${JOB_TYPE}
     AND s.name = ${type} AND s.tenant = ${tenant})`;
 }
 
@@ -75,18 +72,16 @@ export function* withSuspensions<T>(
   marks: ReadonlyMap<string, string>,
   { partitionId }: PartitionNumbers,
 ): Statements<T> {
-  const hasTable = marks.has(HAS_SUSPENSIONS);
-  const coversQueue = hasTable && marks.has(HAS_RUNS) && (yield query(ANY_QUEUE)).length > 0;
-  const coversAny = hasTable && (yield query(COVERS_ANY)).length > 0;
+  const isUsed = marks.has(HAS_SUSPENSIONS);
+  const coversQueue = isUsed && (yield query(ANY_QUEUE)).length > 0;
+  const coversAny = isUsed && (yield query(COVERS_ANY)).length > 0;
   // All partitions know the suspensions of processes and job types. The first one lists them.
   const listed = partitionId === 1 ? 'suspension' : '(SELECT * FROM suspension WHERE instance IS NOT NULL)';
   const fill = (sql: string): string =>
     PLACEHOLDERS.reduce(
       (text, [name, plain, derived]) => text.replaceAll(name, coversAny ? derived : plain),
       coversQueue ? sql.replaceAll(':jobIsSuspended', WITH_QUEUE) : sql,
-    )
-      .replaceAll(':suspensions', hasTable ? listed : NO_TABLE)
-      .replaceAll(':everySuspension', hasTable ? 'suspension' : NO_TABLE);
+    ).replaceAll(':suspensions', listed);
   let next = statements.next([]);
   while (next.done !== true) next = statements.next(yield { ...next.value, text: fill(next.value.text) });
   return next.value;

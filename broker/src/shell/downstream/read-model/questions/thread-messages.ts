@@ -10,7 +10,7 @@ export type Question =
       readonly kind: 'search';
       readonly collection: CollectionName;
       readonly search: Search<CollectionName>;
-      /** Whether large items may be left out, see `PlacedItem`. Older brokers need them whole. */
+      /** Whether large items may be left out, see `PlacedItem`. */
       readonly defersLarge?: boolean;
     }
   | { readonly kind: 'items'; readonly collection: CollectionName; readonly keys: readonly number[]; readonly fullValues: boolean }

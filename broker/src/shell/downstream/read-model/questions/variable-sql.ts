@@ -1,6 +1,7 @@
 /** Conditions of instances and user tasks on their variables. */
+
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { INDEXED_CHARACTERS, indexedPart } from '../long-values.ts';
+import { INDEXED_CHARACTERS, indexedPart, wholeValueSql } from '../long-values.ts';
 import type { QuestionProblem, VariableFilter } from '../questions.ts';
 import { DOCUMENT_VARIABLES } from '../run-documents.ts';
 import { query, type Sql, type Statements } from '../statements.ts';
@@ -50,7 +51,7 @@ export function variablesSql(context: FilterContext, owner: string, column: 'ins
         'OR',
         tables.map((table) => within(`SELECT 1 FROM ${table} v`, joined('AND', [isNamed, ...conditions]))),
       );
-    const onValue = tests.flatMap((test) => (test.operator === '$exists' ? [] : [jsonSql(context, NAME, 'v.:value', test)]));
+    const onValue = tests.flatMap((test) => (test.operator === '$exists' ? [] : [jsonSql(context, NAME, wholeValueSql('v'), test)]));
     if (!tests.some((test) => test.operator === '$exists' && !test.exists)) return has(onValue);
     return joined('AND', [not(has([])), ...(onValue.length === 0 ? [] : [has(onValue)])]);
   });
@@ -72,14 +73,18 @@ function withValue(column: string, name: string, plain: string, withPacks: boole
   const start = indexedPart(plain);
   // The index has short values whole, so the rows are not read.
   const isWhole = start.length < INDEXED_CHARACTERS;
-  const select = (form: string, whole = form): string =>
-    `SELECT v.${column} FROM variable v WHERE v.name = ? AND substr(v.${form}, 1, ${INDEXED_CHARACTERS}) = ?${isWhole ? '' : ` AND v.${whole} = ?`}`;
+  const select = (form: string, whole: string): string =>
+    `SELECT v.${column} FROM variable v WHERE v.name = ? AND substr(v.${form}, 1, ${INDEXED_CHARACTERS}) = ?${isWhole ? '' : ` AND ${whole} = ?`}`;
   const parameters = [name, start.join(''), ...(isWhole ? [] : [plain])];
   const packed = isWhole
     ? `SELECT m.value FROM ${PACKED_VALUES} WHERE w.name = ? AND w.start = ?`
     : `SELECT m.value FROM ${PACKED_VALUES} CROSS JOIN ${PACKED_VARIABLES} v
       WHERE w.name = ? AND w.start = ? AND v.instance = m.value AND v.name = w.name AND v.value = ?`;
-  const selects = [select('value', ':value'), `${select('plain')} AND v.plain IS NOT NULL`, ...(withPacks ? [packed] : [])];
+  const selects = [
+    select('value', wholeValueSql('v')),
+    `${select('plain', 'v.plain')} AND v.plain IS NOT NULL`,
+    ...(withPacks ? [packed] : []),
+  ];
   const indexed = { text: selects.join(' UNION ALL '), parameters: selects.flatMap(() => parameters) };
   const found = documents?.instances.get(JSON.stringify([name, plain]));
   if (found === undefined) return indexed;

@@ -4,7 +4,7 @@ import type { Dialect } from '../dialect.ts';
 import { noteSumsIncomplete } from '../meta.ts';
 import type { Statements } from '../statements.ts';
 import type { Series, Subject } from './series.ts';
-import { addTo, BINS_MAX, MINUTE_MS, SumRows, type Sums, sumKey } from './sum-rows.ts';
+import { addTo, MINUTE_MS, SumRows, type Sums, sumKey } from './sum-rows.ts';
 
 interface OfSubject extends Subject {
   readonly minutes: Map<number, Sums>;
@@ -28,12 +28,6 @@ export class Additions {
   /** Counts a duration at the time of its end. */
   measure({ definition, type }: Subject, histogram: number, fromMs: number, toMs: number): void {
     addTo(this.at(definition, type, toMs), histogram + binOf(toMs - fromMs), 1);
-  }
-
-  /** Keeps only the histograms. */
-  dropCounters(): void {
-    for (const { minutes } of this.#all())
-      for (const sums of minutes.values()) for (const measure of sums.keys()) if (measure < BINS_MAX) sums.delete(measure);
   }
 
   /** `stepOf`: the step of the row for a time. Default: the shortest. */

@@ -4,6 +4,7 @@
  *
  * SEEDS=n runs n seeds, FROM=n starts at another one.
  */
+
 import { expect, test } from 'vitest';
 import { chance, pick } from '../../../../../../test/fuzz/choice.ts';
 import { activate } from '../../../../../../test/fuzz/random-command.ts';
@@ -11,8 +12,9 @@ import { answered } from '../../../../../../test/history/direct-read-model.ts';
 import { openPlay, type PlayKind, playCommand } from '../../../../../../test/history/random-play.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import type { CollectionName } from '../collections.ts';
+import { HAS_TIME_SUMS } from '../meta.ts';
 import { testDatabase } from '../test-database.suite.ts';
-import { during, type Interval, levelRaised, SummedHistory } from './summed-history.suite.ts';
+import { during, type Interval, SummedHistory } from './summed-history.suite.ts';
 
 const { SEEDS = '1', FROM = '1' } = process.env;
 const seeds = Array.from({ length: Number(SEEDS) }, (_, index) => Number(FROM) + index);
@@ -105,14 +107,14 @@ test.each(seeds.flatMap((seed) => [['tasks', seed] as const, ['random', seed] as
     await SummedHistory.open(database),
     await SummedHistory.open(database),
   ];
-  await calm.write([levelRaised(3), ...records]);
-  await troubled.write([levelRaised(3)]);
-  const raisedAt = random.integer(steps.length);
+  await calm.write(records);
+  const upgradedAt = random.integer(steps.length);
   for (const [index, step] of steps.entries()) {
     if (chance(random, 0.5)) await troubled.restart();
     if (chance(random, 0.2)) await troubled.fail(step.records);
     await troubled.write(step.records);
-    await late.write(index === raisedAt ? [levelRaised(3), ...step.records] : step.records);
+    await late.write(step.records);
+    if (index === upgradedAt) await late.upgrade(HAS_TIME_SUMS);
   }
   const endMs = (steps.at(-1)?.atMs ?? 0) + 1;
   await troubled.age(endMs);
@@ -124,7 +126,6 @@ test.each(seeds.flatMap((seed) => [['tasks', seed] as const, ['random', seed] as
 test('a planted bug is found: a transaction counts twice', async () => {
   const { steps } = await played('tasks', 1);
   const history = await SummedHistory.open(database);
-  await history.write([levelRaised(3)]);
   const isStart = ({ valueType, intent }: AnyRecord): boolean => valueType === 'PROCESS_INSTANCE' && intent === 'ELEMENT_ACTIVATING';
   const repeated = steps.find(({ records }) => records.some(isStart));
   for (const step of steps) for (const { records } of step === repeated ? [step, step] : [step]) await history.write(records);

@@ -1,23 +1,25 @@
 /** A history for the tests of the sums over time. */
+
 import { expect, onTestFinished } from 'vitest';
 import { answered, directReadModel } from '../../../../../../test/history/direct-read-model.ts';
 import { BatchWriter } from '../../../../core/protocol/batch-codec.ts';
 import { positionCountOf } from '../../../../core/protocol/expand-record.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
+import { HAS_RUN_STATES, HAS_TIME_SUMS, remembered } from '../meta.ts';
 import type { QuestionOptions, ReadModel } from '../questions.ts';
 import { type Batch, ReadModelWriter } from '../read-model-writer.ts';
-import { type Database, query } from '../statements.ts';
+import { change, type Database, query } from '../statements.ts';
 import { event, inOrder, testDatabase } from '../test-database.suite.ts';
+import { completeOldHistory } from '../upgrade/old-history.ts';
 import type { OverTime } from './over-time-types.ts';
+import { TimeSums } from './time-sums.ts';
 
 export type Interval = OverTime['item'];
 
 export function eventAt(timestampMs: number, valueType: ValueTypeName, intent: string, key: number, draft: object = {}): AnyRecord {
   return { ...event(valueType, intent, key, draft), timestampMs };
 }
-
-export const levelRaised = (level: number): AnyRecord => event('PARTITION', 'CONFIGURED', -1, { level });
 
 export function during(fromMs: number, toMs: number, resolutionMs: number): OverTime['about'] {
   return { from: new Date(fromMs).toISOString(), to: new Date(toMs).toISOString(), resolutionMs };
@@ -26,6 +28,11 @@ export function during(fromMs: number, toMs: number, resolutionMs: number): Over
 export function totalOf(intervals: readonly Interval[], name: keyof Interval): number {
   return intervals.reduce((sum, interval) => sum + Number(interval[name]), 0);
 }
+
+const FORGETTING = {
+  [HAS_RUN_STATES]: ['UPDATE job SET run_state = NULL, failing = NULL, retry_due = NULL'],
+  [HAS_TIME_SUMS]: ['DELETE FROM time_sum', 'DELETE FROM time_series'],
+};
 
 export class SummedHistory {
   readonly database: Database;
@@ -62,6 +69,16 @@ export class SummedHistory {
   /** Loses all that is in memory, as a kill does. */
   async restart(): Promise<void> {
     this.#writer = (await ReadModelWriter.open(this.database, 1)) as ReadModelWriter;
+  }
+
+  /** Goes on as after the upgrade of a history that lacked what this mark stands for. */
+  async upgrade(lacking: keyof typeof FORGETTING, nowMs = Date.now()): Promise<void> {
+    const { database } = this;
+    const marks = new Map(await database.read(remembered()));
+    marks.delete(lacking);
+    await database.transaction(inOrder(...FORGETTING[lacking].map((text) => change(text))));
+    await database.transaction(completeOldHistory(database.dialect, marks, new TimeSums(), nowMs));
+    await this.restart();
   }
 
   /** Runs the retention to its end. By default, it keeps all instances. */

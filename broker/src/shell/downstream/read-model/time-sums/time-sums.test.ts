@@ -1,13 +1,15 @@
 /** The sums over time: what they measure, who sees them, and how they age. */
+
 import { expect, test } from 'vitest';
 import { answered, directReadModel } from '../../../../../../test/history/direct-read-model.ts';
 import { EngineFleet } from '../../../../core/engine/testing/engine-fleet.suite.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import { binOf, boundOf } from '../../../../summaries/durations.ts';
+import { HAS_TIME_SUMS } from '../meta.ts';
 import type { VisiblePart } from '../questions.ts';
 import { testDatabase } from '../test-database.suite.ts';
 import { SERIES_MAX } from './series.ts';
-import { during, eventAt, levelRaised, SummedHistory, totalOf } from './summed-history.suite.ts';
+import { during, eventAt, SummedHistory, totalOf } from './summed-history.suite.ts';
 
 const database = testDatabase();
 const MINUTE = 60_000;
@@ -32,7 +34,7 @@ function run(key: number, processDefinitionKey = 1, type = 'pay') {
 
 async function historyWith(...records: readonly AnyRecord[]): Promise<SummedHistory> {
   const history = await SummedHistory.open(database);
-  await history.write([levelRaised(3), deployed(1, 'order')]);
+  await history.write([deployed(1, 'order')]);
   await history.write(records);
   return history;
 }
@@ -111,9 +113,8 @@ test.each(['before', 'after'])('what has moved counts once, if the sums begin %s
   fleet.pass(3);
   const [source, target] = [await SummedHistory.open(database), await SummedHistory.open(database)];
   for (const [id, history] of [source, target].entries()) {
-    if (begin === 'before') await history.write([levelRaised(3)]);
     await history.write(fleet.records.flatMap(({ clusterId, record }) => (clusterId === id ? record : [])));
-    await history.write([levelRaised(3)]);
+    if (begin !== 'before') await history.upgrade(HAS_TIME_SUMS);
   }
   const minutes = during(0, 2 * MINUTE, MINUTE);
   const both = directReadModel(new Map([source, target].map((history, index) => [index + 1, history.database])));
@@ -177,18 +178,10 @@ test('job types beyond the limit count for their process and tenant, and the ans
 test('a snapshot adds no events, makes the present backlog right, and marks the time before it', async () => {
   const history = await historyWith(...run(10).begun(0));
   const found = [run(20), run(30)].flatMap(({ instance, job }) => [instance(MINUTE, 'ELEMENT_ACTIVATED'), job(MINUTE, 'CREATED')]);
-  await history.write([levelRaised(3), deployed(1, 'order'), ...found], 'end');
+  await history.write([deployed(1, 'order'), ...found], 'end');
   expect(await history.overTime(FIRST_HOUR)).toMatchObject([
     { startedInstances: 1, createdJobs: 1, openInstances: 2, openJobs: 2, isIncomplete: true },
   ]);
-});
-
-test('below level 3 the history has no tables for sums, and a question says what to do', async () => {
-  const history = await SummedHistory.open(database);
-  await history.write([levelRaised(2), deployed(1, 'order'), ...run(10).begun(0), run(10).job(1, 'TIMEOUT_UPDATED')]);
-  await history.age(START + DAY);
-  await expect(history.rowsOf('time_sum')).rejects.toThrow('time_sum');
-  await expect(history.overTime(FIRST_HOUR)).rejects.toThrow('millrace admin finalize');
 });
 
 test('a wrong question is refused with its cause', async () => {

@@ -3,7 +3,6 @@
  * repeats an event. Their times are those of the records, so all replicas have the same.
  */
 import { type Dialect, isAmong } from '../dialect.ts';
-import { HAS_TIME_SUMS, readNumber } from '../meta.ts';
 import { change, query, type Statements } from '../statements.ts';
 import { Additions } from './additions.ts';
 import { countEarlierHistory } from './earlier-history.ts';
@@ -21,18 +20,14 @@ export class TimeSums {
   #series = new Series();
   /** When instances have left for another partition, by their keys. */
   readonly #left = new Map<number, number>();
-  /** The present time, if this transaction has created the tables. */
-  #createdAtMs: number | undefined;
 
   left(instanceKey: number, atMs: number): void {
     this.#left.set(instanceKey, atMs);
   }
 
-  /** Notes whether an upgrade has just created the tables. */
-  *upgraded(marks: Set<string>, nowMs: number): Statements<void> {
-    if (marks.has(HAS_TIME_SUMS) || (yield* readNumber(HAS_TIME_SUMS)) === undefined) return;
-    marks.add(HAS_TIME_SUMS);
-    this.#createdAtMs = nowMs;
+  /** Counts the rows of a history that had no sums. */
+  countEarlier(dialect: Dialect, nowMs: number): Statements<void> {
+    return countEarlierHistory(dialect, this.#series, nowMs);
   }
 
   /** Takes what has left from the backlog. Must run after the rows of the transaction were written, and before the move ends them. */
@@ -50,12 +45,6 @@ export class TimeSums {
 
   /** Must run after all other changes of the transaction. */
   *write(dialect: Dialect): Statements<void> {
-    if (this.#createdAtMs !== undefined) {
-      // The rows have the events of this transaction, too.
-      this.additions.dropCounters();
-      yield* countEarlierHistory(dialect, this.#series, this.#createdAtMs);
-      this.#createdAtMs = undefined;
-    }
     this.stopwatches.trim();
     yield* this.additions.write(dialect, this.#series);
   }
@@ -91,6 +80,5 @@ export class TimeSums {
     this.stopwatches.clear();
     this.#series = new Series();
     this.#left.clear();
-    this.#createdAtMs = undefined;
   }
 }

@@ -252,15 +252,12 @@ test('a correlation says NOT_FOUND only while all clusters answer', async () => 
   expect(fleet.calls).toEqual(['0 AS_OWNER', '0 AS_OWNER']);
 });
 
-test('a message goes to the deputy of its key, and to any cluster only while one is below feature level 3', async () => {
+test('a message goes to the deputy of its key', async () => {
   const fleet = new Fleet([{}, { site: 'west' }, { site: 'west' }, { site: 'west' }]);
   const [deputy = -1] = [1, 2, 3].sort(orderOf(TEXT, []));
-  fleet.reports.push(...fleet.all.map(() => ({ level: 3 })));
   fleet.silent.add(0);
   expect(await fleet.publish()).toEqual({ id: deputy });
   fleet.silent.add(deputy);
   expect(await fleet.publish()).toMatchObject({ ...UNWRITTEN, problem: expect.stringContaining(`only the clusters 0, ${deputy} take`) });
   expect(fleet.calls).toEqual([`${deputy} IF_FREE`]);
-  fleet.reports[0] = { level: 2 };
-  expect(await fleet.publish()).toHaveProperty('id');
 });

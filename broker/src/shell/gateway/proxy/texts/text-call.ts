@@ -5,7 +5,7 @@
 
 import { type Claim, type Verdict, verdictOf } from '../../../../core/protocol/claim.ts';
 import { type FleetList, ownersOf } from '../../../../core/protocol/fleet-list.ts';
-import { isPlace, PLACES_LEVEL } from '../../../../core/protocol/message-places.ts';
+import { isPlace } from '../../../../core/protocol/message-places.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { claimedEra, formerOwnersOf, ownerOf } from '../../../../core/protocol/text-owner.ts';
@@ -111,7 +111,6 @@ export class TextCall<Request, Response> {
 
   /** The ids of the active clusters that may take the message; undefined if all may. A cluster checks that itself, too. */
   #places(list: FleetList): readonly number[] | undefined {
-    if (this.#parts.clusters.all.some(({ report }) => report !== undefined && report.level < PLACES_LEVEL)) return undefined;
     const owners = ownersOf(list);
     const places = list.clusters.filter((entry) => owners.includes(entry.id) && isPlace(list, entry, this.#subject.text));
     return places.length === owners.length ? undefined : places.map(({ id }) => id);

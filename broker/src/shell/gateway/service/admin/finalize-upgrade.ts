@@ -12,9 +12,6 @@ import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 
-/** In builds with this level, every partition answers the command. */
-const CONFIRMED_LEVEL = 4;
-
 const steps = { name: 'FinalizeUpgrade', prepare: raiseLevelCommand, respond: (): object => ({}) };
 const raise: CommandRpc<number, object> = { ...steps, operation: operations.finalizeUpgrade };
 const confirm: CommandRpc<number, object> = { ...steps, operation: { ...operations.finalizeUpgrade, routing: 'all' } };
@@ -45,7 +42,7 @@ export async function finalizeUpgrade(
   if (isProblem(answer)) return answer as Refusal;
   upgrade.learn(level);
   // That answer does not wait for a partition that is late, which would go on refusing the new features.
-  const [failed] = level >= CONFIRMED_LEVEL ? (await submitAll(confirm, level, context)).failures : [];
+  const [failed] = (await submitAll(confirm, level, context)).failures;
   if (failed === undefined) return { previousLevel, level };
   const { code, problem } = failed.failure;
   return refuse(

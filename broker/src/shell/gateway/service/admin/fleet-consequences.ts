@@ -1,6 +1,4 @@
 /** What an operator accepts with the commands that can lose work, or do it twice. */
-import { FLEET_MEMORY_LEVEL } from '../../../../core/protocol/values/fleet.ts';
-import { DEFAULT_WEIGHT } from '../../../../core/protocol/weighted-scores.ts';
 
 /** As the client lists it. */
 interface FleetCluster {
@@ -8,19 +6,10 @@ interface FleetCluster {
   readonly reachable: boolean | undefined;
   readonly foreign: boolean;
   readonly problems: readonly string[];
-  readonly report: { readonly level: number } | undefined;
 }
 
 export const ZERO_WEIGHT =
-  "it still gets the instances whose business or request ids it owns, unless you 'drain' it. From feature level 3, it gives those ids up once all clusters answer";
-
-/** Clusters do not know their proxies, so nobody can tell whether it applies. */
-export function costOfWeight(weight: number | undefined): readonly string[] {
-  if (weight === undefined || weight === DEFAULT_WEIGHT) return [];
-  return [
-    `From feature level 3, ids follow the weights, and proxies of release 0.3.0 answer calls with ids with UNAVAILABLE. If you still run one, upgrade it, or set all weights to ${DEFAULT_WEIGHT}.`,
-  ];
-}
+  "it still gets the instances whose business or request ids it owns, unless you 'drain' it. It gives those ids up once all clusters answer";
 
 const bullet = (line: string): string => `- ${line}`;
 
@@ -42,7 +31,7 @@ export function risksOfLoss(id: number, isForeign: boolean): readonly string[] {
   return [
     'Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance.',
     'Its instances, and the messages that it has accepted, are out of reach. Searches leave it out.',
-    'Messages that were offered to its instances are kept, and so are the newest 10,000 signals of each partition (from feature level 3).',
+    'Messages that were offered to its instances are kept, and so are the newest 10,000 signals of each partition.',
     'Later messages for its instances wait for it only within their time to live. That lasts until you activate it, even if it is back and its jobs run.',
     'Its schedules are gone until you set them again. Setting all schedules is safe, because the others stay as they are.',
     'If it is only cut off, its instances, timers, schedules and workers go on there, so a schedule that is set again starts twice.',
@@ -57,15 +46,11 @@ export function risksOfForce(id: number): readonly string[] {
   ];
 }
 
-export function costOfForce({ clusterId: id, report }: FleetCluster, homeId: number | undefined): readonly string[] {
+export function costOfForce({ clusterId: id }: FleetCluster, homeId: number | undefined): readonly string[] {
   // A home that was restored from a backup is forced in its own place.
   const isOther = id !== homeId;
-  const timers =
-    (report?.level ?? FLEET_MEMORY_LEVEL) < FLEET_MEMORY_LEVEL
-      ? `- Below feature level ${FLEET_MEMORY_LEVEL}, cycles of timer start events begin again, and dates of the last 24 hours fire again.`
-      : '- Timer start events go on from the due dates that the home has copied to the others. One that has fired since then fires again.';
   const ofOther = [
-    timers,
+    '- Timer start events go on from the due dates that the home has copied to the others. One that has fired since then fires again.',
     `- If cluster ${homeId} is only cut off, it fires them too, and takes deployments that are deleted later. Stop it if you can.`,
     `- Suspensions and job limits are those that cluster ${id} has.`,
     `Calls with ids of cluster ${homeId} stay refused until it returns, its standby is promoted, or you run 'millrace clusters lost ${homeId}'.`,

@@ -3,7 +3,7 @@ import type { AddClusterRequest, AddClusterResponse, ClusterList, ForceHomeReque
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { Refusal } from '../refusal.ts';
-import { costOfForeign, costOfParting, costOfWeight, risksOfForce, risksOfLoss, ZERO_WEIGHT } from './fleet-consequences.ts';
+import { costOfForeign, costOfParting, risksOfForce, risksOfLoss, ZERO_WEIGHT } from './fleet-consequences.ts';
 import type { FleetService, ListAfterwards } from './fleet-service.ts';
 
 interface ClusterChange {
@@ -17,11 +17,9 @@ export const fleetWarnings = {
   foundFleet: (_: unknown, { list }: ListAfterwards): readonly string[] =>
     list?.clusters.flatMap(({ id, foreign }) => (foreign ? costOfForeign(id, id !== 0) : [])) ?? [],
   addCluster: ({ cluster }: AddClusterRequest, { list, clusterId: id }: AddClusterResponse): readonly string[] =>
-    isForeign(list, id) ? costOfForeign(id, cluster?.foreignId !== undefined) : costOfWeight(cluster?.weight),
-  setClusterWeight: ({ clusterId: id, weight }: ClusterChange & { readonly weight: number }): readonly string[] => [
-    ...(weight === 0 ? [`Cluster ${id} has the weight 0; ${ZERO_WEIGHT}.`] : []),
-    ...costOfWeight(weight),
-  ],
+    isForeign(list, id) ? costOfForeign(id, cluster?.foreignId !== undefined) : [],
+  setClusterWeight: ({ clusterId: id, weight }: ClusterChange & { readonly weight: number }): readonly string[] =>
+    weight === 0 ? [`Cluster ${id} has the weight 0; ${ZERO_WEIGHT}.`] : [],
   declareClusterLost: ({ clusterId: id }: ClusterChange, { list }: ListAfterwards): readonly string[] => [
     `Cluster ${id} is declared lost.`,
     ...risksOfLoss(id, isForeign(list, id)),

@@ -2,12 +2,7 @@
 import { RankedKeys } from '../../../../core/engine/state/ranked-keys.ts';
 import { counterOfKey, partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import {
-  BATCH_ITEMS_MAX,
-  type BatchOperationType,
-  LARGE_BATCH_ITEMS_MAX,
-  LARGE_BATCH_LEVEL,
-} from '../../../../core/protocol/values/batch-operation.ts';
+import { type BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
 import { both, visitAll } from '../../../downstream/read-model/whole-searches.ts';
@@ -15,11 +10,6 @@ import { type BatchItem, type ChosenItems, ItemList, piecesOf } from './item-lis
 
 /** Items are looked up by so many keys with one question. */
 const KEYS_PER_QUESTION = 5_000;
-
-/** Returns the most items of one operation. `level`: that of the cluster; undefined at a proxy, whose clusters each check their part. */
-export function itemsMaxOf(level = LARGE_BATCH_LEVEL): number {
-  return level >= LARGE_BATCH_LEVEL ? LARGE_BATCH_ITEMS_MAX : BATCH_ITEMS_MAX;
-}
 
 /** Which items somebody has chosen. The two filters apply to open incidents and running instances; for a deletion, to finished ones. */
 export interface Choice {

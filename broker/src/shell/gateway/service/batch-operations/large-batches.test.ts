@@ -3,13 +3,12 @@ import { expect, test } from 'vitest';
 import { applyEvent } from '../../../../core/engine/events/index.ts';
 import { State } from '../../../../core/engine/state/state.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
-import { BATCH_ITEMS_MAX, batchOperation, LARGE_BATCH_LEVEL } from '../../../../core/protocol/values/batch-operation.ts';
+import { BATCH_ITEMS_MAX, batchOperation } from '../../../../core/protocol/values/batch-operation.ts';
 import { SqlDatabase } from '../../../downstream/read-model/database.ts';
 import { batchItemKey, batchPlaceSql } from '../../../downstream/read-model/part-keys.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { clusterRepairs } from '../repairs.ts';
 import type { Batch, BatchIntent } from './batch-records.ts';
-import { itemsMaxOf } from './items.ts';
 
 const EVENTS = { CREATE: 'CREATED', ADD_ITEMS: 'ITEMS_ADDED', ADVANCE: 'ADVANCED', CHANGE_STATE: 'STATE_CHANGED' };
 
@@ -41,9 +40,4 @@ test.each([7, 2 ** 46 + 5])('the history knows the place of a late item of opera
   const sql = batchPlaceSql(String(batchItemKey(operation, 250_000)), String(operation));
   expect(database.get(`SELECT ${sql} AS place`)).toMatchObject({ place: 250_000 });
   await database.close();
-});
-
-test('only a cluster whose brokers all reserve keys takes one', () => {
-  const limits = [undefined, LARGE_BATCH_LEVEL - 1, LARGE_BATCH_LEVEL].map((level) => itemsMaxOf(level));
-  expect(limits).toEqual([10_000_000, BATCH_ITEMS_MAX, 10_000_000]);
 });

@@ -4,7 +4,7 @@ import type { ProcessMetadata } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
-import { deployment, ONLY_CHANGED_LEVEL } from '../../../../core/protocol/values/deployment.ts';
+import { deployment } from '../../../../core/protocol/values/deployment.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { type Refusal, rejected } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
@@ -23,13 +23,11 @@ export function deploymentCommand(
   tenant: string,
   method: string,
   context: GatewayContext,
-  wantsOnlyChanged = false,
+  onlyChanged = false,
 ): AnyCommand | Refusal {
   const tenantId = checkedTenant(method, tenant, context);
   if (isProblem(tenantId)) return tenantId;
   if (resources.length === 0) return rejected('CREATE', 'INVALID_ARGUMENT', 'Expected to deploy at least one resource, but none given');
-  // During an upgrade, deployments go on as older brokers make them.
-  const onlyChanged = wantsOnlyChanged && (context.cluster.upgrade?.level ?? ONLY_CHANGED_LEVEL) >= ONLY_CHANGED_LEVEL;
   const value = { ...deployment.codec.initial, resources, tenantId, onlyChanged };
   return { valueType: 'DEPLOYMENT', intent: 'CREATE', key: -1, value };
 }

@@ -6,7 +6,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
-import { ENTRY_KINDS, journal, type NewEntry, STEP_RULES_LEVEL } from '../../../../core/protocol/values/journal.ts';
+import { ENTRY_KINDS, journal, type NewEntry } from '../../../../core/protocol/values/journal.ts';
 import { JournalWritten } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { VisiblePart } from '../../../downstream/read-model/questions.ts';
 import type { Caller } from '../authorization/caller.ts';
@@ -36,7 +36,7 @@ export const journalCommand: CommandRpc<proto.WriteJournalRequest, JournalWritte
     if (isProblem<Refusal>(entries)) return entries;
     const handBack = checkedHandBack(request);
     if (isProblem<Refusal>(handBack)) return handBack;
-    const marks = request.marks && (context.cluster.upgrade?.level ?? STEP_RULES_LEVEL) >= STEP_RULES_LEVEL ? request.marks : undefined;
+    const { marks } = request;
     const refusal = marks && marksRefusal(marks);
     if (refusal !== undefined) return refusal;
     const stayMs = park ? stayMsOf(request, context) : 0;

@@ -7,12 +7,11 @@ import { answeredRun } from '../../../../core/engine/enqueue/lasting-requests.ts
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
 import { CONFLICTS, INPUT_BYTES_MAX, SEQUENCE_LENGTH_MAX, TIME_MS_MAX, TIME_MS_MIN } from '../../../../core/protocol/gen/bounds.ts';
 import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX, scopeInSequence } from '../../../../core/protocol/job-definition.ts';
-import { FIRST_LEVEL } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { runTagProblem, tagLevelProblem } from '../../../../core/protocol/tags.ts';
+import { runTagProblem } from '../../../../core/protocol/tags.ts';
 import { IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { LASTING_PART } from '../../../../core/protocol/values/lasting-request.ts';
 import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
@@ -105,8 +104,6 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
   const variables = requestIdRefusal(request.requestId) ?? checkInput(request.variables);
   if (isProblem(variables)) return variables;
-  const tooEarly = request.tags && tagLevelRefusal(request.tags.values, context);
-  if (tooEarly !== undefined) return tooEarly;
   const tenantId = checkedTenant('EnqueueJob', request.tenantId, context);
   if (isProblem(tenantId)) return tenantId;
   const tags = request.tags?.values ?? processInstanceCreation.codec.initial.tags;
@@ -132,13 +129,6 @@ function digestOf(request: EnqueueJobRequest): string {
   const { tenantId, type, id, sequence = '', requestId } = request;
   const name = JSON.stringify([tenantId || processInstanceCreation.codec.initial.tenantId, type, id, sequence, requestId, partOf(request)]);
   return createHash('sha256').update(name).digest().toString('base64', 0, DIGEST_BYTES);
-}
-
-function tagLevelRefusal(tags: readonly string[], { cluster }: GatewayContext): Refusal | undefined {
-  const level = cluster.upgrade?.level ?? FIRST_LEVEL;
-  // A new cluster names the first level until its first command. One that really is there refuses any run.
-  const problem = level > FIRST_LEVEL ? tagLevelProblem(tags, level) : undefined;
-  return problem === undefined ? undefined : refuse(status.FAILED_PRECONDITION, problem);
 }
 
 function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {

@@ -90,7 +90,7 @@ export async function submitJob<Request>(
   }
 }
 
-/** Makes way for a job that cannot be forwarded, as below feature level 5. Returns the refusal if it has to wait for the end of a run. */
+/** Makes way for a job that cannot be forwarded. Returns the refusal if it has to wait for the end of a run. */
 async function clearHolder(
   refusal: Refusal,
   { type, id, tenantId, ifExists, sequence }: EnqueueJobRequest,

@@ -1,7 +1,7 @@
 /** Reads from the history what has become of a process instance. */
 import { type GetResultResponse, ResultState } from '@millrace/proto/v1/jobs';
 import { documentOfVariables } from '../../../../core/protocol/document.ts';
-import { isJobDefinition, RESULT_VARIABLE, RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
+import { isJobDefinition, RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
@@ -75,7 +75,6 @@ class OutcomeQueries {
 
   async #endOfRun(canceled: GetResultResponse): Promise<Outcome> {
     const run = await this.#runOf(canceled.processInstanceKey);
-    if (run === 'tooOld') return canceled;
     if (run === undefined || isProblem<Refusal>(run)) return run;
     if (run.nextKey) return { movedTo: BigInt(run.nextKey) };
     return run.state === 'FAILED' ? { ...canceled, state: ResultState.RESULT_STATE_FAILED, failure: run.errorMessage ?? '' } : canceled;
@@ -84,17 +83,13 @@ class OutcomeQueries {
   /** The key of a completed run that was retried has the result of the retry. */
   async #retryOf(key: bigint): Promise<Exclude<Outcome, GetResultResponse>> {
     const run = await this.#runOf(key);
-    if (run === 'tooOld' || run === undefined) return undefined;
+    if (run === undefined) return undefined;
     if (isProblem<Refusal>(run)) return run;
     return run.nextKey ? { movedTo: BigInt(run.nextKey) } : undefined;
   }
 
-  /** A cluster of an earlier release does not know this collection, and has no run that has failed or was retried. */
-  async #runOf(key: bigint): Promise<Item<'runs'> | Refusal | 'tooOld' | undefined> {
-    const { upgrade } = this.#cluster;
-    if (upgrade !== undefined && upgrade.level < RUNS_LEVEL) return 'tooOld';
-    const run = await this.#first('runs', { processInstanceKey: String(key) });
-    return isProblem<Refusal>(run) && run.code === status.INVALID_ARGUMENT ? 'tooOld' : run;
+  #runOf(key: bigint): Promise<Item<'runs'> | Refusal | undefined> {
+    return this.#first('runs', { processInstanceKey: String(key) });
   }
 
   /** The permission to operate does not show the variables of instances that others have created. */

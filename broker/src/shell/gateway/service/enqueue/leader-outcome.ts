@@ -1,6 +1,5 @@
 /** Asks the leader of a partition whether a run goes on or has just completed. That needs neither a commit nor a query. */
 import { GetResultResponse, ResultState } from '@millrace/proto/v1/jobs';
-import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { instanceWatch } from '../../../../core/protocol/values/instance-watch.ts';
@@ -50,7 +49,6 @@ export async function outcomeAtLeader(
   context: ServiceContext,
   caller: Caller | undefined,
 ): Promise<GetResultResponse | undefined> {
-  if ((context.cluster.upgrade?.level ?? RUNS_LEVEL) < RUNS_LEVEL) return undefined;
   // A command takes only the cluster's rules along, and those of a proxy may be narrower.
   const isProxy = !('router' in context);
   if (isProxy && caller?.grant(operations.getResult).limits !== undefined) return undefined;

@@ -2,11 +2,10 @@
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { BATCH_OPERATION_TYPES, keysToReserve } from '../../../../core/protocol/values/batch-operation.ts';
+import { BATCH_OPERATION_TYPES, keysToReserve, LARGE_BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import type { WriteBatchOperationRequest } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { isObject } from '../../../downstream/read-model/questions/conditions.ts';
 import { type BatchRecord, changeBatchState, isBatchControl, writeBatch } from '../batch-operations/batch-records.ts';
-import { itemsMaxOf } from '../batch-operations/items.ts';
 import { batchScope } from '../batch-operations/start-batch.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
@@ -26,9 +25,9 @@ export async function writeBatchStep(
   const denied = caller?.grant(operations.createBatchOperation).refusal;
   if (denied !== undefined) return denied;
   const actor = actorName({ caller, actor: request.actor === '' ? undefined : request.actor });
-  const itemsMax = itemsMaxOf(context.cluster.upgrade?.level);
   if (create !== undefined) {
-    if (create.itemCount > itemsMax) return wrong(`this cluster takes at most ${itemsMax} items: choose fewer, and the others later`);
+    if (create.itemCount > LARGE_BATCH_ITEMS_MAX)
+      return wrong(`this cluster takes at most ${LARGE_BATCH_ITEMS_MAX} items: choose fewer, and the others later`);
     const operationType = BATCH_OPERATION_TYPES.find((type) => type === create.type);
     if (operationType === undefined) return wrong(`this cluster knows no batch operation '${create.type}': upgrade it`);
     if (!isPlan(create.plan)) return wrong('the plan of the batch operation is not a JSON object');
@@ -40,8 +39,8 @@ export async function writeBatchStep(
   if (!context.router.isDefinitionKey(key)) return wrong(`${key} is not the key of a batch operation of this cluster`);
   if (isBatchControl(state)) return await changeBatchState(context, key, state, request.endsStart ? undefined : actor);
   if (items.length === 0) return wrong('the request has no operation, no items and no state that can be set');
-  const stray = items.find(({ place, itemKey }) => place < 0 || place >= itemsMax || isProblem(context.router.ofKey(itemKey)));
-  if (stray !== undefined) return wrong(`item ${stray.itemKey} is not of this cluster, or its place is not below ${itemsMax}`);
+  const stray = items.find(({ place, itemKey }) => place < 0 || place >= LARGE_BATCH_ITEMS_MAX || isProblem(context.router.ofKey(itemKey)));
+  if (stray !== undefined) return wrong(`item ${stray.itemKey} is not of this cluster, or its place is not below ${LARGE_BATCH_ITEMS_MAX}`);
   return await writeBatch(context, 'ADD_ITEMS', { items: items.map((item) => ({ ...item, error: '' })) }, { key });
 }
 

@@ -18,7 +18,7 @@ import type { Target } from './run-commands.ts';
 import { runOfView } from './run-messages.ts';
 import { BAD_TOKEN } from './run-pages.ts';
 
-/** The answers of a partition that keeps none: it is gone, below the feature level, or of an earlier release. */
+/** The answers of a partition that keeps none: it is gone, or of a foreign cluster. */
 export const KEEPS_NONE: ReadonlySet<number> = new Set([status.NOT_FOUND, status.FAILED_PRECONDITION, status.UNIMPLEMENTED]);
 /** A part of a page token: a key whose counter is the cursor in its partition, and the last cursor that the first page has seen there. */
 const PLACE = /^(\d{1,19})-(\d{1,16})$/;

@@ -292,7 +292,7 @@ export async function refusalOfReadable(
   return isProblem<Refusal>(runs) ? runs : runs[0] && refusalOfScope(operation, caller, runs[0].tenantId, runs[0].processDefinitionId);
 }
 
-/** What the engine refuses even for a look, as below the feature level, must not count as skipped runs. */
+/** What the engine refuses even for a look must not count as skipped runs. */
 async function refusalOfAll([first]: readonly Run[], context: ServiceContext, requester: Requester): Promise<Refusal | undefined> {
   const answer =
     first && (await askEngine('GET', { processInstanceKey: BigInt(first.processInstanceKey), states: ALL_STATES }, context, requester));

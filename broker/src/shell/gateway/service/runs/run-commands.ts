@@ -2,7 +2,7 @@
 
 import { JournalState } from '@millrace/proto/v1/journal';
 import { GetRunJournalResponse } from '@millrace/proto/v1/runs';
-import { jobProcessId, LINES_LEVEL } from '../../../../core/protocol/job-definition.ts';
+import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
 import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -11,7 +11,7 @@ import { RunAnswer, RunCommand } from '../../../../gen/proto/millrace/fleet/v1/f
 import { scopesOf } from '../authorization/command-limits.ts';
 import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, type CommandSteps, expectRecord } from '../command-rpc.ts';
-import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
+import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
@@ -36,7 +36,7 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
     const ifStates = stateWords(request.ifStates);
     if (isProblem(ifStates)) return ifStates;
     const key = id === '' ? counterOfKey(request.processInstanceKey) : -1;
-    const businessId = id || idAtKey(request.heldId, context);
+    const businessId = id || request.heldId;
     const named = { processInstanceKey: key, tenantId, bpmnProcessId: type && jobProcessId(type), businessId, requestId, isSequence };
     const value = run.codec.complete({
       ...named,
@@ -74,11 +74,6 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
     };
   },
 };
-
-/** The id for a command that has followed it to a key. A leader of an earlier build would disregard the key. */
-export function idAtKey(id: string, { cluster }: GatewayContext): string {
-  return (cluster.upgrade?.level ?? 0) >= LINES_LEVEL ? id : '';
-}
 
 const codec = commandCodec(RunCommand, RunAnswer);
 

@@ -1,8 +1,7 @@
 /** Reads runs from the history for one call, as far as its caller may see them, and with all that was confirmed before. */
 import { documentOfVariables } from '../../../../core/protocol/document.ts';
-import { RESULT_VARIABLE, RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
+import { RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
-import { FIRST_LEVEL, levelProblem } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -19,7 +18,7 @@ import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import type { Operation } from '../operations.ts';
 import { allPositions, NO_HISTORY, positionOf, refusalOfQuery, scopeOf } from '../queries.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import { type Refusal } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
 
 /** Longest wait until the history has what the partitions have processed, ms. Clients wait for 10 s by default. */
@@ -41,13 +40,6 @@ export interface RunVariables {
   readonly checkpoint: string;
   /** Key of the variable with the result. */
   readonly resultKey: bigint | undefined;
-}
-
-/** Why the history cannot be asked for runs yet: older brokers do not know the collection. */
-export function runsLevelProblem({ cluster }: ServiceContext, feature = { name: 'runs', level: RUNS_LEVEL }): string | undefined {
-  const level = cluster.upgrade?.level ?? feature.level;
-  // A new cluster names the first level until its first command.
-  return level > FIRST_LEVEL && level < feature.level ? levelProblem(feature, level) : undefined;
 }
 
 export class RunHistory {
@@ -189,8 +181,6 @@ export class RunHistory {
     place: QuestionOptions,
     question: (model: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>,
   ): Promise<T | Refusal> {
-    const problem = runsLevelProblem(this.#context);
-    if (problem !== undefined) return refuse(status.FAILED_PRECONDITION, problem);
     const model = this.#context.readModel?.();
     if (model === undefined) return NO_HISTORY;
     const answer = await question(model, { timeoutMs: WAIT_MS, ...place, ...this.#scope });

@@ -12,11 +12,9 @@ import { type CommandRpc, type CommandSteps, expectRecord } from '../command-rpc
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
-import { FOLLOWING } from '../response-stream.ts';
 import { SharedWaits } from '../shared-waits.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { KEEPS_NONE } from './failed-runs.ts';
-import { runsLevelProblem } from './run-history.ts';
 
 /** A page with the keys of the command's answer. */
 export interface KeyedPage extends OutputPage, Omit<OutputAnswer, 'page'> {}
@@ -88,7 +86,6 @@ export function nextOutput(
 
 /** Undefined if the run has none. */
 export async function lastOutputs(key: bigint, context: ServiceContext, requester: Requester): Promise<LastOutputs | Refusal | undefined> {
-  if (runsLevelProblem(context, FOLLOWING) !== undefined) return undefined;
   const page = await readOutput(key, -1, context, requester);
   if (isProblem<Refusal>(page)) return KEEPS_NONE.has(page.code) ? undefined : page;
   return page.items.length === 0 ? undefined : { items: page.items.map(({ name, data }) => ({ name, data })) };
@@ -96,7 +93,6 @@ export async function lastOutputs(key: bigint, context: ServiceContext, requeste
 
 /** The newest output of an ended run that fits into `bytesMax`, as a JSON list; empty without any. It checks no permission. */
 export async function newestOutput(key: bigint, bytesMax: number, context: ServiceContext): Promise<string | Refusal> {
-  if (runsLevelProblem(context, FOLLOWING) !== undefined) return '';
   const texts: string[] = [];
   for (let [after, last] = [0, 1]; after < last;) {
     const page = await readOutput(key, after, context, {});

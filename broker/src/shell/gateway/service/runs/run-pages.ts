@@ -36,8 +36,7 @@ interface RunPage {
  */
 export async function pageToCancel(history: RunHistory, filter: Filter<'runs'>, token: string, limit: number): Promise<RunPage | Refusal> {
   if (token.startsWith(OF_ARRIVED)) return await arrivedPage(history, filter, token, limit);
-  // The token of an older gateway is only a cursor.
-  const begun = token.includes(' ') ? token : await firstTokenToCancel(history, filter, token || NO_CURSOR);
+  const begun = token || (await firstTokenToCancel(history, filter));
   if (isProblem<Refusal>(begun)) return begun;
   const [after, phase = '', ...lastKeys] = begun.split(' ');
   if (!lastKeys.every(isKey) || !['roots', 'onlyRoots', 'children'].includes(phase)) return BAD_TOKEN;
@@ -55,12 +54,12 @@ export async function pageToCancel(history: RunHistory, filter: Filter<'runs'>, 
   return runs.length > 0 ? { runs, nextPageToken } : await pageToCancel(history, filter, nextPageToken, limit);
 }
 
-async function firstTokenToCancel(history: RunHistory, filter: Filter<'runs'>, cursor: string): Promise<string | Refusal> {
+async function firstTokenToCancel(history: RunHistory, filter: Filter<'runs'>): Promise<string | Refusal> {
   const lastKeys = await history.lastKeys();
   if (isProblem<Refusal>(lastKeys)) return lastKeys;
   const children = await history.search({ filter: { ...filter, ...CHILDREN }, sort: NEWEST_FIRST, page: { limit: 1 } });
   if (isProblem<Refusal>(children)) return children;
-  return [cursor, children.items.length > 0 && lastKeys.length > 0 ? 'roots' : 'onlyRoots', ...lastKeys].join(' ');
+  return [NO_CURSOR, children.items.length > 0 && lastKeys.length > 0 ? 'roots' : 'onlyRoots', ...lastKeys].join(' ');
 }
 
 /** Finds as many runs as one call has the time and the memory for. The token has the newest keys, so a run that fails again is left. */

@@ -20,7 +20,7 @@ import { checkedTenant, checkedVariables } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { FailedRuns } from './failed-runs.ts';
 import { inHistory, KEYS_MAX, targetOf } from './one-run.ts';
-import { askEngine, idAtKey, type Target } from './run-commands.ts';
+import { askEngine, type Target } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { isSuperseded } from './superseded-runs.ts';
 
@@ -59,10 +59,9 @@ const steps: Omit<CommandSteps<Sending, SendToRunResponse>, 'name'> = {
     const start = orEnqueue && enqueueCommand({ ...orEnqueue, ...IGNORED, type, id, tenantId }, context);
     if (isProblem<Refusal>(start)) return start;
     const key = processInstanceKey > 0n ? counterOfKey(processInstanceKey) : -1;
-    const businessId = key < 0 ? id : idAtKey(id, context);
     const value = run.codec.complete({
       processInstanceKey: key,
-      ...(businessId !== '' && { tenantId, bpmnProcessId: jobProcessId(type), businessId }),
+      ...(id !== '' && { tenantId, bpmnProcessId: jobProcessId(type), businessId: id }),
       ...(start && { orEnqueue: { input: start.value.variables, tags: start.value.tags, options: start.value.enqueued } }),
       messageName,
       reachesFailed: nameUnderEdition !== undefined,

@@ -1,9 +1,7 @@
 /** Finds the failed runs of a filter that only the state has, because the history is off, was lost, or has deleted them. */
 import { type RunFilter, RunState } from '@millrace/proto/v1/runs';
 import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
-import { FIRST_LEVEL } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { FAILED_RUNS_LEVEL } from '../../../../core/protocol/values/failed-run.ts';
 import { textHash } from '../../../downstream/read-model/text-hash.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import type { Operation } from '../operations.ts';
@@ -42,13 +40,10 @@ export function hasHistory(context: ServiceContext): boolean {
   return context.readModel?.() !== undefined;
 }
 
-/** Without a history, the answer for any other state, or below the feature level, would falsely say that there are no runs. */
+/** Without a history, the answer for any other state would falsely say that there are no runs. */
 export function refuseWithoutHistory({ states }: RunFilter, context: ServiceContext): Refusal | undefined {
-  const level = context.cluster.upgrade?.level ?? FIRST_LEVEL;
-  // A new cluster names the first level until its first command.
-  const keepsRuns = level === FIRST_LEVEL || level >= FAILED_RUNS_LEVEL;
   const isOfFailed = states.length > 0 && states.every((state) => state === RunState.RUN_STATE_FAILED);
-  return hasHistory(context) || (keepsRuns && isOfFailed) ? undefined : NO_HISTORY;
+  return hasHistory(context) || isOfFailed ? undefined : NO_HISTORY;
 }
 
 export function includesFailed({ states }: RunFilter): boolean {

@@ -2,7 +2,7 @@
 import type { ConnectedWorker, JobDelivery } from '@millrace/proto/v1/workers';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import type { PeerRequests } from '../../../cluster/peers/peer-requests.ts';
-import { REQUESTS, type RequestOf, type ResponseOf } from '../../../cluster/peers/requests.ts';
+import { type RequestOf, type ResponseOf } from '../../../cluster/peers/requests.ts';
 import type { MemberBuild } from '../../../cluster/upgrade/feature-level.ts';
 import { BROKER_ANSWER_MS_MAX } from '../../../cluster/view/known-brokers.ts';
 import type { GatewayContext } from '../gateway-context.ts';
@@ -13,7 +13,7 @@ import { localWorkers, mergeWorkers, openJobTypes, shortened } from './worker-li
 import { inOrderOfTime, visibleTenants, type WorkerQueries } from './worker-queries.ts';
 
 type Name = 'workers' | 'jobDeliveries';
-type Member = Pick<MemberBuild, 'member' | 'alive' | 'levelMax'>;
+type Member = Pick<MemberBuild, 'member' | 'alive'>;
 
 /** `context` is a function, because the queries are a part of what it returns. Without `requests`, only this member is asked. */
 export function clusterWorkers(context: () => GatewayContext, requests: PeerRequests | undefined): WorkerQueries {
@@ -26,12 +26,11 @@ export function clusterWorkers(context: () => GatewayContext, requests: PeerRequ
 
   function askAll<N extends Name>(name: N, request: RequestOf<N>): Promise<Replies<Member, ResponseOf<N>, Problem>> {
     const { nodeId, upgrade } = context().cluster;
-    const [self = { member: String(nodeId), alive: true, levelMax: 0 }, ...others] = upgrade?.builds() ?? [];
+    const [self = { member: String(nodeId), alive: true }, ...others] = upgrade?.builds() ?? [];
     const failed = (member: Member, why: string): Problem => ({ problem: `${labelOf(member)} ${why}` });
     const ask = async (member: Member): Promise<ResponseOf<N> | Problem> => {
       if (member === self) return own[name](request);
       if (!member.alive || requests === undefined) return failed(member, 'did not answer: it is down or cut off');
-      if (member.levelMax < REQUESTS[name].level) return failed(member, 'runs an older build, which does not tell of its workers');
       const answer = await requests.ask(member.member, name, request, BROKER_ANSWER_MS_MAX);
       return isProblem(answer) ? failed(member, `did not answer: ${answer.problem}`) : answer;
     };

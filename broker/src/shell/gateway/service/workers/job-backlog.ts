@@ -97,7 +97,7 @@ export function byLimit(types: readonly TypeDemand[], limited: ReadonlyMap<strin
   return demands;
 }
 
-/** An empty `type` lists all, without their keys. Below feature level 2 there are no limits, and without an answer none is applied. */
+/** An empty `type` lists all, without their keys. Without an answer, no limit is applied. */
 async function limitsOf(context: Context, type: string): Promise<readonly JobLimitUse[]> {
   const listed = await context.query(listJobLimits, { type }, {});
   return isProblem<Refusal>(listed) || listed.isIncomplete ? [] : listed.limits;

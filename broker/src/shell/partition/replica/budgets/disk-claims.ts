@@ -69,11 +69,6 @@ export class DiskClaims {
     return freeBytes - this.bytes;
   }
 
-  /** @deprecated Compare the free bytes with {@link bytes}. Whether less than three quarters of the claims are free. */
-  isOverdrawn(freeBytes: number): boolean {
-    return freeBytes < 0.75 * this.bytes;
-  }
-
   release(partitionId: number): void {
     this.#claims.delete(partitionId);
   }

@@ -109,7 +109,7 @@ test.each([
     const value = valueTypes.JOB_BATCH.codec.complete({ jobs, jobKeys: jobs.map(() => 1), unfitCount: waiting });
     return { kind: 'record', record: { valueType: 'JOB_BATCH', recordType: 'EVENT', value } as unknown as AnyRecord, position: 1 };
   };
-  const dispatch = new JobDispatch({ countWaiting: () => waiting, level: () => 5, submit, timers: createSimTimers(scheduler) });
+  const dispatch = new JobDispatch({ countWaiting: () => waiting, submit, timers: createSimTimers(scheduler) });
   const subscription = { type: 'work', timeoutMs: 1000, fetchVariables: [], tenantIds: [], deliver: () => true };
   dispatch.open({ ...subscription, worker: 'old' }).request(9);
   const slots = { held: 8, free: 1, underWay: 0, turn: 0 } as WorkerSlots;

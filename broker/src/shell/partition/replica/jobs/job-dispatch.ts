@@ -5,9 +5,7 @@
 import type { ContestedBucket } from '../../../../core/engine/state/job-lanes.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
-import { ATTEMPTS_LEVEL } from '../../../../core/protocol/values/job.ts';
 import { EDITION } from '../../../../core/protocol/values/job-options.ts';
-import { STEP_RULES_LEVEL } from '../../../../core/protocol/values/journal.ts';
 import type { Timers } from '../../../platform/timers.ts';
 import { TransientMap } from '../../../platform/transient-map.ts';
 import { type ActivatedJob, type Answer, type JobDemand, type JobSubscription, RECEIPT_TIMEOUT_MS } from '../partition.ts';
@@ -32,8 +30,6 @@ export interface JobDispatchParts {
   countWaiting(tenantId: string, type: string): number;
   /** The buckets of queues for whose permits other job types wait, too. */
   contested?(tenantIds: readonly string[], type: string): readonly ContestedBucket[] | undefined;
-  /** The feature level in force, on which lease tokens depend. Default: 0. */
-  level?(): number;
   /** Appends a command, also when the inbox is full. */
   submit(command: AnyCommand): Promise<Answer>;
   /** Called with the jobs that a worker has accepted. */
@@ -172,8 +168,7 @@ export class JobDispatch {
     waiter.worker.turn = waiter.turn;
     if (waiter.credits === 0 && (!waiter.isStanding || waiter.group.size === 1)) waiter.group.ready.delete(waiter);
     this.#reserved.set(type, this.reserved(type) + count);
-    const level = this.#parts.level?.() ?? 0;
-    const withLease = waiter.subscription.withLease === true && level >= 2;
+    const withLease = waiter.subscription.withLease === true;
     const { servesEdition = false } = waiter.subscription;
     const value = valueTypes.JOB_BATCH.codec.complete({
       type,
@@ -184,9 +179,9 @@ export class JobDispatch {
       fetchVariables,
       withLease,
       isTokenOptional: withLease && waiter.subscription.isTokenOptional === true,
-      lostLeasesMax: level >= ATTEMPTS_LEVEL ? (waiter.subscription.lostLeasesMax ?? -1) : -1,
-      journalEdition: level >= STEP_RULES_LEVEL && servesEdition ? EDITION : 0,
-      leavesUnfit: level >= STEP_RULES_LEVEL && !servesEdition && waiter.group.hasFitting,
+      lostLeasesMax: waiter.subscription.lostLeasesMax ?? -1,
+      journalEdition: servesEdition ? EDITION : 0,
+      leavesUnfit: !servesEdition && waiter.group.hasFitting,
     });
     const command: AnyCommand = { valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value };
     const release = buckets.length === 0 ? undefined : this.#turns.claim(buckets, count);

@@ -2,7 +2,6 @@
 
 import { queueName } from '../../../../core/engine/state/jobs.ts';
 import { isRead, isWatch } from '../../../../core/protocol/command-intents.ts';
-import { withoutDispensable } from '../../../../core/protocol/dispensable.ts';
 import type { AnyCommand, CommandOf } from '../../../../core/protocol/record.ts';
 import { job, ROOM_PAUSE_MS } from '../../../../core/protocol/values/job.ts';
 import { ALLOWANCES, type CommandEffect, dataBytes, effectOf } from '../budgets/command-effect.ts';
@@ -76,8 +75,6 @@ export class Admission {
       return Promise.resolve({ kind: 'tooLarge', reason: `the command is too large: it has ${bytes} bytes (limit ${COMMAND_BYTES_MAX})` });
     }
     const rejection = engine.refusalOf(command, this.comingLevel);
-    const plain = rejection && withoutDispensable(command);
-    if (plain !== undefined) return this.#admit(plain, options);
     if (rejection !== undefined) return Promise.resolve({ kind: 'record', record: rejection, position: 0 });
     if (isRead(command)) return this.#read(command, options);
     const allBytes = isPlain(command) ? bytes : Math.max(bytes, dataBytes(command.value));

@@ -55,6 +55,8 @@ export class CommittedCommands {
   #jobNotices = new Map<string, Effect>();
   #processedPosition: number;
   #recordedPosition: number;
+  /** The last command that a former leader has left without events. */
+  #inheritedPosition = 0;
 
   constructor(parts: PartitionLoopParts, stages: LaterStages, processedPosition: number) {
     this.#stages = stages;
@@ -98,6 +100,13 @@ export class CommittedCommands {
     this.#waiting = this.isEmpty ? commands : this.#waiting.concat(commands);
   }
 
+  /** Adds the commands that a former leader has left without events. */
+  inherit(commands: readonly AnyRecord[]): void {
+    // The request numbers belong to that leader. Here they would answer the wrong caller.
+    this.add(commands.map((command) => ({ ...command, requestId: 0 })));
+    this.#inheritedPosition = commands.at(-1)?.position ?? 0;
+  }
+
   /**
    * Processes commands until none is left, or until the events fill a batch. Returns their number, or
    * why the store cannot be read.
@@ -138,7 +147,7 @@ export class CommittedCommands {
   /** Returns what the command needs before it can be processed. */
   #process(command: AnyRecord): MissingRows | undefined {
     const origin = this.forecast.originOf(command);
-    const step = this.#parts.engine.process(command);
+    const step = this.#parts.engine.process(command, command.position <= this.#inheritedPosition);
     if (step.missing !== undefined) return step.missing;
     this.forecast.processed(origin, step.effects);
     this.#processedPosition = command.position;

@@ -28,9 +28,11 @@ export class LogSettings {
     this.#time = time;
   }
 
-  /** Time zone, limits and the first feature level are written with the next command. */
+  /** Time zone, limits and the first feature level are written with the next command. Old data is raised at once. */
   align(): void {
     const value = this.#configure();
+    const { partition: own } = this.#engine.state;
+    if (own.isUsed && own.level < (this.#options.levels ?? LEVELS).min) this.#loop.submitInternal(commandOf(value));
     if (!this.#time.resetIfAsked()) return;
     // The next leader takes its time from the newest command.
     this.#loop.submitInternal(commandOf(value));
@@ -52,9 +54,8 @@ export class LogSettings {
   /** Puts the settings in front of the next command. A pin that is on its way does not replace that: commands may be ahead of it. */
   #configure(): Value<'PARTITION'> {
     const value = this.#value();
-    // A log without a level has the first one, which needs no record.
-    const { configuration, level } = this.#engine.state.partition;
-    const isInForce = isDeepStrictEqual(value, { ...configuration, level, pin: value.pin });
+    const { configuration } = this.#engine.state.partition;
+    const isInForce = isDeepStrictEqual(value, { ...configuration, pin: value.pin });
     this.#loop.configure(isInForce ? undefined : commandOf(value));
     return value;
   }

@@ -108,8 +108,7 @@ export class PartitionLoop {
 
   /** Processes committed commands that an earlier leader left without events. */
   resume(commands: readonly AnyRecord[]): void {
-    // The request numbers belong to an earlier leader. Here they would answer the wrong caller.
-    this.#committed.add(commands.map((command) => ({ ...command, requestId: 0 })));
+    this.#committed.inherit(commands);
     this.#hasInherited = commands.length > 0;
     this.wake();
   }

@@ -225,7 +225,7 @@ export class SnapshotWriter {
     if (changes === undefined) return;
     const { position, rows, pages, level, erasedPosition } = changes;
     const { machine } = this.#parts;
-    const batch = { position, level, changes: rows.concat(await machine.pages.changesOf(pages, level)) };
+    const batch = { position, level, changes: rows.concat(await machine.pages.changesOf(pages)) };
     await this.#write(await machine.summaries.addTo(batch), pages);
     if (this.#refused !== undefined) return;
     this.#parts.purge.look(erasedPosition);

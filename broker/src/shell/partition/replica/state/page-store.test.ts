@@ -155,7 +155,7 @@ class Pair {
       const rows: RowChange[] = [];
       for (const table of engine.state.tables.values()) table.takeDirty(rows);
       const position = this.#position;
-      const changes = rows.concat(await pages.changesOf(taken, engine.state.partition.level));
+      const changes = rows.concat(await pages.changesOf(taken));
       await turn();
       expect(await this.#store.commit({ position, changes })).toBeUndefined();
       await turn();

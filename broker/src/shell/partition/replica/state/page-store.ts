@@ -8,9 +8,8 @@ import { isLane } from '../../../../core/engine/state/job-lanes.ts';
 import type { WaitingJob } from '../../../../core/engine/state/paged-jobs.ts';
 import type { MissingRows } from '../../../../core/engine/state/residency.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
-import { completeRow } from '../../../../core/engine/state/stored-rows.ts';
 import type { RowChange, TableRow } from '../../../../core/engine/state/table.ts';
-import { FIRST_LEVEL } from '../../../../core/protocol/levels.ts';
+import { completeRow } from '../../../../core/engine/upgrade/stored-rows.ts';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import { PAGES } from '../../store/packed-values.ts';
@@ -52,19 +51,13 @@ export const RECORDS_AHEAD = 64;
 /** An incident leads to its page, that to its creation, and that to its id. */
 const ROUNDS_AHEAD_MAX = 4;
 
-/** No build that reads stored digests opens a store of this feature level. */
-const NO_DIGESTS_LEVEL = 4;
-
 /** Names in the table of totals. */
-const DIGEST = 'digest';
 const INSTANCES = 'instances ';
 const JOBS = 'jobs ';
 
 interface StoredPage {
   /** Table, key and row of each row, one after the other. */
   readonly rows: readonly (number | object)[];
-  /** By the build that has stored it. Earlier releases need it, and the sum of all, after a rollback. */
-  readonly digest?: bigint;
 }
 
 interface StoredJob extends WaitingJob {
@@ -89,9 +82,6 @@ export class PageStore {
   readonly #plainRunsBytesMax: number;
   /** What the totals in the store are after the newest batch. */
   readonly #totals: Map<string, number>;
-  #digest: bigint;
-  /** Digests of the pages whose instance is in memory. */
-  readonly #digests = new Map<number, bigint>();
   /** The digest of what was paged out when it was first asked for, and of what has come and gone since. */
   #pagedOutSum: { readonly first: Promise<bigint>; change: bigint } | undefined;
   /** Instances that were ever paged out. A read that began before the last one is repeated. */
@@ -99,7 +89,7 @@ export class PageStore {
   /** The instances of the jobs that were last read from their queues. They spare the read of a link. */
   #instancesOfJobs = new Map<number, number>();
 
-  private constructor(state: State, store: StateStore, limits: PageLimits, totals: Map<string, number>, digest: bigint) {
+  private constructor(state: State, store: StateStore, limits: PageLimits, totals: Map<string, number>) {
     this.#state = state;
     this.#store = store;
     this.#waitingInMemoryMax = limits.waitingInMemoryMax ?? WAITING_IN_MEMORY_MAX;
@@ -107,17 +97,16 @@ export class PageStore {
     this.memory = limits.memory;
     this.rows = new RowStore(state, store, limits.memory);
     this.#totals = totals;
-    this.#digest = digest;
   }
 
   /** Reads what the store has, after the tables of the state. All its pages are paged out. */
   static async open(state: State, store: StateStore, limits: PageLimits): Promise<PageStore | Problem> {
     const totals = new Map<string, number>();
-    let digest = NO_ROWS;
     const problem = await store.load(
       (_table, key, row) => {
-        if (key === DIGEST) ({ digest } = row as { readonly digest: bigint });
-        else totals.set(String(key), (row as { readonly count: number }).count);
+        // Old releases have left a row without a count.
+        const { count } = row as { readonly count?: number };
+        if (count !== undefined) totals.set(String(key), count);
       },
       PAGE_TOTALS,
       PAGE_TOTALS,
@@ -129,12 +118,12 @@ export class PageStore {
     }
     state.jobs.queue.beginLanes(state.jobs.lanes.rows());
     if (totals.size > 0) state.residency.pagedOut(state.partition.lastKey);
-    return new PageStore(state, store, limits, totals, digest);
+    return new PageStore(state, store, limits, totals);
   }
 
   /**
-   * The digest of all rows that are paged out at the time of the call. The first call reads them, because a stored digest may be
-   * that of a build whose rows have fewer fields. Rejects when the store cannot be read.
+   * The digest of all rows that are paged out at the time of the call. The first call reads them.
+   * Rejects when the store cannot be read.
    */
   async pagedOutDigest(): Promise<bigint> {
     this.#pagedOutSum ??= { first: this.#readDigest(), change: NO_ROWS };
@@ -177,8 +166,8 @@ export class PageStore {
     return taken.flatMap((instance) => pages.toPage(instance) ?? []);
   }
 
-  /** Returns what the store must write for pages that were taken. Call it once, in the order of the batches. `level`: of the batch. */
-  async changesOf(pages: readonly PageChange[], level = FIRST_LEVEL): Promise<RowChange[]> {
+  /** Returns what the store must write for pages that were taken. Call it once, in the order of the batches. */
+  async changesOf(pages: readonly PageChange[]): Promise<RowChange[]> {
     const changes: RowChange[] = [];
     const counted = new Set<string>();
     // The batch was collected in this turn. It may have thousands of rows, also without a page.
@@ -190,11 +179,11 @@ export class PageStore {
       for (const link of linksOf(before, after?.index)) changes.push(link);
       if (before !== undefined) this.#count(before, -1, counted);
       if (after === undefined) {
-        if (before !== undefined) this.#removePage(before.instance, changes);
+        if (before !== undefined) changes.push({ table: PAGES, key: before.instance, row: null });
         continue;
       }
       this.#count(after.index, 1, counted);
-      changes.push({ table: PAGES, key: after.index.instance, row: this.#storedPage(after, level) });
+      changes.push({ table: PAGES, key: after.index.instance, row: this.#storedPage(after) });
     }
     if (pages.length === 0) return changes;
     for (const name of counted) {
@@ -202,7 +191,6 @@ export class PageStore {
       if (count === 0) this.#totals.delete(name);
       changes.push({ table: PAGE_TOTALS, key: name, row: count === 0 ? null : { count } });
     }
-    changes.push({ table: PAGE_TOTALS, key: DIGEST, row: { digest: this.#digest } });
     return changes;
   }
 
@@ -215,7 +203,6 @@ export class PageStore {
         if (this.#state.pages.resident - this.#uncounted > this.#waitingInMemoryMax || this.hasTooManyNew) this.#pageOut(after);
       } else if (before !== undefined) {
         this.#state.pages.pageRemoved(before.instance);
-        this.#digests.delete(before.instance);
       }
     }
   }
@@ -331,20 +318,10 @@ export class PageStore {
     );
   }
 
-  #storedPage({ index: { instance }, rows }: InstancePage, level: number): StoredPage {
+  #storedPage({ rows }: InstancePage): StoredPage {
     const flat: (number | object)[] = [];
     for (const { table, key, row } of rows) flat.push(table, key, row);
-    if (level >= NO_DIGESTS_LEVEL) return { rows: flat };
-    const digest = digestOfRows(rows, true);
-    this.#digest = addDigests(this.#digest, digest, -(this.#digests.get(instance) ?? NO_ROWS));
-    this.#digests.set(instance, digest);
-    return { rows: flat, digest };
-  }
-
-  #removePage(instance: number, changes: RowChange[]): void {
-    const digest = this.#digests.get(instance);
-    if (digest !== undefined) this.#digest = addDigests(this.#digest, -digest);
-    changes.push({ table: PAGES, key: instance, row: null });
+    return { rows: flat };
   }
 
   #count({ processDefinitionKey, jobs }: PageIndex, by: number, counted: Set<string>): void {
@@ -362,9 +339,7 @@ export class PageStore {
     if (!this.#state.pages.pageOut(page)) return;
     this.#pagedOut++;
     const sum = this.#pagedOutSum;
-    // The stored digest of an unchanged page may be that of another build.
     if (sum !== undefined) sum.change = addDigests(sum.change, digestOfRows(page.rows));
-    this.#digests.delete(instance);
   }
 
   /** Returns the bytes that have come into memory. */
@@ -407,7 +382,6 @@ export class PageStore {
   #pageIn(instance: number, page: StoredPage): void {
     const [rows, sum] = [rowsOf(page), this.#pagedOutSum];
     this.#state.pages.pageIn(instance, rows);
-    if (page.digest !== undefined) this.#digests.set(instance, page.digest);
     if (sum !== undefined) sum.change = addDigests(sum.change, -this.#digestOfStored(rows));
   }
 

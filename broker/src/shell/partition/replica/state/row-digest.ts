@@ -23,14 +23,12 @@ const numberWords = new Uint32Array(number.buffer);
  * it needs all 32 bits.
  */
 const state = new Int32Array(2);
-let ordersMembers = false;
 
 /**
  * Returns the digest of a row, of 64 bits. A leader and a follower may have the members of an object in different orders, so the order
- * counts only with `isOrdered`, as in the digests that earlier releases read from the store.
+ * does not count.
  */
-export function digestOfRow(table: number, key: number | string, row: object, isOrdered = false): bigint {
-  ordersMembers = isOrdered;
+export function digestOfRow(table: number, key: number | string, row: object): bigint {
   state[0] = 0x9e3779b9;
   state[1] = 0x85ebca6b;
   add(table);
@@ -94,13 +92,11 @@ function addMembers(value: Readonly<Record<string, unknown>>): void {
   for (const name in value) {
     add(wordOf(name));
     addValue(value[name]);
-    if (ordersMembers) continue;
     lowSum = (lowSum + (state[0] as number)) | 0;
     highSum = (highSum + (state[1] as number)) | 0;
     state[0] = low;
     state[1] = high;
   }
-  if (ordersMembers) return;
   state[0] = lowSum;
   state[1] = highSum;
 }

@@ -2,8 +2,8 @@
 import type { PagedRows } from '../../../../core/engine/state/paged-rows.ts';
 import type { TableKeys } from '../../../../core/engine/state/residency.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
-import { completeRow } from '../../../../core/engine/state/stored-rows.ts';
 import type { TableRow } from '../../../../core/engine/state/table.ts';
+import { completeRow } from '../../../../core/engine/upgrade/stored-rows.ts';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import type { RowKey, StateStore } from '../../store/state-store.ts';

@@ -23,9 +23,9 @@ export function addDigests(...digests: readonly bigint[]): bigint {
   );
 }
 
-/** Returns the digest of some rows. A run has the same in both of its forms. `isOrdered`: see {@link digestOfRow}. */
-export function digestOfRows(rows: readonly TableRow[], isOrdered = false): bigint {
-  return addDigests(rows.flatMap(expandRow).reduce((sum, { table, key, row }) => sum + digestOfRow(table, key, row, isOrdered), NO_ROWS));
+/** Returns the digest of some rows. A run has the same in both of its forms. */
+export function digestOfRows(rows: readonly TableRow[]): bigint {
+  return addDigests(rows.flatMap(expandRow).reduce((sum, { table, key, row }) => sum + digestOfRow(table, key, row), NO_ROWS));
 }
 
 /**

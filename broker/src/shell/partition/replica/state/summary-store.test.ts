@@ -147,12 +147,11 @@ test('nothing is left of a block without rows, or of a tenant without rows in it
   expect([rows.size, Buffer.concat([...rows.values()]).includes('tenant-2')]).toEqual([3, false]);
 });
 
-test('below level 5 the store gets none, and the first batch of that level brings those of all rows', async () => {
+test('the first batch in the store of an old release brings those of all rows', async () => {
   const store = new MemoryStore();
   const machine = await start(store);
   for (let key = 0; key < 3_000; key += 30) putRows(machine.engine.state, key, key / 30);
   const batch = take(machine, store, 4);
-  expect(await machine.summaries.addTo(batch)).toBe(batch);
   await store.commit(batch);
   putRows(machine.engine.state, 60, 77);
   machine.engine.state.creations.table.delete(90);

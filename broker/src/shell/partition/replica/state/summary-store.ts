@@ -2,15 +2,14 @@
 import type { PagedRows } from '../../../../core/engine/state/paged-rows.ts';
 import { rowBytes } from '../../../../core/engine/state/row-bytes.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
-import { completeRow } from '../../../../core/engine/state/stored-rows.ts';
 import type { RowChange, TableRow } from '../../../../core/engine/state/table.ts';
+import { completeRow } from '../../../../core/engine/upgrade/stored-rows.ts';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import type { StateBatch, StateStore } from '../../store/state-store.ts';
 import { sortByRank } from './sort-by-rank.ts';
 import { blockOf, type Columns, changeSummary, NO_SUMMARY, readSet, type Summaries, type Summary, sizesOf } from './summary.ts';
 
-const SUMMARIES_LEVEL = 5;
 /** The summaries of a table are in the table with this number added, by block. */
 const SUMMARIES = 2_000;
 /** No table of the state has the number 0. */
@@ -62,8 +61,8 @@ export class SummaryStore {
 
   /** Returns the batch with the summaries that it changes. The store must have all earlier batches, and must get this one next. */
   async addTo(batch: Required<StateBatch>): Promise<StateBatch> {
-    const { position, level, changes } = batch;
-    if (level < SUMMARIES_LEVEL || (this.#isCurrent && changes.length === 0 && position === this.#store.committedPosition)) return batch;
+    const { position, changes } = batch;
+    if (this.#isCurrent && changes.length === 0 && position === this.#store.committedPosition) return batch;
     const added: RowChange[] = [];
     const byTable = groupChanges(this.#tables, changes);
     for (const paged of this.#tables) {

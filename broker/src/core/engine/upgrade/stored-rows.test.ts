@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest';
 import { encodeRecord } from '../../protocol/record-codec.ts';
 import { valueTypes } from '../../protocol/value-types.ts';
+import { State } from '../state/state.ts';
+import { TABLES } from '../state/tables.ts';
 import { definitionRecords, instanceRecords, pageRecords } from '../state-records.ts';
-import { State } from './state.ts';
 import { completeRow } from './stored-rows.ts';
-import { TABLES } from './tables.ts';
 
 const moment = { position: 1, timestampMs: 0 };
 

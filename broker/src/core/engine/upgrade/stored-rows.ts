@@ -4,7 +4,7 @@
  */
 import type { Field } from '../../protocol/field.ts';
 import { type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
-import type { TableName } from './tables.ts';
+import type { TableName } from '../state/tables.ts';
 
 type Members = Readonly<Record<string, unknown>>;
 type Complete = (stored: Members) => Members;
