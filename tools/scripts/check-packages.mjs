@@ -34,7 +34,7 @@ async function checkPackage({ folder: name, file, bytes, unpackedBytes }) {
 }
 
 /**
- * Jest and Node before 20.19 cannot require ES modules: nothing that the packages bring along may
+ * Jest cannot require ES modules: nothing that the packages bring along may
  * be one.
  */
 async function checkCommonJs() {
