@@ -14,7 +14,7 @@ const pythonCommand = 'clients/python/src/millrace/_command.py';
 
 /** Flags of other people's commands that our pages show. */
 const foreignFlags: ReadonlySet<string> = new Set(
-  'save-dev no-save save-exact import test experimental-vm-modules dev features path ruby grpc preload workers repo env allow-publish'.split(
+  'save-dev no-save save-exact import test watch experimental-vm-modules dev features path ruby grpc preload workers repo env allow-publish'.split(
     ' ',
   ),
 );

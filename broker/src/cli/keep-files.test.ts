@@ -32,7 +32,7 @@ test.each([
 test.each([
   ['compressed', gzipSync(ROW), 'compressed'],
   ['UTF-16 without a mark', utf16(ROW), 'without a byte order mark'],
-  ['UTF-32', utf16(`\ufeff\0${[...ROW].join('\0')}\0`), 'binary'],
+  ['UTF-32', utf16(`\ufeff\0${ROW.split('').join('\0')}\0`), 'binary'],
   ['UTF-16 behind UTF-8', joined('{}\n', utf16(ROW)), 'without a byte order mark'],
   ['UTF-8 behind UTF-16', joined(utf16('\ufeff{}\n'), ROW), 'another encoding'],
   ['UTF-16 that is shifted by a byte', joined(utf16('\ufeff{}\n'), '{}\n', utf16(ROW)), 'another encoding'],

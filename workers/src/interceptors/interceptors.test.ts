@@ -406,7 +406,7 @@ describe('demand limits', () => {
       window: 10,
       openFor: '10s',
       onChange: (state) => states.push(state),
-      timing: undefined as never,
+      timing: undefined,
     });
     const { timing, gateway, running } = runJobs(breaker, () => {
       calls += 1;

@@ -39,7 +39,11 @@ function packed(batch: readonly AnyRecord[], source: string): Uint8Array {
 }
 
 test('a reusing reader makes one record and one value for many', async () => {
-  const batch = (await fc.sample(anyRecord('JOB'), { numRuns: 5 })).map((record, timestampMs) => ({ ...record, timestampMs, ...NO_CALLER }));
+  const batch = (await fc.sample(anyRecord('JOB'), { numRuns: 5 })).map((record, timestampMs) => ({
+    ...record,
+    timestampMs,
+    ...NO_CALLER,
+  }));
   const read = new ReusingBatchReader(packed(batch, '')).rest();
   expect(new Set(read.flatMap((record) => [record, record.value])).size).toBe(2);
 });
