@@ -94,7 +94,7 @@ class Log {
 
   /** The rows of all tables, without the definitions, which remain after their instances. */
   get left(): readonly string[] {
-    const lasting = new Set(['processes', 'process-versions', 'counters']);
+    const lasting = new Set(['processes', 'process-versions', 'counters', 'configuration']);
     return [...this.engine.state.tables.values()].flatMap(({ name, size }) => (size > 0 && !lasting.has(name) ? [`${name}: ${size}`] : []));
   }
 

@@ -175,51 +175,61 @@ test('instances that waited before the fleet existed subscribe in a cluster that
   expect(taken(fleet)).toHaveLength(1);
 });
 
-test.each(['lost', 'removed'] as const)('a %s cluster leaves no rows and no repeats, and another one can have its id', (state) => {
-  const fleet = fleetOf([1, 1], ['message-catch', 'signal-start']);
-  const signalTwice = (): void => {
-    for (const clusterId of [0, 1]) fleet.submit(clusterId, 'SIGNAL', 'BROADCAST', { signalName: 'begin' });
-  };
-  for (const key of ['done', 'offered', 'other']) create(fleet, 1, key);
-  create(fleet, 0, 'stays');
-  publish(fleet, 0, 'done', 0);
-  signalTwice();
-  fleet.deliver();
-  fleet.cut.add(1);
-  publish(fleet, 0, 'offered', 0);
-  create(fleet, 0, 'late');
-  signalTwice();
-  fleet.change({ 1: state }, [1]);
-  fleet.pass(1);
-  const survivor = fleet.engine(0);
-  const { settledSubscriptions, fleetDeliveries, linkedClusters, messageSubscriptions, processMessageSubscriptions } = survivor.state;
-  const tables = [
-    settledSubscriptions.table,
-    settledSubscriptions.firstUnacknowledged,
-    fleetDeliveries.table,
-    fleetDeliveries.received.table,
-  ];
-  expect([...tables, linkedClusters.table].map(({ size }) => size)).toEqual([0, 0, 0, 0, 0]);
-  expect([messageSubscriptions.table.size, processMessageSubscriptions.table.size]).toEqual([2, 2]);
-  expect(survivor.nextDueAtMs()).toBeUndefined();
-  fleet.checkReplay();
+test.each(['lost', 'removed'] as const)(
+  'a %s cluster leaves no rows and no repeats after its removal, and another one can have its id',
+  (state) => {
+    const fleet = fleetOf([1, 1], ['message-catch', 'signal-start']);
+    const signalTwice = (): void => {
+      for (const clusterId of [0, 1]) fleet.submit(clusterId, 'SIGNAL', 'BROADCAST', { signalName: 'begin' });
+    };
+    for (const key of ['done', 'offered', 'other']) create(fleet, 1, key);
+    create(fleet, 0, 'stays');
+    publish(fleet, 0, 'done', 0);
+    signalTwice();
+    fleet.deliver();
+    fleet.cut.add(1);
+    publish(fleet, 0, 'offered', 0);
+    create(fleet, 0, 'late');
+    signalTwice();
+    fleet.change({ 1: state }, [1]);
+    fleet.pass(1);
+    const survivor = fleet.engine(0);
+    const { settledSubscriptions, fleetDeliveries, linkedClusters, messageSubscriptions, processMessageSubscriptions } = survivor.state;
+    const tables = [
+      settledSubscriptions.table,
+      settledSubscriptions.firstUnacknowledged,
+      fleetDeliveries.table,
+      fleetDeliveries.received.table,
+    ];
+    const sizes = (): number[] => [...tables, linkedClusters.table].map(({ size }) => size);
+    if (state === 'lost') {
+      // It may return, so its signal is kept, and what it has sent is remembered.
+      expect(sizes()).toEqual([0, 0, 1, 1, 0]);
+      fleet.change({ 1: 'removed' }, [1]);
+      fleet.pass(1);
+    }
+    expect(sizes()).toEqual([0, 0, 0, 0, 0]);
+    expect([messageSubscriptions.table.size, processMessageSubscriptions.table.size]).toEqual([2, 2]);
+    expect(survivor.nextDueAtMs()).toBeUndefined();
+    fleet.checkReplay();
 
-  fleet.begin(1, 1);
-  fleet.cut.clear();
-  fleet.change({ 1: 'active' });
-  fleet.pass(3);
-  create(fleet, 1, 'new');
-  publish(fleet, 0, 'new');
-  publish(fleet, 1, 'stays');
-  fleet.deliver();
-  expect(
-    fleet
-      .events('PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATED')
-      .map(({ value }) => value.correlationKey)
-      .slice(-2)
-      .sort(),
-  ).toEqual(['new', 'stays']);
-});
+    fleet.begin(1, 1);
+    fleet.cut.clear();
+    fleet.change({ 1: 'active' });
+    fleet.pass(3);
+    create(fleet, 1, 'new');
+    publish(fleet, 0, 'new');
+    publish(fleet, 1, 'stays');
+    fleet.deliver();
+    expect(
+      fleet
+        .events('PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATED')
+        .map(({ value }) => value.correlationKey)
+        .slice(-2)
+        .sort(),
+    ).toEqual(['new', 'stays']);
+  },
+);
 
 test('a lost cluster that comes back with its data subscribes anew, although it learns of both changes late', () => {
   const fleet = fleetOf([1, 1]);
