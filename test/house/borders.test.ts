@@ -113,7 +113,7 @@ function put(path: string, text: string): void {
 
 /** What the gate says, as "border path". */
 function judge(): readonly string[] {
-  const program = join(top, 'node_modules/dependency-cruiser/bin/dependency-cruise.mjs');
+  const program = join(top, 'node_modules/dependency-cruiser/bin/dependency-cruiser.mjs');
   const folders = ['proto', 'broker', 'clients', 'workers', 'packages'];
   const output = execFileSync(
     process.execPath,

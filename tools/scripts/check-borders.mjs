@@ -27,7 +27,7 @@ if (expected.length === 0) {
   process.exit(1);
 }
 
-const command = ['node', 'node_modules/dependency-cruiser/bin/dependency-cruise.mjs', '--config', '.dependency-cruiser.mjs'];
+const command = ['node', 'node_modules/dependency-cruiser/bin/dependency-cruiser.mjs', '--config', '.dependency-cruiser.mjs'];
 const { output } = await run([...command, '--output-type', 'json', ...folders]);
 
 const report = read(output);
