@@ -9,7 +9,7 @@ import httpx
 from fastapi import Body, FastAPI, Response
 from millrace import Client, Job, Worker, WorkerHealth
 
-client = Client(edition=2027)
+client = Client()
 worker = Worker(client, drain_timeout=20)
 
 

@@ -964,8 +964,9 @@ func (m JobOptions) toWire(c converter) *millracepb.JobOptions {
 	if m.KeepFailed != nil {
 		w.KeepFailedMs = Ptr(milliseconds[int64](c, *m.KeepFailed))
 	}
-	if m.Edition != nil {
-		w.Edition = Ptr(*m.Edition)
+	w.Edition = Ptr(*m.Edition)
+	if w.Edition == 0 {
+		w.Edition = 2027
 	}
 	return w
 }
@@ -987,9 +988,7 @@ func (m EnqueueJobRequest) toWire(c converter) *millracepb.EnqueueJobRequest {
 	}
 	w.DelayMs = milliseconds[int64](c, m.Delay)
 	w.DebounceMs = milliseconds[int64](c, m.Debounce)
-	if m.Options != nil {
-		w.Options = m.Options.toWire(c)
-	}
+	w.Options = m.Options.toWire(c)
 	w.RequestPart = m.RequestPart
 	if m.IfExists != "" {
 		w.IfExists = Ptr(ifExistsNames.toWire(c, m.IfExists))

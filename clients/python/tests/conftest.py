@@ -1,7 +1,5 @@
 """What the tests share: a broker from this repository."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A runner whose calls are answered by the test."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """The generated calls."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Any
@@ -50,13 +48,11 @@ async def test_pages_times_and_enums(broker: TestBroker) -> None:
 async def test_an_empty_list_does_not_widen_a_bulk_call(broker: TestBroker) -> None:
     run = await broker.client.enqueue("wide", tags=["org:1"], delay=3600)
     wide = api.RunFilter(types=["wide"], tags=[])
-    async with Client(broker.address, edition=2027) as client:
+    async with Client(broker.address) as client:
         for call in (client.api.cancel_runs_all, client.api.retry_runs_all):
             with pytest.raises(MillraceError, match="at least one value in 'tags'"):
                 await call(filter=wide)
         assert (await client.api.count_runs(filter=wide)).delayed == 1
-    with pytest.warns(RuntimeWarning, match="matches every run"):
-        assert (await broker.client.api.cancel_runs_all(wide)).count == 1
     empties: list[Any] = [[], set(), iter([]), ""]
     for tags in empties:
         with pytest.raises(MillraceError, match="at least one value in 'tags'"):

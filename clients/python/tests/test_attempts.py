@@ -1,7 +1,5 @@
 """How attempts end: for handlers in the loop and in threads, with and without interceptors."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json
@@ -354,7 +352,6 @@ async def test_a_repeated_attempt_starts_from_the_job_and_its_checkpoints() -> N
     ("token", "answers", "calls"),
     [
         ("t", [], ["SaveCheckpoint", "CompleteJob"]),
-        ("t", ["UNIMPLEMENTED"], ["SaveCheckpoint", "SetVariables", "CompleteJob"]),
         ("t", ["NOT_FOUND"], ["SaveCheckpoint"]),
         ("t", ["UNAVAILABLE"], ["SaveCheckpoint", "CompleteJob"]),
         ("", ["NOT_FOUND"], ["SetVariables", "CompleteJob"]),

@@ -1,7 +1,5 @@
 """The codec: the vectors that all SDKs share, its stores, and a job with a real broker."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import io
@@ -170,12 +168,13 @@ async def test_a_job_with_steps(broker: TestBroker, codec: Codec, tmp_path: Path
 
     @worker.task("outer", backoff=0)
     async def outer(job: Job[Any]) -> dict[str, Any]:
+        if "saved" not in job.variables:
+            job.progress({"saved": {"iban": IBAN, "mark": b"\xff"}})
         found = await job.step("look-up", look_up)
         with pytest.raises(BpmnError) as caught:
             await job.step("refuse", refuse)
         called = await job.call("call", "inner", {"customerId": 17, "iban": IBAN})
-        if "saved" not in job.variables:
-            job.progress({"saved": {"iban": IBAN, "mark": b"\xff"}})
+        if "failed" not in job.variables:
             raise RetryableError("again", variables={"failed": {"iban": IBAN}})
         seen = [found, caught.value.variables, called, await load(job.variables["scan"])]
         seen += [job.variables["saved"], job.variables["failed"]]
@@ -201,7 +200,9 @@ async def test_a_job_with_steps(broker: TestBroker, codec: Codec, tmp_path: Path
         sealed = codec.encode({"customerId": 18, "iban": IBAN})
         FolderKeys(tmp_path / "keys").delete("18")
         with pytest.raises(MillraceError, match=r"incident.*Variable 'iban'.*were deleted"):
-            await client.result(await broker.client.enqueue("inner", sealed))
+            await client.result(
+                await broker.client.enqueue("inner", sealed, on_exhausted="incident")
+            )
     written = files_of(broker._folder, tmp_path / "objects")
     assert (b"readable-note" in written, IBAN.encode() in written) == (True, False)
 
@@ -423,9 +424,9 @@ async def test_a_stored_result_is_like_a_small_one(broker: TestBroker, codec: Co
     worker, large = Worker(client), "x" * 400_000
     worker.task("echo-stored")(lambda job: job.variables["given"])
     async with client, worker:
-        for given, name in (({"text": large}, "text"), (large, "value")):
+        for given in ({"text": large}, large):
             result = await client.result(await client.enqueue("echo-stored", {"given": given}))
-            assert result == {name: large}
+            assert result == given
 
 
 @pytest.mark.parametrize("value", [{1}, float("nan")])

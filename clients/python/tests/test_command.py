@@ -1,7 +1,5 @@
 """`python -m millrace worker`."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

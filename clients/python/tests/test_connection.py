@@ -1,7 +1,5 @@
 """What a call says when the client is closed, or its task is cancelled."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 from typing import TYPE_CHECKING

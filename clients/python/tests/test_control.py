@@ -1,7 +1,5 @@
 """Limits and suspensions at a real broker, and what the client says of itself."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """`millrace.django` with PostgreSQL, a broker and its worker. The cases are in django_project."""
 
-from __future__ import annotations
-
 import asyncio
 import subprocess
 import sys
@@ -103,20 +101,16 @@ settings.configure(
 )
 django.setup()
 from millrace.django import client, worker
-from millrace.testing import run_handler
 long = decimal.Decimal("0.12345678901234567890123")
 worker.task("long")(lambda job: {{"text": str(job.variables["n"]), "n": long}})
 async def main():
     async with worker:
         return await asyncio.to_thread(lambda: client.result(client.enqueue("long", {{"n": long}})))
 print(*asyncio.run(main()).values())
-for part in ("CLIENT", "WORKER"):
-    with override_settings(MILLRACE={{part: {{"edition": 2027}}}}):
-        print(asyncio.run(run_handler(lambda job: False)))
 with override_settings(MILLRACE={{"OUTBOX": "default"}}):
     print(checks.run_checks()[0].msg)
 """
     lines = subprocess.check_output([sys.executable, "-c", program], text=True, timeout=120)
     *values, message = lines.splitlines()
-    assert values == [" ".join(["0.12345678901234567890123"] * 2), "False", "False"]
+    assert values == [" ".join(["0.12345678901234567890123"] * 2)]
     assert "'default' is SQLite" in message

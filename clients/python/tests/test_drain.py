@@ -1,7 +1,5 @@
 """A worker that stops leaves its jobs to the next one."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Enqueued jobs, their attempts, progress and logs, and schedules."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Any, TypedDict
@@ -62,7 +60,7 @@ async def test_a_job_gives_its_result_or_its_incident(broker: TestBroker) -> Non
         assert await client.enqueue(SEND, Mail(to="bob"), id="welcome") == JobRun(run.key, True)
         assert await client.result(run.key) == {"id": "ada"}
         with pytest.raises(MillraceError) as caught:
-            await client.result(await client.enqueue(SEND, Mail(to="")))
+            await client.result(await client.enqueue(SEND, Mail(to=""), on_exhausted="incident"))
         assert caught.value.incident is not None
         assert caught.value.incident.error_message == "no address"
         late = await client.enqueue(SEND, Mail(to="eve"), delay=timedelta(days=1))
@@ -87,7 +85,9 @@ async def test_declarations_without_effect_are_reported_once(
         assert await client.result(await client.enqueue(pay_out, {})) == {"retries": 1}
         assert logged("option") == []
         for _ in range(2):
-            assert await client.result(await client.enqueue("pay-out")) == {"retries": 20}
+            assert await client.result(
+                await client.enqueue("pay-out", on_exhausted="incident")
+            ) == {"retries": 20}
         worker.task("late")(lambda job: job.variables)
     assert logged("option") == ["attempts", "on_exhausted", "queue"]
     assert logged("unused") == [["task 'late'"]]

@@ -1,7 +1,5 @@
 """What a worker logs when a job fails."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import pytest

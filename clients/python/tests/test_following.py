@@ -1,7 +1,5 @@
 """Output and its readers, on a broker."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import aclosing
 from typing import TYPE_CHECKING, Any
@@ -40,14 +38,14 @@ def brittle(sound: Any) -> Any:
     return responses
 
 
-@pytest.mark.parametrize(("edition", "breaks"), [(None, False), (2027, True)])
+@pytest.mark.parametrize("breaks", [False, True])
 async def test_a_replay_repeats_nothing(
-    broker: TestBroker, edition: Any, breaks: bool, monkeypatch: pytest.MonkeyPatch
+    broker: TestBroker, breaks: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for kind in (Connection, BlockingConnection) if breaks else ():
         monkeypatch.setattr(kind, "responses", brittle(kind.responses))
-    client, job_type, tries = broker.client, f"answer-{edition}", list[int]()
-    worker = Worker(client, edition=edition)
+    client, job_type, tries = broker.client, f"answer-{breaks}", list[int]()
+    worker = Worker(client)
 
     @worker.task(job_type)
     async def answer(job: Job[Any]) -> None:

@@ -1,8 +1,5 @@
 """What one call returns, the next accepts, with its types and digits. Errors say what to do."""
 
-from __future__ import annotations
-
-import logging
 from dataclasses import dataclass
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
@@ -27,23 +24,16 @@ class Refund:
     total: Decimal
 
 
-async def test_the_edition_keeps_digits_without_a_guess(
-    broker: TestBroker, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("millrace._program._NAMES", frozenset())
-    monkeypatch.setattr("millrace._program._VALUES", frozenset())
-    caplog.set_level(logging.WARNING)
-    worker = Worker(broker.client, edition=2027)
+async def test_numbers_keep_their_digits(broker: TestBroker) -> None:
+    worker = Worker(broker.client)
     worker.task("digits")(lambda job: {"text": str(job.variables["n"]), "n": LONG})
-    async with worker, Client(broker.address, tls=False, edition=2027) as client:
+    async with worker, Client(broker.address, tls=False) as client:
         run = await client.enqueue("digits", {"n": LONG})
         result = await client.result(run)
     assert (result["text"], str(result["n"])) == (str(LONG), str(LONG))
-    assert "guess" not in caplog.text
     cases: list[tuple[dict[str, Any], object]] = [
-        ({"edition": 2027}, LONG),
-        ({"edition": 2027, "exact_numbers": False}, float(LONG)),
-        ({}, float(LONG)),
+        ({}, LONG),
+        ({"exact_numbers": False}, float(LONG)),
     ]
     for options, expected in cases:
         with SyncClient(broker.address, tls=False, **options) as blocking:
@@ -52,7 +42,7 @@ async def test_the_edition_keeps_digits_without_a_guess(
 
 async def test_a_run_keeps_its_result_type(broker: TestBroker) -> None:
     refund, expected = JobDefinition[Any, Refund]("refund"), Refund(Decimal("19.90"))
-    async with Client(broker.address, tls=False, edition=2027) as client:
+    async with Client(broker.address, tls=False) as client:
         worker, named = Worker(client), RunId(refund, "a")
         worker.task(refund)(lambda job: expected)
         run = await client.enqueue(refund, {}, id="a", delay=3_600)
@@ -72,10 +62,9 @@ async def test_run_handler_gives_what_a_caller_gets() -> None:
 
     values: list[object] = [False, None, {}, {"value": 1}, [1]]
     for value in values:
-        assert repr(await run_handler(lambda job, it=value: it, edition=2027)) == repr(value)
-    assert await run_handler(lambda job: False) == {"value": False}
+        assert repr(await run_handler(lambda job, it=value: it)) == repr(value)
     Worker().task(JobDefinition[Any, Decimal]("outer"))(total)
-    result = await run_handler(total, on_call=lambda *_: Decimal("19.90"), edition=2027)
+    result = await run_handler(total, on_call=lambda *_: Decimal("19.90"))
     assert repr(result) == "Decimal('19.90')"
 
 
@@ -85,7 +74,7 @@ async def test_a_call_in_run_handler_has_its_declared_type() -> None:
         return repr([await job.call("one", total, {}), *await job.call_all("all", total, [{}])])
 
     for value in (Decimal("19.90"), None):
-        result = await run_handler(handler, on_call=lambda *_, it=value: it, edition=2027)
+        result = await run_handler(handler, on_call=lambda *_, it=value: it)
         assert result == repr([value, value])
 
 

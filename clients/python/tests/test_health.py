@@ -1,7 +1,5 @@
 """A worker is ready only while it can get jobs. `npm run test:recipes` also cuts its connection."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Clients and workers inside other programs: many event loops, threads, forks and Django."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """The HTTP/2 of `SyncClient`, against the packages `h2` and `hpack`."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 import socket

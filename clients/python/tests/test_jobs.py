@@ -1,7 +1,5 @@
 """One job never harms another: odd handlers, odd values, idle job types, checkpoints, traces."""
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import functools

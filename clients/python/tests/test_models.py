@@ -96,7 +96,7 @@ async def test_a_strict_model_gets_all_digits_and_stays_strict() -> None:
         await run_handler(handler, {**sent, "rate": "1.5"})
 
 
-@pytest.mark.parametrize(("root", "result"), [([1], {"value": [1]}), ({"a": 1}, {"a": 1})])
+@pytest.mark.parametrize(("root", "result"), [([1], [1]), ({"a": 1}, {"a": 1})])
 async def test_a_root_model_is_a_result_like_its_root(root: object, result: object) -> None:
     assert await run_handler(lambda job: RootModel(root), {}) == result
 
@@ -106,7 +106,7 @@ async def test_a_model_works_beside_steps_and_tracing() -> None:
         await job.sleep("rest", 5)
         return str(line.unit_price)
 
-    assert await run_handler(handler, {"unitPrice": LONG, "_trace": {}}) == {"value": str(LONG)}
+    assert await run_handler(handler, {"unitPrice": LONG, "_trace": {}}) == str(LONG)
 
 
 @pytest.mark.parametrize(
@@ -139,14 +139,14 @@ async def test_decorators_get_what_they_expect() -> None:
         decorated(with_job, order=Order(3)),
         functools.wraps(count)(lambda order: count(Order(**order.variables))),
     ):
-        assert await run_handler(handler, {"count": 3}) == {"value": 3}
+        assert await run_handler(handler, {"count": 3}) == 3
 
 
 async def test_the_type_argument_of_a_job_converts_nothing() -> None:
     def handler(job: Job[Order]) -> str:  # type: ignore[type-var]
         return type(job.variables).__name__
 
-    assert await run_handler(handler, {"count": 3}) == {"value": "dict"}
+    assert await run_handler(handler, {"count": 3}) == "dict"
     assert "add a parameter of the type Order" in str(parameters_of(handler).doubt)
 
 
@@ -162,7 +162,7 @@ async def test_the_type_of_the_job_may_exist_only_for_type_checkers() -> None:
     scope: dict[str, Any] = {"Order": Order}
     # Python defers annotations without the import from `__future__`.
     exec(compile(source, "handler", "exec", dont_inherit=True), scope)
-    assert await run_handler(scope["handler"], {"count": 3}) == {"value": 4}
+    assert await run_handler(scope["handler"], {"count": 3}) == 4
 
 
 @checked_dataclass(config=ConfigDict(strict=True))

@@ -1,7 +1,5 @@
 """Pauses, the circuit breaker, `on_failure`, completion from elsewhere, and processes."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import multiprocessing
@@ -322,8 +320,8 @@ async def test_a_single_value_comes_back_as_it_is_declared(broker: TestBroker) -
         run = await client.enqueue(ask, {})
         await until(lambda: worker.metrics().types["ask"].later)
         await client.complete_job(keys[0], [1])
-        assert (await client.result(run), await client.result(run.key)) == ([1], {"value": [1]})
-        assert await client.result(await client.enqueue("caller")) == {"value": [False, [False]]}
+        assert (await client.result(run), await client.result(run.key)) == ([1], [1])
+        assert await client.result(await client.enqueue("caller")) == [False, [False]]
 
 
 async def test_advance_waits_for_what_becomes_due(

@@ -3,8 +3,6 @@
 test/outbox/relays.long.test.ts has the rules that the relays of all languages share.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ctypes
@@ -15,10 +13,8 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
-from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -27,7 +23,6 @@ from conftest import ROOT
 from millrace import JobDefinition, MillraceError
 from millrace._outbox.drivers import is_async, run, run_async
 from millrace._outbox.table import TABLE
-from millrace._outbox.transaction import _warn_once
 from millrace.outbox import async_outbox, outbox, outbox_schema, relay_outbox
 
 if TYPE_CHECKING:
@@ -159,7 +154,7 @@ async def test_only_commits_take_effect(driver: str, url: str, broker: TestBroke
         await settled(box.create_instance("order", {"text": "100% \0 é"}))
         await settled(box.publish_message("paid", driver))
         await settled(box.enqueue("mail", {"n": 2**63 - 1}, attempts=2, backoff=(1, 5), delay=60))
-        await settled(box.enqueue("mail", id="x" * 300))
+        await settled(box.enqueue("mail", {"n": 2**70}))
         await settled(execute(connection, end, []))
     await settled(connection.close())
     with answers(broker) as found:
@@ -204,42 +199,31 @@ async def test_what_cannot_work_is_refused(url: str) -> None:
         lambda: outbox(database).publish_message("paid", time_to_live=0),
         lambda: outbox(database).enqueue(JobDefinition("mail", debounce=1)),
         lambda: outbox(database).enqueue("mail", attempts=0),
-        lambda: outbox(database, edition=2027).enqueue("m" * 129),
-        lambda: outbox(database, edition=2027).enqueue("mail", id="😀" * 128 + "a"),
-        lambda: outbox(database, edition=2027).create_instance("order", business_id="a" * 257),
+        lambda: outbox(database).enqueue("m" * 129),
+        lambda: outbox(database).enqueue("mail", id="😀" * 128 + "a"),
+        lambda: outbox(database).create_instance("order", business_id="a" * 257),
         lambda: outbox(database).enqueue("mail", sequence="😀" * 101),
     ]
+    run(database, "BEGIN", [])
     for call in wrong:
         with pytest.raises(MillraceError, match="INVALID_ARGUMENT"):
             call()
+    run(database, "ROLLBACK", [])
 
 
-async def test_no_row_outlives_a_rollback_in_silence(
-    url: str, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_no_row_outlives_a_rollback_in_silence(url: str) -> None:
     database: Any = Libpq(url)
     run(database, f"DELETE FROM {TABLE}", [])
-    _warn_once.cache_clear()
-    with pytest.raises(MillraceError, match="is in none"):
-        outbox(database, require_transaction=True).enqueue("refused")
-    outbox(database, require_transaction=False).enqueue("meant")
-    assert "outside of a transaction" not in caplog.text
-    outbox(database).enqueue("warned")
-    assert "outside of a transaction" in caplog.text
-
-    database.in_atomic_block = False
-    aliases = SimpleNamespace(all=lambda: [database, SimpleNamespace(in_atomic_block=True)])
-    monkeypatch.setitem(sys.modules, "django.db", SimpleNamespace(connections=aliases))
     with pytest.raises(MillraceError, match="is in none"):
         outbox(database).enqueue("refused")
+    outbox(database, require_transaction=False).enqueue("meant")
 
-    monkeypatch.setitem(sys.modules, "sqlalchemy.ext.asyncio", SimpleNamespace())
     asyncpg = importlib.import_module("asyncpg")
     async with asyncpg.create_pool(url, min_size=1) as pool, pool.acquire() as connection:
         with pytest.raises(MillraceError, match="is in none"):
-            await async_outbox(connection, require_transaction=True).enqueue("refused")
-        await async_outbox(connection).enqueue("autocommit")
+            await async_outbox(connection).enqueue("refused")
+        await async_outbox(connection, require_transaction=False).enqueue("autocommit")
         async with connection.transaction():
             await async_outbox(connection).enqueue("committed")
     names = run(database, f"DELETE FROM {TABLE} RETURNING name", [])
-    assert sorted(names) == [("autocommit",), ("committed",), ("meant",), ("warned",)]
+    assert sorted(names) == [("autocommit",), ("committed",), ("meant",)]

@@ -1,7 +1,5 @@
 """The outbox asks the history with the TLS settings of its client."""
 
-from __future__ import annotations
-
 import ssl
 import subprocess
 import threading

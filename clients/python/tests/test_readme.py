@@ -1,7 +1,5 @@
 """The programs of README.md run as they stand there."""
 
-from __future__ import annotations
-
 import ast
 import os
 import re
@@ -109,7 +107,7 @@ async def test_the_failed_runs_are_retried(broker: TestBroker) -> None:
 
 @pytest.mark.asyncio(loop_scope="module")
 async def test_the_output_is_read(broker: TestBroker, capsys: pytest.CaptureFixture[str]) -> None:
-    worker = Worker(broker.client, edition=2027)
+    worker = Worker(broker.client)
     await run_tab("Following runs", client=broker.client, worker=worker, Job=Job)
     assert capsys.readouterr().out == "Hello, Ada\n"
 

@@ -1,7 +1,5 @@
 """A broker that is killed and started again while a worker works."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,6 +1,4 @@
-"""A result has its declared type under the edition, and amounts keep their scale."""
-
-from __future__ import annotations
+"""A result has its declared type, and amounts keep their scale."""
 
 import json
 from dataclasses import dataclass
@@ -13,10 +11,11 @@ from conftest import ROOT
 from pydantic import BaseModel, ConfigDict
 from runner_setup import until
 
-from millrace import Client, Job, JobDefinition, MillraceError, Worker
+from millrace import Client, Job, JobDefinition, MillraceError, Worker, api
 from millrace._json import dump_value, dump_variables, load_variables
 from millrace._models import to_model
 from millrace._results import as_declared, as_stored
+from millrace._values import as_variables
 from millrace.testing import check_replay, run_handler
 
 if TYPE_CHECKING:
@@ -49,15 +48,10 @@ class Refund:
 @pytest.mark.parametrize("case", CASES, ids=[case["name"] for case in CASES])
 def test_shared_cases(case: dict[str, str]) -> None:
     result = load_variables(f'{{"":{case["result"]}}}')[""]
-    assert dump_variables(as_stored(result, 2027)) == case["recorded"]
-    assert (dump_variables(as_stored(result, None)) or "{}") == case["plain"]
-    for stored, edition, expected in (
-        ("recorded", 2027, "result"),
-        ("recorded", None, "plain"),
-        ("plain", 2027, "plain"),
-    ):
-        read = as_declared(None, load_variables(case[stored]), 2027 if edition else None)
-        assert dump_value(read) == case[expected]
+    assert dump_variables(as_stored(result)) == case["recorded"]
+    assert (dump_variables(as_variables(result)) or "{}") == case["plain"]
+    for stored, expected in (("recorded", "result"), ("plain", "plain")):
+        assert dump_value(as_declared(None, load_variables(case[stored]))) == case[expected]
 
 
 @pytest.mark.parametrize("model", [Receipt, StrictReceipt])
@@ -68,25 +62,24 @@ def test_only_amounts_get_the_scale(model: type[Receipt]) -> None:
     assert repr(to_model(Refund, load_variables(text))) == "Refund(total=Decimal('19.90'))"
 
 
-def test_a_worker_without_the_edition_serves_a_declared_type() -> None:
+def test_the_result_of_an_old_run_gets_its_declared_type() -> None:
     amount = JobDefinition[Any, Decimal | None]("amount")
-    assert [as_declared(amount, one, 2027) for one in ({"value": 2}, {})] == [Decimal(2), None]
+    assert [as_declared(amount, one) for one in ({"value": 2}, {})] == [Decimal(2), None]
 
 
 @pytest.mark.asyncio(loop_scope="module")
-async def test_the_test_kit_follows_the_edition(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_test_kit_gives_a_call_its_declared_type() -> None:
     async def refund(job: Job[Any]) -> Decimal:
         result: Refund = await job.call("refund", JobDefinition[Any, Refund]("refund"), {})
         return result.total
 
-    monkeypatch.setenv("MILLRACE_EDITION", "2027")
     assert await run_handler(refund, on_call=lambda *_: Refund(Decimal(2))) == 2
 
 
 @pytest.mark.asyncio(loop_scope="module")
 async def test_results_and_calls_have_their_declared_type(broker: TestBroker) -> None:
     receipt = JobDefinition[Any, Receipt | None]("echo")
-    async with Client(broker.address, tls=False, edition=2027) as client:
+    async with Client(broker.address, tls=False) as client:
         worker, seen = Worker(client), list[Any]()
         worker.task("echo")(lambda job: job.variables["result"])
 
@@ -108,13 +101,16 @@ async def test_results_and_calls_have_their_declared_type(broker: TestBroker) ->
                 run = await client.enqueue(definition, {"result": result})
                 assert repr(await client.result(run)) == repr(result)
             assert await client.result(run.key) is False
-            assert await broker.client.result(run.key) == {"value": False}
             assert getattr(await broker.client.runs.get(run), "result", None) == {"value": False}
             with pytest.raises(MillraceError, match=r"MALFORMED_ANSWER.*result"):
                 await client.result(await client.enqueue(receipt, {"result": 5}))
-            earlier = await broker.client.enqueue("echo", {"result": 5})
-            await client.result(earlier.key)
-            assert (await client.api.get_result(earlier.key)).result == {"value": 5}
+            earlier = await client.api.enqueue_job(
+                "echo", variables={"result": 5}, options=api.JobOptions(edition=0)
+            )
+            await client.result(earlier.process_instance_key)
+            assert (await client.api.get_result(earlier.process_instance_key)).result == {
+                "value": 5
+            }
             await client.enqueue("caller")
             await until(lambda: seen)
         assert seen == [(None, Receipt())]
@@ -146,7 +142,7 @@ async def test_values_of_steps_and_messages_are_read_as_a_type(broker: TestBroke
         sent: Scan = job.read(Scan, message.data)
         return repr([job.read(Scan | None, values[0]), job.read(Decimal, values[1]), sent])
 
-    async with Client(broker.address, tls=False, edition=2027) as client:
+    async with Client(broker.address, tls=False) as client:
         worker = Worker(client)
         worker.task("typed")(handler)
         async with worker:
@@ -160,7 +156,7 @@ async def test_run_handler_has_the_types_of_a_definition() -> None:
         return scan.price
 
     priced = JobDefinition[Scan, Decimal]("price")
-    result = await run_handler(price, SCAN, job=priced, edition=2027)
+    result = await run_handler(price, SCAN, job=priced)
     assert repr(assert_type(result, Decimal)) == repr(SCAN.price)
     is_free = JobDefinition[dict[str, int], bool]("is-free")
     assert await run_handler(lambda job: False, {}, job=is_free) is False

@@ -1,7 +1,5 @@
 """Jobs that are lost, arrive twice, or whose report fails."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import TYPE_CHECKING, Any
 

@@ -1,20 +1,15 @@
 """Runs on a broker: mailboxes, fan-outs, undos, time limits, and the check of new code."""
 
-from __future__ import annotations
-
-import asyncio
 import pickle
 from typing import TYPE_CHECKING, Any
 
 import pytest
 from runner_setup import until
 from test_codec import IBAN, files_of
-from test_step_habits import limited
-from test_steps import DAY, run
+from test_steps import DAY
 
-from millrace import Client, Job, MillraceError, Result, RunId, StepFailedError, Worker
+from millrace import Client, Job, MillraceError, RunId, StepFailedError, Worker
 from millrace._steps import journal
-from millrace._steps.legacy import replay
 from millrace.codec import Codec, CodecError, Encrypt, FolderKeys
 from millrace.testing import check_replay
 
@@ -32,7 +27,7 @@ async def test_a_sealed_run_receives_restarts_fans_out_and_is_undone(
     monkeypatch.setattr(journal, "_PART_INPUTS_MAX", 2)
     encrypt = Encrypt(variables=["iban"], subject="owner", keys=FolderKeys(tmp_path), texts=True)
     client = Client(broker.address, tls=False, codec=Codec(encrypt=encrypt))
-    worker, seen, undone = Worker(client, steps="strict"), list[Any](), list[str]()
+    worker, seen, undone = Worker(client), list[Any](), list[str]()
     worker.task("echo")(lambda job: {"iban": job.variables["iban"]})
 
     @worker.task("account")
@@ -58,7 +53,7 @@ async def test_a_sealed_run_receives_restarts_fans_out_and_is_undone(
         check = await check_replay(client, "account", account)
         assert (check.checked, check.departures) == (1, ())
         check = await check_replay(client, "account", lambda job: job.step("new", print))
-        assert "the step 'new'" in check.departures[0].problem
+        assert "the step 'hold[" in check.departures[0].problem
         assert IBAN not in check.departures[0].problem
         assert await client.runs.cancel(ref)
         with pytest.raises(MillraceError, match="ABORTED"):
@@ -89,41 +84,12 @@ async def test_new_code_is_checked_without_an_effect(broker: TestBroker) -> None
         await broker.client.enqueue("bill", id="ada")
         await until(lambda: worker.metrics().types["bill"].given_back)
     texts = {"": "", "patched": "", "early": "'charge'", "late": "'month'", "raises": "KeyError"}
-    texts |= {"no undo": "its undo", "no step": "its undo", "no sleep": "still open"}
+    texts |= {"no step": "'charge'", "no sleep": "'month'"}
     for change, text in texts.items():
         check = await check_replay(broker.client, "bill", bill)
         found = [(one.id, text in one.problem) for one in check.departures]
         assert (check.checked, found) == (1, [("ada", True)] if text else []), change
     assert ran == ["charge"]
-
-
-@pytest.mark.parametrize(("how", "max_jobs"), [("wait_for", 2), ("timeout", 1)])
-async def test_a_limit_of_asyncio_around_a_call_expires(
-    broker: TestBroker, monkeypatch: pytest.MonkeyPatch, how: str, max_jobs: int
-) -> None:
-    monkeypatch.setattr(replay, "_BRANCH_PARK_DELAY", 0.01)
-    worker = Worker(broker.client, max_jobs=max_jobs)
-
-    @worker.task(how)
-    async def handler(job: Job[Any]) -> Result:
-        with pytest.raises(asyncio.TimeoutError):
-            await limited(job.call("quote", "unserved"), 0.2, how)
-        return {"price": await job.step("guess", lambda: 7)}
-
-    async with worker:
-        assert await broker.client.result(await broker.client.enqueue(how)) == {"price": 7}
-
-
-async def test_a_clean_up_does_not_make_a_time_out_final(broker: TestBroker) -> None:
-    async def handler(job: Job[Any]) -> Result:
-        takes, limit = (60, 0.02) if job.attempt == 1 else (0, 60)
-        try:
-            await asyncio.wait_for(job.step("slow", lambda: asyncio.sleep(takes)), limit)
-        finally:
-            await job.step("tidy", lambda: None)
-        return {"attempt": job.attempt}
-
-    assert await run(broker, handler) == {"attempt": 2}
 
 
 async def test_what_one_call_returns_the_next_accepts(broker: TestBroker) -> None:

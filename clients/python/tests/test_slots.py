@@ -1,7 +1,5 @@
 """Staying handlers lend their slots."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import TYPE_CHECKING, Any
 
@@ -23,7 +21,6 @@ class Staying(Setup):
     def __init__(self) -> None:
         super().__init__(self._handle, lease=600)
         self.pool.max = 1
-        self.job_type.steps.is_strict = True
         self.began: list[int] = []
         self.woken, self.may_end = asyncio.Event(), asyncio.Event()
 

@@ -1,6 +1,4 @@
-"""Durations and bytes have one JSON form under the edition, and earlier data is still read."""
-
-from __future__ import annotations
+"""Durations and bytes have one JSON form, and earlier data is still read."""
 
 import json
 from dataclasses import dataclass
@@ -10,12 +8,11 @@ from typing import TYPE_CHECKING, Any, Literal
 import pytest
 from conftest import ROOT
 from pydantic import Base64Bytes, BaseModel, ConfigDict, Field
-from runner_setup import until
 
-from millrace import Client, Job, JobDefinition, MillraceError, Worker
+from millrace import Client, Job, JobDefinition, Worker, api
 from millrace._json import dump_variables, load_variables
 from millrace._models import MisfitError, to_type
-from millrace._standard_form import Form, in_standard_form
+from millrace._standard_form import in_standard_form
 from millrace._standard_input import from_standard_form
 from millrace.testing import run_handler
 
@@ -67,11 +64,11 @@ class Folder(BaseModel):
 
 
 def written(value: object) -> dict[str, Any]:
-    return load_variables(dump_variables(in_standard_form(value, 2027)))
+    return load_variables(dump_variables(in_standard_form(value)))
 
 
 def read(kind: Any, value: object) -> Any:
-    return to_type(kind, from_standard_form(kind, value, Form(2027, keeps_text=False)), "")
+    return to_type(kind, from_standard_form(kind, value, keeps_text=False), "")
 
 
 @pytest.mark.parametrize("kind", [Clip, PlainClip])
@@ -87,7 +84,7 @@ def test_shared_cases(kind: Any) -> None:
         clip = kind(length=timedelta(0), content=bytes.fromhex(case["hex"]))
         assert written(clip) == {"length": "PT0S", "content": case["text"]}
         assert read(kind, written(clip)) == clip
-    with pytest.raises(MisfitError, match="no Base64"):
+    with pytest.raises(MisfitError, match="not Base64"):
         read(kind, {"length": "PT0S", "content": "not it"})
 
 
@@ -130,7 +127,7 @@ async def test_the_test_kit_has_the_form() -> None:
     async def handler(job: Job[Any], given: Clip) -> None:
         seen[:] = [given, await job.call("one", JobDefinition[Clip, Clip]("one"), given)]
 
-    await run_handler(handler, clip, on_call=lambda *_: clip, edition=2027)
+    await run_handler(handler, clip, on_call=lambda *_: clip)
     assert seen == [clip, clip]
 
 
@@ -140,7 +137,7 @@ async def test_a_run_keeps_the_form_of_its_caller(broker: TestBroker) -> None:
     binary = Clip(length=timedelta(seconds=90), content=b"\xff")
     # Its text is valid Base64, too.
     text = Clip(length=timedelta(seconds=90), content=b"abcd")
-    async with Client(broker.address, tls=False, edition=2027) as client:
+    async with Client(broker.address, tls=False) as client:
         worker = Worker(client)
 
         @worker.task(echo)
@@ -155,40 +152,13 @@ async def test_a_run_keeps_the_form_of_its_caller(broker: TestBroker) -> None:
             assert await job.call_all("all", echo, [binary]) == [binary]
             return [message.data, await job.step("read", lambda: binary)]
 
-        earlier = await broker.client.enqueue(echo, text)
+        earlier = await client.api.enqueue_job(
+            "clip", variables=text.model_dump(mode="json"), options=api.JobOptions(edition=0)
+        )
         async with worker:
-            assert (await broker.client.result(earlier.key))["content"] == "abcd"
+            assert (await broker.client.result(earlier.process_instance_key))["content"] == "abcd"
             assert await client.result(await client.enqueue(echo, binary)) == binary
             assert seen == [text, binary]
             run = await client.enqueue("edit")
             await client.runs.send(run, "cut", binary)
             assert await client.result(run) == [{"length": "PT1M30S", "content": "/w=="}] * 2
-        with pytest.raises(MillraceError, match="set the edition"):
-            await broker.client.enqueue("clip", {"content": b""})
-
-
-@pytest.mark.asyncio(loop_scope="module")
-async def test_a_journal_keeps_its_form(broker: TestBroker) -> None:
-    echo, seen = JobDefinition[Clip, Clip]("old-clip"), list[Any]()
-    clip = Clip(length=timedelta(days=400), content=b"abcd")
-
-    def echoed(given: Clip) -> Clip:
-        return given
-
-    async def edit(job: Job[Any]) -> None:
-        seen[:] = await job.call_all("all", echo, [clip])
-        await job.receive("go")
-        seen.append(await job.call("one", echo, clip))
-
-    run = await broker.client.enqueue("old-edit")
-    for edition in (None, 2027):
-        async with Client(broker.address, tls=False, edition=edition) as client:
-            worker = Worker(client)
-            worker.task(echo)(echoed)
-            worker.task("old-edit")(edit)
-            async with worker:
-                await until(lambda: seen)
-                if edition:
-                    await client.runs.send(run, "go")
-                    await client.result(run, timeout=20)
-    assert seen == [clip, clip]

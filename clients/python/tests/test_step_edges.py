@@ -1,8 +1,5 @@
 """Durable steps where they meet messages, pauses, odd errors and the size of a request."""
 
-from __future__ import annotations
-
-import asyncio
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
@@ -11,7 +8,6 @@ from test_steps import DAY, incident, run
 
 from millrace import Job, Result, RetryableError, StepFailedError, Worker
 from millrace._steps import journal
-from millrace._steps.legacy import replay
 
 if TYPE_CHECKING:
     from millrace._contract.millrace.v1 import journal_pb2 as pb
@@ -20,24 +16,14 @@ if TYPE_CHECKING:
 pytestmark = pytest.mark.asyncio(loop_scope="module")
 
 
-@pytest.fixture(autouse=True)
-def _park_soon(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(replay, "_BRANCH_PARK_DELAY", 0.05)
-
-
-@pytest.mark.parametrize("together", ["gather", "task"])
-async def test_a_wait_gets_the_message_of_a_later_step(broker: TestBroker, together: str) -> None:
+async def test_a_wait_gets_the_message_of_a_later_step(broker: TestBroker) -> None:
     async def handler(job: Job[Any]) -> Result:
         async def ask() -> None:
             await broker.client.publish_message("reply", job.id, {"n": 1}, time_to_live=0)
 
         reply = job.wait_for("reply", correlation_key=job.id, timeout=DAY)
-        if together == "gather":
-            message, _ = await asyncio.gather(reply, job.step("ask", ask))
-            return {"reply": message}
-        task = asyncio.create_task(reply)
-        await job.step("ask", ask)
-        return {"reply": await task}
+        _, message = await job.all(job.step("ask", ask), reply)
+        return {"reply": message}
 
     assert await run(broker, handler) == {"reply": {"n": 1}}
 
@@ -46,7 +32,7 @@ async def test_a_step_does_not_begin_if_its_wait_is_refused(broker: TestBroker) 
     ran = []
 
     async def handler(job: Job[Any]) -> None:
-        await asyncio.gather(
+        await job.all(
             job.wait_for("reply", correlation_key=job.id),
             job.call("call", process="none"),
             job.step("ask", lambda: ran.append("ask")),
@@ -114,7 +100,7 @@ async def test_calls_need_not_fit_into_one_request(broker: TestBroker) -> None:
 
     async def handler(job: Job[Any]) -> Result:
         calls = (job.call(f"part-{one}", "measure", {"text": "x" * one}) for one in lengths)
-        return {"lengths": [result["length"] for result in await asyncio.gather(*calls)]}
+        return {"lengths": [result["length"] for result in await job.all(*calls)]}
 
     async with worker:
         assert await run(broker, handler) == {"lengths": lengths}

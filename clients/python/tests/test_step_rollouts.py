@@ -1,9 +1,6 @@
 """The rules of steps where they need a broker: cancellations, marks, codecs and other workers."""
 
-from __future__ import annotations
-
 import asyncio
-import contextlib
 import os
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
@@ -11,7 +8,6 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from runner_setup import until
 from test_codec import IBAN, files_of
-from test_step_rules import both
 
 from millrace import Client, Job, MillraceError, RunningStep, Worker
 from millrace.codec import Codec, Encrypt, FolderKeys
@@ -36,10 +32,7 @@ async def parked(worker: Worker, name: str) -> None:
     await until(lambda: worker.metrics().types[name].given_back)
 
 
-@both
-async def test_a_cancellation_aborts_only_a_step_without_an_undo(
-    broker: TestBroker, edition: Any
-) -> None:
+async def test_a_cancellation_aborts_only_a_step_without_an_undo(broker: TestBroker) -> None:
     name, seen, is_aborted = os.urandom(4).hex(), list[str](), asyncio.Event()
 
     async def plain() -> None:
@@ -53,7 +46,7 @@ async def test_a_cancellation_aborts_only_a_step_without_an_undo(
         hold = job.step("hold", is_aborted.wait, undo=lambda: seen.append("undone"))
         await job.all(hold, job.step("plain", plain))
 
-    async with worker_of(broker.client, name, handler, edition=edition):
+    async with worker_of(broker.client, name, handler):
         run = await broker.client.enqueue(name)
         await until(lambda: seen)
         await broker.client.runs.cancel(run)
@@ -62,30 +55,10 @@ async def test_a_cancellation_aborts_only_a_step_without_an_undo(
     assert seen == ["began", "undone"]
 
 
-async def test_a_step_that_a_time_limit_has_ended_is_not_lost(broker: TestBroker) -> None:
-    undone = list[str]()
-
-    async def handler(job: Job[Any]) -> None:
-        await job.step("hold", lambda: None, undo=lambda: undone.append("hold"))
-        with contextlib.suppress(asyncio.TimeoutError):
-            book = job.step("book", asyncio.Event().wait, undo=lambda: undone.append("book"))
-            await asyncio.wait_for(book, 0.5)
-        await job.sleep("rest", 3_600)
-
-    async with worker_of(broker.client, "limited", handler) as worker:
-        run = await broker.client.enqueue("limited")
-        await parked(worker, "limited")
-        await broker.client.runs.cancel(run)
-        with pytest.raises(MillraceError, match="ABORTED"):
-            await broker.client.result(run, timeout=30)
-    assert undone == ["hold"]
-
-
-async def test_the_attempts_bound_a_failing_step_beside_new_ones(broker: TestBroker) -> None:
+async def test_a_step_has_the_attempts_of_its_job(broker: TestBroker) -> None:
     tries = []
 
     async def handler(job: Job[Any]) -> None:
-        await job.step("quote", lambda: None, key=job.attempt)
         await job.step("charge", lambda: tries.append(job.attempt) or 1 / 0)  # type: ignore[func-returns-value]
 
     async with worker_of(broker.client, "bounded", handler):
@@ -93,13 +66,10 @@ async def test_the_attempts_bound_a_failing_step_beside_new_ones(broker: TestBro
         await broker.run_for(10)
         with pytest.raises(MillraceError, match="division by zero"):
             await broker.client.result(run, timeout=1)
-    assert tries == [1, 2, 3]
+    assert tries == [1, 1, 1]
 
 
-@both
-async def test_sealed_names_are_marked_and_undone(
-    broker: TestBroker, tmp_path: Path, edition: Any
-) -> None:
+async def test_sealed_names_are_marked_and_undone(broker: TestBroker, tmp_path: Path) -> None:
     name, undone = os.urandom(4).hex(), list[str]()
     encrypt = Encrypt(variables=["iban"], subject="owner", keys=FolderKeys(tmp_path), texts=True)
 
@@ -110,7 +80,7 @@ async def test_sealed_names_are_marked_and_undone(
         await job.step("ship", lambda: 1 / 0, key=IBAN)
 
     client = Client(broker.address, tls=False, codec=Codec(encrypt=encrypt))
-    async with client, worker_of(client, name, handler, edition=edition):
+    async with client, worker_of(client, name, handler):
         variables = {"owner": 7, "iban": IBAN}
         run = await client.enqueue(name, variables, attempts=1, on_exhausted="fail")
         with pytest.raises(MillraceError) as failed:
@@ -138,7 +108,7 @@ async def unguarded(job: Job[Any]) -> None:
 async def test_a_replay_is_checked_in_both_directions(broker: TestBroker) -> None:
     for begun, fitting, text in ((old, new, "the wait 'receive:go'"), (new, new, "'prepay'")):
         name = begun.__name__
-        async with worker_of(broker.client, name, begun, edition=2027) as worker:
+        async with worker_of(broker.client, name, begun) as worker:
             await broker.client.enqueue(name)
             await parked(worker, name)
         for handler in (begun, fitting):
@@ -159,16 +129,15 @@ async def test_an_input_that_does_not_fit_is_handed_back(broker: TestBroker) -> 
     async def stricter(order: Order, job: Job[Any]) -> None:
         await old(job)
 
-    async with worker_of(broker.client, "typed", old, edition=2027) as worker:
+    async with worker_of(broker.client, "typed", old) as worker:
         run = await broker.client.enqueue("typed", attempts=1, on_exhausted="fail")
         await parked(worker, "typed")
     await broker.client.runs.send(run, "go")
     async with worker_of(broker.client, "typed", stricter) as worker:
         await parked(worker, "typed")
     await broker.advance(60)
-    # A worker without the option follows the journal, too.
     async with worker_of(broker.client, "typed", old):
-        assert await broker.client.result(run, timeout=30) == {}
+        assert await broker.client.result(run, timeout=30) is None
 
 
 async def test_a_sealed_run_waits_for_a_worker_with_its_key(
@@ -181,7 +150,7 @@ async def test_a_sealed_run_waits_for_a_worker_with_its_key(
         return Client(broker.address, tls=False, codec=Codec(encrypt=encrypt))
 
     async with client_of("right") as client, client_of("wrong") as wrong:
-        async with worker_of(client, "sealed", new, edition=2027) as worker:
+        async with worker_of(client, "sealed", new) as worker:
             run = await client.enqueue("sealed", {"owner": 7, "iban": IBAN}, on_exhausted="fail")
             await parked(worker, "sealed")
         await client.runs.send(run, "go")
@@ -190,7 +159,7 @@ async def test_a_sealed_run_waits_for_a_worker_with_its_key(
                 await parked(worker, "sealed")
             await broker.advance(60)
         async with worker_of(client, "sealed", new):
-            assert await client.result(run, timeout=30) == {}
+            assert await client.result(run, timeout=30) is None
 
 
 async def test_the_next_try_of_a_step_sees_its_checkpoint(broker: TestBroker) -> None:
@@ -204,6 +173,6 @@ async def test_the_next_try_of_a_step_sees_its_checkpoint(broker: TestBroker) ->
 
         await job.step("copy", copy, backoff=(0, 0))
 
-    async with worker_of(broker.client, "copy", handler, edition=2027):
+    async with worker_of(broker.client, "copy", handler):
         await broker.client.result(await broker.client.enqueue("copy", attempts=3), timeout=30)
     assert starts == [0, 2, 4]

@@ -1,11 +1,7 @@
 """The rules of steps, on a handler that runs alone. It is replayed after each sleep and step."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
-import sys
-import threading
 import time
 from typing import TYPE_CHECKING, Any
 
@@ -13,19 +9,14 @@ import pytest
 
 from millrace import BpmnError, Job, Message, NonRetryableError, RunningStep, StepFailedError
 from millrace._steps import activity
-from millrace._steps.legacy import replay
 from millrace.testing import make_job, run_handler
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from types import FrameType
-
-both = pytest.mark.parametrize("edition", [2027, None])
 
 
 @pytest.fixture(autouse=True)
 def _park_soon(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(replay, "_BRANCH_PARK_DELAY", 0.05)
     monkeypatch.setattr(activity, "_OWN_TASKS_MAX", 0.01)
 
 
@@ -58,10 +49,10 @@ class Story:
             self.is_new = True
 
     async def run(self, handler: Callable[..., Any], mail: str = "", **options: Any) -> str:
-        """Return the result, `{}` for nothing in any edition, or the message of the failure."""
+        """Return the result, `{}` for nothing, or the message of the failure."""
         messages = [Message(name, {}) for name in mail.split()]
         try:
-            result = await run_handler(handler, messages=messages, **{"edition": 2027} | options)
+            result = await run_handler(handler, messages=messages, **options)
         except NonRetryableError as error:
             return str(error)
         return "{}" if result is None else str(result)
@@ -98,32 +89,28 @@ async def use_sealed(job: Job[Any]) -> None:
 
 
 @pytest.mark.parametrize(
-    ("fail", "editions"),
+    ("fail", "is_undone"),
     [
-        (lambda job: throw(NonRetryableError("no")), {2027, None}),
-        (lambda job: job.step("ship", lambda: 1 / 0), {2027, None}),
-        (lambda job: throw(TypeError("a bug")), {None}),
-        (lambda job: job.sleep("rest", "long"), set()),
-        (lambda job: job.step("set", lambda: {1}), set()),
-        (lambda job: job.step("hold", print), set()),
-        (use_sealed, set()),
+        (lambda job: throw(NonRetryableError("no")), True),
+        (lambda job: job.step("ship", lambda: 1 / 0), True),
+        (lambda job: throw(TypeError("a bug")), False),
+        (lambda job: job.sleep("rest", "long"), False),
+        (lambda job: job.step("set", lambda: {1}), False),
+        (lambda job: job.step("hold", print), False),
+        (use_sealed, False),
     ],
 )
-@both
-async def test_what_starts_an_undo(
-    story: Story, fail: Callable[..., Any], editions: set[int | None], edition: int | None
-) -> None:
+async def test_what_starts_an_undo(story: Story, fail: Callable[..., Any], is_undone: bool) -> None:
     async def handler(job: Job[Any]) -> None:
         await job.step("hold", story.effect, undo=story.undo)
         await fail(job)
 
     sealed = {"card": {"millrace:codec": {"v": 1}}}
-    assert await story.run(handler, edition=edition, on_wait=lambda *_: sealed) != "{}"
-    assert story.effects == ["hold", "hold:undo"][: 1 + (edition in editions)]
+    assert await story.run(handler, on_wait=lambda *_: sealed) != "{}"
+    assert story.effects == ["hold", "hold:undo"][: 1 + is_undone]
 
 
-@both
-async def test_a_bad_release_undoes_nothing(story: Story, edition: int | None) -> None:
+async def test_a_bad_release_undoes_nothing(story: Story) -> None:
     async def handler(job: Job[Any]) -> None:
         is_bad = story.is_new
         await job.step("hold", story.effect, undo=story.undo)
@@ -131,18 +118,17 @@ async def test_a_bad_release_undoes_nothing(story: Story, edition: int | None) -
             raise KeyError("plan")
         await story.deploy(job)
 
-    assert "plan" in await story.run(handler, edition=edition)
+    assert "plan" in await story.run(handler)
     assert story.effects == ["hold"]
 
 
-@both
-async def test_an_undo_has_the_attempts_of_its_step(story: Story, edition: int | None) -> None:
+async def test_an_undo_has_the_attempts_of_its_step(story: Story) -> None:
     async def handler(job: Job[Any]) -> None:
         await job.step("a", story.effect, undo=story.undo)
         await job.step("b", story.effect, attempts=3, undo=lambda _, step: story.decline(step))
         raise BpmnError("NO")
 
-    assert (await story.run(handler, edition=edition)).endswith("without the undo of 'b', 'a'")
+    assert (await story.run(handler)).endswith("without the undo of 'b', 'a'")
     assert story.effects == ["a", "b", *["b:undo"] * 3]
 
 
@@ -178,8 +164,7 @@ async def test_a_patch_is_retired(story: Story, before: str, after: str, end: st
     assert (end in await story.run(handler), story.effects) == (True, ["fee"])
 
 
-@both
-async def test_a_patch_has_one_answer_for_each_key(story: Story, edition: int | None) -> None:
+async def test_a_patch_has_one_answer_for_each_key(story: Story) -> None:
     async def handler(job: Job[Any]) -> None:
         is_new = story.is_new
         for key in (1, 2):
@@ -189,7 +174,7 @@ async def test_a_patch_has_one_answer_for_each_key(story: Story, edition: int | 
             if not (is_new and await job.patched("move", key=key)):
                 await job.step("charge", story.effect, key=key)
 
-    assert await story.run(handler, edition=edition) == "{}"
+    assert await story.run(handler) == "{}"
     assert story.effects == ["charge[1]", "prepay[2]"]
 
 
@@ -212,8 +197,7 @@ async def test_a_changed_handler_has_no_effect(story: Story, changed: Callable[.
     assert "the step 'pay[0]', which the handler does not ask for" in await story.run(handler)
 
 
-@both
-async def test_branches_wait_side_by_side(story: Story, edition: int | None) -> None:
+async def test_branches_wait_side_by_side(story: Story) -> None:
     async def handler(job: Job[Any]) -> list[Any]:
         async def approve(role: str, key: int) -> str:
             await job.receive(role)
@@ -222,7 +206,7 @@ async def test_branches_wait_side_by_side(story: Story, edition: int | None) -> 
 
         return [await job.all(approve("a", key), approve("b", key)) for key in (0, 1)]
 
-    assert "[['a', 'b'], ['a', 'b']]" in await story.run(handler, "a b a b", edition=edition)
+    assert "[['a', 'b'], ['a', 'b']]" in await story.run(handler, "a b a b")
     assert sorted(story.effects) == ["a[0]", "a[1]", "b[0]", "b[1]"]
 
 
@@ -237,10 +221,7 @@ async def test_the_loser_of_a_race_takes_no_message(story: Story) -> None:
 
 
 @pytest.mark.parametrize("in_threads", [True, False])
-@both
-async def test_a_function_wins_when_it_ends(
-    story: Story, edition: int | None, in_threads: bool
-) -> None:
+async def test_a_function_wins_when_it_ends(story: Story, in_threads: bool) -> None:
     async def awaiting(job: Job[Any]) -> object:
         async def work(name: str, span: float) -> int:
             await job.sleep(name, span)
@@ -261,7 +242,7 @@ async def test_a_function_wins_when_it_ends(
         job.sync.sleep("rest", 60)
         return won
 
-    assert "['quick', 5]" in await story.run(blocking if in_threads else awaiting, edition=edition)
+    assert "['quick', 5]" in await story.run(blocking if in_threads else awaiting)
     assert story.effects == ["quick"]
 
 
@@ -325,7 +306,7 @@ async def test_parking_waits_for_a_branch_that_is_busy(story: Story) -> None:
 
 
 async def time_out(job: Job[Any]) -> None:
-    with contextlib.suppress(asyncio.TimeoutError):
+    with contextlib.suppress(TimeoutError):
         await asyncio.wait_for(job.step("slow", lambda: asyncio.sleep(0.1)), 0.01)
     await job.step("fallback", print)
 
@@ -398,10 +379,9 @@ async def test_a_pause_within_a_time_limit_warns(
     assert "worker-time-limit" in [getattr(one, "code", None) for one in caplog.records]
 
 
-@both
-async def test_a_receive_takes_a_hundred_names(story: Story, edition: int | None) -> None:
+async def test_a_receive_takes_a_hundred_names(story: Story) -> None:
     names = [f"message-{at}" for at in range(100)]
-    assert names[-1] in await story.run(lambda job: job.receive(names), names[-1], edition=edition)
+    assert names[-1] in await story.run(lambda job: job.receive(names), names[-1])
 
 
 async def test_a_made_job_has_groups() -> None:
@@ -409,33 +389,3 @@ async def test_a_made_job_has_groups() -> None:
     assert await job.all(job.step("a", lambda: 1), lambda: 2) == [1, 2]
     assert await job.race(a=job.step("b", lambda: 1)) == ("a", 1)
     assert await job.all() == []
-
-
-@both
-async def test_only_a_run_without_the_edition_enters_legacy(
-    story: Story, edition: int | None
-) -> None:
-    entered: set[str] = set()
-
-    def note(frame: FrameType, *_: object) -> None:
-        if "legacy" in frame.f_globals.get("__name__", "").split("."):
-            entered.add(frame.f_code.co_name)
-
-    async def handler(job: Job[Any]) -> None:
-        if await job.patched("hold"):
-            await job.step("hold", story.effect, undo=story.undo)
-        job.progress({"page": 1})
-        await job.all(job.receive("go"), lambda: job.sync.call_all("all", "job", [{}]))
-        await job.race(tick=job.sleep("tick", 9), paid=job.wait_for("paid", correlation_key="a"))
-        await job.enqueue("mail", "mail")
-        await job.step("ship", story.decline, attempts=2)
-
-    sys.setprofile(note)
-    threading.setprofile(note)
-    try:
-        await story.run(handler, "go", edition=edition, on_call=lambda *_: {})
-    finally:
-        sys.setprofile(None)
-        threading.setprofile(None)
-    assert story.effects == ["hold", "ship", "ship", "hold:undo"]
-    assert bool(entered) == (edition is None), entered

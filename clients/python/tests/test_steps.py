@@ -1,12 +1,10 @@
 """Durable steps against a broker, with each trap that other systems have fallen into."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
+import functools
 import os
 import threading
-from concurrent.futures import ThreadPoolExecutor
 from datetime import date, datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
@@ -26,7 +24,6 @@ from millrace import (
     StepFailedError,
     Worker,
 )
-from millrace._steps.legacy import replay
 from millrace.testing import make_job
 
 if TYPE_CHECKING:
@@ -38,17 +35,12 @@ pytestmark = pytest.mark.asyncio(loop_scope="module")
 DAY = timedelta(days=1)
 
 
-@pytest.fixture(autouse=True)
-def _park_soon(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(replay, "_BRANCH_PARK_DELAY", 0.05)
-
-
-async def run(broker: TestBroker, handler: Callable[..., Any], **options: Any) -> dict[str, Any]:
+async def run(broker: TestBroker, handler: Callable[..., Any], **options: Any) -> Any:
     """Run one job. A day passes whenever it is parked or has failed."""
     job_type, worker = os.urandom(4).hex(), Worker(broker.client, max_jobs=1)
     worker.task(job_type, **options)(handler)
     async with worker:
-        job = await broker.client.enqueue(job_type, attempts=2)
+        job = await broker.client.enqueue(job_type, attempts=2, on_exhausted="incident")
         result = asyncio.ensure_future(broker.client.result(job, timeout=30))
         days = 0
         while not (await asyncio.wait((result,), timeout=0.005))[0]:
@@ -56,7 +48,7 @@ async def run(broker: TestBroker, handler: Callable[..., Any], **options: Any) -
             if metrics.given_back + metrics.failed > days:
                 days += 1
                 await broker.advance(DAY)
-        return dict(result.result())
+        return result.result()
 
 
 async def incident(broker: TestBroker, handler: Callable[..., Any]) -> str:
@@ -76,8 +68,8 @@ async def test_a_loop_replays_the_same_values(broker: TestBroker, timeout: float
 
     async def handler(job: Job[Any]) -> Result:
         try:
-            for _ in range(2):
-                seen.append(await job.step("make", make))
+            for n in range(2):
+                seen.append(await job.step("make", make, key=n))
                 await job.sleep("rest", DAY)
         except Exception:
             cleaned.append("caught")
@@ -87,7 +79,7 @@ async def test_a_loop_replays_the_same_values(broker: TestBroker, timeout: float
         return {"attempt": job.attempt, "headers": job.headers}
 
     assert await run(broker, handler, timeout=timeout) == {"attempt": 1, "headers": {}}
-    assert (keys, cleaned) == (["make:1", "make:2"], ["finally"])
+    assert (keys, cleaned) == (["make[0]:1", "make[1]:1"], ["finally"])
     assert seen == ["2027-01-01", *["2027-01-01", "2027-01-02"] * 2]
 
 
@@ -102,8 +94,7 @@ async def test_steps_of_a_thread_run_in_that_thread(broker: TestBroker) -> None:
             job.sync.step(f"part-{n}", lambda: ran.append(n))
             return job.sync.wait_for(f"never-{n}", correlation_key="", timeout=DAY)
 
-        with ThreadPoolExecutor() as pool:
-            parts = list(pool.map(branch, range(3)))
+        parts = job.sync.all(*(functools.partial(branch, n) for n in range(3)))
         job.sync.sleep("rest", DAY)
         return {"own": is_own, "parts": parts, "loop": asyncio.run(job.step("loop", lambda: 7))}
 
@@ -121,7 +112,7 @@ async def test_a_job_is_not_parked_while_a_step_runs(broker: TestBroker) -> None
         return 1
 
     async def handler(job: Job[Any]) -> Result:
-        return {"all": await asyncio.gather(job.sleep("rest", DAY), job.step("slow", slow))}
+        return {"all": await job.all(job.sleep("rest", DAY), job.step("slow", slow))}
 
     assert await run(broker, handler) == {"all": [None, 1]}
     assert events == ["began", "ended"]
@@ -132,27 +123,24 @@ async def test_a_race_has_the_same_winner_in_each_replay(broker: TestBroker) -> 
 
     async def handler(job: Job[Any]) -> None:
         async def nested() -> None:
-            await asyncio.gather(asyncio.gather(job.sleep("short", 0)))
+            await asyncio.gather(asyncio.gather(job.step("short", lambda: None)))
 
         step = asyncio.create_task(job.step("slow", gate.wait), name="step")
-        sleep = asyncio.create_task(nested(), name="sleep")
-        done, _ = await asyncio.wait((step, sleep), return_when=asyncio.FIRST_COMPLETED)
+        short = asyncio.create_task(nested(), name="short")
+        done, _ = await asyncio.wait((step, short), return_when=asyncio.FIRST_COMPLETED)
         winners.append([task.get_name() for task in done])
         gate.set()
         await step
         await job.sleep("rest", DAY)
 
     await run(broker, handler)
-    assert winners == [["sleep"], ["sleep"]]
+    assert winners == [["short"], ["short"]]
 
 
 async def test_a_cancelled_loser_frees_its_name(broker: TestBroker) -> None:
     async def handler(job: Job[Any]) -> Result:
-        for _ in range(2):
-            loser = asyncio.create_task(job.sleep("long", 400 * DAY))
-            await job.step("quick", lambda: None)
-            loser.cancel()
-            await asyncio.sleep(0.01)
+        for n in range(2):
+            await job.race(long=job.sleep("long", 400 * DAY), quick=job.step("quick", print, key=n))
         return {"done": True}
 
     assert await run(broker, handler) == {"done": True}
@@ -197,9 +185,7 @@ async def test_a_task_that_goes_on_wakes_the_job(
     assert "worker-parked-early" in [getattr(one, "code", None) for one in caplog.records]
 
 
-@pytest.mark.parametrize("together", ["gather", "TaskGroup"])
-async def test_parking_waits_for_a_branch_that_is_busy(broker: TestBroker, together: str) -> None:
-
+async def test_parking_waits_for_a_branch_that_is_busy(broker: TestBroker) -> None:
     async def handler(job: Job[Any]) -> Result:
         async def ask() -> None:
             await asyncio.sleep(0.15)
@@ -207,26 +193,19 @@ async def test_parking_waits_for_a_branch_that_is_busy(broker: TestBroker, toget
             await job.step("ask", lambda: publish("reply", job.id, {"n": 1}, time_to_live=DAY))
 
         reply = job.wait_for("reply", correlation_key=job.id, timeout=DAY)
-        if together == "TaskGroup":
-            async with asyncio.TaskGroup() as group:
-                group.create_task(ask())
-                return await reply
-        return (await asyncio.gather(reply, ask()))[0]
+        return (await job.all(reply, ask()))[0]
 
     assert await run(broker, handler) == {"n": 1}
 
 
 async def test_branches_that_only_wait_are_parked(broker: TestBroker) -> None:
     async def handler(job: Job[Any]) -> None:
-        lock = asyncio.Lock()
-
         async def rest(name: str) -> None:
-            async with lock:
-                await asyncio.wait([asyncio.create_task(job.sleep(name, DAY))])
+            await job.all(job.sleep(name, DAY))
 
-        await asyncio.gather(rest("a"), rest("b"))
+        await job.all(rest("a"), rest("b"))
 
-    assert await run(broker, handler) == {}
+    assert await run(broker, handler) is None
 
 
 async def test_a_message_that_comes_before_its_wait_is_kept(broker: TestBroker) -> None:
@@ -260,7 +239,7 @@ async def test_a_caught_failure_comes_again_in_a_replay(broker: TestBroker) -> N
     await run(broker, handler)
     assert tries == [tries[0]] * 2
     failure = ("charge", "ConnectionError", "the bank is down")
-    assert caught == [(*failure, True), (*failure, False)]
+    assert caught == [(*failure, False)] * 2
 
 
 @pytest.mark.parametrize("together", ["gather", "TaskGroup"])
@@ -274,7 +253,7 @@ async def test_only_the_failed_step_runs_again(broker: TestBroker, together: str
     async def handler(job: Job[Any]) -> Result:
         async def flaky(step: RunningStep) -> None:
             ran.append(step.id.removeprefix(job.id))
-            if job.attempt == 1:
+            if len(ran) == 1:
                 raise ValueError("not yet")
 
         uses = (job.step("flaky", flaky), job.step("slow", slow))
@@ -286,7 +265,7 @@ async def test_only_the_failed_step_runs_again(broker: TestBroker, together: str
                     group.create_task(use)
         return {"attempt": job.attempt}
 
-    assert await run(broker, handler) == {"attempt": 2}
+    assert await run(broker, handler) == {"attempt": 1}
     assert ran == [":flaky:1", "slow", ":flaky:1"]
 
 
@@ -310,7 +289,7 @@ async def block(job: Job[Any]) -> None:
 
 
 async def overlap(job: Job[Any]) -> None:
-    await asyncio.gather(job.sleep("same", 1), job.sleep("same", 1))
+    await job.all(job.step("same", print), job.step("same", print))
 
 
 @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
@@ -319,11 +298,11 @@ async def overlap(job: Job[Any]) -> None:
     [
         (lambda job: job.step("outer", lambda: job.step("inner", print)), "inside a step"),
         (lambda job: job.sync.step("outer", lambda: job.sync.sleep("in", 1)), "inside a step"),
-        (overlap, "Another sleep of that name"),
+        (overlap, "has used the name 'same' before"),
         (forget, "never awaited the step 'lost'"),
         (block, "would block the event loop"),
-        (raise_later, "The failure is in the journal"),
-        (lambda job: job.step("open", fail_for_good), "Step 'open' failed: no such account"),
+        (raise_later, "'open' failed: no such account"),
+        (lambda job: job.step("open", fail_for_good), "'open' failed: no such account"),
         (lambda job: job.step("set", lambda: {1}), "type set has no JSON form"),
         (lambda job: job.step("big", lambda: "x" * 2**21), "refused to write the journal"),
         (lambda job: job.sleep("naive", datetime(2030, 1, 1)), "a datetime with a zone"),
@@ -347,7 +326,7 @@ async def test_steps_and_calls_run_without_a_replay_between(broker: TestBroker) 
         return 1
 
     async def handler(job: Job[Any]) -> Result:
-        runs.append(sum([await job.step("one", one) for _ in range(20)]))
+        runs.append(sum([await job.step("one", one, key=n) for n in range(20)]))
         return dict(await job.call("double", double, {"n": runs[-1]}))
 
     async with worker:
@@ -438,21 +417,17 @@ async def test_typescript_finishes_what_python_has_begun(broker: TestBroker) -> 
     assert result == expected
 
 
-@pytest.mark.parametrize(("token", "steps"), [("", 0), ("token", 1)])
-async def test_a_broker_without_a_journal_is_named(token: str, steps: int) -> None:
+async def test_a_broker_without_a_journal_is_named() -> None:
     ran = []
 
     async def handler(job: Job[Any]) -> None:
         await job.step("first", lambda: ran.append(job.key))
 
     setup = Setup(handler, lease=60)
-    setup.answers = ["UNIMPLEMENTED"] * steps
-    for key in (1, 2):
-        await setup.deliver(key, jobLeaseToken=token)
-        await setup.settled()
-        assert setup.requests[-1].retries == 0
-        assert "feature level 3" in setup.requests[-1].errorMessage
-    assert len(ran) == steps
+    await setup.deliver()
+    await setup.settled()
+    assert (setup.requests[-1].retries, ran) == (0, [])
+    assert "Use a Millrace broker" in setup.requests[-1].errorMessage
 
 
 async def test_a_write_is_repeated_until_the_job_is_gone() -> None:
@@ -491,5 +466,7 @@ async def test_a_made_job_has_steps_without_a_broker() -> None:
     with pytest.raises(StepFailedError, match="division"):
         await job.step("divide", lambda: 1 / 0, attempts=3)
     assert await make_job().wait_for("paid", correlation_key="7", timeout=DAY) is None
+    with pytest.raises(NonRetryableError, match="has used the name 'day' before"):
+        await job.step("day", print)
     with pytest.raises(NonRetryableError, match="on_call"):
         await make_job().call("mail", "send")

@@ -50,9 +50,9 @@ def make_app(client: Client, worker: Worker) -> FastAPI:
         return (await client.runs.retry(RunId(CHARGE, id))).key
 
     @app.get("/results/{key}")
-    async def result(key: int) -> dict[str, Any]:
+    async def result(key: int) -> int:
         try:
-            return dict(await client.result(key))
+            return int(await client.result(key))
         except MillraceError as error:
             raise HTTPException(502, error.failure_message) from error
 
@@ -86,9 +86,9 @@ async def test_a_failed_charge_is_found_and_retried(broker: TestBroker) -> None:
             assert (await http.get("/failures")).json() == {"a": "the bank is down"}
             is_bank_up = True
             key = (await http.post("/orders/a/retry")).json()
-            assert (await http.get(f"/results/{key}")).json() == {"value": 1999}
+            assert (await http.get(f"/results/{key}")).json() == 1999
             key = (await http.post("/orders", json={"id": "slow", "total": 1})).json()
             await until(is_slow.is_set)
-        assert (await http.get(f"/results/{key}")).json() == {"value": 100}
+        assert (await http.get(f"/results/{key}")).json() == 100
     assert (reserved, alerts) == (["a", "slow"], [True])
     assert "'millrace.job.outcome': 'fail'" in repr(reader.get_metrics_data())

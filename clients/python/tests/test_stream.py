@@ -1,7 +1,5 @@
 """What the job stream logs."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from unittest.mock import AsyncMock, Mock
 

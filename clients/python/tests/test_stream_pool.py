@@ -1,7 +1,5 @@
 """Where the credits of a worker with one job type go."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """`SyncClient` with a broker, and with the server of gRPC's own library."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import inspect

@@ -1,7 +1,5 @@
 """Camunda's variables, and the two ways in which a secret reaches a token endpoint."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer

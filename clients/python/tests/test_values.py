@@ -3,13 +3,11 @@
 import copy
 import pickle
 import re
-import subprocess
-import sys
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from enum import Enum
-from pathlib import Path, PurePosixPath
+from pathlib import PurePosixPath
 from typing import Any
 from uuid import UUID
 
@@ -18,8 +16,7 @@ from pydantic import BaseModel, Field, RootModel, SecretStr, field_serializer
 
 from millrace import MillraceError
 from millrace._json import dump_variables, load_variables
-from millrace._numbers import _SWEEP_MIN, _digits
-from millrace._program import _warn_once, reader_for
+from millrace._numbers import _SWEEP_MIN, _digits, number_reader
 
 LONG = "1234567890.123456789012"
 
@@ -142,7 +139,7 @@ def test_a_refusal_names_the_path(value: object, text: str) -> None:
 
 def test_a_plain_float_is_passed_back_with_its_digits() -> None:
     text = f'{{"a":[{LONG},{LONG}9],"huge":1e999}}'
-    read = reader_for(False)
+    read = number_reader(is_exact=False)
     variables = load_variables(text, read)
     assert [type(number) for number in variables["a"]] == [float, float]
     for _ in range(3 * _SWEEP_MIN):
@@ -151,38 +148,3 @@ def test_a_plain_float_is_passed_back_with_its_digits() -> None:
     assert dump_variables(copy.deepcopy(variables)) == text
     assert LONG in dump_variables(Account(extra=variables))
     assert dump_variables({"a": float(LONG)}) == f'{{"a":{float(LONG)}}}'
-
-
-def test_only_a_program_that_names_decimals_gets_exact_numbers(tmp_path: Path) -> None:
-    modules = {
-        "plain": "import json, statistics, pydantic; from pydantic import BaseModel",
-        "renamed": "from decimal import Decimal as D",
-        "inner": "class A:\n  def total(self, n):\n    import decimal",
-        "model": "from pydantic import condecimal",
-    }
-    for name, source in modules.items():
-        (tmp_path / f"{name}.py").write_text(source)
-    program = f"""
-import sys, millrace
-from millrace._json import load_variables
-def kind(**options):
-    return type(load_variables('{{"a":{LONG}}}', millrace.Client(**options)._read_number)["a"])
-for name in {list(modules)}:
-    __import__(name)
-    kinds = kind(), kind(exact_numbers=False), kind(exact_numbers=True)
-    print(name, *(one is float for one in kinds))
-    del sys.modules[name]
-"""
-    lines = subprocess.check_output([sys.executable, "-c", program], cwd=tmp_path, text=True)
-    others = [f"{name} False True False" for name in list(modules)[1:]]
-    assert lines.splitlines() == ["plain True True False", *others]
-
-
-def test_the_guess_warns_once_when_it_decides(caplog: pytest.LogCaptureFixture) -> None:
-    _warn_once.cache_clear()
-    for option, text in ((True, LONG), (False, LONG), (None, "1.5")):
-        reader_for(option)(text)
-    assert not caplog.records
-    for _ in range(2):
-        reader_for(None)(LONG)
-    assert ["set exact_numbers" in line for line in caplog.messages] == [True]

@@ -1,7 +1,5 @@
 """Workers and the client with a real broker."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from typing import TYPE_CHECKING, Any

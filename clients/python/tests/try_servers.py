@@ -1,7 +1,5 @@
 """The clients under real web servers. `npm run try-python-servers` runs this, and CI does not."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import socket

@@ -7,7 +7,7 @@ from django.urls import path
 from django.views.decorators.http import require_POST
 from millrace import Client
 
-client = Client(edition=2027)
+client = Client()
 
 
 @require_POST

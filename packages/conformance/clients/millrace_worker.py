@@ -28,7 +28,6 @@ worker = Worker(
     source=sys.argv[1] if len(sys.argv) > 1 else "auto",
     drain_timeout=5,
     codec=Codec(encrypt=Encrypt(FolderKeys(keys), variables=["secret"], subject="customer", texts=True)) if keys else None,
-    steps="strict" if os.environ.get("MILLRACE_CONFORMANCE_STEPS") == "strict" else None,
 )
 
 BAD_TEXT = "cut \ud83d"
@@ -213,7 +212,7 @@ async def follow(job: Job, plan: list) -> list:
 
 async def report_call(call: str, address: str, key: int, ms: int, **_: object) -> str:
     """Make a call of the run handle, and say how it has ended."""
-    async with Client(address, edition=2027) as client:
+    async with Client(address) as client:
         try:
             if call == "cancel":
                 return json.dumps(await client.runs.cancel(key))

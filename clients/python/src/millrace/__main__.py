@@ -1,7 +1,5 @@
 """`python -m millrace worker MODULE` runs the worker of a module."""
 
-from __future__ import annotations
-
 import argparse
 import importlib
 import logging

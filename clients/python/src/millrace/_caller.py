@@ -1,11 +1,8 @@
 """Makes the calls of `millrace.api`, and converts their messages by its generated tables."""
 
-from __future__ import annotations
-
 import functools
 import re
 import uuid
-import warnings
 from contextlib import aclosing
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
@@ -21,7 +18,7 @@ from millrace.errors import MillraceError, invalid_argument
 lazy from millrace import api
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
+    from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 
     from millrace._connection import Connection, Method
     from millrace._numbers import ReadNumber
@@ -49,9 +46,12 @@ class Field(NamedTuple):
         | Shape
     )
     """A dict has the words of an enum."""
-    form: Literal["plain", "required", "optional", "nonzero", "filter", "list"]
-    """`nonzero`: 0 stands for none. `filter`: when it is left out, it still carries the tenant."""
+    form: Literal["plain", "required", "optional", "nonzero", "implied", "list"]
+    """`nonzero`: 0 stands for none. `implied`: if left out, it is sent with its defaults."""
     default: int | None = None
+    """Sent if it is left out. On the wire, an absent field means 0 or False."""
+    implied_by: str | None = None
+    """The field beside it whose text makes it `implied`."""
 
 
 class Shape:
@@ -75,8 +75,8 @@ class Call[R]:
     """The list whose items have that field, if the request itself has none."""
     wait: tuple[str, int] | None = None
     """The field that is added to the deadline, and the milliseconds for which its 0 stands."""
-    selection: Literal["strict", "lenient"] | None = None
-    """Of a bulk call: an empty list in its filter is refused; if lenient, under the edition."""
+    has_selection: bool = False
+    """Of a bulk call: an empty list in its filter is refused."""
 
 
 @dataclass
@@ -98,10 +98,16 @@ class _Request:
         self._default_tenant = default_tenant
         self.variables: list[tuple[Any, Field, object, _Command]] = []
 
-    def fill(self, wire: Any, values: Iterable[tuple[Field, Any]], command: _Command) -> None:
-        for one, value in values:
-            is_implied = one.kind == "tenant" or one.default is not None
-            if value is None and one.form in {"plain", "optional"} and not is_implied:
+    def fill(
+        self, wire: Any, fields: Iterable[Field], values: Mapping[str, Any], command: _Command
+    ) -> None:
+        for one in fields:
+            value: Any = values.get(one.name)
+            is_implied = one.form == "implied" or (one.implied_by and values.get(one.implied_by))
+            if value is None and is_implied and isinstance(one.kind, Shape):
+                value = one.kind.kind()
+            has_default = one.kind == "tenant" or one.default is not None
+            if value is None and one.form in {"plain", "optional"} and not has_default:
                 continue
             try:
                 if one.form != "list":
@@ -117,10 +123,8 @@ class _Request:
         kind = one.kind
         if kind == "tenant":
             value = command.tenant_id = self._default_tenant() if value is None else value
-        elif value is None and one.form == "filter" and isinstance(kind, Shape):
-            value = kind.kind()
-        elif one.default is not None:
-            value = value or one.default
+        elif one.default is not None and (value is None or (one.form == "plain" and not value)):
+            value = one.default
         is_null = kind == "json" and one.form in {"required", "list"}
         if value is None and not is_null:
             return
@@ -134,7 +138,7 @@ class _Request:
             inner = getattr(wire, one.wire_name)
             inner = inner.add() if one.form == "list" else inner
             inner.SetInParent()
-            self.fill(inner, ((part, getattr(value, part.name)) for part in kind.fields), command)
+            self.fill(inner, kind.fields, vars(value), command)
         elif kind == "variables":
             self.variables.append((wire, one, value, command))
         else:
@@ -145,22 +149,19 @@ class _Request:
 
 def filled[R](wire: R, shape: Shape, value: object) -> R:
     """Copy a dataclass that has neither variables nor a tenant into its message."""
-    _Request(str).fill(wire, ((one, getattr(value, one.name)) for one in shape.fields), _Command())
+    _Request(str).fill(wire, shape.fields, vars(value), _Command())
     return wire
 
 
-def _check_lists(filter: Any, wire: Any, *, is_allowed: bool) -> None:
+def _check_lists(filter: Any, wire: Any) -> None:
     """On the wire an empty list is no condition, so it would widen a bulk call."""
     for name, given in vars(filter).items():
         # An empty tuple is the default. Only the message tells whether an iterator was empty.
         if given is not None and given != () and getattr(wire, name, None) == []:
-            problem = (
+            raise invalid_argument(
                 f"Expected at least one value in {name!r}, but it is empty, which matches every "
                 "run. Skip the call, or leave the condition out"
             )
-            if not is_allowed:
-                raise invalid_argument(problem)
-            warnings.warn(problem, RuntimeWarning, stacklevel=1)
 
 
 def _store(wire: Any, one: Field, value: object) -> None:
@@ -203,10 +204,9 @@ class Caller:
         connection: Connection,
         read_number: ReadNumber,
         codec: Codec | None,
-        edition: int | None = None,
         **options: Any,
     ) -> None:
-        self._options, self._edition = options, edition
+        self._options = options
         self._connection, self._read_number, self._codec = connection, read_number, codec
 
     @functools.cached_property
@@ -216,9 +216,7 @@ class Caller:
 
     def api_with(self, **options: Any) -> Api:
         """Return the typed calls with other options of `Connection.call` than the contract's."""
-        return Caller(
-            self._connection, self._read_number, self._codec, self._edition, **options
-        ).api
+        return Caller(self._connection, self._read_number, self._codec, **options).api
 
     async def call[R](self, call: Call[R], *values: object) -> R:
         """Send the values of the parameters, in their order. Raise MillraceError."""
@@ -238,12 +236,11 @@ class Caller:
         """Return the message of a call. It can be sent again without sealing or storing anew."""
         connection, wire = self._connection, call.method.request()
         request = _Request(lambda: connection.settings.tenant_id)
-        request.fill(wire, ((one, values.get(one.name)) for one in call.parameters), _Command())
-        if call.selection is not None and values.get("filter") is not None:
-            is_allowed = call.selection == "lenient" and connection.settings.edition is None
-            _check_lists(values["filter"], wire.filter, is_allowed=is_allowed)
+        request.fill(wire, call.parameters, values, _Command())
+        if call.has_selection and values.get("filter") is not None:
+            _check_lists(values["filter"], wire.filter)
         for holder, one, value, command in request.variables:
-            plain = in_standard_form(value, self._edition, has_codec=self._codec is not None)
+            plain = in_standard_form(value, has_codec=self._codec is not None)
             coded = await encoded(plain, self._codec, connection, command.tenant(), *command.keys)
             _store(holder, one, dump_variables(coded))
         return wire
@@ -292,7 +289,9 @@ class Caller:
         value = getattr(wire, one.wire_name)
         if one.form == "list":
             return tuple([await self._read(one.kind, item) for item in value])
-        is_unset = one.form == "optional" and not wire.HasField(one.wire_name)
+        # None would stand for the default if the value were sent back.
+        is_optional = one.form == "optional" and one.default is None
+        is_unset = is_optional and not wire.HasField(one.wire_name)
         if is_unset or (one.form == "nonzero" and not value):
             return None
         return await self._read(one.kind, value)

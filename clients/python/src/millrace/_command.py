@@ -1,7 +1,5 @@
 """What `python -m millrace worker` and Django's `millrace_worker` share."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

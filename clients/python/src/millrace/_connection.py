@@ -1,13 +1,11 @@
 """The connection to a cluster: its channels, and how a failed command is repeated."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools
 import random
 import time
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import grpc
 
@@ -25,8 +23,6 @@ if TYPE_CHECKING:
 
     from millrace.settings import Gateway, Settings
 
-Q = TypeVar("Q", bound="Message")
-A = TypeVar("A", bound="Message")
 Metadata = tuple[tuple[str, str], ...]
 
 USER_AGENT = f"millrace-python/{VERSION}"
@@ -49,7 +45,7 @@ _CLOSE_MAX = 1.0
 MESSAGE_BYTES_MAX = 16 * 1024 * 1024
 
 
-class Method(Generic[Q, A]):
+class Method[Q: Message, A: Message]:
     """One method of a service."""
 
     def __init__(
@@ -151,7 +147,9 @@ class Connection:
         """Whether a call is under way."""
         return any(own.calls > 0 for own in list(self._by_loop.values()))
 
-    async def call(self, method: Method[Q, A], request: Q, **options: Any) -> A:
+    async def call[Q: Message, A: Message](
+        self, method: Method[Q, A], request: Q, **options: Any
+    ) -> A:
         """Send a command from any event loop, with the options of `_repeat`."""
         process.check_usable()
         is_foreign = self._by_loop and asyncio.get_running_loop() not in self._by_loop
@@ -159,7 +157,7 @@ class Connection:
             return await in_loop(process.shared_loop(), self.call(method, request, **options))
         return await self._repeat(method, request, **options)
 
-    async def _repeat(
+    async def _repeat[Q: Message, A: Message](
         self,
         method: Method[Q, A],
         request: Q,
@@ -209,7 +207,7 @@ class Connection:
     async def _pause(self, duration: float) -> None:
         await asyncio.sleep(duration)
 
-    async def open(
+    async def open[Q: Message, A: Message](
         self,
         method: Method[Q, A],
         request: Q | None = None,
@@ -251,7 +249,9 @@ class Connection:
         call.add_done_callback(release)
         return call
 
-    async def responses(self, method: Method[Q, A], request: Q) -> AsyncGenerator[A, None]:
+    async def responses[Q: Message, A: Message](
+        self, method: Method[Q, A], request: Q
+    ) -> AsyncGenerator[A]:
         """Give the responses of a stream. Raise MillraceError."""
         call = await self.open(method, request)
         try:
@@ -289,7 +289,7 @@ class Connection:
                 await own.close(grace if loop is here else 0)
             else:
                 # The other loop may be blocked by a wait for this one.
-                with contextlib.suppress(asyncio.TimeoutError):
+                with contextlib.suppress(TimeoutError):
                     await asyncio.wait_for(in_loop(loop, own.close(grace)), grace + _CLOSE_MAX)
 
     async def release(self) -> None:
@@ -317,7 +317,9 @@ class Connection:
             own.calls += 1
         return own
 
-    async def _attempt(self, method: Method[Q, A], request: Q, limit: float, *, is_long: bool) -> A:
+    async def _attempt[Q: Message, A: Message](
+        self, method: Method[Q, A], request: Q, limit: float, *, is_long: bool
+    ) -> A:
         own = self._begin_call()
         try:
             if is_long:
@@ -328,7 +330,7 @@ class Connection:
         finally:
             own.calls -= 1
 
-    async def _attempt_over(
+    async def _attempt_over[Q: Message, A: Message](
         self, channels: _Channels, method: Method[Q, A], request: Q, limit: float, *, is_long: bool
     ) -> A:
         until = time.monotonic() + limit
@@ -341,7 +343,7 @@ class Connection:
         finally:
             channels.long_calls -= is_long
 
-    async def _authorized(
+    async def _authorized[A](
         self, send: Callable[[Metadata], Awaitable[A]], metadata: Metadata, until: float
     ) -> A:
         try:
@@ -361,7 +363,7 @@ class Connection:
             return ()
         try:
             return (("authorization", await asyncio.wait_for(authorization(), limit)),)
-        except asyncio.TimeoutError as error:
+        except TimeoutError as error:
             raise no_authorization(limit) from error
 
     def _with_room(self, own: _LoopChannels) -> _Channels:
@@ -401,7 +403,7 @@ def _is_cancelled() -> bool:
     return (task := asyncio.current_task()) is not None and task.cancelling() > 0
 
 
-async def _send(
+async def _send[Q: Message, A: Message](
     channel: grpc.aio.Channel,
     method: Method[Q, A],
     request: Q,
@@ -443,7 +445,7 @@ async def _is_connected(channel: grpc.aio.Channel, until: float) -> bool:
             await asyncio.wait_for(
                 channel.wait_for_state_change(state), max(0, until - time.monotonic())
             )
-        except asyncio.TimeoutError:
+        except TimeoutError:
             return False
         state = channel.get_state(try_to_connect=True)
     return True

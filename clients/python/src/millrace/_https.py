@@ -1,7 +1,5 @@
 """Sends a request to the REST API with the TLS settings of the client."""
 
-from __future__ import annotations
-
 import ssl
 import urllib.error
 import urllib.request

@@ -1,7 +1,5 @@
 """The logger of a job. It passes its lines on, from the level info."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import sys

@@ -1,7 +1,5 @@
 """Variables as the JSON text of the wire. A value is written as it is, or refused with its path."""
 
-from __future__ import annotations
-
 import functools
 import json
 from collections.abc import Mapping
@@ -125,7 +123,7 @@ def _dump(value: object) -> str:
     try:
         if is_plain(value):
             return _encode(value)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         pass
     return _dump_exactly(value)
 

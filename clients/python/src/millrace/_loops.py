@@ -1,7 +1,5 @@
 """Keeps gRPC's channels, which belong to one event loop and one process, out of any other."""
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import contextlib

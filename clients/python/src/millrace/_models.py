@@ -1,7 +1,5 @@
 """Makes a Pydantic model or a dataclass of variables. It undoes what `to_plain` does."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import functools
@@ -15,7 +13,6 @@ from types import NoneType, UnionType
 from typing import Annotated, Any, Literal, TypeVar, get_args, get_origin
 from uuid import UUID
 
-from millrace._edition import LATEST_EDITION
 from millrace._json import dump_value
 from millrace._numbers import is_long, with_text
 from millrace._pydantic_input import as_input, config_of, is_of_pydantic, names_of
@@ -208,7 +205,7 @@ def _validate(kind: Any, value: object, path: str) -> object:
     from pydantic import ValidationError  # noqa: PLC0415 - only its users have it
 
     def from_json() -> object:
-        plain = in_standard_form(value, LATEST_EDITION)
+        plain = in_standard_form(value)
         try:
             model = kind.__pydantic_validator__.validate_json(dump_value(plain))
         except ValidationError as error:

@@ -1,7 +1,5 @@
 """Options that are lists of names."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

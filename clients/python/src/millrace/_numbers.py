@@ -1,10 +1,8 @@
 """Numbers with more digits than a float holds, and amounts such as 19.90, whose scale it loses.
 
-They are plain floats, which every library takes, unless the program reads exact digits. Either
-kind is written with all its digits when it is passed back unchanged.
+The first kind arrives as a `LongFloat`, or with `exact_numbers=False` as a plain float, which every
+library takes. Any number is written with all its digits when it is passed back unchanged.
 """
-
-from __future__ import annotations
 
 import sys
 from collections.abc import Callable
@@ -63,8 +61,8 @@ def with_text(value: Any) -> Any:
     return LongFloat(digits) if type(value) is float and (digits := digits_of(value)) else value
 
 
-def number_reader(is_exact: Callable[[], bool]) -> ReadNumber:
-    """Return a reader. It asks `is_exact` only for numbers with more digits than a float holds."""
+def number_reader(*, is_exact: bool) -> ReadNumber:
+    """Return a reader. `is_exact`: a number with more digits than a float holds shows them."""
 
     def read(text: str) -> float:
         number = float(text)
@@ -72,7 +70,7 @@ def number_reader(is_exact: Callable[[], bool]) -> ReadNumber:
         if shortest == text:
             return number
         written, held = Decimal(text), Decimal(shortest)
-        if written != held and is_exact():
+        if written != held and is_exact:
             return LongFloat(text)
         if written == held and "e" in text.lower():
             return number
@@ -82,4 +80,4 @@ def number_reader(is_exact: Callable[[], bool]) -> ReadNumber:
     return read
 
 
-read_exactly = number_reader(lambda: True)
+read_exactly = number_reader(is_exact=True)

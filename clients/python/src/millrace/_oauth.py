@@ -1,7 +1,5 @@
 """OAuth 2.0 client credentials (RFC 6749, section 4.4). All calls share one token."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import concurrent.futures
@@ -15,12 +13,10 @@ import urllib.error
 import urllib.parse
 import urllib.request
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
+lazy from pathlib import Path
 
 from millrace.errors import MillraceError, invalid_argument
-
-if TYPE_CHECKING:
-    from pathlib import Path
 
 ClientAuth = Literal["post", "basic"]
 """How the client secret is sent: in the form, or by HTTP Basic (RFC 6749, section 2.3.1)."""

@@ -1,7 +1,5 @@
 """Turns what a Pydantic class writes into what it reads. Aliases, for one, can differ."""
 
-from __future__ import annotations
-
 import typing
 from decimal import Decimal
 from types import NoneType, UnionType

@@ -1,7 +1,5 @@
 """The typed reason of a failed call. No other module reads the text of a refusal."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 
@@ -11,7 +9,7 @@ from google.protobuf.unknown_fields import UnknownFieldSet
 
 STATUS_DETAILS = "grpc-status-details-bin"
 
-# The texts of Zeebe, of older brokers and of gRPC, which have no typed reason.
+# The texts of Zeebe and of gRPC, which have no typed reason.
 _TOO_LARGE = re.compile(r"larger than max|exceeds maximum|refused for its size", re.IGNORECASE)
 _RETRY_AFTER = re.compile(r"retry after (\d{1,9}) ms")
 _NOT_SENT = re.compile(

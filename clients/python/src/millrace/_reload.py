@@ -1,7 +1,5 @@
 """`--reload`: runs the same command in a child, and replaces that when a Python file changes."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

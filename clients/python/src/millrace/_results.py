@@ -1,28 +1,18 @@
 """The result of a run, which the broker keeps as an object: see docs/reference/jobs.md."""
 
-from __future__ import annotations
-
 import contextlib
-import typing
-from collections.abc import Sequence
-from types import NoneType, UnionType
-from typing import TYPE_CHECKING, Any, Literal, get_args, get_origin
+from types import NoneType
+from typing import Any, get_args
 from weakref import WeakKeyDictionary
 
 from millrace._models import MisfitError, to_type
-from millrace._standard_form import Form
 from millrace._standard_input import from_standard_form
 from millrace._values import as_variables
 from millrace.errors import MillraceError
 
-if TYPE_CHECKING:
-    from millrace._edition import Edition
-
-
 _KIND = "millrace:kind"
 """The member that records a result as `nothing` or one `value`."""
 _DECLARED = "_result_type"
-_SINGLE = (str, bytes, bool, int, float, list, tuple, Sequence, Literal)
 _definitions: WeakKeyDictionary[Any, object] = WeakKeyDictionary()
 """By handler. None for one that serves several result types."""
 
@@ -41,10 +31,10 @@ def noting_result_type[T](kind: type[T]) -> type[T]:
     return kind
 
 
-def typed_like[T](job: object, run: T, edition: Edition | None) -> T:
-    """Pass that note from a definition to its run, if it will be used. A run may be pickled."""
+def typed_like[T](job: object, run: T) -> T:
+    """Pass that note from a definition to its run. A run may be pickled."""
     declared = getattr(job, _DECLARED, Any)
-    if declared is not Any and (edition or _is_single(declared)):
+    if declared is not Any:
         object.__setattr__(run, _DECLARED, declared)
     return run
 
@@ -64,57 +54,47 @@ def definition_served_by(handler: object) -> Any:
     return None
 
 
-def as_stored(result: object, edition: Edition | None) -> Any:
+def as_stored(result: object) -> Any:
     """Return the variables with which a run is completed."""
     variables = as_variables(result)
-    if edition and result is None:
+    if result is None:
         return {_KIND: "nothing"}
-    return {_KIND: "value", **variables} if edition and variables is not result else variables
+    return {_KIND: "value", **variables} if variables is not result else variables
 
 
 def without_kind(stored: dict[str, Any]) -> dict[str, Any]:
-    """Return a result as a worker without the edition stores it."""
+    """Return a result without the member that records its kind."""
     return {name: value for name, value in stored.items() if name != _KIND}
 
 
-def as_declared(
-    job_or_run: object, stored: Any, edition: Edition | None, *, keeps_text: bool = False
-) -> Any:
+def as_declared(job_or_run: object, stored: Any, *, keeps_text: bool = False) -> Any:
     """Return a result for the program, and an error as it is. Raise MALFORMED_ANSWER.
 
-    For `keeps_text`, see `Form`.
+    For `keeps_text`, see `in_standard_form`.
     """
     if not isinstance(stored, dict):
         return stored
     declared, plain = getattr(job_or_run, _DECLARED, Any), without_kind(stored)
     may_be_wrapped = plain.keys() <= {"value"}
-    if edition is None:
-        return plain.get("value") if may_be_wrapped and _is_single(declared) else plain
     if declared is NoneType:
         return None
     if stored.get(_KIND) in ("nothing", "value"):
         readings = [plain.get("value")]
-    else:  # An object, unless a worker without the edition has served a type that takes none.
+    else:  # An object, unless the run has format 0 and its type takes none.
         readings = [plain, plain.get("value")] if may_be_wrapped else [plain]
     problems = []
     for reading in readings:
         try:
-            return read_as(declared, reading, Form(edition, keeps_text), "result")
+            return read_as(declared, reading, "result", keeps_text=keeps_text)
         except MillraceError as error:
             problems.append(error)
     raise problems[0]
 
 
-def read_as(kind: Any, value: object, form: Form, name: str) -> Any:
+def read_as(kind: Any, value: object, name: str, *, keeps_text: bool) -> Any:
     """Return a value of JSON as a type. Raise MALFORMED_ANSWER, whose places begin with `name`."""
     try:
-        return to_type(kind, from_standard_form(kind, value, form), name)
+        return to_type(kind, from_standard_form(kind, value, keeps_text=keeps_text), name)
     except MisfitError as error:
         reason = f"Expected a {name} that fits its declared type, but {error}"
         raise MillraceError("MALFORMED_ANSWER", reason) from None
-
-
-def _is_single(kind: object) -> bool:
-    if get_origin(kind) in {typing.Union, UnionType}:
-        return all(one is NoneType or _is_single(one) for one in get_args(kind))
-    return (get_origin(kind) or kind) in _SINGLE

@@ -1,7 +1,5 @@
 """Opens a stream again when it breaks: docs/reference/following-runs.md, "Reconnecting"."""
 
-from __future__ import annotations
-
 import random
 import time
 from contextlib import aclosing

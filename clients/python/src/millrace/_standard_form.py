@@ -1,6 +1,4 @@
-"""Writes durations and bytes as all SDKs do under the edition: see docs/reference/sdks.md."""
-
-from __future__ import annotations
+"""Writes durations and bytes as all SDKs do: see docs/reference/sdks.md."""
 
 import base64
 import contextlib
@@ -10,7 +8,7 @@ from collections import deque
 from collections.abc import Mapping
 from datetime import timedelta
 from enum import Enum
-from typing import TYPE_CHECKING, Any, NamedTuple, get_args
+from typing import TYPE_CHECKING, Any, get_args
 
 from millrace._json import is_plain
 from millrace._pydantic_input import config_of, fields_of, is_of_pydantic
@@ -23,37 +21,21 @@ if TYPE_CHECKING:
 _BINARY = (bytes, bytearray, memoryview)
 
 
-class Form(NamedTuple):
-    """How the values of a run are written."""
-
-    edition: int | None
-    keeps_text: bool
-    """The run has no edition, so the `bytes` of a Pydantic model are UTF-8 text, as released."""
-
-
-def edition_of_run(wire: ActivatedJob, of_worker: int | None) -> int | None:
-    """Return that of the program which has started the run. For a process, the worker's counts."""
-    return (wire.runEdition or None) if wire.HasField("runEdition") else of_worker
-
-
-def form_of(wire: ActivatedJob, of_worker: int | None) -> Form:
-    """Return that of a job's input and result."""
-    of_run = edition_of_run(wire, of_worker)
-    return Form(of_worker or of_run, keeps_text=not of_run)
+def is_of_old_run(wire: ActivatedJob) -> bool:
+    """Return whether the job's run has format 0. A process does not record its format."""
+    return wire.HasField("runEdition") and not wire.runEdition
 
 
 def for_run(value: Any, held: HeldJob) -> Any:
     """Convert a result or a checkpoint."""
-    edition, keeps_text = form_of(held.wire, held.job_type.steps.edition)
-    return in_standard_form(value, edition, has_codec=held.codec is not None, keeps_text=keeps_text)
+    keeps_text = is_of_old_run(held.wire)
+    return in_standard_form(value, has_codec=held.codec is not None, keeps_text=keeps_text)
 
 
-def in_standard_form(
-    value: Any, edition: int | None, *, has_codec: bool = False, keeps_text: bool = False
-) -> Any:
-    """Return a copy with texts for these types, or the value itself without an edition.
+def in_standard_form(value: Any, *, has_codec: bool = False, keeps_text: bool = False) -> Any:
+    """Return a copy with texts for these types. A codec has its own form for bytes.
 
-    A codec has its own form for bytes. For `keeps_text`, see `Form`.
+    `keeps_text`: the `bytes` of a Pydantic model are UTF-8 text, as in runs of format 0.
     """
 
     def converted(part: Any) -> Any:
@@ -76,7 +58,7 @@ def in_standard_form(
 
     # Writing the value reports a problem with its place.
     with contextlib.suppress(Exception):
-        if edition and not is_plain(value):
+        if not is_plain(value):
             return converted(value)
     return value
 

@@ -1,7 +1,5 @@
 """Undoes `in_standard_form` at the places for which a type declares bytes or a duration."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import dataclasses
@@ -15,7 +13,7 @@ from typing import Annotated, Any, Literal, get_args, get_origin
 
 from millrace._models import MisfitError, field_types, model_classes, variables_of
 from millrace._pydantic_input import fields_of, is_of_pydantic, names_of_field
-from millrace._standard_form import Form, own_forms
+from millrace._standard_form import own_forms
 from millrace._values import to_plain
 
 _TYPES_MAX = 1_024
@@ -24,23 +22,24 @@ _TYPES_MAX = 1_024
 _TIME_PARTS = re.compile(r"(-?)PT(?=.)(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?\d+(?:\.\d+)?)S)?")
 
 
-def from_standard_form(kind: Any, value: Any, form: Form) -> Any:
+def from_standard_form(kind: Any, value: Any, *, keeps_text: bool) -> Any:
     """Return a copy that `to_type` reads. Raise MisfitError."""
+    read = functools.partial(from_standard_form, keeps_text=keeps_text)
     origin, arguments = get_origin(kind) or kind, get_args(kind)
-    is_kept = form.edition is None or (form.keeps_text and is_of_pydantic(origin))
+    is_kept = keeps_text and is_of_pydantic(origin)
     if is_kept or kind is Any or not isinstance(value, str | list | dict):
         return value
     if (inner := _inner_type(kind, value)) is not None:
-        return from_standard_form(inner, value, form)
+        return read(inner, value)
     if isinstance(value, str):
         return _from_text(kind, value)
     if isinstance(value, list):
         is_fixed = origin is tuple and ... not in arguments and len(arguments) == len(value)
         kinds = arguments if is_fixed else (arguments[:1] or (Any,)) * len(value)
-        return [from_standard_form(kinds[at], item, form) for at, item in enumerate(value)]
+        return [read(kinds[at], item) for at, item in enumerate(value)]
     members = _members(kind)
     other = arguments[1] if len(arguments) == 2 and not members else Any
-    return {x: from_standard_form(members.get(x, other), item, form) for x, item in value.items()}
+    return {x: read(members.get(x, other), item) for x, item in value.items()}
 
 
 def _inner_type(kind: Any, value: object) -> Any:
@@ -61,7 +60,7 @@ def _from_text(kind: Any, text: str) -> object:
         try:
             return kind(base64.b64decode(text, validate=True))
         except ValueError:
-            raise MisfitError("a text for bytes is no Base64, as the edition wants") from None
+            raise MisfitError("a text for bytes is not Base64. Declare a text as str") from None
     if kind is timedelta and (parts := _TIME_PARTS.fullmatch(text)):
         hours, minutes, seconds = map(Decimal, parts.groups("0")[1:])
         micros = round((hours * 3_600 + minutes * 60 + seconds) * 1_000_000)

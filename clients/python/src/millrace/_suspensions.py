@@ -1,15 +1,10 @@
 """Suspends and resumes process instances, processes and job types."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from millrace._caller import Caller
+lazy from millrace._caller import Caller
 
 
 class SuspensionCommands:
-    """The part of `Client` for suspensions. Only Millrace has them, from feature level 2."""
+    """The part of `Client` for suspensions. Only Millrace has them."""
 
     _caller: Caller
 

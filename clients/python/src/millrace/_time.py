@@ -1,7 +1,5 @@
 """Durations, and the waits after failures."""
 
-from __future__ import annotations
-
 import math
 import random
 import re

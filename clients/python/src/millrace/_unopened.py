@@ -1,7 +1,5 @@
 """Keeps a handler from taking an envelope of the codec for a value."""
 
-from __future__ import annotations
-
 from typing import Any, NoReturn
 
 from millrace.errors import RetryableError, _unfit

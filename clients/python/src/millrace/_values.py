@@ -1,7 +1,5 @@
 """Python values that JSON has no type for: long decimal numbers, dates, dataclasses and models."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import functools
@@ -91,8 +89,6 @@ def plain_model(model: _Model, *, restores_durations: bool = False) -> object:
 def _cure(value: object) -> str:
     if inspect.isawaitable(value):
         return ": await it"
-    if isinstance(value, bytes):
-        return ": set the edition, which writes it as Base64"
     if _is_secret(value):
         return ", and would be stored as asterisks: use its get_secret_value(), or leave it out"
     return ": use a list" if isinstance(value, Set) or inspect.isgenerator(value) else ""

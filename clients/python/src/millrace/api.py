@@ -368,7 +368,8 @@ unspecified: The same as KEEP.
 keep: It gets that run, and starts nothing.
 replace: It cancels that run unless it has ended, and starts a new one.
 fail: It is refused with ALREADY_EXISTS.
-after: Its run starts when that one has ended. If a run already waits for that, it gets the new input.
+after: Its run starts when that one has ended. If a run already waits for that, it gets the input, the time
+    and the options of this call.
 unknown: A value of a newer broker. It cannot be sent.
 """
 
@@ -381,7 +382,7 @@ running: The wait is over, and the instance goes on.
 completed: It has a result.
 canceled: It was canceled or terminated.
 incident: It, or an instance that it has called, has an open incident.
-failed: A run has ended as failed. Only for a request with `accepts_failed`.
+failed: A run has ended as failed.
 unknown: A value of a newer broker. It cannot be sent.
 """
 
@@ -414,8 +415,8 @@ unknown: A value of a newer broker. It cannot be sent.
 
 
 ScheduleOverlap = Literal["unspecified", "skip", "allow", "queue", "replace", "unknown"]
-"""What happens at a time while the run before has not ended. From feature level 4 on, a run with an
-incident holds no time up, and a time that comes during a backfill waits for it.
+"""What happens at a time while the run before has not ended. A run with an incident holds no time up,
+and a time that comes during a backfill waits for it.
 
 unspecified: The same as SKIP.
 skip: The time does not start.
@@ -1511,7 +1512,7 @@ class JobOptions:
     """How a job is tried."""
 
     attempts: int | None = None
-    """Attempts before an incident, at least 1. Default (absent): 20."""
+    """How often the job is tried, at least 1. Default (absent): 20."""
     backoff_from: timedelta | None = None
     """The wait after the first failure. It doubles with each further one. Default (absent): 1 s, or
     `backoff_to` if that is less.
@@ -1521,8 +1522,8 @@ class JobOptions:
     priority: int = 0
     """Jobs of a type with a higher number are activated first. Default: 0."""
     fail_when_exhausted: bool | None = None
-    """True: after its last attempt the run ends as failed, without an incident. From feature level 4, as
-    are the following fields.
+    """True: after its last attempt the run ends as failed. False, or absent on the wire: it stays open
+    with an incident. Default: True.
     """
     keep_completed: timedelta | None = None
     """How long the history keeps the run after it has completed. Default (absent), and at most: the
@@ -1531,10 +1532,9 @@ class JobOptions:
     keep_failed: timedelta | None = None
     """The same after it has ended as failed."""
     edition: int | None = None
-    """The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
-    runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
-    fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
-    none.
+    """The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
+    value has the member `millrace:kind`, and the limit of failed runs never drops the run. 0, or absent
+    on the wire: none of that holds. Default: 2027.
     """
 
 
@@ -1543,9 +1543,7 @@ class RunTags:
     """The tags of a run."""
 
     values: Sequence[str] = ()
-    """At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
-    letters, digits, '_', '-', ':' and '.', beginning with a letter.
-    """
+    """At most 10, each of 1 to 100 characters without control characters."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -1555,7 +1553,7 @@ class EnqueueJobRequest:
     type: str
     """The job type: 1 to 128 characters. Required."""
     variables: Record | None = None
-    """The input: an object. Default (empty): `{}`."""
+    """The input: an object, at most 4,096,000 bytes. Default (empty): `{}`."""
     tenant_id: str | None = None
     """Default: "<default>". A client that has a tenant sends it by default."""
     request_id: str | None = None
@@ -1572,31 +1570,28 @@ class EnqueueJobRequest:
     """Time until workers get the job. Default: 0."""
     debounce: Duration | None = None
     """Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
-    replaces its input and options, and the wait begins anew. Later, such a call starts a new run.
-    Default: 0, no debounce.
+    replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
+    run that follows it. Default: 0, no debounce.
     """
     options: JobOptions | None = None
     """Default (absent): the defaults of all options."""
     request_part: int | None = None
     """Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
-    tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
-    that an older gateway, which would ignore the field, refuses it.
+    tells them apart: 0 to 99. The gateway ignores an added 1000 or 2000. Default: 0.
     """
     if_exists: IfExists | None = None
-    """Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
-    debounce: the id then has one pending run, whose input, time and options the latest call sets.
-    """
+    """Needs an id. With a debounce, KEEP counts as AFTER."""
     at: datetime | None = None
     """When workers get the job. A time in the past means now. With `delay`, the later time counts."""
     tags: RunTags | None = None
     """Runs can be found by them. Default (absent): none."""
     sequence: str | None = None
     """Runs of a tenant with the same value, of any type, run one at a time in the order of their
-    confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
+    confirmation. 1 to 200 characters. It can have an id, with KEEP or FAIL.
     """
     debounce_max: Duration | None = None
-    """Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
-    with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+    """Further calls delay the job until at most so long after the first. Needs a debounce, except that
+    AFTER accepts 0.
     """
     queue: str | None = None
     """The runs of a queue share a limit and a suspension, which are set as those of the job type
@@ -1604,8 +1599,7 @@ class EnqueueJobRequest:
     """
     lasting_request: bool | None = None
     """True: the cluster remembers the request id for 24 hours, together with the type, the id and the
-    sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
-    and not 1000.
+    sequence. It must be one that the caller keeps.
     """
     caller_job_key: int | None = None
     """For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
@@ -1683,7 +1677,8 @@ class GetResultResponse:
     """How far it has come."""
     result: dict[str, Any]
     """Of a completed instance, as an object: what the handler of a job returned, or the variables of
-    another instance. Empty in other states.
+    another instance. Empty in other states. With the member `millrace:kind`, the handler has returned
+    "nothing", or the "value" in the member `value`.
     """
     incident: ResultIncident | None = None
     """Only in the state INCIDENT."""
@@ -2084,7 +2079,7 @@ class Run:
     progress: RunProgress | None = None
     """What its handler has reported last."""
     enqueued_at: datetime | None = None
-    """It can be absent for a run from before feature level 4."""
+    """It can be absent for a run that was stored before 0.5.0."""
     due_at: datetime | None = None
     """When a delayed run is offered; outside of lists, also a retrying one."""
     ended_at: datetime | None = None
@@ -2282,9 +2277,7 @@ class ScheduleSettings:
     jitter: timedelta = timedelta(0)
     """Each run starts up to so much later than its time, but before the next time. Default: 0."""
     start_at: datetime | None = None
-    """No time is earlier, also in a backfill. `every` counts from it. This and the following fields need
-    feature level 4. Default (absent): none.
-    """
+    """No time is earlier, also in a backfill. `every` counts from it. Default (absent): none."""
     end_at: datetime | None = None
     """No time is later. Default (absent): none."""
     start_is_date: bool | None = None
@@ -2298,10 +2291,10 @@ class ScheduleSettings:
     queue: str | None = None
     """Only with `job_type`: the queue of its runs, as in EnqueueJobRequest."""
     tags: ScheduleTags | None = None
-    """Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none."""
+    """Only with `job_type`: the tags of its runs. Default (absent): none."""
     wait_when_suspended: bool | None = None
     """Only with `job_type`. True: while that type or its queue is suspended, a run starts and waits like
-    an enqueued one. From feature level 5. Default: the time is dropped.
+    an enqueued one. False: the time is dropped. Default (absent): True.
     """
 
 
@@ -4114,7 +4107,7 @@ class Api:
             resources: At least one.
             tenant_id: Tenant of the deployed resources. Since 8.3. A client that has a tenant sends it by default.
             only_changed: Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
-                This field belongs to Millrace, and has no effect below feature level 3.
+                This field belongs to Millrace.
         """
         return await self._caller.call(_CALL_DEPLOY_RESOURCE, resources, tenant_id, only_changed)
 
@@ -4369,7 +4362,7 @@ class Api:
             lease_token: The `jobLeaseToken` of the job.
             variables: An object. Names that it leaves out keep their values.
             in_step: They belong to the durable step that runs, and get their earlier values back when a step ends for
-                good. From feature level 5.
+                good.
         """
         return await self._caller.call(_CALL_SAVE_CHECKPOINT, job_key, lease_token, variables, in_step)
 
@@ -4821,13 +4814,14 @@ class Api:
         """Enqueues a job. The first job of a type deploys its process, which needs no permission to deploy.
 
         Errors: INVALID_ARGUMENT for a type or an option that is not valid; FAILED_PRECONDITION when a
-        deployed process has the id of the generated one, at the limit of types or ids, and below feature
-        level 3. A request id binds a job without an id to one partition. If every try has ended with the
-        reason NOT_WRITTEN, the next one may have a new request id, and so reach another partition.
+        deployed process has the id of the generated one, at the limit of types or ids, and when the type
+        fills the limit of failed runs. A request id binds a job without an id to one partition. If every
+        try has ended with the reason NOT_WRITTEN, the next one may have a new request id, and so reach
+        another partition.
 
         Args:
             type: The job type: 1 to 128 characters. Required.
-            variables: The input: an object. Default (empty): `{}`.
+            variables: The input: an object, at most 4,096,000 bytes. Default (empty): `{}`.
             tenant_id: Default: "<default>". A client that has a tenant sends it by default.
             request_id: Makes the command safe to repeat: a repeat gets the first response. Default: a random id for a call,
                 and for each item of a batch.
@@ -4836,25 +4830,22 @@ class Api:
             keep_id: How long the id stays taken after the end of the run. Default (absent): 24 hours.
             delay: Time until workers get the job. Default: 0.
             debounce: Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
-                replaces its input and options, and the wait begins anew. Later, such a call starts a new run.
-                Default: 0, no debounce.
+                replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
+                run that follows it. Default: 0, no debounce.
             options: Default (absent): the defaults of all options.
             request_part: Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
-                tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
-                that an older gateway, which would ignore the field, refuses it.
-            if_exists: Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
-                debounce: the id then has one pending run, whose input, time and options the latest call sets.
+                tells them apart: 0 to 99. The gateway ignores an added 1000 or 2000. Default: 0.
+            if_exists: Needs an id. With a debounce, KEEP counts as AFTER.
             at: When workers get the job. A time in the past means now. With `delay`, the later time counts.
             tags: Runs can be found by them. Default (absent): none.
             sequence: Runs of a tenant with the same value, of any type, run one at a time in the order of their
-                confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
-            debounce_max: Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
-                with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+                confirmation. 1 to 200 characters. It can have an id, with KEEP or FAIL.
+            debounce_max: Further calls delay the job until at most so long after the first. Needs a debounce, except that
+                AFTER accepts 0.
             queue: The runs of a queue share a limit and a suspension, which are set as those of the job type
                 `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
             lasting_request: True: the cluster remembers the request id for 24 hours, together with the type, the id and the
-                sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
-                and not 1000.
+                sequence. It must be one that the caller keeps.
             caller_job_key: For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
                 disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
             caller_lease_token: The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
@@ -4888,13 +4879,13 @@ class Api:
         operate its process; that of another instance, the permission to read.
 
         Errors: NOT_FOUND when the history has no such instance; UNIMPLEMENTED when the broker keeps no
-        history; FAILED_PRECONDITION when the history has missed the end, and for a running instance below
-        feature level 3.
+        history; FAILED_PRECONDITION when the history has missed the end.
 
         Args:
             process_instance_key: Key of the instance.
             wait: How long to wait while it runs. More than 50 s count as 50 s. Default: 0.
-            accepts_failed: True: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
+            accepts_failed: False: a failed run is refused with FAILED_PRECONDITION, as a gateway up to 4080aca02 also does if
+                the field is absent. Default: True.
             explain: True: a response with the state RUNNING has an `explanation`. That takes queries and up to 2 s more,
                 so set it only for the last call of a wait.
         """
@@ -4971,8 +4962,7 @@ class Api:
         offset: int | None = None,
         outputs: Sequence[EmittedOutput] = (),
     ) -> None:
-        """Adds output to the run or process instance of a job. A repeated call adds nothing. From feature
-        level 5.
+        """Adds output to the run or process instance of a job. A repeated call adds nothing.
 
         Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
         INVALID_ARGUMENT without a lease token, or past a limit.
@@ -5173,8 +5163,7 @@ class Api:
         input: Record | None = None,
         if_states: Sequence[RunState] = (),
     ) -> RetryRunWithResponse:
-        """Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
-        own so that an older gateway refuses it.
+        """Does RetryRun with a new input, or only from given states.
 
         Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
         run is waiting, running, sleeping or being undone.
@@ -5193,7 +5182,7 @@ class Api:
         ref: RunRef,
     ) -> DeleteRunResponse:
         """Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
-        stays taken as long as it would have. From feature level 5.
+        stays taken as long as it would have.
 
         Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
 
@@ -5219,7 +5208,7 @@ class Api:
             page_token: The `next_page_token` of the last response. Default (empty): the first page.
             changed_since: Only runs whose `changed_at` is at least this.
             with_data: True: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
-                least one run. An older gateway returns runs without an input.
+                least one run.
         """
         return await self._caller.call(_CALL_LIST_RUNS, filter, page_size, page_token, changed_since, with_data)
 
@@ -5306,7 +5295,7 @@ class Api:
         page_size: int | None = None,
     ) -> DeleteRunsResponse:
         """Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
-        next page. From feature level 5.
+        next page.
 
         Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
 
@@ -5349,9 +5338,8 @@ class Api:
             request_id: Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch.
             or_enqueue: Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
                 are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
-            name_under_edition: The name, from a caller with an edition: a run that has ended as failed then takes the message for
-                its retry, and `or_enqueue` starts none. From feature level 5. It replaces `name`, so that an older
-                gateway refuses the call.
+            name_under_edition: The same as `name`, and in its place. Gateways up to 4080aca02 let only such a message reach a
+                failed run.
         """
         return await self._caller.call(_CALL_SEND_TO_RUN, ref, name, data, request_id, or_enqueue, name_under_edition)
 
@@ -5487,7 +5475,6 @@ class Api:
             from_: The beginning of the span, included.
             to: Its end, included. Times in the future are left out.
             from_is_date: `from_` stands for its date in UTC, and the span begins with that day in the zone of the schedule.
-                Below feature level 4, `from_` counts as it is.
             to_is_date: The same for `to` and the end of its day.
         """
         return await self._caller.call(_CALL_BACKFILL_SCHEDULE, id, tenant_id, from_, to, from_is_date, to_is_date)
@@ -6433,7 +6420,7 @@ class Api:
     ) -> AsyncIterator[RunEvent]:
         """Streams the output, the state and the progress of a run, and ends with the run. Each output comes
         once and in order. Of states and progress the present ones come, so a short one can be left out. A
-        key may also be that of a process instance. It needs the permission to read. From feature level 5.
+        key may also be that of a process instance. It needs the permission to read.
 
         Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
 
@@ -6448,7 +6435,7 @@ class Api:
         after: str | None = None,
     ) -> AsyncIterator[RunChange]:
         """Streams the matching runs that have not ended, and then each one whose state, attempt or progress
-        changes. A short state can be left out. It needs the permission to read. From feature level 5.
+        changes. A short state can be left out. It needs the permission to read.
 
         It reconnects, and continues where it was.
         """
@@ -6976,10 +6963,10 @@ _JOB_OPTIONS = Shape(
     Field("backoff_from", "backoff_from_ms", "duration", "optional"),
     Field("backoff_to", "backoff_to_ms", "duration", "optional"),
     Field("priority", "priority", "scalar", "plain"),
-    Field("fail_when_exhausted", "fail_when_exhausted", "scalar", "optional"),
+    Field("fail_when_exhausted", "fail_when_exhausted", "scalar", "optional", True),
     Field("keep_completed", "keep_completed_ms", "duration", "optional"),
     Field("keep_failed", "keep_failed_ms", "duration", "optional"),
-    Field("edition", "edition", "scalar", "optional"),
+    Field("edition", "edition", "scalar", "optional", 2027),
 )
 _RUN_TAGS = Shape(
     RunTags,
@@ -6995,7 +6982,7 @@ _ENQUEUE_JOB_REQUEST = Shape(
     Field("keep_id", "keep_id_ms", "duration", "optional"),
     Field("delay", "delay_ms", "duration", "plain"),
     Field("debounce", "debounce_ms", "duration", "plain"),
-    Field("options", "options", _JOB_OPTIONS, "optional"),
+    Field("options", "options", _JOB_OPTIONS, "implied"),
     Field("request_part", "request_part", "scalar", "plain"),
     Field("if_exists", "if_exists", _IF_EXISTS, "optional"),
     Field("at", "at_ms", "time", "optional"),
@@ -7319,7 +7306,7 @@ _SCHEDULE_TAGS = Shape(
 _SCHEDULE_SETTINGS = Shape(
     ScheduleSettings,
     Field("job_type", "job_type", "scalar", "plain"),
-    Field("job_options", "job_options", _JOB_OPTIONS, "optional"),
+    Field("job_options", "job_options", _JOB_OPTIONS, "optional", implied_by="job_type"),
     Field("process_id", "process_id", "scalar", "plain"),
     Field("cron", "cron", "scalar", "plain"),
     Field("time_zone", "time_zone", "scalar", "plain"),
@@ -8588,7 +8575,7 @@ _CALL_ENQUEUE_JOB: Call[EnqueueJobResponse] = Call(
         Field("keep_id", "keep_id_ms", "duration", "optional"),
         Field("delay", "delay_ms", "duration", "plain"),
         Field("debounce", "debounce_ms", "duration", "plain"),
-        Field("options", "options", _JOB_OPTIONS, "optional"),
+        Field("options", "options", _JOB_OPTIONS, "implied"),
         Field("request_part", "request_part", "scalar", "plain"),
         Field("if_exists", "if_exists", _IF_EXISTS, "optional"),
         Field("at", "at_ms", "time", "optional"),
@@ -8619,7 +8606,7 @@ _CALL_GET_RESULT: Call[GetResultResponse] = Call(
     (
         Field("process_instance_key", "process_instance_key", "scalar", "required"),
         Field("wait", "wait_ms", "duration", "plain"),
-        Field("accepts_failed", "accepts_failed", "scalar", "optional"),
+        Field("accepts_failed", "accepts_failed", "scalar", "optional", True),
         Field("explain", "explain", "scalar", "optional"),
     ),
     _GET_RESULT_RESPONSE,
@@ -8675,7 +8662,7 @@ _CALL_EMIT_OUTPUT: Call[None] = Call(
 _CALL_SEARCH_DECISION_DEFINITIONS: Call[SearchDecisionDefinitionsResponse] = Call(
     Method(resources_pb2, "Resources", "SearchDecisionDefinitions", resources_pb2.SearchDecisionDefinitionsRequest, resources_pb2.SearchDecisionDefinitionsResponse),
     (
-        Field("filter", "filter", _DECISION_DEFINITION_FILTER, "filter"),
+        Field("filter", "filter", _DECISION_DEFINITION_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -8686,7 +8673,7 @@ _CALL_SEARCH_DECISION_DEFINITIONS: Call[SearchDecisionDefinitionsResponse] = Cal
 _CALL_SEARCH_DECISION_REQUIREMENTS: Call[SearchDecisionRequirementsResponse] = Call(
     Method(resources_pb2, "Resources", "SearchDecisionRequirements", resources_pb2.SearchDecisionRequirementsRequest, resources_pb2.SearchDecisionRequirementsResponse),
     (
-        Field("filter", "filter", _DECISION_REQUIREMENTS_FILTER, "filter"),
+        Field("filter", "filter", _DECISION_REQUIREMENTS_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -8697,7 +8684,7 @@ _CALL_SEARCH_DECISION_REQUIREMENTS: Call[SearchDecisionRequirementsResponse] = C
 _CALL_SEARCH_FORMS: Call[SearchFormsResponse] = Call(
     Method(resources_pb2, "Resources", "SearchForms", resources_pb2.SearchFormsRequest, resources_pb2.SearchFormsResponse),
     (
-        Field("filter", "filter", _FORM_FILTER, "filter"),
+        Field("filter", "filter", _FORM_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -8708,7 +8695,7 @@ _CALL_SEARCH_FORMS: Call[SearchFormsResponse] = Call(
 _CALL_SEARCH_RESOURCES: Call[SearchResourcesResponse] = Call(
     Method(resources_pb2, "Resources", "SearchResources", resources_pb2.SearchResourcesRequest, resources_pb2.SearchResourcesResponse),
     (
-        Field("filter", "filter", _RESOURCE_FILTER, "filter"),
+        Field("filter", "filter", _RESOURCE_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -8775,7 +8762,7 @@ _CALL_DELETE_RUN: Call[DeleteRunResponse] = Call(
 _CALL_LIST_RUNS: Call[ListRunsResponse] = Call(
     Method(runs_pb2, "Runs", "ListRuns", runs_pb2.ListRunsRequest, runs_pb2.ListRunsResponse),
     (
-        Field("filter", "filter", _RUN_FILTER, "filter"),
+        Field("filter", "filter", _RUN_FILTER, "implied"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
         Field("changed_since", "changed_since_ms", "time", "optional"),
@@ -8787,7 +8774,7 @@ _CALL_LIST_RUNS: Call[ListRunsResponse] = Call(
 _CALL_COUNT_RUNS: Call[CountRunsResponse] = Call(
     Method(runs_pb2, "Runs", "CountRuns", runs_pb2.CountRunsRequest, runs_pb2.CountRunsResponse),
     (
-        Field("filter", "filter", _RUN_FILTER, "filter"),
+        Field("filter", "filter", _RUN_FILTER, "implied"),
     ),
     _COUNT_RUNS_RESPONSE,
     is_idempotent=True,
@@ -8800,17 +8787,17 @@ _CALL_CANCEL_RUNS: Call[CancelRunsResponse] = Call(
         Field("page_size", "page_size", "scalar", "plain"),
     ),
     _CANCEL_RUNS_RESPONSE,
-    selection="lenient",
+    has_selection=True,
 )
 _CALL_RETRY_RUNS: Call[RetryRunsResponse] = Call(
     Method(runs_pb2, "Runs", "RetryRuns", runs_pb2.RetryRunsRequest, runs_pb2.RetryRunsResponse),
     (
-        Field("filter", "filter", _RUN_FILTER, "filter"),
+        Field("filter", "filter", _RUN_FILTER, "implied"),
         Field("page_token", "page_token", "scalar", "plain"),
         Field("page_size", "page_size", "scalar", "plain"),
     ),
     _RETRY_RUNS_RESPONSE,
-    selection="lenient",
+    has_selection=True,
 )
 _CALL_DELETE_RUNS: Call[DeleteRunsResponse] = Call(
     Method(runs_pb2, "Runs", "DeleteRuns", runs_pb2.DeleteRunsRequest, runs_pb2.DeleteRunsResponse),
@@ -8820,7 +8807,7 @@ _CALL_DELETE_RUNS: Call[DeleteRunsResponse] = Call(
         Field("page_size", "page_size", "scalar", "plain"),
     ),
     _DELETE_RUNS_RESPONSE,
-    selection="strict",
+    has_selection=True,
 )
 _CALL_SEND_TO_RUN: Call[SendToRunResponse] = Call(
     Method(runs_pb2, "Runs", "SendToRun", runs_pb2.SendToRunRequest, runs_pb2.SendToRunResponse),
@@ -8920,7 +8907,7 @@ _CALL_REMOVE_SCHEDULE: Call[RemoveScheduleResponse] = Call(
 _CALL_SEARCH_PROCESS_INSTANCES: Call[SearchProcessInstancesResponse] = Call(
     Method(searches_pb2, "Searches", "SearchProcessInstances", searches_pb2.SearchProcessInstancesRequest, searches_pb2.SearchProcessInstancesResponse),
     (
-        Field("filter", "filter", _PROCESS_INSTANCE_FILTER, "filter"),
+        Field("filter", "filter", _PROCESS_INSTANCE_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -8939,7 +8926,7 @@ _CALL_GET_PROCESS_INSTANCE: Call[GetProcessInstanceResponse] = Call(
 _CALL_SEARCH_ELEMENT_INSTANCES: Call[SearchElementInstancesResponse] = Call(
     Method(searches_pb2, "Searches", "SearchElementInstances", searches_pb2.SearchElementInstancesRequest, searches_pb2.SearchElementInstancesResponse),
     (
-        Field("filter", "filter", _ELEMENT_INSTANCE_FILTER, "filter"),
+        Field("filter", "filter", _ELEMENT_INSTANCE_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -8959,7 +8946,7 @@ _CALL_GET_VARIABLES: Call[GetVariablesResponse] = Call(
 _CALL_SEARCH_INCIDENTS: Call[SearchIncidentsResponse] = Call(
     Method(searches_pb2, "Searches", "SearchIncidents", searches_pb2.SearchIncidentsRequest, searches_pb2.SearchIncidentsResponse),
     (
-        Field("filter", "filter", _INCIDENT_FILTER, "filter"),
+        Field("filter", "filter", _INCIDENT_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -8970,7 +8957,7 @@ _CALL_SEARCH_INCIDENTS: Call[SearchIncidentsResponse] = Call(
 _CALL_SEARCH_JOBS: Call[SearchJobsResponse] = Call(
     Method(searches_pb2, "Searches", "SearchJobs", searches_pb2.SearchJobsRequest, searches_pb2.SearchJobsResponse),
     (
-        Field("filter", "filter", _JOB_FILTER, "filter"),
+        Field("filter", "filter", _JOB_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -8981,7 +8968,7 @@ _CALL_SEARCH_JOBS: Call[SearchJobsResponse] = Call(
 _CALL_SEARCH_JOB_PROGRESS: Call[SearchJobProgressResponse] = Call(
     Method(searches_pb2, "Searches", "SearchJobProgress", searches_pb2.SearchJobProgressRequest, searches_pb2.SearchJobProgressResponse),
     (
-        Field("filter", "filter", _JOB_PROGRESS_FILTER, "filter"),
+        Field("filter", "filter", _JOB_PROGRESS_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -8992,7 +8979,7 @@ _CALL_SEARCH_JOB_PROGRESS: Call[SearchJobProgressResponse] = Call(
 _CALL_SEARCH_JOB_LOGS: Call[SearchJobLogsResponse] = Call(
     Method(searches_pb2, "Searches", "SearchJobLogs", searches_pb2.SearchJobLogsRequest, searches_pb2.SearchJobLogsResponse),
     (
-        Field("filter", "filter", _JOB_LOG_FILTER, "filter"),
+        Field("filter", "filter", _JOB_LOG_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -9003,7 +8990,7 @@ _CALL_SEARCH_JOB_LOGS: Call[SearchJobLogsResponse] = Call(
 _CALL_SEARCH_JOURNAL_ENTRIES: Call[SearchJournalEntriesResponse] = Call(
     Method(searches_pb2, "Searches", "SearchJournalEntries", searches_pb2.SearchJournalEntriesRequest, searches_pb2.SearchJournalEntriesResponse),
     (
-        Field("filter", "filter", _JOURNAL_ENTRY_FILTER, "filter"),
+        Field("filter", "filter", _JOURNAL_ENTRY_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -9014,7 +9001,7 @@ _CALL_SEARCH_JOURNAL_ENTRIES: Call[SearchJournalEntriesResponse] = Call(
 _CALL_SEARCH_USER_TASKS: Call[SearchUserTasksResponse] = Call(
     Method(searches_pb2, "Searches", "SearchUserTasks", searches_pb2.SearchUserTasksRequest, searches_pb2.SearchUserTasksResponse),
     (
-        Field("filter", "filter", _USER_TASK_FILTER, "filter"),
+        Field("filter", "filter", _USER_TASK_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -9033,7 +9020,7 @@ _CALL_GET_USER_TASK: Call[GetUserTaskResponse] = Call(
 _CALL_SEARCH_PROCESS_DEFINITIONS: Call[SearchProcessDefinitionsResponse] = Call(
     Method(searches_pb2, "Searches", "SearchProcessDefinitions", searches_pb2.SearchProcessDefinitionsRequest, searches_pb2.SearchProcessDefinitionsResponse),
     (
-        Field("filter", "filter", _PROCESS_DEFINITION_FILTER, "filter"),
+        Field("filter", "filter", _PROCESS_DEFINITION_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -9044,7 +9031,7 @@ _CALL_SEARCH_PROCESS_DEFINITIONS: Call[SearchProcessDefinitionsResponse] = Call(
 _CALL_SEARCH_VARIABLES: Call[SearchVariablesResponse] = Call(
     Method(searches_pb2, "Searches", "SearchVariables", searches_pb2.SearchVariablesRequest, searches_pb2.SearchVariablesResponse),
     (
-        Field("filter", "filter", _VARIABLE_FILTER, "filter"),
+        Field("filter", "filter", _VARIABLE_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -9065,7 +9052,7 @@ _CALL_EVALUATE_EXPRESSION: Call[EvaluateExpressionResponse] = Call(
 _CALL_SEARCH_SEQUENCE_FLOWS: Call[SearchSequenceFlowsResponse] = Call(
     Method(searches_pb2, "Searches", "SearchSequenceFlows", searches_pb2.SearchSequenceFlowsRequest, searches_pb2.SearchSequenceFlowsResponse),
     (
-        Field("filter", "filter", _SEQUENCE_FLOW_FILTER, "filter"),
+        Field("filter", "filter", _SEQUENCE_FLOW_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -9084,7 +9071,7 @@ _CALL_GET_PROCESS_INSTANCE_CALL_HIERARCHY: Call[GetProcessInstanceCallHierarchyR
 _CALL_SEARCH_MESSAGES: Call[SearchMessagesResponse] = Call(
     Method(searches_pb2, "Searches", "SearchMessages", searches_pb2.SearchMessagesRequest, searches_pb2.SearchMessagesResponse),
     (
-        Field("filter", "filter", _MESSAGE_FILTER, "filter"),
+        Field("filter", "filter", _MESSAGE_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -9095,7 +9082,7 @@ _CALL_SEARCH_MESSAGES: Call[SearchMessagesResponse] = Call(
 _CALL_SEARCH_MESSAGE_SUBSCRIPTIONS: Call[SearchMessageSubscriptionsResponse] = Call(
     Method(searches_pb2, "Searches", "SearchMessageSubscriptions", searches_pb2.SearchMessageSubscriptionsRequest, searches_pb2.SearchMessageSubscriptionsResponse),
     (
-        Field("filter", "filter", _MESSAGE_SUBSCRIPTION_FILTER, "filter"),
+        Field("filter", "filter", _MESSAGE_SUBSCRIPTION_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -9106,7 +9093,7 @@ _CALL_SEARCH_MESSAGE_SUBSCRIPTIONS: Call[SearchMessageSubscriptionsResponse] = C
 _CALL_SEARCH_CORRELATED_MESSAGE_SUBSCRIPTIONS: Call[SearchCorrelatedMessageSubscriptionsResponse] = Call(
     Method(searches_pb2, "Searches", "SearchCorrelatedMessageSubscriptions", searches_pb2.SearchCorrelatedMessageSubscriptionsRequest, searches_pb2.SearchCorrelatedMessageSubscriptionsResponse),
     (
-        Field("filter", "filter", _CORRELATION_FILTER, "filter"),
+        Field("filter", "filter", _CORRELATION_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -9117,7 +9104,7 @@ _CALL_SEARCH_CORRELATED_MESSAGE_SUBSCRIPTIONS: Call[SearchCorrelatedMessageSubsc
 _CALL_SEARCH_TIMERS: Call[SearchTimersResponse] = Call(
     Method(searches_pb2, "Searches", "SearchTimers", searches_pb2.SearchTimersRequest, searches_pb2.SearchTimersResponse),
     (
-        Field("filter", "filter", _TIMER_FILTER, "filter"),
+        Field("filter", "filter", _TIMER_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -9128,7 +9115,7 @@ _CALL_SEARCH_TIMERS: Call[SearchTimersResponse] = Call(
 _CALL_SEARCH_DECISION_INSTANCES: Call[SearchDecisionInstancesResponse] = Call(
     Method(searches_pb2, "Searches", "SearchDecisionInstances", searches_pb2.SearchDecisionInstancesRequest, searches_pb2.SearchDecisionInstancesResponse),
     (
-        Field("filter", "filter", _DECISION_INSTANCE_FILTER, "filter"),
+        Field("filter", "filter", _DECISION_INSTANCE_FILTER, "implied"),
         Field("sort", "sort", _SORT_FIELD, "list"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
@@ -9162,7 +9149,7 @@ _CALL_COUNT_ELEMENT_INSTANCES: Call[CountElementInstancesResponse] = Call(
 _CALL_COUNT_INCIDENTS: Call[CountIncidentsResponse] = Call(
     Method(statistics_pb2, "Statistics", "CountIncidents", statistics_pb2.CountIncidentsRequest, statistics_pb2.CountIncidentsResponse),
     (
-        Field("filter", "filter", _INCIDENT_FILTER, "filter"),
+        Field("filter", "filter", _INCIDENT_FILTER, "implied"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
     ),
@@ -9172,7 +9159,7 @@ _CALL_COUNT_INCIDENTS: Call[CountIncidentsResponse] = Call(
 _CALL_COUNT_MESSAGE_SUBSCRIPTIONS: Call[CountMessageSubscriptionsResponse] = Call(
     Method(statistics_pb2, "Statistics", "CountMessageSubscriptions", statistics_pb2.CountMessageSubscriptionsRequest, statistics_pb2.CountMessageSubscriptionsResponse),
     (
-        Field("filter", "filter", _MESSAGE_SUBSCRIPTION_FILTER, "filter"),
+        Field("filter", "filter", _MESSAGE_SUBSCRIPTION_FILTER, "implied"),
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
     ),
@@ -9323,7 +9310,7 @@ _CALL_FOLLOW_RUN: Call[FollowRunResponse] = Call(
 _CALL_WATCH_RUNS: Call[WatchRunsResponse] = Call(
     Method(runs_pb2, "Runs", "WatchRuns", runs_pb2.WatchRunsRequest, runs_pb2.WatchRunsResponse),
     (
-        Field("filter", "filter", _RUN_FILTER, "filter"),
+        Field("filter", "filter", _RUN_FILTER, "implied"),
         Field("after", "after", "scalar", "plain"),
     ),
     _WATCH_RUNS_RESPONSE,

@@ -1,19 +1,23 @@
 """The client: one method for each common command."""
 
-from __future__ import annotations
+# ruff: noqa: ASYNC109
+# The `timeout` of `run_instance` is how long the broker waits.
 
 import functools
 import os
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy from collections.abc import Mapping, Sequence
+
+lazy import grpc
 
 from millrace._caller import Caller
 from millrace._connection import Connection, Method
 from millrace._contract.gateway import gateway_pb2 as pb
-lazy from millrace import api
+from millrace._format import FORMAT, ignore_option
 from millrace._names import names
-from millrace._program import reader_for
+from millrace._numbers import number_reader
 from millrace._results import as_stored
 from millrace._suspensions import SuspensionCommands
 from millrace._time import Duration, milliseconds, seconds
@@ -23,17 +27,11 @@ from millrace.limits import LimitCommands
 from millrace.runs import Runs
 from millrace.schedules import Schedules
 from millrace.settings import TLS, Authorization, Settings, read_settings
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    import grpc
-
-    from millrace._edition import Edition
-    from millrace._oauth import OAuth
-    from millrace._values import Record
-    from millrace.api import Api
-    from millrace.codec import Codec
+lazy from millrace import api
+lazy from millrace._oauth import OAuth
+lazy from millrace._values import Record
+lazy from millrace.api import Api
+lazy from millrace.codec import Codec
 
 Variables = dict[str, Any]
 """Variables of a process, by name."""
@@ -128,7 +126,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         interceptors: Sequence[grpc.aio.ClientInterceptor] = (),
         exact_numbers: bool | None = None,
         codec: Codec | None = None,
-        edition: Edition | None = None,
+        edition: int | None = None,
     ) -> None:
         """Create a client. What is not given comes from the environment, then from the defaults.
 
@@ -142,14 +140,13 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
             interceptors: interceptors of gRPC, such as those of OpenTelemetry.
             exact_numbers: how numbers with more digits than a float holds arrive. False: as a plain
                 `float`. True: as a subclass whose text has all digits, so that
-                `Decimal(str(number))` is exact. Default: True under the edition, or if the
-                program's own modules name `Decimal` or `Fraction`. That guess is deprecated, and
-                logs one warning. Either kind is sent with all its digits if it is unchanged.
+                `Decimal(str(number))` is exact. Default: True. Either kind is sent with all its
+                digits if it is unchanged.
             codec: seals variables and stores large ones; see `millrace.codec`.
-            edition: with 2027, `on_exhausted` is `fail` by default, and the workers of this client
-                have the edition. Default: `MILLRACE_EDITION`, else none.
+            edition: has no effect. Only 2027 is accepted.
 
         """
+        ignore_option("edition", edition, FORMAT)
         settings = read_settings(
             os.environ,
             address=address,
@@ -157,15 +154,11 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
             authorization=authorization,
             tenant_id=tenant_id,
             deadline=None if deadline is None else seconds(deadline),
-            edition=edition,
         )
         self._connection = self._connect(settings, interceptors)
         self._codec = codec
-        self._edition = settings.edition
-        self._exact_numbers = exact_numbers
-        self._read_number = reader_for(exact_numbers, self._edition)
-        self._caller = Caller(self._connection, self._read_number, codec, self._edition)
-        self._api_caller = Caller(self._connection, self._read_number, codec)
+        self._read_number = number_reader(is_exact=exact_numbers is not False)
+        self._caller = Caller(self._connection, self._read_number, codec)
 
     def _connect(
         self, settings: Settings, interceptors: Sequence[grpc.aio.ClientInterceptor]
@@ -175,7 +168,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
     @functools.cached_property
     def api(self) -> Api:
         """All calls of the contract, such as searches, batch operations and user tasks."""
-        return self._api_caller.api
+        return self._caller.api
 
     @functools.cached_property
     def schedules(self) -> Schedules:
@@ -365,7 +358,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         A result that is no object becomes the variable `value`, as that of an enqueued job does.
         """
         # The job may be a task of a process, which must not get the record of nothing.
-        stored = None if variables is None else as_stored(variables, self._edition)
+        stored = None if variables is None else as_stored(variables)
         await self._caller.api.complete_job(job_key, variables=stored)
 
     async def fail_job(

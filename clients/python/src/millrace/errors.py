@@ -1,24 +1,15 @@
 """The errors that this package raises, and those that a handler can raise."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
-from weakref import WeakKeyDictionary
+from typing import Any
+lazy from collections.abc import Mapping
 
 import grpc
 
 from millrace._refusal import STATUS_DETAILS, is_not_sent, refusal_of
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from millrace._time import Duration
+lazy from millrace._time import Duration
 
 _RETRYABLE_CODES = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXCEEDED"})
-
-_reads: WeakKeyDictionary[StepFailedError, set[str]] = WeakKeyDictionary()
-"""What was read of the errors that a replay without an edition watches."""
 
 
 def _reduce(error: Exception) -> tuple[Any, ...]:
@@ -94,7 +85,7 @@ class MillraceError(Exception):
         """Which of several causes of the code it is, such as `DEFINITION_NOT_FOUND`.
 
         Later versions may add more. It is empty if the code says all, and for most refusals of
-        Zeebe and of older brokers.
+        Zeebe.
         """
         return refusal_of(self.code, self.reason, self._details).reason
 
@@ -185,7 +176,7 @@ class RetryableError(Exception):
 
 
 class NonRetryableError(RetryableError):
-    """Raised by a handler: the job fails without further tries, and there is an incident."""
+    """Raised by a handler: the job fails for good, without further tries."""
 
     def __init__(self, message: str, *, variables: Mapping[str, Any] | None = None) -> None:
         super().__init__(message, retries=0, variables=variables)
@@ -200,8 +191,8 @@ def _unfit(error: RetryableError) -> RetryableError:
 class StepFailedError(Exception):
     """A step or a call has failed.
 
-    The first run and each replay get the same, so decide by `type` and `code`. Only the first run
-    has the original error as `__cause__`, and with strict steps no run has.
+    The first run and each replay get the same, so decide by `type` and `code`. It has no
+    `__cause__`.
     """
 
     step: str
@@ -217,10 +208,3 @@ class StepFailedError(Exception):
         self.step, self.type, self.code = step, type, code
 
     __reduce__ = _reduce
-
-    if not TYPE_CHECKING:  # It would make each name an attribute for type checkers.
-
-        def __getattribute__(self, name):
-            if name in {"__cause__", "__suppress_context__"} and type(self) is StepFailedError:
-                _reads.get(self, set()).add(name)
-            return super().__getattribute__(name)

@@ -1,26 +1,19 @@
 """A job as its handler sees it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
-from datetime import datetime, timezone
-from typing import TYPE_CHECKING, Any, Generic, Literal, Protocol, TypeVar
+from datetime import UTC, datetime
+from typing import Any, Literal, Protocol
+lazy import logging
+lazy from collections.abc import Mapping, Sequence
 
 from millrace._job_log import JobLog, Overridable
 from millrace._json import JOB_ID_HEADER, broker_header
 from millrace._time import Duration, checked_ms, seconds
 from millrace.errors import NonRetryableError
 from millrace.steps import Steps
-
-if TYPE_CHECKING:
-    import logging
-    from collections.abc import Mapping, Sequence
-
-    from millrace._contract.gateway.gateway_pb2 import ActivatedJob
-    from millrace._steps.uses import Uses
-    from millrace._values import Record
-
-V = TypeVar("V", bound="Mapping[str, Any]")
+lazy from millrace._contract.gateway.gateway_pb2 import ActivatedJob
+lazy from millrace._steps.uses import Uses
+lazy from millrace._values import Record
 
 LostReason = Literal["gone", "ended", "replaced", "closing", "timeout"]
 """Why a handler is told to stop. `gone`: the job was cancelled, or another worker has it; `ended`:
@@ -66,7 +59,7 @@ class Lease(Protocol):
         """Save a checkpoint."""
 
 
-class Job(Steps, Generic[V]):
+class Job[V: Mapping[str, Any]](Steps):
     """A job that this worker holds.
 
     `Job[ChargeCardVariables]` says which variables there are, for type checkers. `millrace types
@@ -82,8 +75,7 @@ class Job(Steps, Generic[V]):
     """Task headers in the model."""
     attempt: int
     """Counts the attempts from 1, over all workers. It rises with each failure that uses a retry,
-    and with each lost lease. With Zeebe, or below feature level 3: how often this process has
-    received the job."""
+    and with each lost lease. With Zeebe: how often this process has received the job."""
 
     def __init__(
         self,
@@ -155,7 +147,7 @@ class Job(Steps, Generic[V]):
     @property
     def deadline(self) -> datetime:
         """End of the first lease, by the clock of the broker."""
-        return datetime.fromtimestamp(self._wire.deadline / 1_000, timezone.utc)
+        return datetime.fromtimestamp(self._wire.deadline / 1_000, UTC)
 
     @property
     def tenant_id(self) -> str:
@@ -169,11 +161,11 @@ class Job(Steps, Generic[V]):
 
     @Overridable
     def run(self) -> RunOfJob | None:
-        """Return its run. None for the job of a deployed process, and below feature level 4."""
+        """Return its run. None for the job of a deployed process."""
         wire = self._wire
         if not wire.HasField("runEnqueuedAt"):
             return None
-        enqueued_at = datetime.fromtimestamp(wire.runEnqueuedAt / 1_000, timezone.utc)
+        enqueued_at = datetime.fromtimestamp(wire.runEnqueuedAt / 1_000, UTC)
         return RunOfJob(wire.runId or None, enqueued_at, wire.runAttempts, tuple(wire.tags))
 
     @property

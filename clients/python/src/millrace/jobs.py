@@ -3,14 +3,11 @@
 # ruff: noqa: ASYNC109
 # The `timeout` of `result` is how long the broker waits.
 
-from __future__ import annotations
-
 import time
 import uuid
 from dataclasses import dataclass, field, fields, replace
 from datetime import UTC, datetime, timedelta
 from typing import (
-    TYPE_CHECKING,
     Any,
     Generic,
     Literal,
@@ -20,21 +17,18 @@ from typing import (
     get_args,
     overload,
 )
+lazy from collections.abc import Iterable, Iterator, Sequence
+lazy from typing import Unpack
 
 from millrace._caller import Caller, filled
 from millrace._contract.millrace.v1 import jobs_pb2 as pb
+from millrace._format import FORMAT
 from millrace._results import as_declared, noting_result_type, typed_like
 from millrace._time import Duration, backoff_ms, checked_delta, checked_ms, epoch_ms
 from millrace.errors import Incident, MillraceError, code_name, from_status, invalid_argument
 lazy from millrace import api
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
-    from typing import Unpack
-
-    from millrace._edition import Edition
-    from millrace._values import Record
-    from millrace.runs import SentMessage
+lazy from millrace._values import Record
+lazy from millrace.runs import SentMessage
 
 In = TypeVar("In")
 Out = TypeVar("Out")
@@ -44,10 +38,8 @@ OnExhausted = Literal["incident", "fail"]
 IfExists = Literal["keep", "replace", "fail", "after"]
 """When a run has the id: return it, cancel it, raise ALREADY_EXISTS, or run once more after it."""
 
-_NEWER_PARTS = 1_000
-"""Added to the request part, so that an older gateway refuses options that it would ignore."""
-_LEVEL_5_PARTS = 2_000
-"""The same for options of feature level 5."""
+LASTING_PART = 2_000
+"""The request part of a job with a lasting request id. It is part of what the broker remembers."""
 _ITEMS_MAX = 100
 """Jobs that share one call and its request id."""
 _VARIABLES_MAX = 256 * 1024
@@ -64,7 +56,7 @@ class JobOptions:
     """How a job is enqueued and tried. None stands for the default."""
 
     attempts: int | None = None
-    """Attempts before an incident. Default: 20."""
+    """How often the job is tried. Default: 20."""
     backoff: tuple[Duration, Duration] | None = None
     """The wait after a failure doubles from the first to the second. Default: 1 s to 1 hour."""
     priority: int | None = None
@@ -79,8 +71,7 @@ class JobOptions:
     tenant_id: str | None = None
     """Default: the tenant of the client."""
     on_exhausted: OnExhausted | None = None
-    """Default: `fail` under the caller's edition, else `incident`. This and the following options
-    need feature level 4."""
+    """Default: `fail`."""
     if_exists: IfExists | None = None
     """Needs an `id`; that of a definition is for its jobs that have one. Default: `keep`."""
     max_debounce: Duration | None = None
@@ -98,14 +89,13 @@ _OPTIONS = tuple(one.name for one in fields(JobOptions))
 
 @noting_result_type
 @dataclass(frozen=True)
-class JobDefinition(JobOptions, Generic[In, Out]):  # noqa: UP046 - programs can import the type variables
+class JobDefinition(JobOptions, Generic[In, Out]):  # noqa: UP046 - inferred variance would let any input pass
     """A job type with the types of its input and result, and with defaults for its options.
 
         send_mail = JobDefinition[Mail, Receipt]("send-mail", attempts=8)
 
-    It has no handler, so producers and workers can share it. Under the edition, callers get the
-    result as the type in the brackets, such as a model or a `Decimal`; an annotation alone does not
-    convert it. Without the edition they get a `dict`, or the value of a type such as `int`.
+    It has no handler, so producers and workers can share it. Callers get the result as the type
+    in the brackets, such as a model or a `Decimal`; an annotation alone does not convert it.
     """
 
     type: str
@@ -126,7 +116,7 @@ class NewJob(JobOptions):
     """Runs with one value, of any job type, run one at a time and in order."""
     request_id: str | None = field(default=None, kw_only=True)
     """For 24 hours, a call with this request id and the same type, `id` and `sequence` gets the
-    first answer and changes nothing. At most 128 characters. Needs feature level 5."""
+    first answer and changes nothing. At most 128 characters."""
 
 
 class EnqueueOptions(TypedDict, total=False):
@@ -153,7 +143,7 @@ class EnqueueOptions(TypedDict, total=False):
 
 
 @dataclass(frozen=True)
-class JobRun(Generic[Out]):  # noqa: UP046 - programs can import the type variables
+class JobRun[R]:
     """An enqueued job."""
 
     key: int
@@ -170,8 +160,6 @@ type _RunHandle = (
 
 def key_of(run: _RunHandle) -> int:
     """Return the key of a run. Raise INVALID_ARGUMENT."""
-    from millrace.runs import SentMessage  # noqa: PLC0415 - it imports this module
-
     if isinstance(run, SupportsIndex):
         return int(run)
     if isinstance(run, JobRun | SentMessage | api.Run):
@@ -185,10 +173,9 @@ def key_of(run: _RunHandle) -> int:
 
 
 class JobCommands:
-    """The part of `Client` for enqueued jobs. Only Millrace has them, from feature level 3."""
+    """The part of `Client` for enqueued jobs. Only Millrace has them."""
 
     _caller: Caller
-    _edition: Edition | None = None
 
     @overload
     async def enqueue(
@@ -208,7 +195,7 @@ class JobCommands:
         INVALID_ARGUMENT, or FAILED_PRECONDITION at the limit of types or ids.
         """
         request = await self._message_of(NewJob(job, variables, **options))
-        return typed_like(job, await self._enqueue_one(request), self._edition)
+        return typed_like(job, await self._enqueue_one(request))
 
     async def enqueue_all(self, jobs: Iterable[NewJob]) -> list[JobRun[Any] | MillraceError]:
         """Enqueue any number of jobs. Return a run or an error for each, in their order."""
@@ -232,10 +219,7 @@ class JobCommands:
             if len(errors) == len(runs):  # Each further call would take as long to fail.
                 reason = f"The job was not sent, because those before it failed: {errors[0].reason}"
                 unsent = MillraceError(errors[0].code, reason, retryable=True, not_written=True)
-        return [
-            typed_like(definitions.get(at), run, self._edition)
-            for at, run in sorted(results.items())
-        ]
+        return [typed_like(definitions.get(at), run) for at, run in sorted(results.items())]
 
     @overload
     async def result(self, run: JobRun[Out], *, timeout: Duration = 60.0) -> Out: ...
@@ -249,7 +233,7 @@ class JobCommands:
         `run` is a run as any call has returned it, or the key of any instance. The wait outlasts
         an outage. Raises FAILED_PRECONDITION with `incident` or `failure_message`, ABORTED after a
         cancellation, DEADLINE_EXCEEDED with the cause after `timeout`, and NOT_FOUND if the history
-        does not have it. Under the edition, a result that does not fit is MALFORMED_ANSWER.
+        does not have it. A result that does not fit is MALFORMED_ANSWER.
         """
         key = key_of(run)
         limit = checked_ms("timeout", timeout) / 1_000
@@ -275,7 +259,7 @@ class JobCommands:
                 continue
             answer = await caller.read(call, wire)
             if answer.state == "completed":
-                return as_declared(run, answer.result, self._edition)
+                return as_declared(run, answer.result)
             expected = f"Expected a result of instance {key}"
             if answer.incident is not None:
                 raise _incident_error(expected, answer.incident)
@@ -293,8 +277,8 @@ class JobCommands:
                 reason = f"{expected} within {limit} s, but {cause}"
                 raise MillraceError("DEADLINE_EXCEEDED", reason, retryable=True)
 
-    async def _message_of(self, new: NewJob) -> Any:
-        request = request_of(new, self._edition)
+    async def _message_of(self, new: NewJob, *, is_old: bool = False) -> Any:
+        request = request_of(new, is_old=is_old)
         return await self._caller.request(api._CALL_ENQUEUE_JOB, **vars(request))
 
     async def _enqueue_one(
@@ -348,27 +332,19 @@ class JobCommands:
         return runs
 
 
-def definition_of(
-    job: str | JobDefinition[Any, Any], own: JobOptions, edition: Edition | None = None
-) -> JobDefinition[Any, Any]:
+def definition_of(job: str | JobDefinition[Any, Any], own: JobOptions) -> JobDefinition[Any, Any]:
     """Return the definition of a job, with the options that `own` sets in place of its defaults."""
     if not isinstance(job, str | JobDefinition):
         raise invalid_argument(f"Expected a job type or a JobDefinition, but got {job!r}")
     chosen = {name: value for name in _OPTIONS if (value := getattr(own, name)) is not None}
-    if edition and (isinstance(job, str) or job.on_exhausted is None):
-        chosen.setdefault("on_exhausted", "fail")
     if isinstance(job, str):
         return JobDefinition(job, **chosen)
     return replace(job, **chosen) if chosen else job
 
 
-def options_of(job: JobOptions, edition: Edition | None = None) -> api.JobOptions | None:
-    """Return how a job is tried; None if all has its default. Raise INVALID_ARGUMENT."""
+def options_of(job: JobOptions) -> api.JobOptions:
+    """Return how a job is tried. Raise INVALID_ARGUMENT."""
     check_word("on_exhausted", OnExhausted, job.on_exhausted)
-    fails: Any = job.on_exhausted == "fail" or None
-    given = (job.attempts, job.priority, job.backoff, fails, job.keep_completed, job.keep_failed)
-    if edition is None and all(one is None for one in given):
-        return None
     for name, number, least in (
         ("attempts", job.attempts, 1),
         ("priority", job.priority, -(2**31)),
@@ -386,17 +362,16 @@ def options_of(job: JobOptions, edition: Edition | None = None) -> api.JobOption
         priority=job.priority or 0,
         backoff_from=first,
         backoff_to=last,
-        fail_when_exhausted=fails,
+        fail_when_exhausted=job.on_exhausted != "incident",
         keep_completed=checked_delta("keep_completed", job.keep_completed),
         keep_failed=checked_delta("keep_failed", job.keep_failed),
-        edition=edition,
+        edition=FORMAT,
     )
 
 
-def options_to_wire(job: JobOptions) -> pb.JobOptions | None:
+def options_to_wire(job: JobOptions) -> pb.JobOptions:
     """Return the same as a message."""
-    options = options_of(job)
-    return None if options is None else filled(pb.JobOptions(), api._JOB_OPTIONS, options)
+    return filled(pb.JobOptions(), api._JOB_OPTIONS, options_of(job))
 
 
 def keys_of(new: NewJob) -> tuple[object, ...]:
@@ -404,11 +379,14 @@ def keys_of(new: NewJob) -> tuple[object, ...]:
     return new.id, new.sequence, *([new.tags] if isinstance(new.tags, str) else new.tags or ())
 
 
-def request_of(new: NewJob, edition: Edition | None = None) -> api.EnqueueJobRequest:
-    """Return a job with the options of its definition. Raise INVALID_ARGUMENT."""
+def request_of(new: NewJob, *, is_old: bool = False) -> api.EnqueueJobRequest:
+    """Return a job with the options of its definition. Raise INVALID_ARGUMENT.
+
+    `is_old`: an old journal enqueues it, so it has format 0, and that format's rules for ids.
+    """
     if not isinstance(new, NewJob):
         raise invalid_argument(f"Expected a NewJob, but got {type(new).__name__}")
-    job = definition_of(new.job, new, edition)
+    job = definition_of(new.job, new)
     for name, text in (("an id", new.id), ("a request_id", new.request_id)):
         if text is not None and (not isinstance(text, str) or not text):
             raise invalid_argument(f"Expected {name} that is a text and not empty: {text!r}")
@@ -416,9 +394,9 @@ def request_of(new: NewJob, edition: Edition | None = None) -> api.EnqueueJobReq
     check_word("if_exists", IfExists, rule)
     debounce_max = (job if job.debounce else new).max_debounce
     # The broker has one pending run for "after" with a debounce, which may take no time.
-    if edition and job.debounce and rule in (None, "keep"):
+    if not is_old and job.debounce and rule in (None, "keep"):
         rule = "after"
-    elif edition and rule == "after" and not job.debounce and debounce_max is None:
+    elif not is_old and rule == "after" and not job.debounce and debounce_max is None:
         debounce_max = timedelta(0)
     is_ancient = new.at is not None and epoch_ms("at", new.at) < 0
     return api.EnqueueJobRequest(
@@ -431,7 +409,7 @@ def request_of(new: NewJob, edition: Edition | None = None) -> api.EnqueueJobReq
         keep_id=checked_delta("keep_id", job.keep_id),
         delay=checked_delta("delay", job.delay or None),
         debounce=checked_delta("debounce", job.debounce or None),
-        options=options_of(job, edition),
+        options=replace(options_of(job), edition=0) if is_old else options_of(job),
         if_exists=None if rule == "keep" else rule,
         at=datetime.fromtimestamp(0, UTC) if is_ancient else new.at,
         tags=api.RunTags(values=new.tags) if new.tags else None,
@@ -449,19 +427,10 @@ def check_word(name: str, kind: object, word: str | None) -> None:
 
 def _identify(item: pb.EnqueueJobRequest, request_id: str, part: int) -> None:
     """Leave a request id of the program as it is, with the job as its only part."""
-    if not item.lasting_request:
-        item.request_id = request_id
-    item.request_part = first_part(item) + (0 if item.lasting_request else part)
-
-
-def first_part(item: pb.EnqueueJobRequest) -> int:
-    """Return the request part of a job that is alone in its call."""
     if item.lasting_request:
-        return _LEVEL_5_PARTS
-    own = ("if_exists", "at_ms", "tags", "sequence", "debounce_max_ms", "queue")
-    ends = ("fail_when_exhausted", "keep_completed_ms", "keep_failed_ms")
-    is_newer = any(map(item.HasField, own)) or any(map(item.options.HasField, ends))
-    return _NEWER_PARTS if is_newer else 0
+        item.request_part = LASTING_PART
+    else:
+        item.request_id, item.request_part = request_id, part
 
 
 def _must_follow(item: pb.EnqueueJobRequest, other: pb.EnqueueJobRequest) -> bool:

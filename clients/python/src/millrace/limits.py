@@ -1,18 +1,13 @@
 """Limits of job types, which the cluster enforces for all workers."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import TYPE_CHECKING
 
 from millrace._time import milliseconds, read_duration_ms
 from millrace.errors import invalid_argument
 lazy from millrace import api
-
-if TYPE_CHECKING:
-    from millrace._caller import Caller
+lazy from millrace._caller import Caller
 
 _INT32_MAX = 2**31 - 1
 _UNITS_MS = {"d": 86_400_000, "h": 3_600_000, "m": 60_000, "s": 1_000, "ms": 1}
@@ -59,7 +54,7 @@ class JobLimits:
 
 
 class LimitCommands:
-    """The part of `Client` for limits. Only Millrace has them, from feature level 2."""
+    """The part of `Client` for limits. Only Millrace has them."""
 
     _caller: Caller
 

@@ -1,9 +1,8 @@
 """Interceptors for OpenTelemetry. They need the package `opentelemetry-api`."""
 
-from __future__ import annotations
-
 import time
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy from collections.abc import Callable, Mapping
 
 import grpc
 from opentelemetry import metrics, propagate, trace
@@ -13,12 +12,8 @@ from millrace._worker.failures import deciding
 from millrace._worker.outcome import text_of
 from millrace.errors import BpmnError
 from millrace.job import CompleteLater
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
-
-    from millrace.job import Job
-    from millrace.worker import CallNext, Interceptor, Result
+lazy from millrace.job import Job
+lazy from millrace.worker import CallNext, Interceptor, Result
 
 _CLUSTER = "default"
 _TRACE_VARIABLE = "_trace"

@@ -8,17 +8,17 @@
 and DB-API drivers whose parameters are `%s`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import logging
 import time
 import uuid
-from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
+from typing import Any, NoReturn
+lazy from collections.abc import Awaitable, Callable, Sequence
+lazy from datetime import datetime
 
 from millrace._bounds import ID_LENGTH_MAX
-from millrace._edition import Edition, resolve_edition
+from millrace._format import FORMAT, ignore_option
 from millrace._json import dump_variables
 from millrace._names import names
 from millrace._outbox.deliver import Failure, deliver
@@ -34,24 +34,18 @@ from millrace._outbox.table import (
     outbox_schema,
     quoted,
 )
-from millrace._outbox.transaction import TRANSACTION_ID, refuse_or_warn
+from millrace._outbox.transaction import TRANSACTION_ID, check_transaction
 from millrace._standard_form import in_standard_form
 from millrace._time import backoff_ms, checked_ms, epoch_ms, optional_ms
 from millrace.errors import invalid_argument
 from millrace.jobs import IfExists, JobOptions, OnExhausted, definition_of, options_of
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
-    from datetime import datetime
-
-    from millrace._time import Duration
-    from millrace._values import Record
-    from millrace.client import Client
-    from millrace.jobs import JobDefinition
+lazy from millrace._time import Duration
+lazy from millrace._values import Record
+lazy from millrace.client import Client
+lazy from millrace.jobs import JobDefinition
 
 __all__ = ["Outbox", "async_outbox", "outbox", "outbox_schema", "relay_outbox"]
 
-R = TypeVar("R")
 
 _BATCH_SIZE_MAX = 1_000
 _LEASE_MS_MIN = 1_000
@@ -61,16 +55,15 @@ _ERROR_PAUSE = 2.0
 _log = logging.getLogger("millrace.outbox")
 
 
-class Outbox(Generic[R]):  # noqa: UP046 - programs can import the type variable
+class Outbox[R]:
     """Commands that take effect if a transaction commits. `outbox` and `async_outbox` make it.
 
     Each inserts a row and gives its id. It raises INVALID_ARGUMENT, or an error of the driver.
     Without a `tenant_id`, the tenant is that of the relay's client.
     """
 
-    def __init__(self, insert: Callable[[list[str]], R], edition: Edition | None = None) -> None:
+    def __init__(self, insert: Callable[[list[str]], R]) -> None:
         self._insert = insert
-        self._edition = resolve_edition(edition)
 
     def enqueue(
         self,
@@ -111,7 +104,7 @@ class Outbox(Generic[R]):  # noqa: UP046 - programs can import the type variable
             queue=queue,
             tenant_id=tenant_id,
         )
-        one = definition_of(job, own, self._edition)
+        one = definition_of(job, own)
         if one.debounce is not None:
             raise invalid_argument("Expected a job without a debounce, because its id is not kept")
         options_of(one)  # Refuses wrong numbers while the caller can still roll back.
@@ -129,10 +122,10 @@ class Outbox(Generic[R]):  # noqa: UP046 - programs can import the type variable
             backoffToMs=last,
             delayMs=optional_ms("delay", one.delay),
             keepMs=optional_ms("keep_id", one.keep_id),
-            # Defaults are left out, because an earlier relay refuses these names.
-            onExhausted=None if one.on_exhausted == "incident" else one.on_exhausted,
+            # In a row, no `onExhausted` means an incident.
+            onExhausted=None if one.on_exhausted == "incident" else "fail",
             ifExists=None if rule == "keep" else rule,
-            edition=self._edition,
+            edition=FORMAT,
             keepCompletedMs=optional_ms("keep_completed", one.keep_completed),
             keepFailedMs=optional_ms("keep_failed", one.keep_failed),
             queue=one.queue,
@@ -176,11 +169,10 @@ class Outbox(Generic[R]):  # noqa: UP046 - programs can import the type variable
         if not isinstance(name, str) or name == "":
             raise invalid_argument(f"Expected a name for the {kind}, but got {name!r}")
         given = checked_options(kind, {key: one for key, one in options.items() if one is not None})
-        if self._edition:  # Without it, the transaction commits and the row fails, as released.
-            check_length("a business_id", given.get("businessId", ""), ID_LENGTH_MAX)
-            if kind == "job":
-                check_job_names(name, given.get("id", ""))
-        text = dump_variables(in_standard_form(variables, self._edition)) or "{}"
+        check_length("a business_id", given.get("businessId", ""), ID_LENGTH_MAX)
+        if kind == "job":
+            check_job_names(name, given.get("id", ""))
+        text = dump_variables(in_standard_form(variables)) or "{}"
         mark_stored_values(text)
         return self._insert([str(uuid.uuid4()), kind, name, text, json.dumps(given)])
 
@@ -189,16 +181,15 @@ def outbox(
     connection: Any,
     *,
     table: str = TABLE,
-    require_transaction: bool | None = None,
-    edition: Edition | None = None,
+    require_transaction: bool = True,
+    edition: int | None = None,
 ) -> Outbox[str]:
     """Return the outbox of a connection of DB-API, Django or SQLAlchemy, or of a `Session`.
 
-    Raises INVALID_ARGUMENT for a pool or an asynchronous connection. With `require_transaction`,
-    so does a command outside of a transaction; `False` checks nothing. By default such a command
-    is refused if a transaction of Django or SQLAlchemy may be meant; else it causes a warning.
-    `edition` is as for `Client`; that of the relay has no effect on a row.
+    Raises INVALID_ARGUMENT for a pool or an asynchronous connection. So does a command outside of
+    a transaction, unless `require_transaction` is False. `edition` is as for `Client`.
     """
+    ignore_option("edition", edition, FORMAT)
     if is_async(connection) or not _is_connection(connection):
         _refuse(connection, "a DB-API connection", "async_outbox")
     sql = insert_sql(quoted(table))
@@ -206,26 +197,26 @@ def outbox(
     def insert(values: list[str]) -> str:
         if require_transaction is not False:
             first = run(connection, TRANSACTION_ID, [])
-            if first != run(connection, TRANSACTION_ID, []):
-                refuse_or_warn(connection, require_transaction)
+            check_transaction(first, run(connection, TRANSACTION_ID, []))
         run(connection, sql, values)
         return values[0]
 
-    return Outbox(insert, edition)
+    return Outbox(insert)
 
 
 def async_outbox(
     connection: Any,
     *,
     table: str = TABLE,
-    require_transaction: bool | None = None,
-    edition: Edition | None = None,
+    require_transaction: bool = True,
+    edition: int | None = None,
 ) -> Outbox[Awaitable[str]]:
     """Return the outbox of an asyncpg connection, an `AsyncConnection` or an `AsyncSession`.
 
     Await its commands. Raises INVALID_ARGUMENT for a pool or a synchronous connection.
     `require_transaction` and `edition` are as for `outbox`.
     """
+    ignore_option("edition", edition, FORMAT)
     if not is_async(connection) or not _is_connection(connection):
         _refuse(connection, "an asynchronous connection", "outbox")
     sql = insert_sql(quoted(table))
@@ -233,12 +224,11 @@ def async_outbox(
     async def insert(values: list[str]) -> str:
         if require_transaction is not False:
             first = await run_async(connection, TRANSACTION_ID, [])
-            if first != await run_async(connection, TRANSACTION_ID, []):
-                refuse_or_warn(connection, require_transaction)
+            check_transaction(first, await run_async(connection, TRANSACTION_ID, []))
         await run_async(connection, sql, values)
         return values[0]
 
-    return Outbox(insert, edition)
+    return Outbox(insert)
 
 
 async def relay_outbox(

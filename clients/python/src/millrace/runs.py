@@ -1,23 +1,16 @@
-"""Runs by their key or id. They need Millrace at feature level 4."""
-
-from __future__ import annotations
+"""Runs by their key or id. Only Millrace has them."""
 
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any
+lazy from collections.abc import AsyncIterator, Sequence
 
 from millrace._results import typed_like, without_kind
 from millrace.errors import invalid_argument
 from millrace.jobs import JobOptions, NewJob, definition_of, key_of, request_of
 lazy from millrace import api
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Sequence
-
-    from millrace._values import Record
-    from millrace.client import Client
-    from millrace.jobs import JobDefinition, _RunHandle
-
-_T = TypeVar("_T")
+lazy from millrace._values import Record
+lazy from millrace.client import Client
+lazy from millrace.jobs import JobDefinition, _RunHandle
 
 
 @dataclass(frozen=True)
@@ -110,22 +103,16 @@ class Runs:
         Unless a run with the `RunId` is open, one is started with the input `or_enqueue`. After an
         unknown outcome the call is repeated, and adds no second message; nor does a later call with
         the same `request_id`. Raises NOT_FOUND, or FAILED_PRECONDITION for a full mailbox.
-        Under the edition, a run that has ended as failed takes the message for its retry.
+        A run that has ended as failed takes the message for its retry.
         """
         ref, new = _ref_of(run), None
         if or_enqueue is not None:
             if not isinstance(run, RunId):
                 raise invalid_argument("Expected a RunId with or_enqueue, but got a run or a key")
             job = NewJob(run.job, or_enqueue, run.id, tenant_id=ref.tenant_id)
-            new = request_of(job, self._client._edition)
-        has_edition = self._client._edition is not None
+            new = request_of(job)
         answer = await self._client._caller.api.send_to_run(
-            ref,
-            "" if has_edition else name,
-            data=data,
-            request_id=request_id,
-            or_enqueue=new,
-            name_under_edition=name if has_edition else None,
+            ref, "", data=data, request_id=request_id, or_enqueue=new, name_under_edition=name
         )
         return self._typed_like(run, SentMessage(answer.key, answer.enqueued))
 
@@ -136,9 +123,9 @@ class Runs:
         answer = await caller.send(call, await caller.request(call, ref=_ref_of(run)))
         return bool(answer.HasField("run"))
 
-    def _typed_like(self, given: object, run: _T) -> _T:
+    def _typed_like[T](self, given: object, run: T) -> T:
         source = given.job if isinstance(given, RunId) else given
-        return typed_like(source, run, self._client._edition)
+        return typed_like(source, run)
 
 
 def _filter_of(

@@ -1,22 +1,18 @@
 """Schedules, which start a job or a process at their times."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, Any, Literal, cast
+from typing import Any, Literal, cast
 
 from millrace._caller import Caller
 from millrace._time import Duration, checked_ms, epoch_ms
-from millrace.errors import MillraceError, invalid_argument
+from millrace.errors import invalid_argument
 from millrace.jobs import JobDefinition, JobOptions, check_word, definition_of, options_of
 lazy from millrace import api
-
-if TYPE_CHECKING:
-    from millrace._connection import Connection
-    from millrace._numbers import ReadNumber
-    from millrace._values import Record
-    from millrace.codec import Codec
+lazy from millrace._connection import Connection
+lazy from millrace._numbers import ReadNumber
+lazy from millrace._values import Record
+lazy from millrace.codec import Codec
 
 Overlap = Literal["skip", "allow", "queue", "replace"]
 """What a time does while the run before has not ended."""
@@ -106,7 +102,7 @@ class Backfill:
 
 
 class Schedules:
-    """`Client.schedules`. Only Millrace has them, from feature level 3.
+    """`Client.schedules`. Only Millrace has them.
 
     All calls are safe to repeat. Those that name a schedule raise NOT_FOUND if there is none,
     except for `set` and `remove`. `tenant_id` is that of the client by default.
@@ -115,8 +111,7 @@ class Schedules:
     def __init__(
         self, connection: Connection, read_number: ReadNumber, codec: Codec | None = None
     ) -> None:
-        self._caller = Caller(connection, read_number, codec, connection.settings.edition)
-        self._edition = connection.settings.edition
+        self._caller = Caller(connection, read_number, codec)
 
     async def set(
         self,
@@ -158,14 +153,16 @@ class Schedules:
 
         """
         own = JobOptions(attempts=attempts, backoff=backoff, priority=priority, tenant_id=tenant_id)
-        definition = definition_of(job or "", own, self._edition if job else None)
+        definition = definition_of(job or "", own)
+        if not job and (attempts, backoff, priority) != (None, None, None):
+            raise invalid_argument("Expected attempts, backoff and priority only with a job")
         check_word("overlap", Overlap, overlap)
         check_word("missed", Missed, missed)
         settings = api.ScheduleSettings(
             job_type=definition.type,
-            job_options=options_of(definition, self._edition if job else None),
+            job_options=options_of(definition) if job else None,
             queue=definition.queue,
-            wait_when_suspended=True if job and self._edition else None,
+            wait_when_suspended=True if job else None,
             process_id=process or "",
             cron=cron or "",
             time_zone=time_zone or "",
@@ -176,9 +173,6 @@ class Schedules:
             jitter=_checked("jitter", jitter),
         )
         answer = await self._caller.api.set_schedule(id, settings, tenant_id=definition.tenant_id)
-        if settings.wait_when_suspended and not answer.schedule.settings.wait_when_suspended:
-            reason = "Expected a gateway that knows the edition, but it has set the schedule"
-            raise MillraceError("UNIMPLEMENTED", f"{reason} without that. Pause it, and upgrade")
         return _schedule_of(answer.schedule, changed=answer.changed, has_variables=True)
 
     async def get(self, id: str, *, tenant_id: str | None = None) -> Schedule:

@@ -1,7 +1,5 @@
 """How a client connects: options, and the environment variables that fill in what is missing."""
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Awaitable, Callable, Mapping
@@ -11,7 +9,6 @@ from typing import cast
 
 import grpc
 
-from millrace._edition import Edition, resolve_edition
 from millrace._oauth import ClientAuth, OAuth
 from millrace._time import parse_duration
 from millrace.errors import invalid_argument
@@ -78,7 +75,6 @@ class Settings:
     deadline: float
     keepalive: float
     worker_tenant_ids: tuple[str, ...] = ()
-    edition: Edition | None = None
 
 
 def read_settings(
@@ -89,7 +85,6 @@ def read_settings(
     authorization: str | Authorization | OAuth | None,
     tenant_id: str | None,
     deadline: float | None,
-    edition: Edition | None = None,
 ) -> Settings:
     """Merge the options with the environment. Raise INVALID_ARGUMENT for what cannot be used."""
     env = _Environment(environment)
@@ -106,7 +101,6 @@ def read_settings(
         deadline=deadline or (parse_duration(limit) if limit else 10.0),
         keepalive=max(30.0, parse_duration(keepalive) if keepalive else 45.0),
         worker_tenant_ids=env.worker_tenant_ids(),
-        edition=resolve_edition(edition, environment),
     )
 
 

@@ -1,43 +1,22 @@
-"""Durable steps, as a handler sees them. They need Millrace at feature level 3."""
+"""Durable steps, as a handler sees them. Only Millrace has them."""
 
-from __future__ import annotations
-
-import functools
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypedDict, TypeVar, cast, overload
+from typing import Any, Literal, NoReturn, TypedDict, cast, overload
+lazy from collections.abc import Callable, Coroutine, Iterable, Sequence
+lazy from datetime import datetime
+lazy from typing import Unpack
+lazy from uuid import UUID
 
 from millrace._results import read_as
+lazy from millrace._steps.uses import Uses
+lazy from millrace._time import Duration
+lazy from millrace._values import Record
+lazy from millrace.errors import BpmnError, StepFailedError
+lazy from millrace.jobs import EnqueueOptions, JobDefinition
 
-if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Iterable, Sequence
-    from datetime import datetime
-    from typing import Unpack
-    from uuid import UUID
-
-    from millrace._steps.uses import Uses
-    from millrace._time import Duration
-    from millrace._values import Record
-    from millrace.errors import BpmnError, StepFailedError
-    from millrace.jobs import EnqueueOptions, JobDefinition
-
-    Key = str | int | UUID
-    Operand = Coroutine[Any, Any, Any] | Callable[[], object]
-    Outcomes = list[Any | StepFailedError | BpmnError]
-
-T = TypeVar("T")
-F = TypeVar("F", bound="Callable[..., Any]")
-
-_BACKOFF = (1.0, 60.0)
-
-
-def _noting_defaults(step: F) -> F:  # noqa: UP047 - programs can import F
-    """Pass None for `attempts` and `backoff` if they are left out: the journal decides them."""
-
-    @functools.wraps(step)
-    def call(*given: object, **options: object) -> object:
-        return step(*given, **{"attempts": None, "backoff": None, **options})
-
-    return cast("F", call)
+type Key = str | int | UUID
+type Operand = Coroutine[Any, Any, Any] | Callable[[], object]
+type Outcomes = list[Any | StepFailedError | BpmnError]
 
 
 @dataclass(frozen=True)
@@ -51,8 +30,7 @@ class Message:
 class CallOptions(TypedDict, total=False):
     """The options of a called job, in place of those of its definition.
 
-    `attempts`, `backoff`, `priority` and `delay` are as in `JobOptions`. All but the first three
-    need feature level 4.
+    `attempts`, `backoff`, `priority` and `delay` are as in `JobOptions`.
     """
 
     attempts: int
@@ -63,7 +41,7 @@ class CallOptions(TypedDict, total=False):
     """When workers get the job. With `delay`, the later time counts."""
     on_exhausted: Literal["fail", "incident"]
     """After its last attempt, `fail` gives the caller a `StepFailedError` of the type `Failed`, and
-    `incident` keeps it waiting. Default: `incident` for `call`, and `fail` for `call_all`."""
+    `incident` keeps it waiting. Default: `fail`."""
     queue: str
     """The runs of a queue share a limit and a suspension."""
     tags: Sequence[str]
@@ -114,7 +92,7 @@ class Steps:
         return SyncSteps(self._uses(), self._emit_blocking)
 
     @overload
-    def read(self, kind: type[T], value: object) -> T: ...
+    def read[T](self, kind: type[T], value: object) -> T: ...
 
     @overload
     def read(self, kind: Any, value: object) -> Any: ...
@@ -126,16 +104,15 @@ class Steps:
 
         Raises MALFORMED_ANSWER, with the place that does not fit.
         """
-        return read_as(kind, value, self._uses().form, "value")
+        return read_as(kind, value, "value", keeps_text=self._uses().keeps_text)
 
-    @_noting_defaults
     def step(
         self,
         name: str,
         code: Callable[..., object],
         *,
-        attempts: int = 1,
-        backoff: tuple[Duration, Duration] = _BACKOFF,
+        attempts: int | None = None,
+        backoff: tuple[Duration, Duration] | None = None,
         key: Key | None = None,
         timeout: Duration | None = None,
         undo: Callable[..., object] | None = None,
@@ -149,12 +126,13 @@ class Steps:
 
         `undo` runs if the step has succeeded and the run is cancelled or fails for good, the last
         step's first. It gets the result, and a `RunningStep` if it needs a second argument. Only
-        runs have that, from feature level 4.
+        runs have that.
 
-        Under the edition, a step without `attempts` has the number and the backoff of its job.
+        A step without `attempts` has the number and the backoff of its job.
         """
         uses = self._uses()
-        return uses.awaited("step", name, key, code, attempts, backoff, timeout, uses.kept(undo))
+        uses.note_undo(undo)
+        return uses.awaited("step", name, key, code, attempts, backoff, timeout, undo)
 
     def sleep(
         self, name: str, time: Duration | datetime, *, key: Key | None = None
@@ -192,7 +170,7 @@ class Steps:
 
         It is cancelled if the caller ends first. Raises the `BpmnError` that it does not catch, and
         `StepFailedError` of the type `Canceled` if it is cancelled. After `timeout` a job is
-        cancelled, and the type is `TimeoutError`; that needs feature level 4.
+        cancelled, and the type is `TimeoutError`.
         """
         given = {**options, "timeout": timeout}
         return self._uses().awaited("call", name, key, job, variables, process, given)
@@ -210,7 +188,7 @@ class Steps:
         """Call a job for each input, `concurrency` at a time (default: 100, at most 1,000).
 
         Return each result, or the error that `call` would raise, in the order of the inputs. They
-        take one entry of the journal. A replay must give the same inputs. From feature level 4.
+        take one entry of the journal. A replay must give the same inputs.
         """
         return self._uses().awaited("call_all", name, key, job, inputs, concurrency, options)
 
@@ -241,8 +219,8 @@ class Steps:
     def race(self, /, **operands: Operand) -> Coroutine[Any, Any, tuple[str, Any]]:
         """Return the label and the result of the operand that ends first, or raise its error.
 
-        Operands are as for `all`, and the losers are cancelled. Under the edition their sleeps,
-        waits and calls are withdrawn, and their steps are aborted unless they have an undo.
+        Operands are as for `all`, and the losers are cancelled. Their sleeps, waits and calls are
+        withdrawn, and their steps are aborted unless they have an undo.
         """
         return self._uses().awaited("race", "race", None, operands)
 
@@ -251,8 +229,8 @@ class Steps:
     ) -> Coroutine[Any, Any, bool]:
         """Guard a change of the code: False where the run had passed this place before it.
 
-        Under the edition a run has one answer for each name and `key`. With `deprecated` it is
-        always True, and code without the call can serve the run.
+        A run has one answer for each name and `key`. With `deprecated` it is always True, and
+        code without the call can serve the run.
         """
         return self._uses().awaited("patch", name, key, deprecated)
 
@@ -261,16 +239,14 @@ class Steps:
     ) -> Coroutine[Any, Any, Message | None]:
         """Take the oldest message with one of these names from the mailbox of the run.
 
-        Return None after `timeout`. One that loses in `race` takes nothing. Without the edition,
-        one beside a branch that goes on raises `StepFailedError` of the type `Lost`. From feature
-        level 4.
+        Return None after `timeout`. One that loses in `race` takes nothing.
         """
         return self._uses().awaited("receive", "receive", None, names, timeout)
 
     def restart(self, variables: Record | None = None) -> Coroutine[Any, Any, NoReturn]:
         """Begin the run anew with this input, an empty journal and new idempotency keys.
 
-        Its key, id and mailbox stay. The handler ends as at parking. From feature level 4.
+        Its key, id and mailbox stay. The handler ends as at parking.
         """
         return self._uses().awaited("restart", "restart", None, variables)
 
@@ -289,21 +265,20 @@ class SyncSteps:
         """See `Job.emit`."""
         self._emit(name, data)
 
-    @_noting_defaults
     def step(
         self,
         name: str,
         code: Callable[..., object],
         *,
-        attempts: int = 1,
-        backoff: tuple[Duration, Duration] = _BACKOFF,
+        attempts: int | None = None,
+        backoff: tuple[Duration, Duration] | None = None,
         key: Key | None = None,
         timeout: Duration | None = None,
         undo: Callable[..., object] | None = None,
     ) -> Any:
         """Do what `Job.step` does. Without a `timeout`, `code` runs in the calling thread."""
-        uses = self._uses
-        return uses.blocking("step", name, key, code, attempts, backoff, timeout, uses.kept(undo))
+        self._uses.note_undo(undo)
+        return self._uses.blocking("step", name, key, code, attempts, backoff, timeout, undo)
 
     def sleep(self, name: str, time: Duration | datetime, *, key: Key | None = None) -> None:
         """Do what `Job.sleep` does."""

@@ -1,28 +1,20 @@
 """The client for programs that do not use `asyncio`."""
 
-from __future__ import annotations
-
 import functools
 import inspect
-from typing import TYPE_CHECKING
+lazy from collections.abc import Callable
 
-from millrace._edition import resolve_edition
 from millrace._oauth import OAuth
 from millrace._sync.commands import SyncCommands, SyncRuns, SyncSchedules
 from millrace._sync.connection import BlockingConnection
 from millrace._sync.driver import run
 from millrace.client import Client
 from millrace.errors import invalid_argument
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from millrace._connection import Connection
-    from millrace._edition import Edition
-    from millrace._sync.api import SyncApi
-    from millrace._time import Duration
-    from millrace.codec import Codec
-    from millrace.settings import TLS, Authorization, Settings
+lazy from millrace._connection import Connection
+lazy from millrace._sync.api import SyncApi
+lazy from millrace._time import Duration
+lazy from millrace.codec import Codec
+lazy from millrace.settings import TLS, Authorization, Settings
 
 
 class _BlockingClient(Client):
@@ -50,15 +42,12 @@ class SyncClient(SyncCommands):
         deadline: Duration | None = None,
         exact_numbers: bool | None = None,
         codec: Codec | None = None,
-        edition: Edition | None = None,
+        edition: int | None = None,
     ) -> None:
         """Create a client, which connects with its first call. The options are those of `Client`.
 
-        A function for `authorization` is not `async`, and `exact_numbers` is by default False
-        without the edition. Raises INVALID_ARGUMENT.
+        A function for `authorization` is not `async`. Raises INVALID_ARGUMENT.
         """
-        if exact_numbers is None:
-            exact_numbers = resolve_edition(edition) is not None
         self._inner = _BlockingClient(
             address,
             tls=tls,

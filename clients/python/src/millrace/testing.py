@@ -1,34 +1,29 @@
 """Tests for handlers and processes: jobs without a broker, and a broker whose clock you move."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os
 import shlex
 import shutil
-import sys
 import tempfile
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, overload
+from typing import Any, Literal, overload
+lazy from collections.abc import AsyncIterator, Callable, Iterable, Mapping
+lazy from datetime import datetime
 
 import grpc
 
 from millrace._connection import Method
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._contract.millrace.v1 import records_pb2
-from millrace._edition import Edition, resolve_edition
+from millrace._format import FORMAT, ignore_option
 from millrace._json import dump_variables
-lazy from millrace import api
 from millrace._names import names
-from millrace._numbers import read_exactly
-from millrace._program import reader_for
 from millrace._results import definition_served_by
 from millrace._standard_form import in_standard_form
-from millrace._steps.legacy.uses import LegacyUses
 from millrace._testing.answers import Answers
 from millrace._testing.idle import until_idle
-from millrace._testing.instant import InstantDriver
+from millrace._testing.instant import InstantUses
 from millrace._testing.memory_run import MemoryRun
 from millrace._testing.replay_check import open_runs, problem_of
 from millrace._time import Duration, seconds
@@ -36,16 +31,12 @@ from millrace._worker.django_connections import sharing_with_test
 from millrace.client import Client
 from millrace.errors import from_rpc
 from millrace.job import Job
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Callable, Iterable, Mapping
-    from datetime import datetime
-
-    from millrace._values import Record
-    from millrace.client import ProcessInstance
-    from millrace.job import LostReason
-    from millrace.jobs import In, JobDefinition, JobRun, NewJob, Out
-    from millrace.steps import Message
+lazy from millrace import api
+lazy from millrace._values import Record
+lazy from millrace.client import ProcessInstance
+lazy from millrace.job import LostReason
+lazy from millrace.jobs import In, JobDefinition, JobRun, NewJob, Out
+lazy from millrace.steps import Message
 
 _START_MAX = 60.0
 """Longest time until the broker is ready, in seconds."""
@@ -67,11 +58,11 @@ class _FixedLease:
 
     def __init__(self, answers: Answers) -> None:
         self._answers = answers
-        self._uses: LegacyUses | None = None
+        self._uses: InstantUses | None = None
 
-    def uses(self, job: Job[Any]) -> LegacyUses:
+    def uses(self, job: Job[Any]) -> InstantUses:
         """Return durable steps that need no broker."""
-        self._uses = self._uses or LegacyUses(InstantDriver(self._answers), job, read_exactly)
+        self._uses = self._uses or InstantUses(job, self._answers)
         return self._uses
 
     async def extend(self, duration: float) -> None:
@@ -116,8 +107,8 @@ async def run_handler(
     variables: In,
     *,
     job: JobDefinition[In, Out],
-    strict: bool = True,
-    edition: Edition | None = None,
+    strict: Literal[True] = True,
+    edition: int | None = None,
     on_wait: Callable[[str, str], object] | None = None,
     on_call: Callable[[str, dict[str, Any]], object] | None = None,
     on_enqueue: Callable[[NewJob], object] | None = None,
@@ -130,8 +121,8 @@ async def run_handler(
     handler: Callable[..., Any],
     variables: Record | None = None,
     *,
-    strict: bool = True,
-    edition: Edition | None = None,
+    strict: Literal[True] = True,
+    edition: int | None = None,
     on_wait: Callable[[str, str], object] | None = None,
     on_call: Callable[[str, dict[str, Any]], object] | None = None,
     on_enqueue: Callable[[NewJob], object] | None = None,
@@ -144,8 +135,8 @@ async def run_handler(
     variables: Any = None,
     *,
     job: JobDefinition[Any, Any] | None = None,
-    strict: bool = True,
-    edition: Edition | None = None,
+    strict: Literal[True] = True,
+    edition: int | None = None,
     on_wait: Callable[[str, str], object] | None = None,
     on_call: Callable[[str, dict[str, Any]], object] | None = None,
     on_enqueue: Callable[[NewJob], object] | None = None,
@@ -153,35 +144,28 @@ async def run_handler(
 ) -> Any:
     """Run a handler without a broker, replay it after every step, and return its result.
 
-    It is checked as by a worker with strict steps, unless `strict` is False. Sleeps take no time,
-    a restart is followed, and `CompleteLater` gives `{}`. The other options are as for `make_job`.
+    It is checked as by a worker. Sleeps take no time, a restart is followed, and `CompleteLater`
+    gives `{}`. `strict` and `edition` have no effect. The other options are as for `make_job`.
 
     The job has one attempt. If that fails, the undos run, and this raises the `BpmnError`, or
-    `NonRetryableError` with the message of the failure.
+    `NonRetryableError` with the message of the failure. So does what a worker would hand back.
 
     With the definition `job`, the result is as `Client.result` gives it, also for type checkers.
-
-    The edition is by default that of Django's setting `MILLRACE`, else `MILLRACE_EDITION`. With it,
-    `job` is by default the definition for which the handler is registered, if there is only one.
-    The results of calls have their declared types, and strict steps follow its rules. What a worker
-    would hand back raises `NonRetryableError`.
+    The default is the definition for which the handler is registered, if there is only one.
 
     In Django's `TestCase`, the handler works in the transaction of the test.
     """
-    if edition is None and "millrace.django.apps" in sys.modules:  # The app is installed.
-        edition = sys.modules["millrace.django._settings"].worker_edition()
-    edition = resolve_edition(edition)
-    if job is None and edition:
-        job = definition_served_by(handler)
-    answers = Answers(on_wait, on_call, on_enqueue, list(messages), edition if strict else None)
-    run = MemoryRun(dump_variables(in_standard_form(variables, edition)), answers)
+    ignore_option("strict", strict, True)
+    ignore_option("edition", edition, FORMAT)
+    answers = Answers(on_wait, on_call, on_enqueue, list(messages))
+    run = MemoryRun(dump_variables(in_standard_form(variables)), answers)
     async with sharing_with_test():
-        return await run.result_of(handler, job, edition, is_strict=strict)
+        return await run.result_of(handler, job or definition_served_by(handler))
 
 
 @dataclass(frozen=True)
 class Departure:
-    """A run that a worker would hand back, or that one with strict steps would stop."""
+    """A run that a worker would hand back or stop, or whose steps a new run must not make."""
 
     key: int
     id: str | None
@@ -202,19 +186,18 @@ async def check_replay(
     job: str | JobDefinition[Any, Any],
     handler: Callable[..., Any],
     *,
-    timeout: Duration = 10.0,
+    timeout: Duration = 10.0,  # noqa: ASYNC109 - it limits each replay
 ) -> ReplayCheck:
     """Replay the open runs of a job type with new code, and name those that would depart.
 
     No step runs and nothing is written, but code outside of steps runs as in any replay. A replay
-    that takes longer than `timeout` departs. It needs feature level 4 and the permission to read,
-    and raises `MillraceError`.
+    that takes longer than `timeout` departs. So does a run with an old journal if a new run would
+    be refused for the same steps. It needs the permission to read, and raises `MillraceError`.
     """
     checked, departures = 0, []
-    read_number = reader_for(client._exact_numbers, client._edition, [handler])
     async for run, wire in open_runs(client, job):
         checked += 1
-        if problem := await problem_of(client, handler, wire, read_number, seconds(timeout)):
+        if problem := await problem_of(client, handler, wire, seconds(timeout)):
             departures.append(Departure(run.key, run.id or None, problem))
     return ReplayCheck(checked, tuple(departures))
 
@@ -242,12 +225,12 @@ class TestBroker:
         command: str | None = None,
         *,
         now: datetime | None = None,
-        edition: Edition | None = None,
+        edition: int | None = None,
     ) -> None:
-        """Prepare a broker. `now`: where its clock stands at first. `edition`: of its client."""
+        """Prepare a broker. `now`: where its clock stands at first. `edition` has no effect."""
         self._command = shlex.split(command or os.environ.get("MILLRACE_BROKER") or "millrace")
         self._now = now
-        self._edition = resolve_edition(edition)
+        ignore_option("edition", edition, FORMAT)
         self._folder = ""
         self._process: asyncio.subprocess.Process | None = None
         self._reading: asyncio.Task[None] | None = None
@@ -273,7 +256,7 @@ class TestBroker:
             await self._stop()
             raise
         self._reading = asyncio.create_task(self._read_rest())
-        self.client = Client(self.address, tls=False, edition=self._edition)
+        self.client = Client(self.address, tls=False)
         if self._now is not None:
             await self.pin(self._now)
         return self
@@ -363,7 +346,7 @@ class TestBroker:
 
         try:
             is_done = await asyncio.wait_for(follow(), limit)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             history.problem = f"after {limit} s it is at {', '.join(history.active) or 'its start'}"
             is_done = False
         if not is_done:
@@ -412,7 +395,7 @@ class TestBroker:
             self._process.terminate()
             try:
                 await asyncio.wait_for(self._process.wait(), _STOP_MAX)
-            except asyncio.TimeoutError:
+            except TimeoutError:
                 self._process.kill()
                 await self._process.wait()
         if self._reading is not None:

@@ -1,7 +1,5 @@
 """The worker: it fetches jobs, calls your handlers, and reports their outcomes."""
 
-from __future__ import annotations
-
 import asyncio
 import atexit
 import contextlib
@@ -14,12 +12,13 @@ import sys
 import threading
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, Literal, TypeVar
+from typing import Any, Literal
+lazy from collections.abc import Sequence
 
-from millrace._edition import Edition, resolve_edition
+from millrace._format import FORMAT, ignore_option
 from millrace._loops import process, running_loop
 from millrace._names import names
-from millrace._program import reader_for
+from millrace._numbers import number_reader
 from millrace._results import note_definition
 from millrace._steps.rules import StepRules
 from millrace._time import Duration, seconds
@@ -44,16 +43,12 @@ from millrace._worker.signals import on_signals
 from millrace._worker.sources import Source, run_sources
 from millrace.client import Client
 from millrace.jobs import JobDefinition
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from millrace._numbers import ReadNumber
-    from millrace._processes.pool import ProcessPool
-    from millrace._worker.failure_hook import OnFailure
-    from millrace.codec import Codec
-    from millrace.job import Job
-    from millrace.settings import Settings
+lazy from millrace._numbers import ReadNumber
+lazy from millrace._processes.pool import ProcessPool
+lazy from millrace._worker.failure_hook import OnFailure
+lazy from millrace.codec import Codec
+lazy from millrace.job import Job
+lazy from millrace.settings import Settings
 
 Result = Mapping[str, Any] | None
 """What a handler returns: variables for the process, or nothing."""
@@ -63,8 +58,6 @@ CallNext = Callable[["Job[Any]"], Awaitable[Result]]
 """The next interceptor, or the handler."""
 Interceptor = Callable[["Job[Any]", CallNext], Awaitable[Result]]
 """Runs around the handler: `async def timed(job, call_next)`."""
-H = TypeVar("H", bound=Callable[..., Any])
-I = TypeVar("I", bound=Callable[..., Any])  # noqa: E741 - the type of an interceptor
 
 _GIVE_BACK_MAX = 0.3
 """Longest wait for the broker to take back the jobs of abandoned handlers, in seconds."""
@@ -139,7 +132,7 @@ class Worker:
         steps: Literal["strict"] | None = None,
         on_failure: OnFailure | None = None,
         circuit_breaker: CircuitBreaker | None = None,
-        edition: Edition | None = None,
+        edition: int | None = None,
     ) -> None:
         """Declare a worker. It connects when it starts.
 
@@ -161,15 +154,13 @@ class Worker:
             exact_numbers: as in `Client`. Default: that of the client.
             send_logs: whether the lines of `job.log` go to the broker.
             codec: as in `Client`. Default: that of the client.
-            steps: `strict` stops a run, before the effect, whose durable steps cannot be known to
-                follow its journal. Default without an edition: the worker warns once, and goes on.
+            steps: has no effect. Only `strict` is accepted.
             on_failure: `on_failure(job, error, final)` is called when the broker has the failure of
                 an attempt; `final`: none is left. Like a handler, it counts towards `max_jobs`, and
                 runs in a thread unless it is `async`. Its errors are logged. A lost lease and a
                 `BpmnError` do not call it.
             circuit_breaker: leaves the jobs of a type at the broker while too many of them fail.
-            edition: with 2027, steps are strict, and `on_exhausted` is `fail` by default for the
-                jobs that handlers call or enqueue. Default: that of the client.
+            edition: has no effect. Only 2027 is accepted.
 
         """
         _refuse_texts(
@@ -185,10 +176,8 @@ class Worker:
             raise ValueError(
                 f"Expected source to be auto, job-stream, push or poll, not {source!r}"
             )
-        if steps not in {"strict", None}:
-            raise ValueError(f"Expected steps to be 'strict' or None, not {steps!r}")
-        self._has_strict_steps = steps == "strict"
-        self._edition = resolve_edition(edition, {})
+        ignore_option("steps", steps, "strict")
+        ignore_option("edition", edition, FORMAT)
         self._client = client
         self._max_jobs = max_jobs
         self._lease = lease
@@ -218,7 +207,7 @@ class Worker:
         started = self._started
         return started if started is not None and started.pid == os.getpid() else None
 
-    def task(
+    def task[H: Callable[..., Any]](
         self,
         job_type: str | JobDefinition[Any, Any],
         *,
@@ -303,7 +292,7 @@ class Worker:
         """The job types that have a handler."""
         return frozenset(self._tasks)
 
-    def interceptor(self, function: I) -> I:
+    def interceptor[F: Callable[..., Any]](self, function: F) -> F:
         """Register a function that runs around each handler. The first one is the outermost.
 
         @worker.interceptor
@@ -415,7 +404,7 @@ class Worker:
         await self.drain()
         self._started = None
 
-    async def drain(self, timeout: Duration | None = None) -> tuple[LeftJob, ...]:
+    async def drain(self, timeout: Duration | None = None) -> tuple[LeftJob, ...]:  # noqa: ASYNC109
         """Ask for no more jobs, let running handlers end, and give back the others.
 
         After `timeout` (default: `drain_timeout`) handlers are cancelled. It takes 1.4 s more at
@@ -446,13 +435,12 @@ class _RunningWorker:
 
     def __init__(self, worker: Worker) -> None:
         given = worker._client
-        client = given if isinstance(given, Client) else Client(given, edition=worker._edition)
+        client = given if isinstance(given, Client) else Client(given)
         self._own_client = None if client is given else client
         connection = client._connection
         self.pid = os.getpid()
-        exact = client._exact_numbers if worker._exact_numbers is None else worker._exact_numbers
-        handlers = [task.handler for task in worker._tasks.values()]
-        read_number = reader_for(exact, worker._edition or client._edition, handlers)
+        exact = worker._exact_numbers
+        read_number = client._read_number if exact is None else number_reader(is_exact=exact)
         self._loop = asyncio.get_running_loop()
         self._pool = CreditPool(worker._max_jobs)
         health = Health(worker._tasks)
@@ -564,9 +552,9 @@ class _RunningWorker:
         self._sources.cancel()
         self._leases.cancel()
         if self._own_client is not None:
-            with contextlib.suppress(asyncio.TimeoutError):
+            with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(self._own_client.close(0), self._time_to_close(until))
-        with contextlib.suppress(asyncio.TimeoutError):
+        with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(close_idle(), self._time_to_close(until))
         return tuple(LeftJob(held.job_type.name, held.wire.key) for held in left)
 
@@ -600,7 +588,6 @@ def _job_type(
     backoff = task.backoff
     of_client = (settings.tenant_id,) if settings.tenant_id else ()
     tenant_ids = worker._tenant_ids or settings.worker_tenant_ids or of_client
-    edition = worker._edition or settings.edition
     return JobType(
         name=name,
         handler=functools.partial(as_request, handler),
@@ -628,10 +615,7 @@ def _job_type(
         on_failure=worker._failure_hook,
         definition=task.definition,
         steps=StepRules(
-            is_strict=worker._has_strict_steps or edition is not None,
-            edition=edition,
             timeout=math.inf if task.timeout is None else seconds(task.timeout),
-            has_interceptors=bool(worker._interceptors or task.interceptors),
         ),
     )
 

@@ -40,7 +40,7 @@ export function callTable(call: Call): string[] {
     ...(call.idempotent ? ['is_idempotent=True,'] : []),
     ...(requestId ? [`request_id="${requestId.wireName}",`] : []),
     ...(batch ? [`request_id="${batch.requestId.wireName}",`, `batch="${batch.items.wireName}",`] : []),
-    ...(call.selection ? [`selection="${call.selection.isLenient ? 'lenient' : 'strict'}",`] : []),
+    ...(call.selection ? ['has_selection=True,'] : []),
     ...(wait ? [`wait=("${wait.field.wireName}", ${wait.defaultMs}),`] : []),
   ];
   return [`${callConstantOf(call)}: Call[${resultOf(call)}] = Call(`, ...indented(lines), ')'];
@@ -57,7 +57,13 @@ function classOf({ wire }: Message): string {
 function fieldEntry(field: Field): string {
   const special = field.isTenant ? 'tenant' : textFormOf(field);
   const kind = special ? `"${special}"` : kindOf(field.type);
-  return `Field("${identifier(field.name)}", "${field.wireName}", ${kind}, "${formOf(field)}"${field.defaultNumber ? `, ${field.defaultNumber}` : ''}),`;
+  const parts = [
+    `"${identifier(field.name)}", "${field.wireName}", ${kind}, "${formOf(field)}"`,
+    ...(field.defaultNumber ? [field.defaultNumber] : []),
+    ...(field.defaultsToTrue ? ['True'] : []),
+    ...(field.sentEmptyWith ? [`implied_by="${identifier(field.sentEmptyWith)}"`] : []),
+  ];
+  return `Field(${parts.join(', ')}),`;
 }
 
 function kindOf(type: FieldType): string {
@@ -71,5 +77,5 @@ function formOf(field: Field): string {
   if (field.isRequired) return 'required';
   if (!mayBeAbsent(field)) return 'plain';
   if (!field.hasPresence) return 'nonzero';
-  return field.isSentEmpty ? 'filter' : 'optional';
+  return field.isSentEmpty ? 'implied' : 'optional';
 }

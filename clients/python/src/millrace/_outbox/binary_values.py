@@ -1,7 +1,5 @@
 """Flags the envelopes of binary values in a row, which a relay's codec would take for data."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from millrace._unopened import MEMBER

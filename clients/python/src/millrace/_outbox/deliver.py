@@ -1,7 +1,5 @@
 """Sends one row, so that it takes effect once however often it was tried before."""
 
-from __future__ import annotations
-
 import json
 import re
 import time
@@ -11,11 +9,11 @@ from millrace._contract.gateway import gateway_pb2 as pb
 from millrace._contract.millrace.v1 import commands_pb2 as own
 from millrace._contract.millrace.v1 import jobs_pb2 as jobs
 from millrace._outbox.history import MARGIN_MS, InDoubtError, has_started_instance, tag_of
-from millrace._outbox.legacy.tag_search import has_started_run
 from millrace._outbox.row_variables import encoded_variables
 from millrace._outbox.table import KEEP_MS_DEFAULT, checked_options, is_known_by_tag
+from millrace._outbox.tag_search import has_started_run
 from millrace.errors import MillraceError
-from millrace.jobs import first_part
+from millrace.jobs import LASTING_PART
 lazy from millrace import api
 
 if TYPE_CHECKING:
@@ -55,7 +53,7 @@ async def deliver(
 ) -> Failure | Literal["refused request id"] | None:
     """Return None when the row has taken effect. Nothing is sent after `until`, a `time.time`.
 
-    A broker may not know lasting request ids, or have no room. Then the row needs a try without.
+    A broker may have no room for a lasting request id. Then the row needs a try without.
     """
     is_lasting = False
     try:
@@ -76,7 +74,7 @@ async def deliver(
     except MillraceError as error:
         if error.code == "ALREADY_EXISTS" and row.kind == "message":
             return None
-        if is_lasting and error.code in ("INVALID_ARGUMENT", "FAILED_PRECONDITION"):
+        if is_lasting and error.code == "FAILED_PRECONDITION":
             return "refused request id"
         return _failure_of(row, error)
     except Exception as error:
@@ -128,7 +126,7 @@ async def _command_of(
             tenantId=tenant_id,
         )
     has_id, rule = "id" in options or "sequence" not in options, options.get("ifExists", "keep")
-    # Also with a lasting request id: a relay of an earlier release may get the row next.
+    # Also with a lasting request id: the row may stay unsure for longer than that lasts.
     tags = options.get("tags", []) + ([tag_of(row)] if is_known_by_tag(options) else [])
     job = jobs.EnqueueJobRequest(
         type=row.name,
@@ -150,14 +148,12 @@ async def _command_of(
             backoff_to_ms=options.get("backoffToMs"),
             keep_completed_ms=options.get("keepCompletedMs"),
             keep_failed_ms=options.get("keepFailedMs"),
+            fail_when_exhausted=options.get("onExhausted") == "fail",
             edition=options.get("edition"),
         ),
     )
-    if options.get("onExhausted") == "fail":
-        job.options.fail_when_exhausted = True
     if is_lasting:
-        job.request_id, job.lasting_request = row.id, True
-    job.request_part = first_part(job)
+        job.request_id, job.lasting_request, job.request_part = row.id, True, LASTING_PART
     return api._CALL_ENQUEUE_JOB, job
 
 

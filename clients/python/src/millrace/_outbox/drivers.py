@@ -1,7 +1,5 @@
 """Runs statements with asyncpg, SQLAlchemy or a DB-API driver, without importing one."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import inspect

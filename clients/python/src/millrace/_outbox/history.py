@@ -1,7 +1,5 @@
 """Asks the history whether an earlier try of a row has taken effect."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

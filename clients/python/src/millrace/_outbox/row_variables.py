@@ -1,7 +1,5 @@
 """Encodes the variables of a row once for several tries, which would each upload large values."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import time

@@ -1,7 +1,5 @@
 """The table, and what its rows may hold."""
 
-from __future__ import annotations
-
 import re
 from typing import Any, NamedTuple
 

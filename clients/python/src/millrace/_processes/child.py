@@ -1,7 +1,5 @@
 """The program of a child process. It runs the jobs of one handler, one after the other."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import importlib
@@ -108,13 +106,13 @@ def serve(channel: socket.socket, pickled_handler: bytes, uses_django: bool) -> 
     incoming = channel.makefile("rb")
     while length := incoming.read(LENGTH.size):
         message = parse(incoming.read(*LENGTH.unpack(length)))
-        wire, variables, headers, attempt, level, form = message
+        wire, variables, headers, attempt, level = message
         lease = _RemoteLease(channel)
         job_logger.handlers, job_logger.propagate = [_WorkerLog(lease)], False
         job_logger.setLevel(max(1, level))  # 0 stands for the level of this process.
         job = Job(ActivatedJob.FromString(wire), variables, headers, lease, attempt)
         try:
-            result = handler(*parameters.arguments(job, form))
+            result = handler(*parameters.arguments(job))
             if inspect.isawaitable(result) or hasattr(result, "add_done_callback"):
                 with async_job():
                     result = loop.run_until_complete(resolved(lambda promise: promise, result))

@@ -1,7 +1,5 @@
 """What a worker and its own child process send each other: pickles, each behind its length."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import pickle
@@ -19,7 +17,7 @@ from millrace.errors import BpmnError, NonRetryableError, RetryableError
 
 LENGTH = struct.Struct("!Q")
 
-_read_number = number_reader(lambda: False)
+_read_number = number_reader(is_exact=False)
 
 
 class _Pickler(pickle.Pickler):

@@ -1,7 +1,5 @@
 """The child processes of one task. Unlike those of `concurrent.futures`, one can end alone."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import multiprocessing.util
@@ -14,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from millrace._job_log import job_logger
 from millrace._processes.child import kill_group, serve
 from millrace._processes.messages import LENGTH, error_of, frame, parse
-from millrace._worker.attempt import attempts, input_form
+from millrace._worker.attempt import attempts
 from millrace._worker.parameters import load_stored
 
 if TYPE_CHECKING:
@@ -105,7 +103,7 @@ class _Child:
 
     async def run(self, job: Job[Any]) -> Any:
         wire, level = job._wire.SerializeToString(), job_logger.getEffectiveLevel()
-        message = frame(wire, job.variables, job.headers, job.attempt, level, input_form(job))
+        message = frame(wire, job.variables, job.headers, job.attempt, level)
         self._is_busy = True
         await asyncio.get_running_loop().sock_sendall(self._socket, message)
         while True:

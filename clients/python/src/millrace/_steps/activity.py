@@ -1,10 +1,8 @@
 """Knows when a handler is idle, from the branches that wait for the step machine."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from millrace._steps.groups import BRANCH_THREAD, THREAD_REACTION_MAX
 from millrace._worker.threads import THREAD_NAME
@@ -14,7 +12,6 @@ if TYPE_CHECKING:
 
     from millrace._steps.groups import Branch
 
-T = TypeVar("T")
 
 _TURNS_MIN = 3
 """Turns of the event loop after which a handler is idle, if each of its branches waits in a use."""
@@ -96,7 +93,7 @@ class Activity:
             self._loop.call_soon(self._tick)
         self._turns = 0
 
-    async def wait(self, waiter: Waiter, future: asyncio.Future[T]) -> T:
+    async def wait[T](self, waiter: Waiter, future: asyncio.Future[T]) -> T:
         """Let a task or thread wait for the step machine."""
         branch = waiter.branch
         self.waiters[future] = waiter

@@ -1,7 +1,5 @@
 """The task or thread that makes a use. It waits for the worker's loop, and runs a step's code."""
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import contextvars
@@ -9,6 +7,7 @@ import functools
 import inspect
 import queue
 import sys
+from annotationlib import Format
 from typing import TYPE_CHECKING, Any, Protocol
 
 from millrace._loops import in_loop
@@ -116,7 +115,7 @@ async def _ended(call: Callable[[], object], step: RunningStep) -> Ended:
 def _bound(code: Callable[..., object], step: RunningStep) -> Callable[[], object]:
     """Pass the step only to a function that needs an argument: `lambda item=item:` gets none."""
     try:
-        inspect.signature(code).bind()
+        inspect.signature(code, annotation_format=Format.FORWARDREF).bind()
     except TypeError:
         return functools.partial(code, step)
     except ValueError:  # A built-in function has no signature.

@@ -1,7 +1,5 @@
 """Describes the jobs and processes that a handler starts."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json
@@ -23,14 +21,13 @@ from millrace.steps import CallOptions
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
-    from millrace._edition import Edition
     from millrace._worker.held import HeldJob
-    from millrace.jobs import JobDefinition, NewJob
+    from millrace.jobs import JobDefinition, NewJob, OnExhausted
 
 _CONCURRENCY_MAX = 1_000
 _KEEP_ID = 86_400.0
 """How long a repeat of the step of `enqueue` starts no second run, in seconds."""
-_OF_LEVEL_3 = ("attempts", "backoff", "priority")
+_OF_TRIES = ("attempts", "backoff", "priority")
 _OF_DEFINITION = ("on_exhausted", "queue", "keep_completed", "keep_failed")
 _ONLY_OF_ENQUEUE = frozenset({"id", "keep_id", "sequence", "if_exists", "debounce", "max_debounce"})
 
@@ -40,11 +37,14 @@ def call_of(
     process: str | None,
     tenant_id: str,
     options: Mapping[str, Any],
-    edition: Edition | None = None,
+    on_exhausted: OnExhausted,
 ) -> pb.CallEntry:
-    """Make a call, without its variables, by a job of the tenant `tenant_id`."""
+    """Make a call, without its variables, by a job of the tenant `tenant_id`.
+
+    `on_exhausted` counts unless the options or the definition have their own.
+    """
     given = {name: value for name, value in options.items() if value is not None}
-    for name in given.keys() - {"timeout", *CallOptions.__annotations__}:
+    for name in given.keys() - {"timeout", *CallOptions.__optional_keys__}:
         cure = "Use job.enqueue" if name in _ONLY_OF_ENQUEUE else "See CallOptions"
         raise TypeError(f"Expected an option of a call, but got {name!r}. {cure}")
     if bool(job) == bool(process):
@@ -53,9 +53,7 @@ def call_of(
         if given:
             raise TypeError(f"Expected options only for a job, but {process!r} is a process")
         return pb.CallEntry(process_id=process)
-    called = definition_of(
-        job, JobOptions(**{name: given.get(name) for name in _OF_LEVEL_3}), edition
-    )
+    called = definition_of(job, JobOptions(**{name: given.get(name) for name in _OF_TRIES}))
     if (called.delay is not None and "delay" not in given) or called.debounce is not None:
         raise ValueError(
             f"Expected a job that begins at once, but {called.type!r} has a delay or a debounce. "
@@ -67,21 +65,17 @@ def call_of(
             f"but {called.type!r} is defined for {called.tenant_id!r}"
         )
     defaults = {name: one for name in _OF_DEFINITION if (one := getattr(called, name)) is not None}
-    call = _of_level_4(defaults | given)
-    # An older gateway would ignore those fields. Without a target it refuses the call.
-    setattr(call, "newer_job_type" if call.ListFields() else "job_type", called.type)
-    if (tries := options_to_wire(called)) is not None:
-        call.attempts, call.priority = tries.attempts, tries.priority
-        call.backoff_from_ms, call.backoff_to_ms = tries.backoff_from_ms, tries.backoff_to_ms
+    call = _with_options({"on_exhausted": on_exhausted} | defaults | given)
+    tries = options_to_wire(called)
+    call.job_type, call.attempts, call.priority = called.type, tries.attempts, tries.priority
+    call.backoff_from_ms, call.backoff_to_ms = tries.backoff_from_ms, tries.backoff_to_ms
     return call
 
 
-def _of_level_4(given: Mapping[str, Any]) -> pb.CallEntry:
-    if (end := given.get("on_exhausted", "incident")) not in {"fail", "incident"}:
+def _with_options(given: Mapping[str, Any]) -> pb.CallEntry:
+    if (end := given["on_exhausted"]) not in {"fail", "incident"}:
         raise ValueError(f"Expected 'fail' or 'incident' as on_exhausted, but got {end!r}")
-    call = pb.CallEntry(queue=given.get("queue"))
-    if end == "fail":
-        call.fail_when_exhausted = True
+    call = pb.CallEntry(queue=given.get("queue"), fail_when_exhausted=end == "fail")
     for name in given.keys() & {"delay", "timeout"}:
         setattr(call, f"{name}_ms", remaining_ms(name, given[name]))
     for name in given.keys() & {"keep_completed", "keep_failed"}:
@@ -122,10 +116,11 @@ def _digest_of(texts: list[str]) -> int:
     return digest
 
 
-def once(job: NewJob, step_id: str, tenant_id: str, edition: Edition | None) -> NewJob:
+def once(job: NewJob, step_id: str, tenant_id: str, on_exhausted: OnExhausted) -> NewJob:
     """Return the job that a step enqueues. The step may run twice, so the job needs an id."""
-    chosen = definition_of(job.job, job, edition)
-    job = replace(job, tenant_id=chosen.tenant_id or tenant_id, on_exhausted=chosen.on_exhausted)
+    chosen = definition_of(job.job, job)
+    end = chosen.on_exhausted or on_exhausted
+    job = replace(job, tenant_id=chosen.tenant_id or tenant_id, on_exhausted=end)
     naming = (job.id, job.request_id, job.sequence, job.if_exists, chosen.debounce)
     if any(one is not None for one in naming):
         return job
@@ -136,19 +131,21 @@ def once(job: NewJob, step_id: str, tenant_id: str, edition: Edition | None) -> 
     )
 
 
-async def enqueue_for(held: HeldJob, job: NewJob, edition: Edition | None) -> int:
-    """Enqueue with the connection and the codec of a job in hand. Return the key of the run."""
+async def enqueue_for(held: HeldJob, job: NewJob, *, is_old: bool) -> int:
+    """Enqueue with the connection and the codec of a job in hand. Return the key of the run.
+
+    `is_old`: the run gets format 0, like the journal of its caller.
+    """
     commands = JobCommands()
-    commands._edition = edition
     commands._caller = Caller(held.runner._connection, held.job_type.read_number, None)
-    variables = in_standard_form(job.variables, edition, has_codec=held.codec is not None)
+    variables = in_standard_form(job.variables, has_codec=held.codec is not None, keeps_text=is_old)
     job = replace(job, variables=variables)
     try:
         if held.codec is not None:
             job = replace(
                 job, variables=await held.codec.encode(job.variables or {}, *keys_of(job))
             )
-        request = await commands._message_of(job)
+        request = await commands._message_of(job, is_old=is_old)
         request.caller_job_key, request.caller_lease_token = held.wire.key, held.wire.jobLeaseToken
         return (await commands._enqueue_one(request)).key
     except MillraceError as error:

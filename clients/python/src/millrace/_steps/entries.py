@@ -1,7 +1,5 @@
 """Makes the entries of a journal from what a handler gives, and reads them for it."""
 
-from __future__ import annotations
-
 import contextlib
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any

@@ -1,22 +1,20 @@
-"""Drives one execution of a handler over a journal of the edition: see docs/reference/steps.md.
+"""Drives one execution of a handler over its journal: see docs/reference/steps.md.
 
 It acts only while the handler is idle, one action at a time, in the event loop of the worker.
 """
-
-from __future__ import annotations
 
 import asyncio
 import contextvars
 import heapq
 import math
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._steps.activity import Activity
 from millrace._steps.entries import retry_mark_of
 from millrace._steps.names import DEPRECATED_PATCH, OLD_WAY, PATCH_PREFIX, RESTART, UNDO, id_of
-from millrace._steps.refusal import DepartureError, RefusalError, stopped
+from millrace._steps.refusal import DepartureError, MisuseError, stopped
 from millrace._steps.undoing import Undoing
 from millrace._steps.unread import Unread
 from millrace._worker.abandoned import give_up
@@ -33,7 +31,6 @@ if TYPE_CHECKING:
     from millrace._worker.outcome import Failed, Outcome
     from millrace.job import Job
 
-T = TypeVar("T")
 
 _UNREAD_MAX = 0.5
 """How long a waiting handler gets to ask for an unread entry, in seconds."""
@@ -60,6 +57,7 @@ class Request:
     entry: pb.NewEntry | None = None
     run: Callable[[Request], Awaitable[pb.NewEntry]] | None = None
     has_undo: bool = False
+    has_timeout: bool = False
     is_dropped: bool = False
     """The result of its code is not wanted any more."""
     context: contextvars.Context = field(default_factory=contextvars.copy_context)
@@ -79,12 +77,12 @@ class Execution:
     """A handler that must not go on gets no further result, and is cancelled in the end."""
 
     def __init__(self, held: HeldJob, job: Job[Any], journal: Journal, root: Branch) -> None:
-        self._held, self._job, self._journal = held, job, journal
+        self._held, self._job, self._journal, self.root = held, job, journal, root
         self._loop, self._rules = held.runner.loop, held.job_type.steps
         self.activity = Activity(self._loop, root, self._on_idle)
         self.undoing = Undoing(held, journal) if journal.is_undoing else None
         self._context = contextvars.copy_context()
-        self.unread = Unread()
+        self.unread = self._make_unread()
         self._waiting: dict[EntryId, Request] = {}
         """Requests whose entries have not settled."""
         self._new: list[Request] = []
@@ -141,7 +139,7 @@ class Execution:
         if self.is_stopped:
             raise asyncio.CancelledError
 
-    async def wait(self, waiter: Waiter, future: asyncio.Future[T]) -> T:
+    async def wait[T](self, waiter: Waiter, future: asyncio.Future[T]) -> T:
         """Wait for an entry or a group."""
         try:
             if self.is_stopped:
@@ -167,6 +165,10 @@ class Execution:
             return await self.wait(request.waiter, request.result)
         finally:
             self._waiting.pop(request.id, None)
+
+    async def win(self, end: Request) -> None:
+        """Return when the journal says that the function which has ended has won its race."""
+        await self.settle(end)
 
     def may_take_message(self, request: Request) -> bool:
         """Return whether the broker has a wait that the handler has left, and has not withdrawn."""
@@ -259,6 +261,9 @@ class Execution:
             if future is not None:
                 future.cancel()
 
+    def _make_unread(self) -> Unread:
+        return Unread()
+
     def _end(self, outcome: Outcome | None, *, is_unfit: bool = False) -> None:
         """Begin and hand over nothing more. The first outcome counts; None is the handler's."""
         if not self._is_ending:
@@ -318,12 +323,16 @@ class Execution:
             self._hand_over()
         elif self.undoing is not None:
             self._undo(self.undoing)
-        elif self.unread:
+        elif self._departs():
             self._give_up_later(stopped("the run", self.unread.describe()))
         elif self._rules.only_checks:
             self._end(GivenBack())
         else:
             self._begin()
+
+    def _departs(self) -> bool:
+        """Return whether an idle handler has left the way that its journal shows."""
+        return bool(self.unread)
 
     def _take_settled(self) -> None:
         settled = self._journal.settled
@@ -396,7 +405,7 @@ class Execution:
         self._new = steps
         if not steps:
             self._write_or_wait()
-        elif not journal.is_edition_confirmed or any(map(_holds_up_steps, self._unsent)):
+        elif any(map(_holds_up_steps, self._unsent)):
             self._write(park=False)
         elif marked := [one for one in steps if one.has_undo]:
             self._marked, self._new = marked, [one for one in steps if not one.has_undo]
@@ -414,7 +423,8 @@ class Execution:
 
     def _start(self, steps: list[Request]) -> None:
         self.is_past_journal = True
-        self._journal.lone_step = steps[0] if len(self._waiting) == 1 else None
+        is_alone = len(self._waiting) == 1 and not self._journal.is_old
+        self._journal.lone_step = steps[0] if is_alone else None
         for step in steps:
             # A task of its own: the step goes on when its caller is cancelled.
             task = step.context.run(self._loop.create_task, self._run(step))
@@ -427,13 +437,13 @@ class Execution:
         assert step.run is not None
         try:
             entry = await step.run(step)
-        except RefusalError as error:
+        except MisuseError as error:
             if not step.is_dropped:
                 failure = stopped(f"the result of {step.id}", error)
                 self._end(failure, is_unfit=isinstance(error, DepartureError))
         else:
             if not (step.is_dropped or self.is_stopped):
-                self._unsent.append(step.stamped(entry))
+                self._record(step, entry)
             # Only a delivery changes the variables: the next try needs the checkpoint, and the
             # next step must not see it.
             may_resume = self._journal.has_step_checkpoint and entry.step.HasField("failure")
@@ -441,6 +451,9 @@ class Execution:
         finally:
             if self._journal.lone_step is step:
                 self._journal.lone_step = None
+
+    def _record(self, step: Request, entry: pb.NewEntry) -> None:
+        self._unsent.append(step.stamped(entry))
 
     def _on_code_end(self, task: asyncio.Task[None]) -> None:
         self._running.pop(task, None)

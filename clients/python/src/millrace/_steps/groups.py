@@ -1,7 +1,5 @@
 """`job.all` and `job.race`: operands that run side by side, each in a branch of its own."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 import functools

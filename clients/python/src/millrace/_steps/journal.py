@@ -1,22 +1,18 @@
 """The journal of one job in hand: the entries that have settled, and the writes that add more."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import copy
-import functools
 import logging
 import math
-from typing import TYPE_CHECKING, Any, TypeVar
-from weakref import WeakKeyDictionary, WeakSet
+from typing import TYPE_CHECKING, Any
 
 from google.protobuf.message import DecodeError, Message
 
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import journal_pb2 as pb
+from millrace._format import FORMAT
 from millrace._json import (
-    BACKOFF_HEADER,
     CHECKPOINT_HEADER,
     INTERRUPTED_HEADER,
     JOURNAL_HEADER,
@@ -31,7 +27,7 @@ from millrace._worker.outcome import Failed, GivenBack, codec_failure, is_refusa
 from millrace.errors import MillraceError
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Sequence
 
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
     from millrace._steps.names import EntryId
@@ -40,7 +36,6 @@ if TYPE_CHECKING:
     from millrace._worker.runner import Runner
     from millrace.codec._session import Session
 
-A = TypeVar("A", bound=Message)
 
 _READ = Method(pb, "FanOuts", "ReadOutcomes", pb.ReadOutcomesRequest, pb.ReadOutcomesResponse)
 _WRITE = Method(pb, "Journal", "WriteJournal", pb.WriteJournalRequest, pb.WriteJournalResponse)
@@ -66,23 +61,10 @@ _PARK_DELAY_MAX = 3_600.0
 """The broker accepts no longer park delay, in seconds."""
 _PARK_MARGIN = 0.1
 """Added to twice the time for which a handler was idle, in seconds."""
-_UNSUPPORTED_FOR = 60.0
-"""After UNIMPLEMENTED, steps are refused for so long without running, in seconds."""
-
 _NO_JOURNAL = (
     "Expected a broker that keeps journals for durable steps, but this one has none. Use a "
-    "Millrace broker at feature level 3 or higher ('millrace admin finalize' raises it), or take "
-    "step, sleep, wait_for and call out of the handler"
+    "Millrace broker, or take step, sleep, wait_for and call out of the handler"
 )
-
-_NO_EDITION = (
-    "Expected a broker at feature level 5 for durable steps under the edition. Upgrade the brokers "
-    "and finalize ('millrace admin finalize'), or leave the edition out until then"
-)
-
-_with_edition: WeakSet[Runner] = WeakSet()
-"""Those whose broker is known to keep journals of the edition. A feature level never falls."""
-_unsupported_until: WeakKeyDictionary[Runner, float] = WeakKeyDictionary()
 
 
 class Journal:
@@ -102,17 +84,15 @@ class Journal:
         self.has_step_checkpoint = CHECKPOINT_HEADER in held.wire.customHeaders
         """The job has come with the checkpoint of a step, or a step has saved one since."""
         self.open: list[EntryId] = []
-        """The open calls with which the job has come; under the edition, all open entries."""
+        """The open entries with which the job has come. An old journal lists only its calls."""
         self.outcomes: dict[int, list[pb.JournalEntry]] = {}
         """Those of the fan-outs that were read and not handed over, by number."""
         self.is_undoing = False
-        self._is_run = False
-        self.parked_at = math.inf
         self.park_delay = 0.0
         self._next_due_at = math.inf
         self._wrote_at = -math.inf
-        self.edition: int | None = held.job_type.steps.journal_edition
-        """The edition whose rules it keeps."""
+        self.is_old = False
+        """It has format 0: see `old_journal.py`."""
         self.interrupted_after = -1
         """If the last lease was lost: the number of entries that it has left."""
         self.has_entries = False
@@ -127,8 +107,7 @@ class Journal:
         """That outcome only says that this worker cannot account for the journal."""
         self.on_change: Callable[[], None] = lambda: None
         """Tells the latest run that a write has ended."""
-        runner = held.runner
-        if not held.wire.jobLeaseToken or runner.now() < _unsupported_until.get(runner, -math.inf):
+        if not held.wire.jobLeaseToken:
             self.refusal = Failed(_NO_JOURNAL)
         self.merge()
 
@@ -141,11 +120,6 @@ class Journal:
     def is_run_over(self) -> bool:
         """Whether the run was cancelled or has failed for good, perhaps since the job came."""
         return self.is_undoing or UNDOING in self.positions
-
-    @property
-    def is_edition_confirmed(self) -> bool:
-        """Whether the broker is known to take entries of the edition. Until then no step runs."""
-        return self.has_entries or self._held.runner in _with_edition
 
     @property
     def may_undo(self) -> bool:
@@ -171,15 +145,13 @@ class Journal:
             self.refusal = Failed(problem, retries=INCIDENT)
             return
         if earlier is None:
-            self._is_run = BACKOFF_HEADER in headers
             self.open = [id_of(entry) for entry in state.open.entries]
             self.interrupted_after = len(state.settled) if INTERRUPTED_HEADER in headers else -1
-        # Below feature level 5, the header itself is the only sign of an open sleep or wait.
-        is_begun = state.HasField("edition") or state.settled or not state.park_delay_ms
-        if JOURNAL_HEADER in headers and (is_begun or state.open.entries):
-            if earlier is not None and (state.edition or None) != self.edition:
-                self.refusal = GivenBack()  # Another worker has begun it meanwhile, by other rules.
-            self.edition, self.has_entries = state.edition or None, True
+        # The field `edition` is the only sign of an open sleep or wait in an old journal.
+        if state.HasField("edition") or state.settled or state.open.entries:
+            if earlier is not None and self.is_old != (state.edition == 0):
+                self.refusal = GivenBack()  # An old worker has begun it meanwhile.
+            self.is_old, self.has_entries = state.edition == 0, True
         self.is_undoing |= state.undoing
         self.park_delay = max(self.park_delay, state.park_delay_ms / 1_000)
         if self._held.codec is not None:
@@ -204,19 +176,17 @@ class Journal:
         park: bool,
         started: Iterable[EntryId] = (),
         failed: Iterable[EntryId] = (),
-        aborted: Iterable[EntryId] = (),
     ) -> asyncio.Task[None]:
         """Begin a write. The caller waits until none is under way.
 
         `started`: steps with an undo that are about to run. `failed`: those that end the attempt.
-        `aborted`: started ones that the handler has stopped.
         """
         held = self._held
         self._wrote_at = held.runner.now()
         request = pb.WriteJournalRequest(
             job_key=held.wire.key, known=len(self.settled), entries=entries, park=park
         )
-        for kind, steps in (("started", started), ("failed", failed), ("aborted", aborted)):
+        for kind, steps in (("started", started), ("failed", failed)):
             for step in steps:
                 getattr(request.marks, kind).add(name=step.name, occurrence=step.occurrence)
         if park and (stay_ms := self._stay_ms()) > 0 and held.runner.slots.begin_stay(held):
@@ -253,26 +223,18 @@ class Journal:
         log = {"type": wire.type, "job_key": wire.key, "park_delay": round(_park_delay(idle), 3)}
         message = "handler went on after its job was parked: put what it has waited for into a step"
         event(logging.WARNING, "worker-parked-early", message, error=None, **log)
-        self._held.runner.spawn(self.resumer(idle)())
-
-    def resumer(self, idle: float) -> Callable[[], Coroutine[Any, Any, None]]:
-        """Return what wakes the parked job, and lets its handler be idle for longer than `idle`."""
         request = pb.WriteJournalRequest(
-            job_key=self._held.wire.key,
+            job_key=wire.key,
             lease_token=self._parked_with,
             known=len(self.settled),
             resume_with_park_delay_ms=math.ceil(_park_delay(idle) * 1_000),
         )
-        return functools.partial(_resume, self._held.runner, self._held.wire.type, request)
+        self._held.runner.spawn(_resume(self._held.runner, wire.type, request))
 
     def _stay_ms(self) -> int:
-        held, rules = self._held, self._held.job_type.steps
-        # A time-out or an interceptor would see one long run in place of many short ones.
-        is_unseen = self._is_run and rules.timeout == math.inf and not rules.has_interceptors
+        held = self._held
         can_stay = held.renews and not (held.runner.is_draining or held.job_type.gate.is_closed)
-        if len(self.settled) < _STAY_ENTRIES_MIN or not (
-            can_stay and (rules.is_strict or is_unseen)
-        ):
+        if len(self.settled) < _STAY_ENTRIES_MIN or not can_stay:
             return 0
         until = held.arrived + _spare(held)
         return int(min(_STAY_MAX, until - held.runner.now()) * 1_000)
@@ -314,9 +276,11 @@ class Journal:
         ):
             await self._held.flush()
         if await self._encode(request):
-            if self.edition is not None:  # By now a codec has added its own entries.
-                for entry in request.entries:
-                    entry.edition = self.edition
+            for entry in request.entries:  # By now a codec has added its own entries.
+                if self.is_old:  # The broker infers its races.
+                    entry.ClearField("race")
+                else:
+                    entry.edition = FORMAT
             await self._write_parts(request)
         held = self._held
         goes_on = held.phase is Phase.WORKING and not (self.is_parked or self.refusal or held.lost)
@@ -330,7 +294,7 @@ class Journal:
 
     async def _encode(self, request: pb.WriteJournalRequest) -> bool:
         """Seal and store the values of a write. Return whether it can be sent."""
-        marks = [*request.marks.started, *request.marks.failed, *request.marks.aborted]
+        marks = [*request.marks.started, *request.marks.failed]
         if (codec := self._held.codec) is not None and (request.entries or marks):
             # A mark has the name that the entry of its step will have.
             steps = [pb.NewEntry(name=one.name, step=pb.StepEntry()) for one in marks]
@@ -376,14 +340,10 @@ class Journal:
             request.entries.extend(last)
         if (answer := await self._repeat(_WRITE, request, request.stay_ms / 1_000)) is not None:
             self.has_entries |= bool(request.entries)
-            if answer.HasField("edition"):
-                _with_edition.add(self._held.runner)
-            elif self.edition is not None and not answer.parked:
-                self.refusal = Failed(_NO_EDITION, retries=INCIDENT)
             await self._decode(answer)
             self._accept(answer, request.lease_token)
 
-    async def _repeat(
+    async def _repeat[A: Message](
         self, method: Method[Any, A], request: Any, wait: float = 0, phase: Phase = Phase.WORKING
     ) -> A | None:
         """Return None if the request is refused, or the job is lost."""
@@ -420,14 +380,12 @@ class Journal:
         self.merge()
         # The job may have woken and come again before this answer.
         if answer.parked and token == self._held.wire.jobLeaseToken:
-            self._parked_with, self.parked_at = token, self._held.runner.now()
+            self._parked_with = token
 
     def _refuse(self, error: MillraceError) -> None:
         reason = f"The broker refused to write the journal: {error.reason}"
-        self.refusal = Failed(reason, retries=INCIDENT)
-        if error.code == "UNIMPLEMENTED":
-            _unsupported_until[self._held.runner] = self._held.runner.now() + _UNSUPPORTED_FOR
-            self.refusal = Failed(_NO_JOURNAL)
+        is_unknown = error.code == "UNIMPLEMENTED"
+        self.refusal = Failed(_NO_JOURNAL) if is_unknown else Failed(reason, retries=INCIDENT)
 
 
 def journal_of(held: HeldJob) -> Journal | None:

@@ -1,7 +1,5 @@
 """Keeps a failure that is the fault of a worker or its code from ending a run with a journal."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from millrace._steps.journal import journal_of
@@ -14,9 +12,9 @@ if TYPE_CHECKING:
 
 
 async def last_word(held: HeldJob, failure: Failed) -> Outcome:
-    """Return what is sent for a failure. A run of the edition may be left to a worker that fits."""
+    """Return what is sent for a failure. A run may be left to a worker that fits."""
     journal = journal_of(held)
-    if journal is not None and journal.edition is not None and journal.has_entries:
+    if journal is not None and journal.has_entries:
         is_refused = failure is journal.outcome and journal.is_unfit
         is_unreadable = is_unfit(failure.cause) and is_final(failure.cause)
         if (is_refused or is_unreadable) and await journal.hand_back(failure.message):
@@ -31,6 +29,6 @@ def spare(held: HeldJob, failure: Failed) -> None:
         return
     # An interceptor or the codec has kept the handler from its journal.
     is_unread = journal.is_unread or (held.current is None and journal.has_entries)
-    can_undo = journal.edition is not None and any(one.has_undo for one in journal.settled)
+    can_undo = not journal.is_old and any(one.has_undo for one in journal.settled)
     if is_unfit(failure.cause) or ((is_unread or can_undo) and not is_final(failure.cause)):
         failure.retries = INCIDENT

@@ -4,8 +4,6 @@ asyncio cannot be asked for that. So the event loop's `call_at` is wrapped, with
 its timer. The operands of a group inherit the limits around it with their context.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import contextvars

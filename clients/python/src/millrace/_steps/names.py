@@ -1,7 +1,5 @@
 """The names of entries. A key is part of the name, so brokers and codecs need not know of keys."""
 
-from __future__ import annotations
-
 import hashlib
 from typing import NamedTuple
 from uuid import UUID
@@ -55,6 +53,7 @@ UNDO = EntryId(STEP, "millrace:undo", 1)
 UNDOING = EntryId(STEP, "millrace:undoing", 1)
 UNDONE = EntryId(STEP, "millrace:undone", 1)
 RERUN_NAME = "millrace:rerun"
+"""Of a sleep in an old journal. It says that a failure has ended an attempt."""
 
 
 def is_of_handler(entry: EntryId) -> bool:

@@ -1,6 +1,4 @@
-"""The uses of one execution of a handler under the edition: see docs/reference/steps.md."""
-
-from __future__ import annotations
+"""The uses of one execution of a handler: see docs/reference/steps.md."""
 
 import asyncio
 import functools
@@ -14,14 +12,13 @@ from millrace._steps import entries
 from millrace._steps.activity import Waiter
 from millrace._steps.callers import inside_step
 from millrace._steps.calls import enqueue_for
-from millrace._steps.execution import Execution, Request
-from millrace._steps.groups import Group
+from millrace._steps.execution import Request
+from millrace._steps.groups import Group, is_unstarted
 from millrace._steps.limits import is_within_limit
 from millrace._steps.names import (
     CALL,
     DEPRECATED_PATCH,
     PATCH_PREFIX,
-    SLEEP,
     STEP,
     EntryId,
     entry_name,
@@ -37,7 +34,7 @@ from millrace._steps.refusal import (
 )
 from millrace._steps.tries import Tries, Try, step_of
 from millrace._steps.undoing import Undoable
-from millrace._steps.uses import IN_TRANSACTION, Uses
+from millrace._steps.uses import Uses, label_of
 from millrace._time import milliseconds
 from millrace._worker.failures import _rank, deciding, members
 from millrace._worker.log import event
@@ -47,6 +44,7 @@ from millrace.errors import BpmnError, NonRetryableError, StepFailedError
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
+    from millrace._steps.execution import Execution
     from millrace._steps.groups import Branch
     from millrace._steps.journal import Journal
     from millrace._steps.uses import Named
@@ -64,6 +62,14 @@ _UNSEEN = (
     "beside it. Use job.all or job.race in place of asyncio's gather, wait and task groups, and "
     "the use's own timeout in place of asyncio.wait_for"
 )
+_IN_TRANSACTION = (
+    "It is inside an open transaction of Django, which parking or a failure rolls back while the "
+    "journal keeps the step. Move transaction.atomic into the step"
+)
+_IGNORED_CHECKPOINT = (
+    "checkpoint not saved: a replay must begin as the first run did. Remove it, or move it into a "
+    "step that runs alone. Use child jobs for parallel work"
+)
 _INTERRUPTED = (
     "The handler has cancelled {}, as a time limit of asyncio does, and a replay would not. Pass "
     "timeout to it, or use job.race with job.sleep"
@@ -77,19 +83,12 @@ _WITHIN_LIMIT = (
 class Operations(Uses):
     """The step machine of one attempt."""
 
-    def __init__(self, held: HeldJob, job: Job[Any], journal: Journal, root: Branch) -> None:
-        job_type = held.job_type
-        super().__init__(
-            held.runner.loop,
-            job_type.steps,
-            job,
-            job_type.read_number,
-            held.codec,
-            journal_edition=journal.edition,
-        )
-        self._held, self._journal, self._root = held, journal, root
-        self._execution = Execution(held, job, journal, root)
-        self.uses, self.abort = self, self._execution.abort
+    def __init__(
+        self, held: HeldJob, job: Job[Any], journal: Journal, execution: Execution
+    ) -> None:
+        super().__init__(held.runner.loop, job, held.job_type.read_number, held.codec)
+        self._held, self._journal, self._rules = held, journal, held.job_type.steps
+        self._execution, self._root, self.abort = execution, execution.root, execution.abort
         self._patches: dict[str, bool] = {}
         self._abandoned: dict[str, None] = {}
         """The messages that a wait may take which nobody awaits any more."""
@@ -103,17 +102,20 @@ class Operations(Uses):
         """Whether the handler does what no earlier execution has done."""
         return self._execution.is_past_journal
 
-    def admits_checkpoint(self, variables: object) -> bool:
+    def admits_checkpoint(self) -> bool:
         """Return whether it is to be saved. One of a running step is that step's own position."""
         in_step = self._journal.lone_step is not None
         self._journal.has_step_checkpoint |= in_step
         if in_step or not self._counts:
             return True
-        self._rules.warn_of_checkpoint(self._job)
+        self._rules.warn_once(self._job, "worker-checkpoint-ignored", _IGNORED_CHECKPOINT)
         return False
 
     async def end(self, error: BaseException | None, limit: float | None, stop: float) -> None:
-        """Wind the execution down: see `Machine.end`."""
+        """Wind the run down, and raise what takes the place of the handler's result or `error`.
+
+        Running steps have `limit` seconds to end, and `stop` seconds once they are cancelled.
+        """
         execution, journal = self._execution, self._journal
         errors = [] if error is None else members(error)
         if any(isinstance(one, asyncio.CancelledError) for one in errors):
@@ -167,21 +169,31 @@ class Operations(Uses):
             return stopped("the run", unread.describe() + raised)
         if error is not None:
             return stopped("the run", text_of(error)) if unread else None
-        problem = self.forgotten() or (interrupted and _INTERRUPTED.format(interrupted))
+        problem = self._forgotten() or (interrupted and _INTERRUPTED.format(interrupted))
         return stopped("the result", problem) if problem else None
 
-    def _latest_labels(self) -> list[str]:
-        return [one.waiter.label for one in self._execution.latest if not one.result.done()]
+    def _forgotten(self) -> str | None:
+        """Name a use that nobody has awaited when the handler returns."""
+        made = list(self._unstarted.values())
+        labels = [label_of(kind, name) for kind, name, use in made if is_unstarted(use)]
+        # What was made since the handler was last idle has lost no race.
+        labels += [one.waiter.label for one in self._execution.latest if not one.result.done()]
+        if not labels:
+            return None
+        return (
+            f"The handler has returned, but it never awaited {labels[0]}. Await it, and each task "
+            "that makes it. In a handler that is not async, use job.sync"
+        )
 
     def _admit(self, named: Named) -> None:
-        self._execution.admit(_waiter_of(named))
+        self._execution.admit(waiter_of(named))
         if (interrupted := self._execution.activity.interrupted) is not None:
             raise MisuseError(_INTERRUPTED.format(interrupted))
 
     async def _refuse(self, named: Named, error: MisuseError, *, is_nested: bool) -> NoReturn:
         failure, is_departure = stopped(named.label, error), isinstance(error, DepartureError)
         await self._execution.refuse(
-            _waiter_of(named), failure, is_unfit=is_departure, is_nested=is_nested
+            waiter_of(named), failure, is_unfit=is_departure, is_nested=is_nested
         )
 
     def _outcome_of(self, name: str, entry: pb.JournalEntry) -> Any:
@@ -190,36 +202,39 @@ class Operations(Uses):
 
     def _raise(self, error: Exception, entry: pb.JournalEntry) -> NoReturn:
         self._failures[error] = id_of(entry)
-        raise error from None
+        super()._raise(error, entry)
 
     def _outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
         return self._journal.outcomes.pop(entry.fan_out.number, ())
 
     async def _start_run(self, job: NewJob) -> int:
-        return await enqueue_for(self._held, job, self._rules.edition)
+        return await enqueue_for(self._held, job, is_old=self._journal.is_old)
 
     async def _open(self, named: Named, entry: pb.NewEntry) -> pb.JournalEntry:
-        waiter, messages = _waiter_of(named), _messages_of(entry)
+        waiter, messages = waiter_of(named), _messages_of(entry)
         if not waiter.is_seen:
             raise MisuseError(_UNSEEN)
         if is_within_limit() and not entry.HasField("restart"):
             raise MisuseError(_WITHIN_LIMIT)
         wanted = self._abandoned if entry.HasField("restart") else messages
         if (missed := next((one for one in wanted if one in self._abandoned), None)) is not None:
-            raise MisuseError(
+            self._on_mistake(
                 f"An earlier wait for the message {missed} was cancelled but is still open, and "
                 "may take it. Only job.race withdraws a wait"
             )
         entry_id = self._number(named.name, entry)
-        if entry_id.kind != SLEEP and not entry.HasField("receive"):
-            _check_unique(entry_id)
         request = Request(entry_id, waiter, self._execution.given, named.branch.is_plain, entry)
+        timed = (entry.wait, entry.receive, entry.call)
+        request.has_timeout = any(one.HasField("timeout_ms") for one in timed)
         try:
             return await self._execution.settle(request)
         except asyncio.CancelledError:
-            if messages and self._execution.may_take_message(request):
+            if messages and self._is_left_open(request):
                 self._abandoned.update(dict.fromkeys(messages))
             raise
+
+    def _is_left_open(self, request: Request) -> bool:
+        return self._execution.may_take_message(request)
 
     async def _call_all(self, named: Named, *given: Any) -> list[Any]:
         outcomes = await super()._call_all(named, *given)
@@ -242,46 +257,57 @@ class Operations(Uses):
         with checked():
             tries = Tries(*given)
         if named.caller.is_in_transaction:
-            raise MisuseError(IN_TRANSACTION)
-        _check_unique(self._next(STEP, named.name))
-        execution, waiter, undo = self._execution, _waiter_of(named), tries.undo
-        began_after, key = execution.given, f"{self._job.id}:{named.name}:1"
+            raise MisuseError(_IN_TRANSACTION)
+        execution, waiter, undo = self._execution, waiter_of(named), tries.undo
+        own, began_after = self._next(STEP, named.name), execution.given
+        self._check_unique(own)
+        key = f"{self._job.id}:{named.name}:{own.occurrence}"
         for count in itertools.count(1):
-            step = EntryId(STEP, named.name, count)
+            step, is_last = self._try_of(own, tries, count)
             if execution.undoing is not None and undo is not None:
                 result_of = functools.partial(self._outcome_of, named.name)
-                execution.undoing.note(step, Undoable(self, key, tries, lambda: undo, result_of))
-            run = functools.partial(self._try, named, tries, key)
+                execution.undoing.note(step, Undoable(self, key, tries, undo, result_of))
+            run = functools.partial(self._try, named, tries, key, is_last=is_last)
             is_plain, has_undo = named.branch.is_plain, undo is not None
             request = Request(step, waiter, began_after, is_plain, None, run, has_undo)
+            request.has_timeout = tries.timeout is not None
             entry = await execution.settle(request)
-            if not (entry.HasField("failure") and entries.retry_mark_of(entry)):
+            if not (entry.HasField("failure") and self._is_retried(entry, is_last=is_last)):
                 break
             if is_within_limit():
                 problem = f"check the pause of {named.label}. {_WITHIN_LIMIT}"
                 self._rules.warn_once(self._job, "worker-time-limit", problem)
-            pause = self._pause_after(entry, tries)
+            pause = self._pause_after(entry, tries, count)
             sleep = self._number(named.name, pause)
             await execution.settle(Request(sleep, waiter, began_after, False, pause))
+            own = self._next(STEP, named.name)
         return self._result_of(named, entry)
+
+    def _try_of(self, own: EntryId, tries: Tries, count: int) -> tuple[EntryId, bool]:
+        """Return the entry of a try, and whether no other try may follow it."""
+        return own, count >= (tries.attempts or self._attempts)
+
+    def _is_retried(self, failed: pb.JournalEntry, *, is_last: bool) -> bool:
+        return bool(entries.retry_mark_of(failed))
 
     @property
     def _attempts(self) -> int:
         """The job's number, which a step has unless it names its own."""
         return max(1, self._held.wire.runAttempts or self._held.wire.retries)
 
-    async def _try(self, named: Named, tries: Tries, key: str, request: Request) -> pb.NewEntry:
+    async def _try(
+        self, named: Named, tries: Tries, key: str, request: Request, *, is_last: bool
+    ) -> pb.NewEntry:
         inside_step.set(self)
         one = Try(key, tries.timeout, lambda: request.is_dropped)
         _, error = ended = await one.run(named.caller, tries.code)
-        is_last = request.id.occurrence >= (tries.attempts or self._attempts)
         step = step_of(ended, self._pack, is_last=is_last, has_undo=request.has_undo)
         if error is not None:
             self._raised[request.id] = error
         return one.entry(request.id, step)
 
-    def _pause_after(self, failed: pb.JournalEntry, tries: Tries) -> pb.NewEntry:
-        held, count, raised = self._held, failed.occurrence, self._raised.pop(id_of(failed), None)
+    def _pause_after(self, failed: pb.JournalEntry, tries: Tries, count: int) -> pb.NewEntry:
+        held, raised = self._held, self._raised.pop(id_of(failed), None)
         stored = broker_header(held.wire.customHeaders, BACKOFF_HEADER)
         with checked():
             if tries.attempts is not None or tries.backoff is not None:
@@ -305,7 +331,7 @@ class Operations(Uses):
     async def _fork(
         self, named: Named, operands: Mapping[str, Any], plain: set[object], *, is_race: bool
     ) -> Any:
-        waiter, race = _waiter_of(named), None
+        waiter, race = waiter_of(named), None
         if is_race:
             if sum(one.race is not None for one in named.branch.chain()) >= _RACE_DEPTH_MAX:
                 raise MisuseError(f"Expected at most {_RACE_DEPTH_MAX} races inside one another")
@@ -335,23 +361,16 @@ class _GroupWatcher:
         if error is not None:
             end.step.failure.CopyFrom(entries.failed_step(error, _nothing, is_last=True).failure)
         waiter = Waiter(branch, branch.task, f"the operand {label!r}")
-        await self._execution.settle(Request(id_of(end), waiter, self._began_after, True, end))
+        await self._execution.win(Request(id_of(end), waiter, self._began_after, True, end))
 
     async def result(self, future: asyncio.Future[Any]) -> Any:
         """Wait for the end of the group."""
         return await self._execution.wait(self._waiter, future)
 
 
-def _waiter_of(named: Named) -> Waiter:
+def waiter_of(named: Named) -> Waiter:
+    """Return who waits in a use."""
     return Waiter(named.branch, named.caller.identity, named.label)
-
-
-def _check_unique(entry: EntryId) -> None:
-    if entry.occurrence > 1:
-        raise MisuseError(
-            f"The run has used the name {entry.name!r} before. Give each use its own name or "
-            "key, such as key=order.id"
-        )
 
 
 def _messages_of(entry: pb.NewEntry) -> list[str]:

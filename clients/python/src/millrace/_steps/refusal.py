@@ -1,7 +1,5 @@
 """Ends an execution whose handler must not go on, and keeps such an end from undoing the run."""
 
-from __future__ import annotations
-
 import contextlib
 from typing import TYPE_CHECKING
 
@@ -17,14 +15,10 @@ INCIDENT = -1
 
 
 class MisuseError(Exception):
-    """A use that cannot be. Without an edition, the job fails for good."""
+    """A use that cannot be. It ends in an incident, which undoes nothing."""
 
 
-class RefusalError(MisuseError):
-    """A use that must end in an incident, which undoes nothing."""
-
-
-class DepartureError(RefusalError):
+class DepartureError(MisuseError):
     """A use that does not fit the journal. Another worker's may."""
 
 

@@ -1,17 +1,16 @@
 """Runs the code of a step or of its undo, and makes an entry of how it has ended."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import inspect
+from annotationlib import Format
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._steps.callers import LoopCaller
 from millrace._steps.entries import failed_step, value_text
-from millrace._steps.refusal import DepartureError, RefusalError, is_unfit
+from millrace._steps.refusal import DepartureError, MisuseError, is_unfit
 from millrace._time import Duration, backoff_ms, checked_ms, seconds
 from millrace._worker.abandoned import give_up
 from millrace._worker.failures import deciding
@@ -97,18 +96,15 @@ class Try:
 def step_of(
     ended: Ended, pack: Callable[[Any], Any], *, is_last: bool, has_undo: bool
 ) -> pb.StepEntry:
-    """Raise RefusalError for what cannot be written, or only says that a codec is missing."""
+    """Raise MisuseError for what cannot be written, or only says that a codec is missing."""
     value, error = ended
     try:
         if error is None:
-            step = pb.StepEntry(value=value_text(pack(value)))
-            if has_undo:  # Below feature level 4, the field must be absent.
-                step.has_undo = True
-            return step
+            return pb.StepEntry(value=value_text(pack(value)), has_undo=has_undo)
         if not is_unfit(error):
             return failed_step(error, pack, is_last=is_last)
     except MillraceError as problem:
-        raise RefusalError(problem.reason) from None
+        raise MisuseError(problem.reason) from None
     except RetryableError as problem:
         error = problem
     raise DepartureError(error)
@@ -119,7 +115,7 @@ def argument_count(undo: Callable[..., object]) -> int:
     if not callable(undo):
         raise TypeError(f"Expected a function as undo, such as release, not {undo!r}")
     try:
-        signature = inspect.signature(undo)
+        signature = inspect.signature(undo, annotation_format=Format.FORWARDREF)
     except ValueError:  # A built-in function has no signature.
         return 1
     takes_any = any(one.kind is one.VAR_POSITIONAL for one in signature.parameters.values())

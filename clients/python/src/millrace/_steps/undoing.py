@@ -1,7 +1,5 @@
 """Undoes the steps of a run that was cancelled or has failed for good."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -35,8 +33,7 @@ class Undoable(NamedTuple):
     key: str
     """The idempotency key of the step."""
     tries: Tries
-    code: Callable[[], Callable[..., object]]
-    """Gives the undo, once the handler has been replayed."""
+    code: Callable[..., object]
     result_of: Callable[[pb.JournalEntry], Any]
 
 
@@ -53,7 +50,6 @@ class Undoing:
             and sequel_of(entry.name, "undo", position) not in journal.positions
         }
         self._supplied: dict[int, Undoable] = {}
-        self.has_begun = False
 
     @property
     def has_all(self) -> bool:
@@ -78,7 +74,7 @@ class Undoing:
         """Run the undos. After the last write, the job counts as parked."""
         held, journal = self._held, self._journal
         due = sorted(self._supplied.items(), reverse=True)
-        for position, step, code in [(at, step, step.code()) for at, step in due]:
+        for position, step in due:
             if held.runner.now() >= held.deadline:
                 held.runner.lose(held, "ended")
             if held.runner.is_draining or held.lost is not None:
@@ -87,8 +83,9 @@ class Undoing:
             mark = sequel_of(done.name, "undo", position)
             one = Try(f"{step.key}:undo", step.tries.timeout, is_dropped)
             inside_step.set(step.owner)
-            given = (step.result_of(done), one.step)[: argument_count(code)]
-            _, error = await one.run(LoopCaller(held.runner.loop), functools.partial(code, *given))
+            given = (step.result_of(done), one.step)[: argument_count(step.code)]
+            code = functools.partial(step.code, *given)
+            _, error = await one.run(LoopCaller(held.runner.loop), code)
             if is_dropped():
                 return GivenBack()
             if error is not None:
@@ -115,8 +112,8 @@ class Undoing:
         count = 1 + next(earlier)
         is_retried = tries.attempts is not None and count < tries.attempts
         ended = failed_step(error, lambda _: None, is_last=not is_retried)
-        # Without an edition, the attempts of the job follow those of the step.
-        is_counted = is_retried or (tries.attempts is not None and self._journal.edition)
+        # In an old journal, the attempts of the job follow those of the step.
+        is_counted = is_retried or (tries.attempts is not None and not self._journal.is_old)
         if not is_counted or ends_tries(ended.failure):
             failure = as_by(error, message)
             failure.__cause__ = error

@@ -1,7 +1,5 @@
 """The entries that a handler has not asked for. While there is one, it does not fit the journal."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from millrace._steps.names import (
@@ -15,6 +13,8 @@ from millrace._steps.names import (
 )
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from millrace._steps.names import EntryId
 
 
@@ -28,10 +28,13 @@ class Unread:
     def __bool__(self) -> bool:
         return bool(self._entries)
 
+    def __iter__(self) -> Iterator[EntryId]:
+        return iter(self._entries)
+
     @property
     def patch(self) -> str | None:
         """The name of the first patch among them."""
-        marks = (one.name for one in self._entries if one.name.startswith(PATCH_PREFIX))
+        marks = (one.name for one in self if one.name.startswith(PATCH_PREFIX))
         return next((name.removeprefix(PATCH_PREFIX) for name in marks), None)
 
     def add(self, entry: EntryId, value: str = "") -> None:
@@ -47,7 +50,7 @@ class Unread:
 
     def describe(self) -> str:
         """Say what is missing, and what to do about it."""
-        first = next(iter(self._entries))
+        first = next(iter(self))
         if first.name.startswith(SEALED):
             return "Its journal is sealed. Give the worker or its client the option 'codec'"
         missing, cure = str(first), "guard the change with job.patched"

@@ -1,6 +1,4 @@
-"""The uses of one run of a handler, as far as they are the same in all journals."""
-
-from __future__ import annotations
+"""The uses of one run of a handler, as far as they are the same in a worker and in `make_job`."""
 
 import abc
 import asyncio
@@ -12,7 +10,7 @@ from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import dump_variables
 from millrace._loops import running_loop
 from millrace._results import as_declared
-from millrace._standard_form import Form, form_of, in_standard_form
+from millrace._standard_form import in_standard_form, is_of_old_run
 from millrace._steps import calls, entries
 from millrace._steps.callers import LoopCaller, ThreadCaller, inside_step
 from millrace._steps.groups import (
@@ -20,10 +18,9 @@ from millrace._steps.groups import (
     check_operands,
     close_unstarted,
     current_branch,
-    is_unstarted,
 )
-from millrace._steps.names import RESTART, STEP, EntryId, entry_name, kind_of
-from millrace._steps.refusal import DepartureError, MisuseError, RefusalError, checked
+from millrace._steps.names import CALL, RESTART, STEP, WAIT, EntryId, entry_name, kind_of
+from millrace._steps.refusal import DepartureError, MisuseError, checked
 from millrace._unopened import MEMBER, without_envelopes
 from millrace.errors import NonRetryableError
 from millrace.jobs import NewJob
@@ -35,19 +32,14 @@ if TYPE_CHECKING:
 
     from millrace._numbers import ReadNumber
     from millrace._steps.callers import Caller
-    from millrace._steps.rules import StepRules
     from millrace._time import Duration
     from millrace.codec._session import Session
     from millrace.job import Job
+    from millrace.jobs import OnExhausted
     from millrace.steps import RunningStep
 
 _WITHOUT_ENTRY = frozenset({"patch", "all", "race"})
 """No entry ends such a use, so as an operand it counts as a function."""
-
-IN_TRANSACTION = (
-    "It is inside an open transaction of Django, which parking or a failure rolls back while the "
-    "journal keeps the step. Move transaction.atomic into the step"
-)
 
 
 class Named(NamedTuple):
@@ -69,19 +61,19 @@ class Named(NamedTuple):
 class Uses(abc.ABC):
     """`awaited` and `blocking` serve any thread. The rest runs in the worker's loop."""
 
+    keeps_text = False
+    """For the values of the journal: see `in_standard_form`."""
+    _on_exhausted: OnExhausted = "fail"
+    """The default of `call` and `enqueue`."""
+
     def __init__(
         self,
         loop: asyncio.AbstractEventLoop,
-        rules: StepRules,
         job: Job[Any],
         read_number: ReadNumber,
         codec: Session | None,
-        *,
-        journal_edition: int | None = None,
     ) -> None:
-        self._loop, self._rules, self._job = loop, rules, job
-        self._journal_edition = journal_edition
-        """Decides the form of values in the journal, and is that of the called runs."""
+        self._loop, self._job = loop, job
         self._coded: Callable[[Any], Any] = _same if codec is None else codec.pack
         self._unpack: Callable[[Any], Any] = without_envelopes if codec is None else codec.unpack
         self._read_number, self._has_codec = read_number, codec is not None
@@ -89,19 +81,11 @@ class Uses(abc.ABC):
         self._counts: Counter[tuple[int, str]] = Counter()
         self._unstarted: dict[object, tuple[str, object, Coroutine[Any, Any, Any]]] = {}
 
-    @property
-    def form(self) -> Form:
-        """How the values of the journal are written."""
-        edition = self._journal_edition
-        return Form(edition or self._rules.edition, keeps_text=not edition)
-
     def _pack(self, value: object) -> Any:
-        plain = in_standard_form(value, self._journal_edition, has_codec=self._has_codec)
-        return self._coded(plain)
+        return self._coded(in_standard_form(value, has_codec=self._has_codec))
 
-    def kept(self, undo: Callable[..., object] | None) -> object:
-        """Return what `step` takes for an undo. The handler's task or thread calls this."""
-        return undo
+    def note_undo(self, undo: Callable[..., object] | None) -> None:  # noqa: B027 - optional
+        """Look at an undo at the moment when the handler passes it, in its task or thread."""
 
     def awaited(self, kind: str, name: str, key: object, *given: Any) -> Coroutine[Any, Any, Any]:
         """Return a use, which begins when it is awaited."""
@@ -126,23 +110,7 @@ class Uses(abc.ABC):
         caller = ThreadCaller(self._loop, threading.current_thread())
         return caller.wait(self._use(caller, kind, name, key, given))
 
-    def forgotten(self) -> str | None:
-        """Name a use that nobody has awaited when the handler returns."""
-        made = list(self._unstarted.values())
-        labels = [label_of(kind, name) for kind, name, use in made if is_unstarted(use)]
-        if (label := next(iter(labels + self._latest_labels()), None)) is None:
-            return None
-        return (
-            f"The handler has returned, but it never awaited {label}. Await it, and each task "
-            "that makes it. In a handler that is not async, use job.sync"
-        )
-
-    @abc.abstractmethod
-    def _latest_labels(self) -> list[str]:
-        """Name what was made since the handler was last idle, and so has lost no race."""
-
-    @abc.abstractmethod
-    def _admit(self, named: Named) -> None:
+    def _admit(self, named: Named) -> None:  # noqa: B027 - optional
         """Note a new use, or raise."""
 
     @abc.abstractmethod
@@ -175,9 +143,20 @@ class Uses(abc.ABC):
     def _outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
         """Return those of a fan-out that was just handed over."""
 
-    @abc.abstractmethod
     def _raise(self, error: Exception, entry: pb.JournalEntry) -> NoReturn:
         """Give the handler the error of an entry."""
+        raise error from None
+
+    def _on_mistake(self, problem: str) -> None:
+        """Refuse what would make a replay ambiguous."""
+        raise MisuseError(problem)
+
+    def _check_unique(self, entry: EntryId) -> None:
+        if entry.occurrence > 1:
+            self._on_mistake(
+                f"The run has used the name {entry.name!r} before. Give each use its own name or "
+                "key, such as key=order.id"
+            )
 
     async def _use(
         self, caller: Caller, kind: str, name: str, key: object, given: tuple[Any, ...]
@@ -213,7 +192,7 @@ class Uses(abc.ABC):
 
     def _result_of(self, named: Named, entry: pb.JournalEntry) -> Any:
         if entry.kind != STEP and entry.failure.type == "JournalFull":
-            raise RefusalError(entry.failure.message)
+            raise MisuseError(entry.failure.message)
         outcome = self._outcome_of(named.bare, entry)
         if entry.HasField("failure"):
             self._raise(outcome, entry)
@@ -225,6 +204,8 @@ class Uses(abc.ABC):
 
     def _number(self, name: str, entry: pb.NewEntry) -> EntryId:
         _, entry.name, entry.occurrence = entry_id = self._next(kind_of(entry), name)
+        if entry_id.kind in {WAIT, CALL} and not entry.HasField("receive"):
+            self._check_unique(entry_id)
         return entry_id
 
     async def _sleep(self, named: Named, time: Duration | datetime) -> None:
@@ -252,7 +233,7 @@ class Uses(abc.ABC):
         self, named: Named, job: Any, variables: object, process: str, options: Mapping[str, Any]
     ) -> Any:
         with checked():
-            call = calls.call_of(job, process, self._job.tenant_id, options, self._rules.edition)
+            call = calls.call_of(job, process, self._job.tenant_id, options, self._on_exhausted)
             call.variables = dump_variables(self._pack(variables))
         entry = await self._open(named, pb.NewEntry(call=call))
         if entry.HasField("fan_out"):
@@ -263,9 +244,7 @@ class Uses(abc.ABC):
         self, named: Named, job: Any, inputs: Iterable[Any], most: int, options: Mapping[str, Any]
     ) -> list[Any]:
         with checked():
-            end = options.get("on_exhausted") or getattr(job, "on_exhausted", None)
-            options = {**options, "on_exhausted": end or "fail"}
-            call = calls.call_of(job, None, self._job.tenant_id, options)
+            call = calls.call_of(job, None, self._job.tenant_id, options, "fail")
             packed = map(self._pack, inputs)
             asked = calls.call_all_of(call, packed, most, has_digest=not self._has_codec)
         entry = await self._open(named, asked)
@@ -281,15 +260,12 @@ class Uses(abc.ABC):
 
     def _as_declared(self, job: object, outcome: object) -> Any:
         with checked(DepartureError):
-            keeps_text = not self._journal_edition
-            return as_declared(job, outcome, self._rules.edition, keeps_text=keeps_text)
+            return as_declared(job, outcome, keeps_text=self.keeps_text)
 
     async def _restart(self, named: Named, variables: object) -> None:
         with checked():
-            edition, keeps_text = form_of(self._job._wire, self._rules.edition)
-            plain = in_standard_form(
-                variables, edition, has_codec=self._has_codec, keeps_text=keeps_text
-            )
+            keeps_text = is_of_old_run(self._job._wire)
+            plain = in_standard_form(variables, has_codec=self._has_codec, keeps_text=keeps_text)
             restart = pb.RestartEntry(variables=dump_variables(self._coded(plain)))
         await self._open(named.renamed(RESTART.name), pb.NewEntry(restart=restart))
 
@@ -300,7 +276,7 @@ class Uses(abc.ABC):
             new = NewJob(job, variables, **options)
 
         async def enqueue(step: RunningStep) -> dict[str, str]:
-            with_id = calls.once(new, step.id, self._job.tenant_id, self._rules.edition)
+            with_id = calls.once(new, step.id, self._job.tenant_id, self._on_exhausted)
             return {"key": str(await self._start_run(with_id))}
 
         return int((await self._step(named, enqueue))["key"])

@@ -170,7 +170,7 @@ class SyncApi:
             resources: At least one.
             tenant_id: Tenant of the deployed resources. Since 8.3. A client that has a tenant sends it by default.
             only_changed: Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
-                This field belongs to Millrace, and has no effect below feature level 3.
+                This field belongs to Millrace.
         """
         return _run(self._inner.deploy_resource(resources, tenant_id=tenant_id, only_changed=only_changed))
 
@@ -425,7 +425,7 @@ class SyncApi:
             lease_token: The `jobLeaseToken` of the job.
             variables: An object. Names that it leaves out keep their values.
             in_step: They belong to the durable step that runs, and get their earlier values back when a step ends for
-                good. From feature level 5.
+                good.
         """
         return _run(self._inner.save_checkpoint(job_key, lease_token, variables, in_step=in_step))
 
@@ -877,13 +877,14 @@ class SyncApi:
         """Enqueues a job. The first job of a type deploys its process, which needs no permission to deploy.
 
         Errors: INVALID_ARGUMENT for a type or an option that is not valid; FAILED_PRECONDITION when a
-        deployed process has the id of the generated one, at the limit of types or ids, and below feature
-        level 3. A request id binds a job without an id to one partition. If every try has ended with the
-        reason NOT_WRITTEN, the next one may have a new request id, and so reach another partition.
+        deployed process has the id of the generated one, at the limit of types or ids, and when the type
+        fills the limit of failed runs. A request id binds a job without an id to one partition. If every
+        try has ended with the reason NOT_WRITTEN, the next one may have a new request id, and so reach
+        another partition.
 
         Args:
             type: The job type: 1 to 128 characters. Required.
-            variables: The input: an object. Default (empty): `{}`.
+            variables: The input: an object, at most 4,096,000 bytes. Default (empty): `{}`.
             tenant_id: Default: "<default>". A client that has a tenant sends it by default.
             request_id: Makes the command safe to repeat: a repeat gets the first response. Default: a random id for a call,
                 and for each item of a batch.
@@ -892,25 +893,22 @@ class SyncApi:
             keep_id: How long the id stays taken after the end of the run. Default (absent): 24 hours.
             delay: Time until workers get the job. Default: 0.
             debounce: Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
-                replaces its input and options, and the wait begins anew. Later, such a call starts a new run.
-                Default: 0, no debounce.
+                replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
+                run that follows it. Default: 0, no debounce.
             options: Default (absent): the defaults of all options.
             request_part: Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
-                tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
-                that an older gateway, which would ignore the field, refuses it.
-            if_exists: Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
-                debounce: the id then has one pending run, whose input, time and options the latest call sets.
+                tells them apart: 0 to 99. The gateway ignores an added 1000 or 2000. Default: 0.
+            if_exists: Needs an id. With a debounce, KEEP counts as AFTER.
             at: When workers get the job. A time in the past means now. With `delay`, the later time counts.
             tags: Runs can be found by them. Default (absent): none.
             sequence: Runs of a tenant with the same value, of any type, run one at a time in the order of their
-                confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
-            debounce_max: Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
-                with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+                confirmation. 1 to 200 characters. It can have an id, with KEEP or FAIL.
+            debounce_max: Further calls delay the job until at most so long after the first. Needs a debounce, except that
+                AFTER accepts 0.
             queue: The runs of a queue share a limit and a suspension, which are set as those of the job type
                 `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
             lasting_request: True: the cluster remembers the request id for 24 hours, together with the type, the id and the
-                sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
-                and not 1000.
+                sequence. It must be one that the caller keeps.
             caller_job_key: For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
                 disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
             caller_lease_token: The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
@@ -944,13 +942,13 @@ class SyncApi:
         operate its process; that of another instance, the permission to read.
 
         Errors: NOT_FOUND when the history has no such instance; UNIMPLEMENTED when the broker keeps no
-        history; FAILED_PRECONDITION when the history has missed the end, and for a running instance below
-        feature level 3.
+        history; FAILED_PRECONDITION when the history has missed the end.
 
         Args:
             process_instance_key: Key of the instance.
             wait: How long to wait while it runs. More than 50 s count as 50 s. Default: 0.
-            accepts_failed: True: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
+            accepts_failed: False: a failed run is refused with FAILED_PRECONDITION, as a gateway up to 4080aca02 also does if
+                the field is absent. Default: True.
             explain: True: a response with the state RUNNING has an `explanation`. That takes queries and up to 2 s more,
                 so set it only for the last call of a wait.
         """
@@ -1027,8 +1025,7 @@ class SyncApi:
         offset: int | None = None,
         outputs: Sequence[EmittedOutput] = (),
     ) -> None:
-        """Adds output to the run or process instance of a job. A repeated call adds nothing. From feature
-        level 5.
+        """Adds output to the run or process instance of a job. A repeated call adds nothing.
 
         Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
         INVALID_ARGUMENT without a lease token, or past a limit.
@@ -1229,8 +1226,7 @@ class SyncApi:
         input: Record | None = None,
         if_states: Sequence[RunState] = (),
     ) -> RetryRunWithResponse:
-        """Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
-        own so that an older gateway refuses it.
+        """Does RetryRun with a new input, or only from given states.
 
         Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
         run is waiting, running, sleeping or being undone.
@@ -1249,7 +1245,7 @@ class SyncApi:
         ref: RunRef,
     ) -> DeleteRunResponse:
         """Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
-        stays taken as long as it would have. From feature level 5.
+        stays taken as long as it would have.
 
         Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
 
@@ -1275,7 +1271,7 @@ class SyncApi:
             page_token: The `next_page_token` of the last response. Default (empty): the first page.
             changed_since: Only runs whose `changed_at` is at least this.
             with_data: True: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
-                least one run. An older gateway returns runs without an input.
+                least one run.
         """
         return _run(self._inner.list_runs(filter=filter, page_size=page_size, page_token=page_token, changed_since=changed_since, with_data=with_data))
 
@@ -1362,7 +1358,7 @@ class SyncApi:
         page_size: int | None = None,
     ) -> DeleteRunsResponse:
         """Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
-        next page. From feature level 5.
+        next page.
 
         Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
 
@@ -1405,9 +1401,8 @@ class SyncApi:
             request_id: Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch.
             or_enqueue: Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
                 are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
-            name_under_edition: The name, from a caller with an edition: a run that has ended as failed then takes the message for
-                its retry, and `or_enqueue` starts none. From feature level 5. It replaces `name`, so that an older
-                gateway refuses the call.
+            name_under_edition: The same as `name`, and in its place. Gateways up to 4080aca02 let only such a message reach a
+                failed run.
         """
         return _run(self._inner.send_to_run(ref, name, data=data, request_id=request_id, or_enqueue=or_enqueue, name_under_edition=name_under_edition))
 
@@ -1543,7 +1538,6 @@ class SyncApi:
             from_: The beginning of the span, included.
             to: Its end, included. Times in the future are left out.
             from_is_date: `from_` stands for its date in UTC, and the span begins with that day in the zone of the schedule.
-                Below feature level 4, `from_` counts as it is.
             to_is_date: The same for `to` and the end of its day.
         """
         return _run(self._inner.backfill_schedule(id, from_, to, tenant_id=tenant_id, from_is_date=from_is_date, to_is_date=to_is_date))
@@ -2489,7 +2483,7 @@ class SyncApi:
     ) -> Iterator[RunEvent]:
         """Streams the output, the state and the progress of a run, and ends with the run. Each output comes
         once and in order. Of states and progress the present ones come, so a short one can be left out. A
-        key may also be that of a process instance. It needs the permission to read. From feature level 5.
+        key may also be that of a process instance. It needs the permission to read.
 
         Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
 
@@ -2504,7 +2498,7 @@ class SyncApi:
         after: str | None = None,
     ) -> Iterator[RunChange]:
         """Streams the matching runs that have not ended, and then each one whose state, attempt or progress
-        changes. A short state can be left out. It needs the permission to read. From feature level 5.
+        changes. A short state can be left out. It needs the permission to read.
 
         It reconnects, and continues where it was.
         """

@@ -201,7 +201,7 @@ class SyncCommands:
         `run` is a run as any call has returned it, or the key of any instance. The wait outlasts
         an outage. Raises FAILED_PRECONDITION with `incident` or `failure_message`, ABORTED after a
         cancellation, DEADLINE_EXCEEDED with the cause after `timeout`, and NOT_FOUND if the history
-        does not have it. Under the edition, a result that does not fit is MALFORMED_ANSWER.
+        does not have it. A result that does not fit is MALFORMED_ANSWER.
         """
         return _run(self._inner.result(run, timeout=timeout))
 
@@ -336,7 +336,7 @@ class SyncRuns:
         Unless a run with the `RunId` is open, one is started with the input `or_enqueue`. After an
         unknown outcome the call is repeated, and adds no second message; nor does a later call with
         the same `request_id`. Raises NOT_FOUND, or FAILED_PRECONDITION for a full mailbox.
-        Under the edition, a run that has ended as failed takes the message for its retry.
+        A run that has ended as failed takes the message for its retry.
         """
         return _run(self._inner.send(run, name, data, or_enqueue=or_enqueue, request_id=request_id))
 

@@ -1,7 +1,5 @@
 """Sends gRPC calls over blocking sockets. `Connection` decides when they are repeated."""
 
-from __future__ import annotations
-
 import base64
 import concurrent.futures
 import contextlib
@@ -20,11 +18,9 @@ from millrace._connection import (
     CONNECT_TIMEOUT,
     MESSAGE_BYTES_MAX,
     USER_AGENT,
-    A,
     Connection,
     Metadata,
     Method,
-    Q,
     no_authorization,
     unreachable,
 )
@@ -37,6 +33,8 @@ from millrace.errors import MillraceError, code_name, from_status, invalid_argum
 if TYPE_CHECKING:
     import ssl
     from collections.abc import AsyncGenerator, Iterator
+
+    from google.protobuf.message import Message
 
     from millrace.settings import Gateway, Settings
 
@@ -114,11 +112,15 @@ class BlockingConnection(Connection):
         super().__init__(settings)
         self._pool = _Pool(settings)
 
-    async def call(self, method: Method[Q, A], request: Q, **options: Any) -> A:
+    async def call[Q: Message, A: Message](
+        self, method: Method[Q, A], request: Q, **options: Any
+    ) -> A:
         """Send a command as `Connection.call` does, in any process."""
         return await self._repeat(method, request, **options)
 
-    async def responses(self, method: Method[Q, A], request: Q) -> AsyncGenerator[A]:
+    async def responses[Q: Message, A: Message](
+        self, method: Method[Q, A], request: Q
+    ) -> AsyncGenerator[A]:
         """Give the responses of a stream, which has a connection of its own."""
         self._check_open()
         metadata, body = await self._metadata(self.settings.deadline), _framed(request)
@@ -156,7 +158,9 @@ class BlockingConnection(Connection):
             raise invalid_argument("Expected an authorization of printable ASCII, on one line")
         return (("authorization", text.strip()),)
 
-    async def _attempt(self, method: Method[Q, A], request: Q, limit: float, *, is_long: bool) -> A:
+    async def _attempt[Q: Message, A: Message](
+        self, method: Method[Q, A], request: Q, limit: float, *, is_long: bool
+    ) -> A:
         self._check_open()
         until = time.monotonic() + limit
         send = functools.partial(self._send, method, request, until)
@@ -168,7 +172,9 @@ class BlockingConnection(Connection):
             pool = self._pool = _Pool(self.settings)
         return pool
 
-    async def _send(self, method: Method[Q, A], request: Q, until: float, metadata: Metadata) -> A:
+    async def _send[Q: Message, A: Message](
+        self, method: Method[Q, A], request: Q, until: float, metadata: Metadata
+    ) -> A:
         pool, body = self._own_pool(), _framed(request)
         gateway, link = pool.take(until)
         is_kept = False
@@ -267,7 +273,7 @@ def _error_of(response: Response) -> MillraceError | None:
     return from_status(code_name(int(status)), reason, details)
 
 
-def _message_of(method: Method[Q, A], body: bytearray) -> A:
+def _message_of[Q: Message, A: Message](method: Method[Q, A], body: bytearray) -> A:
     prefix, message = body[:_PREFIX_BYTES], bytes(body[_PREFIX_BYTES:])
     if prefix == len(message).to_bytes(_PREFIX_BYTES, "big"):
         with contextlib.suppress(DecodeError):

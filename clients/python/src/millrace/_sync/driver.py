@@ -3,8 +3,6 @@
 Over a blocking connection, such a coroutine never suspends: its first step is also its last.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """HPACK (RFC 7541) without a dynamic table, so that equal blocks are converted only once."""
 
-from __future__ import annotations
-
 import functools
 
 Fields = tuple[tuple[str, str], ...]

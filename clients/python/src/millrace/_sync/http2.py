@@ -4,8 +4,6 @@ gRPC's own library has native threads, which block gevent and do not survive a f
 the standard library cooperates with every server.
 """
 
-from __future__ import annotations
-
 import socket
 import ssl
 import struct

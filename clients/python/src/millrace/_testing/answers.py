@@ -1,7 +1,5 @@
 """What a test answers in place of a broker."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
@@ -16,7 +14,6 @@ from millrace.errors import BpmnError
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from millrace._edition import Edition
     from millrace.jobs import NewJob
     from millrace.steps import Message
 
@@ -29,7 +26,6 @@ class Answers:
     on_call: Callable[[str, dict[str, Any]], object] | None
     on_enqueue: Callable[[NewJob], object] | None
     messages: list[Message]
-    journal_edition: Edition | None = None
     fan_outs: list[list[pb.JournalEntry]] = field(default_factory=list)
     _last_key: int = 1
 
@@ -66,11 +62,11 @@ class Answers:
         return settled if settled.value else None
 
     def _text_of(self, value: object) -> str:
-        return entries.value_text(in_standard_form(value, self.journal_edition))
+        return entries.value_text(in_standard_form(value))
 
     def _call(self, call: pb.CallEntry, variables: str, *, catches: bool) -> pb.JournalEntry:
         assert self.on_call is not None
-        target = call.job_type or call.newer_job_type or call.process_id
+        target = call.job_type or call.process_id
         try:
             result = self.on_call(target, load_variables(variables))
         except Exception as error:
@@ -80,8 +76,8 @@ class Answers:
             if not isinstance(error, BpmnError | TimeoutError):
                 failed.failure.type = "Failed"
             return pb.JournalEntry(kind=CALL, value=failed.value, failure=failed.failure)
-        if self.journal_edition and not call.process_id:
-            result = as_stored(result, self.journal_edition)
+        if not call.process_id:
+            result = as_stored(result)
         return pb.JournalEntry(kind=CALL, value=self._text_of(result))
 
 

@@ -1,7 +1,5 @@
 """Gives one job to the runner of a real worker, whose calls go to a stand-in."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

@@ -1,7 +1,5 @@
 """Waits for idle workers, but not for a handler that a test blocks on purpose."""
 
-from __future__ import annotations
-
 import time
 from typing import TYPE_CHECKING
 

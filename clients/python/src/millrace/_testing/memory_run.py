@@ -1,7 +1,5 @@
 """The broker's side of one run, in memory, for `run_handler`."""
 
-from __future__ import annotations
-
 import copy
 import time
 from datetime import UTC, datetime
@@ -10,6 +8,7 @@ from typing import TYPE_CHECKING, Any, get_args
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._contract.millrace.v1 import attempts_pb2, jobs_pb2
 from millrace._contract.millrace.v1 import journal_pb2 as pb
+from millrace._format import FORMAT
 from millrace._json import JOB_ID_HEADER, dump_variables, load_variables
 from millrace._numbers import read_exactly
 from millrace._results import as_declared
@@ -27,7 +26,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from millrace._connection import Method
-    from millrace._edition import Edition
     from millrace._steps.names import EntryId
     from millrace._testing.answers import Answers
 
@@ -53,11 +51,9 @@ class MemoryRun:
         """It ends the run once the steps are undone."""
         self._end: BaseException | None = None
 
-    async def result_of(
-        self, handler: Callable[..., Any], job: object, edition: Edition | None, *, is_strict: bool
-    ) -> Any:
+    async def result_of(self, handler: Callable[..., Any], job: object) -> Any:
         """Deliver the job until it has ended."""
-        rules = StepRules(is_strict=is_strict, replays_each_step=True, edition=edition)
+        rules = StepRules(replays_each_step=True)
         attempt, enqueued_ms = attempts(handler, None), self._now_ms
         for _ in range(_DELIVERIES_MAX):
             wire = ActivatedJob(key=1, type="test", retries=1, jobLeaseToken="test")
@@ -69,7 +65,7 @@ class MemoryRun:
                     load_variables(self._variables) | self._step_checkpoint
                 )
             self._journal.ClearField("open")
-            if self._journal.edition and not self._journal.undoing:
+            if not self._journal.undoing:
                 self._journal.open.entries.extend(unanswered(self._entries[x]) for x in self._open)
             wire.customHeaders = headers_of(self._journal, {JOB_ID_HEADER: str(self._job_id)})
             outcome = await outcome_of(self, wire, attempt, rules=rules, read_number=read_exactly)
@@ -78,7 +74,7 @@ class MemoryRun:
             if isinstance(outcome, HandedOver):
                 return {}
             if isinstance(outcome, Completed):
-                return as_declared(job, load_variables(outcome.variables), edition)
+                return as_declared(job, load_variables(outcome.variables))
             if isinstance(outcome, Failed | ErrorThrown):
                 self._fail(outcome)
         raise NonRetryableError(
@@ -124,8 +120,7 @@ class MemoryRun:
             self._end = NonRetryableError(request.hand_back)
             return pb.WriteJournalResponse(parked=True)
         for entry in request.entries:
-            if entry.edition:
-                self._journal.edition = entry.edition
+            self._journal.edition = FORMAT
             if entry.HasField("restart"):
                 self._decided.clear()
                 self._variables, self._job_id = entry.restart.variables, self._job_id + 1
@@ -141,7 +136,7 @@ class MemoryRun:
             self._add(entry)
         self._settle_due()
         if (settled := self._journal.settled[request.known :]) or not request.park:
-            return pb.WriteJournalResponse(settled=settled, edition=self._journal.edition)
+            return pb.WriteJournalResponse(settled=settled)
         if not (ends := [end for end in self._open.values() if end is not None]):
             latest = self._entries[next(reversed(self._open))]
             raise NonRetryableError(missing_answer(latest, "run_handler"))
@@ -202,7 +197,7 @@ def _job_of(request: jobs_pb2.EnqueueJobRequest) -> NewJob:
         debounce=request.debounce_ms / 1_000 or None,
         keep_id=request.keep_id_ms / 1_000 if request.HasField("keep_id_ms") else None,
         tenant_id=request.tenant_id or None,
-        on_exhausted="fail" if tries.fail_when_exhausted else None,
+        on_exhausted="fail" if tries.fail_when_exhausted else "incident",
         if_exists=(None, *get_args(IfExists))[request.if_exists],
         max_debounce=request.debounce_max_ms / 1_000 or None,
         keep_completed=tries.keep_completed_ms / 1_000

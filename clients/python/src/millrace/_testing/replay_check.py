@@ -1,7 +1,5 @@
 """Replays the journals of open runs without any effect, for `check_replay`."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from typing import TYPE_CHECKING, Any
@@ -21,7 +19,6 @@ from millrace.jobs import JobOptions, definition_of
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Callable
 
-    from millrace._numbers import ReadNumber
     from millrace.client import Client
     from millrace.job import Job
     from millrace.jobs import JobDefinition
@@ -105,19 +102,23 @@ async def problem_of(
     client: Client,
     handler: Callable[..., Any],
     wire: ActivatedJob,
-    read_number: ReadNumber,
     limit: float,
 ) -> str | None:
-    """Return why a strict worker would stop this job. The replay has `limit` seconds."""
+    """Return why a worker would stop this job. The replay has `limit` seconds."""
 
     async def attempt(job: Job[Any]) -> None:
         # How it ends behind its journal is no departure, and a codec must store nothing.
         with contextlib.suppress(Exception):
             await attempts(handler, None)(job)
 
-    rules = StepRules(is_strict=True, only_checks=True, edition=client._edition)
+    rules = StepRules(only_checks=True)
     replay = outcome_of(
-        _ReadOnly(client), wire, attempt, rules=rules, read_number=read_number, codec=client._codec
+        _ReadOnly(client),
+        wire,
+        attempt,
+        rules=rules,
+        read_number=client._read_number,
+        codec=client._codec,
     )
     try:
         outcome = await asyncio.wait_for(replay, limit)

@@ -1,7 +1,5 @@
 """Handlers that still run although their attempt has ended."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import weakref

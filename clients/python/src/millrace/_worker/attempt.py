@@ -1,7 +1,5 @@
 """One run of a handler for a job. It ends once, by the rules of the worker protocol."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import copy
@@ -12,8 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._json import JOURNAL_HEADER
 from millrace._loops import in_loop, running_loop
-from millrace._standard_form import Form, form_of
-from millrace._steps.machine import Machine, machine_of, rules_of
+from millrace._steps.machine import HandlerScope
 from millrace._worker.failures import deciding
 from millrace._worker.handlers import is_async, resolved
 from millrace._worker.held import Phase
@@ -28,6 +25,7 @@ from millrace.job import Job
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
+    from millrace._steps.operations import Operations
     from millrace._steps.uses import Uses
     from millrace._worker.held import HeldJob
     from millrace.job import LostReason
@@ -48,7 +46,7 @@ class Attempt:
         "_is_abandoned",
         "_is_over",
         "_reason",
-        "_rules",
+        "_scope",
         "_steps",
         "_thread",
         "_timeout",
@@ -68,8 +66,8 @@ class Attempt:
         """The task of a handler that has a time-out."""
         self._is_over = False
         self._is_abandoned = False
-        self._steps: Machine | None = None
-        self._rules = rules_of(held)
+        self._steps: Operations | None = None
+        self._scope = HandlerScope()
 
     @property
     def lost(self) -> LostReason | None:
@@ -98,9 +96,8 @@ class Attempt:
     def progress(self, variables: object) -> None:
         """Save a checkpoint, unless it could overwrite one of a later attempt."""
         is_latest = not self._is_over or (self._reason is not None and self._held.current is self)
-        if not is_latest or self._held.job_type.steps.only_checks:
-            return
-        if self._steps is None or self._steps.admits_checkpoint(variables):
+        is_admitted = is_latest and (self._steps is None or self._steps.admits_checkpoint())
+        if is_admitted and not self._held.job_type.steps.only_checks:
             self._held.progress(variables)
 
     @property
@@ -119,8 +116,8 @@ class Attempt:
             if self._steps is None:
                 if self._is_over or self._reason is not None:
                     raise asyncio.CancelledError
-                self._steps = machine_of(self._rules, self._held, job)
-            return self._steps.uses
+                self._steps = self._scope.machine(self._held, job)
+            return self._steps
 
     def report(self, done: int, of: int | None, message: str) -> None:
         """Show the progress of the job. Any thread may call this."""
@@ -204,7 +201,7 @@ class Attempt:
         self._end(None)
         return result
 
-    def _steps_to_end(self, job: Job[Any]) -> Machine | None:
+    def _steps_to_end(self, job: Job[Any]) -> Operations | None:
         """Return the steps. A handler that has made none may still owe undos."""
         if (
             self._steps is None
@@ -215,10 +212,10 @@ class Attempt:
         return self._steps
 
     async def _in_task(self, call: Callable[..., Any], *arguments: object) -> Any:
-        with self._rules:
+        with self._scope:
             return await resolved(call, *arguments)
 
-    async def _end_steps(self, steps: Machine, error: BaseException | None) -> None:
+    async def _end_steps(self, steps: Operations, error: BaseException | None) -> None:
         left = max(0, self._timeout_at - self._held.runner.now())
         await steps.end(error, None if self._timeout is None else left, STOP_MAX)
 
@@ -236,7 +233,7 @@ class Attempt:
             return await self._watch(self._apart)
         was_lost = self._held.lost is not None
         try:
-            with self._rules:
+            with self._scope:
                 return await resolved(handler, job)
         finally:
             # The cancellation of the job's task has gone through the handler.
@@ -311,12 +308,6 @@ class Attempt:
                 self._reason = "timeout"
 
 
-def input_form(job: Job[Any]) -> Form:
-    """Return that of the variables of a job that an attempt has."""
-    attempt: Attempt = job._lease  # type: ignore[assignment]
-    return form_of(job._wire, attempt._held.job_type.steps.edition)
-
-
 def attempts(
     handler: Callable[..., Any], timeout: float | None
 ) -> Callable[[Job[Any]], Awaitable[Any]]:
@@ -325,7 +316,7 @@ def attempts(
     parameters = parameters_of(handler)
 
     def with_models(job: Job[Any]) -> Any:
-        return handler(*parameters.arguments(job, input_form(job)))
+        return handler(*parameters.arguments(job))
 
     call = with_models if any(parameters.models) else handler
     needed = parameters.variables

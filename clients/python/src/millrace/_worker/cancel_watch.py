@@ -4,8 +4,6 @@ The broker frees the slot of a limit at once, so a handler that learned of it on
 renewal would run beside the next job.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Writes the checkpoints of one job, in their order and before its outcome."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from typing import TYPE_CHECKING, Any
@@ -42,8 +40,6 @@ class Checkpoints:
         self._waiting: dict[bool, dict[str, Any]] = {}
         """Those of a step are kept apart, under True."""
         self._writing: asyncio.Task[None] | None = None
-        self._is_offered = True
-        """False: the gateway gives lease tokens, but has no service for attempts."""
 
     def add(self, text: str, *, in_step: bool = False) -> None:
         """Write these variables, a JSON object, after the earlier ones."""
@@ -75,19 +71,18 @@ class Checkpoints:
         while self._waiting and held.runner.now() < held.deadline:
             in_step, wire = next(iter(self._waiting)), held.wire
             variables = self._waiting.pop(in_step)
-            is_fenced = bool(wire.jobLeaseToken) and self._is_offered
+            is_fenced = bool(wire.jobLeaseToken)
             try:
                 codec = held.codec
                 written = variables if codec is None else await codec.encode_packed(variables)
                 await self._send(dump_variables(written), is_fenced=is_fenced, in_step=in_step)
             except MillraceError as error:
-                if not is_fenced or error.code not in {"NOT_FOUND", "UNIMPLEMENTED"}:
+                if not is_fenced or error.code != "NOT_FOUND":
                     log_failure(held, error)
-                elif error.code == "NOT_FOUND" and wire is held.wire:
+                elif wire is held.wire:
                     held.runner.lose(held, "gone")
                 else:
-                    # Write them again: the other way, or with the token that has come meanwhile.
-                    self._is_offered = error.code != "UNIMPLEMENTED"
+                    # Write them again, with the token that has come meanwhile.
                     self._waiting[in_step] = variables | self._waiting.get(in_step, {})
 
     async def _send(self, variables: str, *, is_fenced: bool, in_step: bool) -> None:

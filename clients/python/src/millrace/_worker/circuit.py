@@ -1,12 +1,11 @@
 """The circuit breaker: jobs keep their attempts while their handler keeps failing."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections import deque
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Literal
+from typing import Literal
+lazy from collections.abc import Callable
 
 from millrace._json import ATTEMPT_HEADER, broker_header
 from millrace._time import Duration, milliseconds, seconds
@@ -15,12 +14,8 @@ from millrace._worker.failures import deciding
 from millrace._worker.log import event, logger
 from millrace._worker.outcome import Failed, GivenBack, Postponed
 from millrace.errors import MillraceError, RetryableError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from millrace._worker.gate import Gate
-    from millrace._worker.held import HeldJob
+lazy from millrace._worker.gate import Gate
+lazy from millrace._worker.held import HeldJob
 
 CircuitState = Literal["closed", "open", "half-open"]
 """`closed`: all jobs run; `open`: none; `half-open`: one, as a trial."""

@@ -1,7 +1,5 @@
 """Tells bad jobs from a broken service, by the rule of docs/reference/circuit-breaker.md."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 _REMEMBERED_JOBS_MAX = 10_000

@@ -1,7 +1,5 @@
 """What the sources of jobs have in common."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any

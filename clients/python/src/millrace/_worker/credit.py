@@ -1,7 +1,5 @@
 """The credits of a worker. Each is the permission to send it one job."""
 
-from __future__ import annotations
-
 import asyncio
 import heapq
 from typing import TYPE_CHECKING

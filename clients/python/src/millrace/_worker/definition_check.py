@@ -1,7 +1,5 @@
 """Warns when a run has other options than the job definition of its task."""
 
-from __future__ import annotations
-
 import logging
 from typing import TYPE_CHECKING, Any
 
@@ -19,7 +17,7 @@ _MESSAGE = (
 
 def check_definition(definition: JobOptions, wire: ActivatedJob, reported: set[str]) -> None:
     """Warn of each differing option that is not in `reported`, and add it there."""
-    # The job of a process lacks the field, and so does any job of an older broker.
+    # The job of a process lacks the field.
     if not wire.HasField("runFailsWhenExhausted"):
         return
     on_exhausted = "fail" if wire.runFailsWhenExhausted else "incident"

@@ -4,8 +4,6 @@ Django keeps connections by thread, and checks and closes them only around a req
 imports Django, so programs without it pay nothing.
 """
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import contextlib
@@ -177,8 +175,6 @@ def _connections() -> list[Any]:
         return []
     try:
         return list(database.connections.all(initialized_only=True))
-    except TypeError:  # Django has the option since 4.1.
-        return list(database.connections.all())
     except Exception:  # Django has no settings.
         return []
 

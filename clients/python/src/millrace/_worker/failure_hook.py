@@ -1,7 +1,5 @@
 """Calls the worker's option `on_failure`."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """Finds the error that counts in an exception group, such as that of `asyncio.TaskGroup`."""
 
-from __future__ import annotations
-
 from millrace.errors import BpmnError, RetryableError
 
 

@@ -1,7 +1,5 @@
 """Whether the jobs of one type are wanted. A pause or an open circuit keeps them at the broker."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING, Literal

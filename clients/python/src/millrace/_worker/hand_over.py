@@ -1,7 +1,5 @@
 """Prepares a job that another program will end."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Calls a handler, awaits what it promises, and keeps its faults inside its job."""
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import inspect

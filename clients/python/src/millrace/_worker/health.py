@@ -1,7 +1,5 @@
 """Whether the cluster answers. After a failure, one caller probes it for all."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

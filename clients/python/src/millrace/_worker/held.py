@@ -1,7 +1,5 @@
 """What a worker knows of a job type, and of a job that it holds."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 import random
@@ -9,7 +7,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
-from millrace._edition import LATEST_EDITION
+from millrace._format import FORMAT
 from millrace._json import ATTEMPT_HEADER, BACKOFF_HEADER, broker_header
 from millrace._loops import in_loop
 from millrace._steps.names import CUT_OFF_SUFFIX
@@ -79,7 +77,7 @@ class JobType:
         """The headers with which polls and push streams ask for lease tokens."""
         return (
             ("millrace-lost-leases-max", str(self.lost_leases_max)),
-            ("millrace-journal-edition", str(LATEST_EDITION)),
+            ("millrace-journal-edition", str(FORMAT)),
         )
 
 

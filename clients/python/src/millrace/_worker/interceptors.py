@@ -1,7 +1,5 @@
 """Runs interceptors. One that calls the next step again begins a new attempt."""
 
-from __future__ import annotations
-
 import copy
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Carries the messages of a job stream by long polls or push, without a bidirectional stream."""
 
-from __future__ import annotations
-
 import asyncio
 import uuid
 from typing import TYPE_CHECKING

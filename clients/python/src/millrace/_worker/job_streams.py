@@ -1,14 +1,12 @@
 """The job stream of Millrace, kept open, with a subscription for each job type."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging
 from typing import TYPE_CHECKING, Literal
 
 from millrace._contract.millrace.v1 import job_stream_pb2 as pb
-from millrace._edition import LATEST_EDITION
+from millrace._format import FORMAT
 from millrace._time import Backoff
 from millrace._worker.context import OPEN_FOR_LONG, STABLE_MIN, together
 from millrace._worker.job_session import JobSession
@@ -152,9 +150,7 @@ class _Subscription:
             lease_ms=round(job_type.lease * 1_000),
             fetch_variables=job_type.fetch,
             tenant_ids=job_type.tenant_ids,
-            attempts=pb.AttemptRules(
-                lost_leases_max=job_type.lost_leases_max, edition=LATEST_EDITION
-            ),
+            attempts=pb.AttemptRules(lost_leases_max=job_type.lost_leases_max, edition=FORMAT),
         )
         if pool is not None:
             self.request.pool.limited = job_type.credits.max < job_type.credits.pool.max

@@ -1,7 +1,5 @@
 """Log events of the worker: a fixed message, a code, and fields."""
 
-from __future__ import annotations
-
 import logging
 import time
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Counts of what a worker does."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 

@@ -1,7 +1,5 @@
 """Ends polls and push streams. A job that is sent to a cancelled call stays leased to nobody."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import contextmanager
 from typing import TYPE_CHECKING

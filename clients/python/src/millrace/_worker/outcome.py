@@ -1,7 +1,5 @@
 """How a job ends. Each outcome can be sent over the job stream, and as a call of its own."""
 
-from __future__ import annotations
-
 import traceback
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
@@ -10,10 +8,10 @@ from millrace._contract.gateway import gateway_pb2 as gateway
 from millrace._contract.millrace.v1 import job_stream_pb2 as pb
 from millrace._json import dump_variables
 from millrace._results import as_stored
-from millrace._standard_form import edition_of_run, for_run
+from millrace._standard_form import for_run, is_of_old_run
 from millrace._time import milliseconds
 from millrace._unopened import NeedsCodec
-from millrace._values import is_record
+from millrace._values import as_variables, is_record
 from millrace._worker.failures import deciding, members
 from millrace.client import COMPLETE_JOB
 from millrace.errors import BpmnError, MillraceError, RetryableError, _unfit
@@ -272,12 +270,12 @@ def named(result: object, held: HeldJob) -> object:
         return for_run(result, held) if type(result) is dict else result
     if isinstance(result, NeedsCodec):  # Only its content says whether it needs a name.
         raise result._refusal()
-    job, edition, result = held.wire, held.job_type.steps.edition, for_run(result, held)
+    job, result = held.wire, for_run(result, held)
     is_run = job.elementId == "job" and job.bpmnProcessId.startswith("job.")
-    # The caller of a run without the edition may have a released SDK, which knows no record.
-    return (
-        as_stored(result, edition if edition_of_run(job, edition) else None) if is_run else result
-    )
+    if not is_run:
+        return result
+    # The caller of a run of format 0 may have an old SDK, which knows no record of the kind.
+    return as_variables(result) if is_of_old_run(job) else as_stored(result)
 
 
 def of_result(result: object) -> Outcome:

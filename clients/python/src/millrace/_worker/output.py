@@ -1,7 +1,5 @@
 """Sends what the handler of one job emits: docs/reference/worker-protocol.md, "Output"."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import contextvars
@@ -37,10 +35,7 @@ _BATCH_BYTES_MAX = 256 * 1024
 """Limits one call. With a full call queued, `emit` waits."""
 _CALL_MAX = 10.0
 """Longest time of a call, in seconds."""
-_NO_OUTPUT = (
-    "Expected a Millrace broker at feature level 5 for job.emit. Upgrade the brokers, and run "
-    "'millrace admin finalize'"
-)
+_NO_OUTPUT = "Expected a Millrace broker for job.emit, but this one keeps no output"
 
 current_try: contextvars.ContextVar[RunningStep | None] = contextvars.ContextVar(
     "current_try", default=None

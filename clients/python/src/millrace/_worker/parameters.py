@@ -1,21 +1,18 @@
 """Reads from the signature of a handler whether it wants the job, a model of its input, or both."""
 
-from __future__ import annotations
-
 import inspect
 from annotationlib import Format
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any, ForwardRef, get_args, get_origin
 
 from millrace._models import MisfitError, model_classes, to_model, variables_of
+from millrace._standard_form import is_of_old_run
 from millrace._standard_input import from_standard_form
 from millrace.errors import NonRetryableError, _unfit
 from millrace.job import Job
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
-
-    from millrace._standard_form import Form
 
 
 @dataclass(frozen=True)
@@ -32,11 +29,12 @@ class Parameters:
         """The names that the models read."""
         return {name for kind in self.models if kind for name in variables_of(kind)}
 
-    def arguments(self, job: Job[Any], form: Form) -> list[object]:
+    def arguments(self, job: Job[Any]) -> list[object]:
         """Raise NonRetryableError, since another attempt would have the same input."""
 
         def model_of(kind: type) -> object:
-            return to_model(kind, from_standard_form(kind, job.variables, form))
+            keeps_text = is_of_old_run(job._wire)
+            return to_model(kind, from_standard_form(kind, job.variables, keeps_text=keeps_text))
 
         try:
             return [job if kind is None else model_of(kind) for kind in self.models]

@@ -1,7 +1,5 @@
 """Polls: the source that every broker offers."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from typing import TYPE_CHECKING, NamedTuple

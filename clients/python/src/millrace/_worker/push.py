@@ -1,7 +1,5 @@
 """Zeebe's job stream. It knows no credits, so the worker reads only while it has some."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from typing import TYPE_CHECKING

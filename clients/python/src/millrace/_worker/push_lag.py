@@ -4,8 +4,6 @@ Nobody renews those leases: their tokens would be out of date, and their lost le
 incidents.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Whether a worker can get jobs, and an HTTP server that tells a probe."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """Sends the progress and the log lines of one job to the broker."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import threading

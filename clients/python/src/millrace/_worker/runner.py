@@ -1,7 +1,5 @@
 """Runs each job from its arrival until its outcome is settled."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging
@@ -359,7 +357,7 @@ class Runner:
                     await asyncio.sleep(0)
             cancelled = RuntimeError("The handler did not end, because something was cancelled")
             return of_error(cancelled, held.wire.retries, held.backoff)
-        except (KeyboardInterrupt, GeneratorExit):
+        except KeyboardInterrupt, GeneratorExit:
             raise
         except BaseException as error:
             return of_error(error, held.wire.retries, held.backoff)
@@ -431,7 +429,7 @@ class Runner:
 
             stream.report(wire, outcome, answered)
             code, reason = await asyncio.wait_for(result, limit)
-        except asyncio.TimeoutError as error:
+        except TimeoutError as error:
             raise MillraceError("DEADLINE_EXCEEDED", f"No result within {limit} s") from error
         if code != "OK":
             raise MillraceError(code, reason)

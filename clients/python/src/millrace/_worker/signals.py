@@ -1,7 +1,5 @@
 """The signals that stop all workers of a process. A forked child does not inherit their handler."""
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import contextlib

@@ -4,8 +4,6 @@ Credits alone do that until a staying handler lends its own: when it goes on, th
 have that credit, or have sent a job for it.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from typing import TYPE_CHECKING

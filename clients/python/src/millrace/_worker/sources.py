@@ -1,7 +1,5 @@
 """Chooses where the jobs come from."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math

@@ -1,7 +1,5 @@
 """The signal by which something is asked to stop."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import contextmanager
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """One job stream of `millrace.v1`: it brings jobs against credits and takes outcomes in batches."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Callable
@@ -178,7 +176,7 @@ class JobStream:
         read = self._call.read
         try:
             message = await asyncio.wait_for(read(), _FIRST_MESSAGE_TIMEOUT)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             self.is_silent = True
             raise MillraceError(
                 "UNAVAILABLE", f"Expected a message within {_FIRST_MESSAGE_TIMEOUT} s"
@@ -258,7 +256,7 @@ class JobStream:
                 for request in self._next_requests():
                     await write(request)
             await self._call.done_writing()
-        except (grpc.aio.AioRpcError, asyncio.InvalidStateError):
+        except grpc.aio.AioRpcError, asyncio.InvalidStateError:
             return  # The reader learns why the stream has ended.
         except Exception as error:
             # A stream without a writer would stay open and answer no job.

@@ -1,7 +1,5 @@
 """The credits that a job stream keeps at the broker: for one subscription, or in its pool."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import TYPE_CHECKING
 

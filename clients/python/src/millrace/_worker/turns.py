@@ -4,8 +4,6 @@ Such a handler blocks the event loop. Without breaks, commands and lease renewal
 would wait until the last handler has ended.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 _BUSY_MAX = 0.1

@@ -1,7 +1,5 @@
 """Commands for jobs that the worker does not hold. Each is tried once, and needs no credit."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

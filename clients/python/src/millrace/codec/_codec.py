@@ -1,8 +1,7 @@
 """The codec that a client and a worker take."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy from collections.abc import Mapping
 
 from millrace._json import dump_variables
 from millrace._numbers import read_exactly
@@ -15,13 +14,9 @@ from millrace.codec._pack import pack
 from millrace.codec._reader import Reader
 from millrace.codec._session import Session
 from millrace.codec._texts import open_texts
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from millrace._numbers import ReadNumber
-    from millrace._values import Record
-    from millrace.codec._jobs import Handler
+lazy from millrace._numbers import ReadNumber
+lazy from millrace._values import Record
+lazy from millrace.codec._jobs import Handler
 
 
 class Codec:

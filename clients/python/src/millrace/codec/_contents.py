@@ -1,20 +1,15 @@
 """Turns payloads into the fields of envelopes and back, with the stores and AES-256-GCM."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import hmac
 import os
-from typing import TYPE_CHECKING
 
 from millrace.codec._envelope import CONTENT_BYTES_MAX, KEY_BYTES, KEY_ID, MEMBER, Fields, matches
 from millrace.codec._errors import CodecError, asking
 from millrace.codec._folders import FolderKeys
-
-if TYPE_CHECKING:
-    from millrace.codec._marks import Owner
-    from millrace.codec._options import Encrypt, KeyStore, ObjectStore, Offload, SubjectKey
+lazy from millrace.codec._marks import Owner
+lazy from millrace.codec._options import Encrypt, KeyStore, ObjectStore, Offload, SubjectKey
 
 _NONCE_BYTES = 12
 

@@ -1,15 +1,11 @@
 """See "Variables that are encoded already" in docs/reference/codec-format.md."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from millrace.codec._envelope import MEMBER, Fields, escaped, fields_of, unescaped
 from millrace.codec._errors import CodecError
 from millrace.codec._warning import warn_once
-
-if TYPE_CHECKING:
-    from millrace.codec._subjects import Subjects
+lazy from millrace.codec._subjects import Subjects
 
 _PACKED_MEMBER = escaped(MEMBER)
 

@@ -1,22 +1,16 @@
 """Keeps sealed values out of names. See "Names of steps" in docs/reference/codec-format.md."""
 
-from __future__ import annotations
-
 import json
 import os
-from typing import TYPE_CHECKING
+lazy from collections.abc import Callable
 
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace.codec._envelope import fields_of
 from millrace.codec._fragments import MARK
 from millrace.codec._matched_keys import check_keys
 from millrace.codec._texts import seal_text
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from millrace.codec._contents import Contents
-    from millrace.codec._secrets import Secrets
+lazy from millrace.codec._contents import Contents
+lazy from millrace.codec._secrets import Secrets
 
 _HEAD = '[{"millrace:codec":{"v":2}},'
 """An earlier codec refuses this version. It would not find the step, and would run it again."""

@@ -1,7 +1,5 @@
 """The fields of an envelope, and their checks. The format is in docs/reference/codec-format.md."""
 
-from __future__ import annotations
-
 import base64
 import re
 from typing import Any

@@ -1,14 +1,10 @@
 """The failures of the codec."""
 
-from __future__ import annotations
-
 import contextlib
-from typing import TYPE_CHECKING, Literal
+from typing import Literal
+lazy from collections.abc import Iterator
 
 from millrace.errors import MillraceError
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
 
 CodecFailure = Literal[
     "malformed",

@@ -1,7 +1,5 @@
 """The stores in folders, which all SDKs share. See docs/reference/codec-format.md."""
 
-from __future__ import annotations
-
 import errno
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """Recognizes a value that a library has escaped, cut, spaced or put into another case."""
 
-from __future__ import annotations
-
 import re
 from itertools import islice
 

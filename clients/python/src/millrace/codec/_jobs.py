@@ -1,9 +1,7 @@
 """Puts a codec around all interceptors: they see plain values, and each outcome is encoded."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from millrace._json import JOURNAL_HEADER
 from millrace._steps.journal import Journal
@@ -14,11 +12,9 @@ from millrace.codec._errors import CodecError
 from millrace.codec._stored import Stored, load
 from millrace.errors import BpmnError, MillraceError, RetryableError
 from millrace.job import Job
-
-if TYPE_CHECKING:
-    from millrace._numbers import ReadNumber
-    from millrace._worker.held import HeldJob
-    from millrace.codec._session import Session
+lazy from millrace._numbers import ReadNumber
+lazy from millrace._worker.held import HeldJob
+lazy from millrace.codec._session import Session
 
 Handler = Callable[[Job[Any]], Awaitable[Any]]
 

@@ -1,23 +1,19 @@
 """Tells the stores for whom they are written. See "Marks" in docs/reference/codec-format.md."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math
 import threading
 import time
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from weakref import WeakKeyDictionary
 
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import admin_pb2 as pb
 from millrace._sync.driver import is_blocking, run
 from millrace.codec._warning import warn_once
-
-if TYPE_CHECKING:
-    from millrace._connection import Connection
+lazy from millrace._connection import Connection
 
 _IDENTITY = Method(
     pb, "Admin", "GetClusterIdentity", pb.GetClusterIdentityRequest, pb.GetClusterIdentityResponse
@@ -50,7 +46,7 @@ class Owner:
         self._loop = None if is_blocking.get() else asyncio.get_running_loop()
 
     def identity(self) -> str:
-        """Return an empty text with Zeebe, with an earlier release, and without an answer."""
+        """Return an empty text with Zeebe, and without an answer."""
         cluster = self._cluster
         with cluster.lock:
             if time.monotonic() - cluster.asked_at > _KEPT_SECONDS:

@@ -1,18 +1,12 @@
 """Keeps sealed values out of what the broker must match. See "Keys" in the codec's format."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+lazy from collections.abc import Iterable
 
 from millrace.codec._envelope import is_envelope
 from millrace.codec._errors import CodecError
 from millrace.codec._warning import warn_once
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from millrace.codec._secrets import Secrets
-    from millrace.codec._subjects import Subjects
+lazy from millrace.codec._secrets import Secrets
+lazy from millrace.codec._subjects import Subjects
 
 _PLACE = "an id, key, code or name"
 _CURE = "Use an id that is no secret, such as the subject"

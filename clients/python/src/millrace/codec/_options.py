@@ -1,15 +1,11 @@
 """The options of a codec, and what it asks of its stores."""
 
-from __future__ import annotations
-
 import importlib.util
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
+lazy from collections.abc import Sequence
 
 from millrace._names import names
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
 
 
 class ObjectStore(Protocol):

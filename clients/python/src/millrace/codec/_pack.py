@@ -1,7 +1,5 @@
 """The first half of writing, which asks no store: a copy with the types of JSON, and bytes."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Callable, Mapping

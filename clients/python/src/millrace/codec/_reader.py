@@ -1,16 +1,12 @@
 """Opens the envelopes in one set of values. See "Reading" in docs/reference/codec-format.md."""
 
-from __future__ import annotations
-
 import json
-from typing import TYPE_CHECKING, Any, Literal, NoReturn
+from typing import Any, Literal, NoReturn
 
 from millrace.codec._envelope import INHERITED, Fields, fields_of, is_envelope, unescaped
 from millrace.codec._errors import CodecError, malformed, of_variable
 from millrace.codec._stored import Stored
-
-if TYPE_CHECKING:
-    from millrace.codec._session import Session
+lazy from millrace.codec._session import Session
 
 References = Literal["load", "stand-in", "in-list", "refuse"]
 """What becomes of an envelope with an object. `in-list` is `stand-in` inside a list, which may have

@@ -1,7 +1,5 @@
 """An object store in Amazon S3 or a compatible service."""
 
-from __future__ import annotations
-
 import contextlib
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Keeps opened values out of a job's texts. See "Texts" in docs/reference/codec-format.md."""
 
-from __future__ import annotations
-
 import base64
 import math
 import re

@@ -1,11 +1,10 @@
 """Reads and writes the values of one job, or of one call of the client."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 import functools
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy from collections.abc import Callable, Sequence
 
 from millrace._json import dump_variables, load_variables
 from millrace._steps.entries import value_of, value_text
@@ -25,14 +24,10 @@ from millrace.codec._subjects import Subjects
 from millrace.codec._texts import MESSAGE_BYTES_MAX, open_texts, seal_text
 from millrace.codec._warning import warn_once
 from millrace.codec._writer import Writer
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from millrace._connection import Connection
-    from millrace._contract.millrace.v1 import journal_pb2 as pb
-    from millrace._numbers import ReadNumber
-    from millrace.codec._options import Encrypt, Offload
+lazy from millrace._connection import Connection
+lazy from millrace._contract.millrace.v1 import journal_pb2 as pb
+lazy from millrace._numbers import ReadNumber
+lazy from millrace.codec._options import Encrypt, Offload
 
 
 class Session:

@@ -1,17 +1,12 @@
 """Stands for a stored value that a handler has not loaded."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy from collections.abc import Callable
 
 from millrace._unopened import StandIn
 from millrace.codec._errors import CodecError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from millrace.codec._envelope import Fields
+lazy from millrace.codec._envelope import Fields
 
 
 class Stored(StandIn):

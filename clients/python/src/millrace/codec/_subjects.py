@@ -1,15 +1,11 @@
 """Which names are sealed, and for whom. See "The subject" in docs/reference/codec-format.md."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from millrace.codec._envelope import INHERITED, MEMBER, is_envelope, is_subject
 from millrace.codec._errors import CodecError
 from millrace.codec._warning import warn_once
-
-if TYPE_CHECKING:
-    from millrace.codec._options import Encrypt
+lazy from millrace.codec._options import Encrypt
 
 _EXACT_FLOAT_MAX = 2**53 - 1
 

@@ -1,15 +1,10 @@
 """Seals a text as a whole. See "Sealed texts" in docs/reference/codec-format.md."""
 
-from __future__ import annotations
-
 import json
 import re
-from typing import TYPE_CHECKING
 
 from millrace.codec._envelope import MEMBER, fields_of
-
-if TYPE_CHECKING:
-    from millrace.codec._contents import Contents
+lazy from millrace.codec._contents import Contents
 
 MESSAGE_BYTES_MAX = 6_000
 """The envelope of so many bytes fits the 10,000 characters of a message."""

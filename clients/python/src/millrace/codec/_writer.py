@@ -1,9 +1,7 @@
 """Seals and stores one set of packed values. See "Writing" in docs/reference/codec-format.md."""
 
-from __future__ import annotations
-
 import base64
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from millrace._json import dump_value
 from millrace.codec._envelope import MEMBER, Fields, binary_envelope, is_envelope
@@ -11,9 +9,7 @@ from millrace.codec._errors import of_variable
 from millrace.codec._pack import pack
 from millrace.codec._reader import Reader
 from millrace.errors import invalid_argument
-
-if TYPE_CHECKING:
-    from millrace.codec._session import Session
+lazy from millrace.codec._session import Session
 
 _STORED_ITEMS_MAX = 1_000
 """Each item of a longer list could not have an object of its own in reasonable time."""

@@ -7,17 +7,16 @@ The setting `MILLRACE` may have these keys:
 - `OUTBOX`: the alias of a PostgreSQL database, whose transactions then hold the enqueued jobs.
 """
 
-from __future__ import annotations
-
 import inspect
 import warnings
-from typing import TYPE_CHECKING, Any, cast, overload
+from typing import Any, cast, overload
+lazy from collections.abc import Callable
+lazy from typing import Unpack
 
 from django.core.signals import setting_changed
 from django.db import DEFAULT_DB_ALIAS, connections
 from django.utils.functional import SimpleLazyObject, empty, new_method_proxy
 
-from millrace._outbox.table import check_job_names
 from millrace._sync.driver import run
 from millrace._worker.django_connections import has_own_transaction
 from millrace.django._commit import at_commit, open_transactions
@@ -26,15 +25,10 @@ from millrace.django._settings import new_client, new_worker, outbox_alias
 from millrace.errors import invalid_argument
 from millrace.jobs import NewJob
 from millrace.outbox import Outbox, outbox
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-    from typing import Unpack
-
-    from millrace._values import Record
-    from millrace.jobs import EnqueueOptions, JobDefinition
-    from millrace.sync_client import SyncClient
-    from millrace.worker import Worker
+lazy from millrace._values import Record
+lazy from millrace.jobs import EnqueueOptions, JobDefinition
+lazy from millrace.sync_client import SyncClient
+lazy from millrace.worker import Worker
 
 __all__ = ["client", "enqueue_on_commit", "worker"]
 
@@ -115,9 +109,8 @@ def _enqueue(
         raise invalid_argument(f"Expected options of the outbox, but got {', '.join(lacking)}")
     if using not in {None, alias}:
         raise invalid_argument(f"Expected the database of the outbox, {alias!r}, but got {using!r}")
-    row = Outbox(lambda values: values, inner._edition).enqueue(job, variables, **options)
-    _, _, job_type, text, _ = row
-    check_job_names(job_type, options.get("id") or "")
+    row = Outbox(lambda values: values).enqueue(job, variables, **options)
+    _, _, _, text, _ = row
     if inner._codec is None:  # The relay's codec may store or seal what the broker refuses.
         check_json("variables", text)
 

@@ -1,7 +1,5 @@
 """Sends jobs at a commit. Django drops all later hooks if one raises, so failures wait."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from django.db import DEFAULT_DB_ALIAS, connections

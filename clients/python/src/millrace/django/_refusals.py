@@ -1,7 +1,5 @@
 """What the broker would refuse when it is too late: after a commit, or a task's signal."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import TYPE_CHECKING, Any, get_args
@@ -29,7 +27,7 @@ def check_job(job: EnqueueJobRequest) -> None:
     if job.HasField("debounce_max_ms"):
         if job.debounce_max_ms < job.debounce_ms:
             raise invalid_argument("Expected a debounce of at most its max_debounce")
-        # The edition sends a plain `after` with a longest wait of 0.
+        # A plain `after` is sent with a longest wait of 0.
         if job.debounce_max_ms or rule != "after":
             options["maxDebounce"] = job.debounce_max_ms
     check_run(options)

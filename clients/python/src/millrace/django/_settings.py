@@ -1,10 +1,8 @@
 """Reads the setting `MILLRACE`, and makes the client and the worker that it describes."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any
 
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
@@ -21,8 +19,6 @@ from millrace.worker import LeftJob, Worker
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-
-    from millrace._edition import Edition
 
 
 _KEYS = ("CLIENT", "WORKER", "OUTBOX")
@@ -83,12 +79,6 @@ def outbox_alias() -> str | None:
     )
 
 
-def worker_edition() -> Edition | None:
-    """Return the edition that the settings give to the worker."""
-    of_worker, of_client = (_read().get(key, {}).get("edition") for key in ("WORKER", "CLIENT"))
-    return cast("Edition | None", of_worker or of_client)
-
-
 def made[T](setting: str, make: Callable[[], T]) -> T:
     """Return what `make` builds from a setting, and name that setting in an error."""
     try:
@@ -98,7 +88,7 @@ def made[T](setting: str, make: Callable[[], T]) -> T:
 
 
 def _client_options() -> dict[str, Any]:
-    return {"exact_numbers": True, **_read().get("CLIENT", {})}
+    return dict(_read().get("CLIENT", {}))
 
 
 def _read() -> dict[str, Any]:

@@ -3,8 +3,6 @@
 The backend gives the decorators of both their class of tasks, so a project can mix the two.
 """
 
-from __future__ import annotations
-
 from importlib import import_module
 from importlib.util import find_spec
 from typing import Any

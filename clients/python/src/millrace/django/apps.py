@@ -1,7 +1,5 @@
 """The app, whose check finds wrong settings before the first job does."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from django.apps import AppConfig

@@ -4,15 +4,14 @@ Each queue is the job type `django.<alias>.<queue>`, and a job names its task. S
 tasks of any module, and need not know them at its start.
 """
 
-from __future__ import annotations
-
 import functools
 import json
 import re
 import secrets
 import traceback
 from datetime import datetime
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy from collections.abc import Iterable
 
 from django.conf import settings
 from django.db import connections
@@ -29,12 +28,8 @@ from millrace.django._settings import made, outbox_alias
 from millrace.errors import MillraceError, NonRetryableError, RetryableError
 from millrace.jobs import JobDefinition, options_of
 from millrace.runs import RunId
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from millrace.job import Job
-    from millrace.worker import Worker
+lazy from millrace.job import Job
+lazy from millrace.worker import Worker
 
 __all__ = ["MillraceBackend"]
 

@@ -205,12 +205,11 @@ class Refusals(SimpleTestCase):
         cases = [dict(zip(choices, one, strict=True)) for one in product(*choices.values())]
         cases += [{"request_id": "r" * length} for length in (128, 129)]
         cases += [{"tags": list("abcdefghij"), "on_exhausted": "fail"}]
-        for edition in (None, 2027):
-            with override_settings(MILLRACE={"CLIENT": {"edition": edition}}), transaction.atomic():
-                for options in cases:
-                    is_early = is_refused(enqueue_on_commit, options)
-                    assert is_early == is_refused(client.enqueue, options), options
-                transaction.set_rollback(True)
+        with transaction.atomic():
+            for options in cases:
+                is_early = is_refused(enqueue_on_commit, options)
+                assert is_early == is_refused(client.enqueue, options), options
+            transaction.set_rollback(True)
 
     def test_the_other_jobs_of_a_transaction_are_sent(self) -> None:
         seen, signal = [], _tasks_api.signals.task_enqueued
@@ -222,7 +221,6 @@ class Refusals(SimpleTestCase):
         self.addCleanup(signal.disconnect, note)
         client.enqueue("unserved", id="taken")
         with (
-            override_settings(MILLRACE={"CLIENT": {"edition": 2027}}),
             self.assertRaisesMessage(MillraceError, "ALREADY_EXISTS: 2 jobs have failed"),
             transaction.atomic(),
         ):
@@ -240,7 +238,7 @@ class Jobs(SimpleTestCase):
 
     def test_connections_are_kept_and_replaced_when_they_break(self) -> None:
         def session(kind: str) -> Any:
-            return client.result(client.enqueue(kind, attempts=1))["value"]
+            return client.result(client.enqueue(kind, attempts=1))
 
         for kind in ("plain", "async"):
             before = {session(kind) for _ in range(10)}
@@ -251,7 +249,7 @@ class Jobs(SimpleTestCase):
             assert session(kind) not in before
 
     def test_jobs_share_no_client_of_a_cache(self) -> None:
-        assert [client.result(client.enqueue("cache"))["value"] for _ in range(2)] == [1, 1]
+        assert [client.result(client.enqueue("cache")) for _ in range(2)] == [1, 1]
 
     def test_a_result_without_json_is_announced_as_a_final_failure(self) -> None:
         seen, signal = [], _tasks_api.signals.task_finished
@@ -314,9 +312,9 @@ class Handlers(TestCase):
         assert exists(result)
 
     def test_in_a_loop_of_the_test(self) -> None:
-        assert asyncio.run(run_handler(tasks.add_row)) == {"value": 2}
-        assert asyncio.run(run_handler(tasks.count_rows)) == {"value": 2}
+        assert asyncio.run(run_handler(tasks.add_row)) == 2
+        assert asyncio.run(run_handler(tasks.count_rows)) == 2
 
     async def test_in_an_async_test(self) -> None:
-        assert await run_handler(tasks.add_row) == {"value": 2}
-        assert await run_handler(tasks.count_rows) == {"value": 2}
+        assert await run_handler(tasks.add_row) == 2
+        assert await run_handler(tasks.count_rows) == 2

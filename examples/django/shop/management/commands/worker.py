@@ -7,7 +7,7 @@ from django.conf import settings
 from django.core.management import BaseCommand
 from millrace import Job, Worker
 
-worker = Worker(edition=2027, drain_timeout=20)
+worker = Worker(drain_timeout=20)
 
 
 @worker.task("send-mail")

@@ -1,7 +1,5 @@
 """Creates the table of the outbox in each PostgreSQL database that the routers allow."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from django.db import migrations

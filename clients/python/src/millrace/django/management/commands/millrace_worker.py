@@ -1,9 +1,8 @@
 """`manage.py millrace_worker`."""
 
-from __future__ import annotations
-
 import logging
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy from argparse import ArgumentParser
 
 from asgiref.local import Local
 from django.conf import settings
@@ -15,11 +14,7 @@ from django.utils.module_loading import autodiscover_modules, import_string
 from millrace._command import LOG_FORMAT, add_options, run_worker
 from millrace.django import worker
 from millrace.django._settings import outbox_alias
-
-if TYPE_CHECKING:
-    from argparse import ArgumentParser
-
-    from millrace.worker import Worker
+lazy from millrace.worker import Worker
 
 __all__: list[str] = []
 

@@ -1,10 +1,7 @@
 """Looks for the run of a job whose earlier try no lasting request id covers.
 
-A relay of an earlier release has made it, the broker was below feature level 5, or it is more than
-a day old.
+The broker had no room for that id, the try is more than a day old, or an old relay has made it.
 """
-
-from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 

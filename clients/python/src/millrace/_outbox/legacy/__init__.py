@@ -1,1 +1,0 @@
-"""What only tries without a lasting request id need."""

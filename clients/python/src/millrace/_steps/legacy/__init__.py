@@ -1,1 +1,0 @@
-"""The step machine of journals without an edition. A run of the edition enters none of it."""
