@@ -294,7 +294,7 @@ const noJournal: Scenario = {
   judge: judgeBy(async (harness) => {
     const first = new PlannedJob(harness, [step('first', { caught: true }), step('never')]);
     await first.ended();
-    const second = new PlannedJob(harness, [step('never', { caught: true })]);
+    const second = new PlannedJob(harness, [step('second', { caught: true }), step('never')]);
     await second.ended();
     return [
       refusalOf('the first job', first, 'journal'),
