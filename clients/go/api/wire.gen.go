@@ -964,9 +964,8 @@ func (m JobOptions) toWire(c converter) *millracepb.JobOptions {
 	if m.KeepFailed != nil {
 		w.KeepFailedMs = Ptr(milliseconds[int64](c, *m.KeepFailed))
 	}
-	w.Edition = Ptr(*m.Edition)
-	if w.Edition == 0 {
-		w.Edition = 2027
+	if m.Edition != nil {
+		w.Edition = Ptr(*m.Edition)
 	}
 	return w
 }
@@ -988,7 +987,9 @@ func (m EnqueueJobRequest) toWire(c converter) *millracepb.EnqueueJobRequest {
 	}
 	w.DelayMs = milliseconds[int64](c, m.Delay)
 	w.DebounceMs = milliseconds[int64](c, m.Debounce)
-	w.Options = m.Options.toWire(c)
+	if m.Options != nil {
+		w.Options = m.Options.toWire(c)
+	}
 	w.RequestPart = m.RequestPart
 	if m.IfExists != "" {
 		w.IfExists = Ptr(ifExistsNames.toWire(c, m.IfExists))

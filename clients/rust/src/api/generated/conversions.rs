@@ -2528,7 +2528,7 @@ impl IntoWire<contract::millrace::v1::latest::JobOptions> for JobOptions {
             fail_when_exhausted: self.fail_when_exhausted,
             keep_completed_ms: self.keep_completed.into_wire()?,
             keep_failed_ms: self.keep_failed.into_wire()?,
-            edition: if self.edition == 0 { 2027 } else { self.edition },
+            edition: self.edition,
             ..Default::default()
         })
     }
@@ -2598,7 +2598,6 @@ impl Visit for EnqueueJobRequest {
         parts.tenant(&mut self.tenant_id);
         self.variables.visit(parts);
         self.id.visit(parts);
-        parts.filter(&mut self.options);
         self.tags.visit(parts);
         self.sequence.visit(parts);
         self.queue.visit(parts);

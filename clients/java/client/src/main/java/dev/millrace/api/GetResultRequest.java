@@ -30,10 +30,7 @@ public final class GetResultRequest {
     return this;
   }
 
-  /**
-   * false: a failed run is refused with FAILED_PRECONDITION, as a gateway up to 4080aca02 also does if
-   * the field is absent. Default: true.
-   */
+  /** true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION. */
   public GetResultRequest acceptsFailed(boolean value) {
     this.acceptsFailed = value;
     return this;

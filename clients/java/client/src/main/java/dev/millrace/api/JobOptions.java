@@ -34,12 +34,12 @@ public final class JobOptions {
     this.edition = wire.hasEdition() ? wire.getEdition() : null;
   }
 
-  /** How often the job is tried, at least 1. Default (absent): 20. */
+  /** Attempts before an incident, at least 1. Default (absent): 20. */
   public Optional<Integer> attempts() {
     return Optional.ofNullable(this.attempts);
   }
 
-  /** How often the job is tried, at least 1. Default (absent): 20. */
+  /** Attempts before an incident, at least 1. Default (absent): 20. */
   public JobOptions attempts(int value) {
     this.attempts = value;
     return this;
@@ -85,16 +85,16 @@ public final class JobOptions {
   }
 
   /**
-   * true: after its last attempt the run ends as failed. false, or absent on the wire: it stays open
-   * with an incident. Default: true.
+   * true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
+   * are the following fields.
    */
   public Optional<Boolean> failWhenExhausted() {
     return Optional.ofNullable(this.failWhenExhausted);
   }
 
   /**
-   * true: after its last attempt the run ends as failed. false, or absent on the wire: it stays open
-   * with an incident. Default: true.
+   * true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
+   * are the following fields.
    */
   public JobOptions failWhenExhausted(boolean value) {
     this.failWhenExhausted = value;
@@ -130,18 +130,20 @@ public final class JobOptions {
   }
 
   /**
-   * The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
-   * value has the member {@code millrace:kind}, and the limit of failed runs never drops the run. 0, or absent
-   * on the wire: none of that holds. Default: 2027.
+   * The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
+   * runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
+   * fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
+   * none.
    */
   public Optional<Integer> edition() {
     return Optional.ofNullable(this.edition);
   }
 
   /**
-   * The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
-   * value has the member {@code millrace:kind}, and the limit of failed runs never drops the run. 0, or absent
-   * on the wire: none of that holds. Default: 2027.
+   * The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
+   * runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
+   * fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
+   * none.
    */
   public JobOptions edition(int value) {
     this.edition = value;
@@ -171,7 +173,9 @@ public final class JobOptions {
     if (this.keepFailed != null) {
       wire.setKeepFailedMs(this.keepFailed.toMillis());
     }
-    wire.setEdition(this.edition == null ? 2027 : this.edition);
+    if (this.edition != null) {
+      wire.setEdition(this.edition);
+    }
     return wire;
   }
 
