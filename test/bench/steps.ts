@@ -24,7 +24,7 @@ const client = createClient({ address: broker.process.gateway });
 const running = worker({ client, max: inFlight })
   .task('tasks', async () => ({ done: 1 }))
   .task<{ count: number }>('steps', async ({ variables }, ctx) => {
-    for (let step = 0; step < variables.count; step++) await ctx.step('work', () => ({ done: 1 }));
+    for (let step = 0; step < variables.count; step++) await ctx.step('work', () => ({ done: 1 }), { key: step });
     return { done: 1 };
   })
   .run();

@@ -42,7 +42,8 @@ test('random handlers agree with ordinary code over a killed broker', { timeout:
   const running = worker({ address, connect: { env: {} }, log: silentLogger, lease: '5s', maxLostLeases: 100, max: 200 })
     .task<{ seed: number }>('main', ({ variables }, ctx) => {
       const { program, leaves } = handlers[variables.seed] ?? expect.fail('no such handler');
-      return interpret(program, { leaf: (...given) => leaves.run({ ctx, timing: realTiming, onStep: () => steps++ }, ...given) });
+      const run = { ctx, timing: realTiming, onStep: () => steps++ };
+      return interpret(program, { leaf: (leaf, _name, path, value) => leaves.run(run, leaf, path, path, value) });
     })
     .task<ChildInput>('child', ({ variables }) => childResult(variables))
     .run();

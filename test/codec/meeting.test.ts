@@ -114,7 +114,7 @@ test('no message, stack, log line, progress or store gets an opened value', asyn
     .task<{ iban: { no: string; name: string } }>('tell', { use: [deadLetter({ sink })] }, async ({ variables: { iban } }, ctx) => {
       ctx.report({ done: 1, message: `at ${iban.no.slice(0, 18)}` });
       ctx.log.info('paying', { to: textOf(iban) });
-      await ctx.step('refuse', () => Promise.reject(new Error(iban.no))).catch(() => {});
+      await ctx.step('refuse', () => Promise.reject(new Error(iban.no)), { attempts: 1 }).catch(() => {});
       await ctx.step('go-on', () => 1);
       throw new Error(`${'.'.repeat(480)} bad ${iban.no}`, { cause: new Error(iban.name) });
     })

@@ -36,7 +36,6 @@ test.each([
     broker.worker({ codec: codecWith(texts) }).task('pay', async (_job, ctx) => {
       const wait = ctx.waitFor('Lovelace-wait', { message: 'paid', correlationKey: '17' });
       const call = ctx.call('Lovelace-call', { job: 'find' });
-      // The failure leaves a journal in which nothing of the handler has settled.
       const id = await ctx.step('Lovelace-step', () => (++tries === 1 ? Promise.reject(new Error('busy')) : 'payment-12345'));
       await ctx.sleep('Lovelace-sleep', 0);
       return { all: await Promise.all([wait, call, ctx.waitFor('sent', { correlationKey: id })]) };

@@ -26,7 +26,7 @@ test('a job shows its attempts, steps, log and result, live and by keyboard', as
         backoff: { from: '1ms' },
       });
       await ctx.call('welcome', { job: 'mail' }, {});
-      for (let page = 0; page < 40; page++) await ctx.step('import', () => page);
+      for (let page = 0; page < 40; page++) await ctx.step('import', () => page, { key: page });
       await ctx.waitFor('verified', { correlationKey: 'ada', timeout: '3d' });
       return { plan: 'gold' };
     })
@@ -59,7 +59,7 @@ test('a job shows its attempts, steps, log and result, live and by keyboard', as
   await look(page, 'timeline-phone');
   expect(await page.locator('main').evaluate(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)).toBe(0);
   await row(/^Show more/).click();
-  await row(/^import #20 /).waitFor();
+  await row(/^import\[19\] /).waitFor();
   await page.keyboard.type('gi');
   await page.getByRole('cell', { name: 'onboard › verified' }).waitFor();
   await page.goBack();

@@ -96,7 +96,7 @@ describe('a bulk cancellation', () => {
     const undo = (): never => {
       throw new Error('the bank is down');
     };
-    const running = worker({ client, steps: 'strict' })
+    const running = worker({ client })
       .task('trip', async (_job, ctx) => void (await ctx.call('book', { job: 'book' }, {}, { attempts: 1 })))
       .task('book', async (_job, ctx) => {
         await ctx.step('hold', () => 1, { undo });

@@ -101,8 +101,8 @@ describe('one broker', () => {
     expect(await client.runs.get(run.key)).not.toHaveProperty('outputs');
   });
 
-  test.each([undefined, 2027] as const)('a replay repeats nothing, and a try has a higher execution (edition %s)', async (edition) => {
-    const [client, type] = [open({ edition }), `steps-${edition}`];
+  test('a replay repeats nothing, and a try has a higher execution', async () => {
+    const [client, type] = [open(), 'steps'];
     let tries = 0;
     serve(
       workerOf(client).task(type, async (_job, ctx) => {
@@ -142,7 +142,7 @@ describe('one broker', () => {
   });
 
   test('output that the broker refuses after its emit has returned stops the run with an incident', async () => {
-    const client = open({ edition: 2027 });
+    const client = open();
     serve(
       workerOf(client).task('refused', async (_job, ctx) => {
         await ctx.emit('😀'.repeat(100));
@@ -155,7 +155,7 @@ describe('one broker', () => {
   });
 
   test('a retry of an ended run keeps the output of its finished steps', async () => {
-    const client = open({ edition: 2027 });
+    const client = open();
     const fixed = new Set<number>();
     serve(
       workerOf(client).task<{ n: number }>('pages', async ({ variables: { n } }, ctx) => {

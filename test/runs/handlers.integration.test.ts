@@ -267,13 +267,13 @@ test('a client with a codec opens the input and the result, also after a retry, 
   expect(JSON.stringify(await client.runs.get(key))).not.toContain(IBAN);
 });
 
-test('a strict run stops at changed code, and goes on with a patch', async () => {
+test('a run is handed back at changed code, and goes on with a patch', async () => {
   const ran: string[] = [];
   let version = 'first';
   serve(
-    broker.worker({ steps: 'strict' }).task('changed', async (_job, ctx) => {
+    broker.worker().task('changed', async (_job, ctx) => {
       for (const key of [1, 2]) {
-        if (version === 'careless' || (version === 'patched' && (await ctx.patched('fee'))))
+        if (version === 'careless' || (version === 'patched' && (await ctx.patched('fee', { key }))))
           await ctx.step('fee', () => ran.push(`fee ${key}`), { key });
         await ctx.step('pay', () => ran.push(`pay ${key}`), { key });
         if (key === 1) await ctx.sleep('month', '1s');
@@ -284,10 +284,9 @@ test('a strict run stops at changed code, and goes on with a patch', async () =>
   await broker.untilIdle();
   version = 'careless';
   await broker.advance('1s');
-  await expect(client.result(key)).rejects.toThrow('ctx.patched');
+  expect((await client.runs.get(key))?.error).toContain('ctx.patched');
   version = 'patched';
-  await client.runs.retry(key);
-  await broker.untilIdle();
+  await broker.advance('1s');
   await client.runs.retry(key, { fromStep: 'fee' });
   await broker.untilIdle();
   expect(ran).toEqual(['pay 1', 'fee 2', 'pay 2', 'fee 2', 'pay 2']);

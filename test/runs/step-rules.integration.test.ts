@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { type Client, createClient } from '@millrace/client';
-import { silentLogger, worker } from '@millrace/worker';
+import { NonRetryable, silentLogger, worker } from '@millrace/worker';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { Fleet } from '../cluster/fleet.ts';
 import { inProcess } from '../cluster/in-process.ts';
@@ -23,7 +23,7 @@ beforeAll(async () => {
 }, SLOW.timeout);
 afterAll(() => client.close().then(() => fleet.stop()), SLOW.timeout);
 
-const strict = () => worker({ client, log: silentLogger, steps: 'strict' });
+const declared = () => worker({ client, log: silentLogger });
 
 function serve(builder: { run(): { drain(): Promise<unknown> } }): void {
   const running = builder.run();
@@ -41,7 +41,7 @@ test('a run that restarts keeps its mailbox, and the history keeps only some of 
   for (let n = 2; n <= 14; n++) await client.runs.send(key, 'add', { n });
   expect([enqueued, await client.runs.get(ref)]).toMatchObject([true, { unreadMessages: 14 }]);
   serve(
-    strict().task('sum', async ({ variables: { sum } }, ctx) => {
+    declared().task('sum', async ({ variables: { sum } }, ctx) => {
       const mail = await ctx.receive(['add', 'end']);
       return mail?.name === 'add' ? await ctx.restart({ sum: Number(sum) + Number(mail.data['n']) }) : { sum };
     }),
@@ -79,7 +79,7 @@ test('the retry of a run that has ended keeps its outcomes and messages, or says
   const seen = { children: 0, isBroken: true };
   const long = 'x'.repeat(2_000);
   serve(
-    strict()
+    declared()
       .task('double', ({ variables: { n } }) => (seen.children++, n === 1 ? Promise.reject(new Error('odd')) : { n: 2 * Number(n) }))
       .task('parent', async (_job, ctx) => {
         const outcomes = await ctx.callAll(
@@ -114,9 +114,9 @@ test('the retry of a run that has ended keeps its outcomes and messages, or says
 test('a retry after an undo begins at the top, with other idempotency keys', SLOW, async () => {
   const effects: string[] = [];
   serve(
-    strict().task('saga', async (_job, ctx) => {
+    declared().task('saga', async (_job, ctx) => {
       await ctx.step('hold', ({ id }) => void effects.push(id), { undo: () => void effects.push('release') });
-      if (effects.length === 1) throw new Error('declined');
+      if (effects.length === 1) throw new NonRetryable('declined');
     }),
   );
   const { key } = await client.enqueue('saga', {}, ONCE);
@@ -129,7 +129,7 @@ test('a retry after an undo begins at the top, with other idempotency keys', SLO
 test('a handler stays through short sleeps, and is parked when nothing comes', SLOW, async () => {
   let runs = 0;
   serve(
-    strict().task('loop', async (_job, ctx) => {
+    declared().task('loop', async (_job, ctx) => {
       runs++;
       for (let key = 0; key < 16; key++) await ctx.step('warm', () => key, { key: String(key) });
       for (let round = 0; round < 10; round++) await ctx.sleep('nap', 5);
@@ -144,7 +144,7 @@ test('a handler stays through short sleeps, and is parked when nothing comes', S
 
 test('an erasure finds a run by an unread message, and by an input that waits in a fan-out', SLOW, async () => {
   serve(
-    strict().task(
+    declared().task(
       'mailing',
       async (_job, ctx) => void (await ctx.callAll('all', 'unserved', [{}, { patient: 'p-17' }], { concurrency: 1 })),
     ),

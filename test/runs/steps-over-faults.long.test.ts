@@ -24,7 +24,7 @@ const effectsOf = (start: string): string[] => [...effects.values()].filter((one
 let stays = 0;
 
 function serve(client: Client) {
-  const running = worker({ client, steps: 'strict', max: 4, log: silentLogger })
+  const running = worker({ client, max: 4, log: silentLogger })
     .task<{ seen: number[] }>('list', TASK, async ({ variables, run }, ctx) => {
       const seen = [...variables.seen];
       let hasWorked = false;

@@ -7,6 +7,7 @@ export {
   type CallLimits,
   GatewayError,
   type JobCommand,
+  type JobGateway,
   type JobStream,
   type JobStreamEvents,
   type JobStreamSubscription,
@@ -17,21 +18,6 @@ export {
   type Status,
   type Subscription,
 } from './connection/gateway.ts';
-export {
-  type Answer,
-  type Answerable,
-  type BatchAnswer,
-  type ContextBehind,
-  type InterceptorHost,
-  type JobEnd,
-  type JobGateway,
-  type NothingMissing,
-  placed,
-  type Valve,
-  type WorkEvents,
-  type WorkStream,
-  type WorkStreamSubscription,
-} from './deprecated.ts';
 export type { BatchContext, BatchHandler, BatchOptions, BatchResult } from './execution/batch.ts';
 export type { FailurePolicy, Settled, SettledKind } from './execution/report.ts';
 export type { SettledJob } from './execution/runner.ts';
@@ -40,7 +26,7 @@ export type { Rate } from './flow-control/token-bucket.ts';
 export { type BreakerState, type CircuitBreakerOptions, circuitBreaker } from './interceptors/circuit-breaker.ts';
 export { type CrashBarrierOptions, crashBarrier } from './interceptors/crash-barrier.ts';
 export { type DeadLetter, type DeadLetterOptions, deadLetter } from './interceptors/dead-letter.ts';
-export { type Completion, type CompletionStore, type IdempotencyOptions, idempotency, memoryStore } from './interceptors/idempotency.ts';
+export { type Completion, type CompletionStore, type IdempotencyOptions, idempotency } from './interceptors/idempotency.ts';
 export {
   type AnyInterceptor,
   atLayer,
@@ -69,7 +55,6 @@ export {
   type FailOptions,
   type FailOutcome,
   type GiveBackOutcome,
-  isOutcome,
   type LaterOutcome,
   type Outcome,
   outcome,
@@ -105,7 +90,7 @@ export type {
   WithSteps,
 } from './steps/steps.ts';
 export type { TaskOptions } from './task.ts';
-export { consoleLogger, type LogFields, type Logger, silentLogger } from './telemetry/log.ts';
+export { type LogFields, type Logger, silentLogger } from './telemetry/log.ts';
 export type { TypeCredits, TypeMetrics, WorkerMetrics } from './telemetry/metrics.ts';
 export { type BackoffOptions, backoffMs } from './time/backoff.ts';
 export { type Cancel, realTiming, type Timing } from './time/timing.ts';

@@ -1,7 +1,7 @@
 /** Every option of a worker, with its default. */
-import type { Client, ClientOptions, Edition, NamesOf, VariableCodec } from '@millrace/client';
+import type { Client, ClientOptions, NamesOf, VariableCodec } from '@millrace/client';
 import type { ClusterRole } from './connection/cluster.ts';
-import type { JobGateway } from './deprecated.ts';
+import type { JobGateway } from './connection/gateway.ts';
 import type { AnyInterceptor } from './interceptors/interceptor.ts';
 import type { Job } from './job/job.ts';
 import type { Logger } from './telemetry/log.ts';
@@ -42,11 +42,8 @@ export interface ClusterOptions {
 
 export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly AnyInterceptor[]>
   extends Omit<ClusterOptions, 'id' | 'weight' | 'role'> {
-  /**
-   * With 2027, steps are strict, and `onExhausted` is `fail` by default for the jobs that handlers call or enqueue. Default: that of
-   * its client, else `MILLRACE_EDITION`, else none.
-   */
-  readonly edition?: Edition | undefined;
+  /** Has no effect. */
+  readonly edition?: 2027 | undefined;
   /** Several clusters with one demand; instead of the address options. */
   readonly clusters?: readonly ClusterOptions[];
   /** Name the broker writes into each lease; default the host's name and process id. */
@@ -93,12 +90,8 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
    * credentials are redacted. Default true, with one warning if fields bypass a `log` of your own.
    */
   readonly sendLogs?: boolean;
-  /**
-   * With `strict`, a run stops before a step whose name repeats without a `key`, or that is new in its replayed past without
-   * `ctx.patched`. `StepFailed` then has no `cause`, and checkpoints between steps are not saved. `warn` only logs, once for each task.
-   * Default: `warn`. It has no effect on journals of the `edition`, but a worker with an explicit `warn` begins none.
-   */
-  readonly steps?: 'strict' | 'warn' | undefined;
+  /** Has no effect. */
+  readonly steps?: 'strict' | undefined;
   /** Seals and offloads variables and the results of steps: `createCodec` of `@millrace/codec`. Default: that of its client. */
   readonly codec?: VariableCodec | undefined;
   /** Look for credits that outlive their lease; default true unless NODE_ENV is `production`. */

@@ -1,8 +1,7 @@
 /** A task as the worker runs it: every option is read, every default filled in. */
 
-import { checkNames, type Edition, type NamesOf, type Schema, type VariableCodec } from '@millrace/client';
+import { checkNames, type NamesOf, type Schema, type VariableCodec } from '@millrace/client';
 import { checkCount, checkNumber } from './check-number.ts';
-import { demandLimitOf } from './deprecated.ts';
 import type { DefinitionCheck } from './execution/definition-check.ts';
 import type { FailurePolicy } from './execution/report.ts';
 import { withAttempts } from './execution/task-attempts.ts';
@@ -111,8 +110,6 @@ export interface TaskDefaults {
   readonly warnsOfLogFields: boolean;
   readonly tenants: readonly string[];
   readonly use: readonly AnyInterceptor[];
-  readonly edition: Edition | undefined;
-  readonly steps: 'strict' | 'warn' | undefined;
   readonly codec?: VariableCodec | undefined;
 }
 
@@ -182,7 +179,7 @@ export function createTask(
   const host: TaskContext = { type, timing };
   const interceptors = [...defaults.use, ...(options.use ?? []), ...ownInterceptors(options, timing)];
   refuseUncalled(interceptors);
-  const demandLimits = interceptors.flatMap((interceptor) => demandLimitOf(interceptor, host) ?? []);
+  const demandLimits = interceptors.flatMap((interceptor) => interceptor.demandLimit?.(host) ?? []);
   const seesAll = [...defaults.use, ...(options.use ?? [])].some(precedesValidation);
   const isFetchInferred = options.fetch === undefined && !seesAll && dropsOtherVariables(options.input);
   const declared = declaredVariables(options, isFetchInferred);
@@ -196,7 +193,7 @@ export function createTask(
     type,
     max: Math.max(1, Math.min(options.max ?? defaults.max, defaults.max)),
     ...terms,
-    stayAgeMsMax: mayStay(options, defaults, demandLimits, pipelineKey in run)
+    stayAgeMsMax: mayStay(options, demandLimits)
       ? Math.min(terms.lifetimeMsMax, ...interceptors.flatMap((one) => builtInOf(one)?.timeoutMs ?? [])) / 10
       : 0,
     canLendSlot: !(pipelineKey in run),
@@ -212,7 +209,7 @@ export function createTask(
     // The lines of a batch are about several jobs, which may belong to different tenants.
     warnsOfLogFields: defaults.warnsOfLogFields,
     sendsLogs: defaults.sendsLogs && waiting === nobodyWaits,
-    stepRules: new StepRules({ steps: defaults.steps, edition: defaults.edition, task: options }),
+    stepRules: new StepRules({ task: options }),
     hasCodec: codec !== undefined,
     onDuplicate: options.onDuplicate ?? 'join',
     work: withAttempts(work, type, options, timing),
@@ -220,15 +217,9 @@ export function createTask(
   };
 }
 
-/** A limit counts deliveries. Without strict steps, a program may rely on interceptors and time-outs that begin after each wait. */
-function mayStay(
-  { renew = true, rate, use = [], timeout }: TaskOptions,
-  defaults: TaskDefaults,
-  limits: readonly DemandLimit[],
-  isPipeline: boolean,
-): boolean {
-  const isBare = defaults.use.length + use.length === 0 && timeout === undefined && !isPipeline;
-  return renew && rate === undefined && limits.length === 0 && (isBare || (defaults.steps ?? (defaults.edition && 'strict')) === 'strict');
+/** A limit counts deliveries. */
+function mayStay({ renew = true, rate }: TaskOptions, limits: readonly DemandLimit[]): boolean {
+  return renew && rate === undefined && limits.length === 0;
 }
 
 /** None means all. Undefined: the task does not say what it reads. */

@@ -1,5 +1,6 @@
 /** How a worker is declared: options, then tasks, then `run`. Nothing is connected before that. */
-import { checkNames, type Edition, type JobDefinition, resolveEdition } from '@millrace/client';
+import { checkNames, type JobDefinition } from '@millrace/client';
+import { checkEdition } from '@millrace/client/internal';
 import { checkCount, checkNumber } from './check-number.ts';
 import { CHAIN_CURE, Declaration, expectRun, noteRun } from './declaration.ts';
 import { type AcceptedBatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './execution/batch.ts';
@@ -68,8 +69,9 @@ function checkOptions(options: WorkerOptions): void {
   checkNumber('max', max, 1);
   checkCount('maxLostLeases', options.maxLostLeases);
   for (const name of ['lease', 'longPoll', 'backlogPoll', 'drainDeadline'] as const) durationMs(options[name] ?? workerDefaults[name]);
-  if (![undefined, 'strict', 'warn'].includes(options.steps))
-    throw new RangeError(`Expected steps to be strict or warn, but got ${JSON.stringify(options.steps)}`);
+  checkEdition(options.edition);
+  if (![undefined, 'strict'].includes(options.steps))
+    throw new RangeError(`Expected steps to be 'strict', but got ${JSON.stringify(options.steps)}. Remove the option, which has no effect`);
   if (!sourceChoices.includes(source))
     throw new RangeError(`Expected source to be one of ${sourceChoices.join(', ')}, but got ${JSON.stringify(source)}`);
 }
@@ -81,14 +83,6 @@ function tenantsFromEnvironment(env: Readonly<Record<string, string | undefined>
     .split(',')
     .map((tenant) => tenant.trim())
     .filter(Boolean);
-}
-
-/** A client of the program's own has read its environment already. */
-function editionOf(options: WorkerOptions): Edition | undefined {
-  if (options.edition !== undefined) return resolveEdition(options.edition);
-  return (options.clusters ?? [options])
-    .map(({ client, connect }) => (client ? client.edition : resolveEdition(connect?.edition, connect?.env)))
-    .find(Boolean);
 }
 
 type AnyHandler = Handler<never, unknown, never>;
@@ -106,14 +100,11 @@ function builder<C extends object>(
   declaration: Declaration,
 ): WorkerBuilder<C> {
   const timing = options.timing ?? realTiming;
-  const edition = editionOf(options);
   const defaults: TaskDefaults = {
     timing,
     max: options.max ?? workerDefaults.max,
     lease: options.lease ?? workerDefaults.lease,
     codec: options.codec ?? [options, ...(options.clusters ?? [])].map((one) => (one.client ?? one.connect)?.codec).find(Boolean),
-    edition,
-    steps: options.steps,
     sendsLogs: options.sendLogs !== false,
     warnsOfLogFields: options.sendLogs === undefined && options.log !== undefined,
     maxLostLeases: options.maxLostLeases ?? workerDefaults.maxLostLeases,

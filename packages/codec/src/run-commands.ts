@@ -3,7 +3,7 @@ import type { Runs } from '@millrace/client';
 import { MEMBER } from './envelope.ts';
 import type { Session } from './session.ts';
 
-/** Opens an input or a result. Under the edition, a result may be nothing, or one value that was written as the variable `value`. */
+/** Opens an input or a result. A result may be nothing, or one value that was written as the variable `value`. */
 export async function opened(given: unknown, session: Session): Promise<unknown> {
   if (typeof given !== 'object' || given === null) return given;
   if (!Array.isArray(given) && !(MEMBER in given)) return session.open(given);

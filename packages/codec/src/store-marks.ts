@@ -31,7 +31,7 @@ class Cluster {
     this.#client = client;
   }
 
-  /** Undefined with Zeebe and with an earlier release. Only the first answer is awaited. */
+  /** Undefined with Zeebe. Only the first answer is awaited. */
   identity(): Promise<string | undefined> {
     if (this.#identity === undefined) this.#identity = this.#ask();
     else if (performance.now() - this.#askedMs > IDENTITY_KEPT_MS)

@@ -59,15 +59,12 @@ export interface SweepResult {
 
 type Fate = 'referenced' | 'young' | 'unproven' | 'deleted';
 
-/** What is known of a cluster that records no references. */
-const NO_RECORD: ReferencedObjects = { has: () => false, had: () => false, recordedMs: 0, clusterIdentities: [] };
-
 const ADOPT = 'If only this cluster uses it, and is no rehearsal of a restore, sweep once with --adopt (the option adopt)';
 
 /**
  * Deletes the objects that no running work has referred to for `olderThan` and that the history does not show, so every backup of that
  * time keeps its objects. Rejects before it deletes anything if the client may not read everything, if a partition or cluster is missing,
- * if the history is off or behind, or if the store may be another cluster's. Below feature level 4 it warns, and keeps all objects.
+ * if the history is off or behind, or if the store may be another cluster's.
  */
 export async function sweep(client: Client, store: SweepableStore, options: SweepOptions): Promise<SweepResult> {
   checkNames('options of sweep', options, { olderThan: true, dryRun: true, adopt: true, keep: true });
@@ -76,10 +73,10 @@ export async function sweep(client: Client, store: SweepableStore, options: Swee
   const untilMs = Date.now() - ageMs;
   // These come first: a row that is sent meanwhile is then found in the cluster.
   const kept = await idsInTexts(checkedTexts(options.keep ?? []), EXPORTED_ID);
-  const needed = await neededObjects(client, ageMs);
+  const needed = await client.referencedObjects(ageMs);
   const shown = await idsInTexts(textsInHistory(client), ID);
   const own = needed.clusterIdentities;
-  const canJudge = needed !== NO_RECORD && !(options.adopt === true && (await adopt(store, own, options.dryRun === true)));
+  const canJudge = !(options.adopt === true && (await adopt(store, own, options.dryRun === true)));
   const fateOf = ({ id, writtenAtMs }: ListedObject): Fate => {
     if (needed.has(id) || shown.has(id) || kept.has(id)) return 'referenced';
     if (writtenAtMs > untilMs || needed.had(id)) return 'young';
@@ -181,19 +178,6 @@ async function adopt(store: SweepableStore, own: readonly string[], isDryRun: bo
     code: 'MILLRACE_CODEC_ADOPTED',
   });
   return true;
-}
-
-async function neededObjects(client: Client, withinMs: number): Promise<ReferencedObjects> {
-  try {
-    return await client.referencedObjects(withinMs);
-  } catch (error) {
-    if (!MillraceError.is(error) || !['NOT_FOUND', 'UNIMPLEMENTED', 'FAILED_PRECONDITION'].includes(error.code)) throw error;
-    await expectInstance(client);
-    // A regular sweep goes on through an upgrade.
-    const problem = 'Nothing is deleted, because only a cluster at feature level 4 with a history says which objects it needs';
-    process.emitWarning(`${problem} (${error.message})`, { code: 'MILLRACE_CODEC_NO_RECORD' });
-    return NO_RECORD;
-  }
 }
 
 async function* checkedTexts(texts: readonly string[] | AsyncIterable<string>): AsyncGenerator<string> {

@@ -1,4 +1,4 @@
-/** Tells of what the codec cannot protect, and must not refuse because released programs do it. */
+/** Tells of what the codec cannot protect, and has no reason to refuse. */
 
 const warned = new Set<string>();
 

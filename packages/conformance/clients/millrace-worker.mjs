@@ -47,7 +47,7 @@ function handle(job, ctx) {
   if (wish === 'obey') return obey(fail, ctx);
   if (wish === 'checkpoint') return checkpoint(job.variables, ctx);
   if (wish === 'plan') return follow(planOf(job), job, ctx).then((values) => ({ value: values }));
-  if (wish === 'run') return reportCall(createClient({ address, edition: 2027 }), job.variables).then((report) => ({ value: report }));
+  if (wish === 'run') return reportCall(createClient({ address }), job.variables).then((report) => ({ value: report }));
   if (wish === 'compute') for (const endMs = Date.now() + ms; Date.now() < endMs;);
   return { done: true };
 }
@@ -65,7 +65,6 @@ const builder = worker({
   longPoll: Number(env('POLL_MS')),
   source,
   ...(env('KEYS') && { codec: await sealingCodec(env('KEYS')) }),
-  ...(env('STEPS') === 'strict' && { steps: 'strict' }),
 });
 const types = [...(env('IDLE_TYPES') ?? '').split(',').filter(Boolean), env('TYPE')];
 const options = env('TIMEOUT_MS') ? { timeout: Number(env('TIMEOUT_MS')) } : {};

@@ -77,7 +77,8 @@ export class DurableLeaves {
       if (runs <= { works: 0, flaky: 1, tried: 2 }[leaf.mode]) throw new Error('not yet');
       return { path, value: mix(given, path) };
     };
-    const { value } = await ctx.step(name, code, leaf.mode === 'tried' ? { attempts: 3, backoff: { from: 100 } } : {});
+    const tries = { works: {}, flaky: {}, fails: { attempts: 1 }, 'BPMN error': {}, tried: { attempts: 3, backoff: { from: 100 } } };
+    const { value } = await ctx.step(name, code, tries[leaf.mode]);
     this.confirm(path);
     return value;
   }

@@ -4,6 +4,7 @@ import type { DurableContext, RunningStep } from '../../../workers/src/steps/ste
 import { pause, type Timing } from '../../../workers/src/time/timing.ts';
 import type { Action, EditedProgram, Version } from './edited-program.ts';
 import { deedOf, EffectLedger, failuresOf } from './effect-ledger.ts';
+import { FIRST_SLEEP } from './sim-gateway.ts';
 
 export class EditedHandler extends EffectLedger {
   readonly #program: EditedProgram;
@@ -17,13 +18,15 @@ export class EditedHandler extends EffectLedger {
 
   /** `mayCrash` is called between two actions. */
   async run(version: Version, variables: Variables, ctx: DurableContext, mayCrash: () => void): Promise<void> {
+    const { hasOldJournal, hasKeys } = this.#program;
     this.begin(version);
+    if (hasOldJournal) await ctx.sleep(FIRST_SLEEP, 0);
     for (const [index, { items, actions }] of version.entries()) {
       const first = Number(variables[`next${index}`] ?? 0);
       for (const [round, item] of items.slice(first).entries()) {
         this.reach(item, version);
         for (const action of actions) {
-          if (action.ifPatched === undefined || action.ifPatched === (await ctx.patched(action.effect))) await this.#act(ctx, action, item);
+          if (action.ifPatched === undefined || action.ifPatched === (await ctx.patched(action.effect, { key: hasKeys ? item : undefined }))) await this.#act(ctx, action, item);
           mayCrash();
         }
         if (this.#program.hasCheckpoints) ctx.progress({ [`next${index}`]: first + round + 1 });

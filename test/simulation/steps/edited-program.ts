@@ -28,7 +28,8 @@ const UNSAFE_EDITS = ['addition', 'removal', 'renaming'] as const;
 type Edit = (typeof SAFE_EDITS | typeof UNSAFE_EDITS)[number] | 'order';
 
 export interface EditedProgram {
-  readonly isStrict: boolean;
+  readonly hasOldJournal: boolean;
+  /** Only an old journal allows a loop without them. */
   readonly hasKeys: boolean;
   /** Each loop saves its position, and begins there. */
   readonly hasCheckpoints: boolean;
@@ -41,11 +42,10 @@ export function drawEditedProgram(random: Random): EditedProgram {
   let count = 0;
   const action = (): Action => ({ effect: `e${++count}`, name: `e${count}`, kind: pick(random, KINDS), attempts: 1 + random.integer(3) });
   const loop = (items: readonly number[]): Loop => ({ items, actions: Array.from({ length: 1 + random.integer(3) }, action) });
-  const isStrict = random.integer(3) > 0;
-  const hasKeys = random.integer(8) < (isStrict ? 7 : 2);
-  // A worker that is not strict only warns of a checkpoint in a loop without keys.
-  const style = { isStrict, hasKeys, hasCheckpoints: random.integer(4) === 0 && (isStrict || hasKeys) };
-  const choices = editsFor(style, random);
+  const hasOldJournal = random.integer(2) === 0;
+  const hasKeys = !hasOldJournal || random.integer(2) === 0;
+  const style = { hasOldJournal, hasKeys, hasCheckpoints: random.integer(4) === 0 };
+  const choices = editsFor(hasKeys, random);
   const edits = Array.from({ length: 1 + random.integer(3) }, () => pick(random, choices));
   const versions: Version[] = [[loop([0]), loop([1, 2, 3, 4]), loop([5])]];
   for (const edit of edits) {
@@ -55,12 +55,10 @@ export function drawEditedProgram(random: Random): EditedProgram {
   return { ...style, edits, versions };
 }
 
-/** A worker that is not strict only warns of the other edits, and `patched` needs a loop that begins at its top in a fixed order. */
-function editsFor({ isStrict, hasKeys, hasCheckpoints }: Omit<EditedProgram, 'edits' | 'versions'>, random: Random): readonly Edit[] {
-  const reorders: readonly Edit[] = ['order', 'order', 'attempts'];
-  if (isStrict) return pick(random, [SAFE_EDITS, [...SAFE_EDITS, ...UNSAFE_EDITS], UNSAFE_EDITS, [...reorders, ...UNSAFE_EDITS]]);
-  if (hasCheckpoints) return ['attempts'];
-  return hasKeys ? pick(random, [SAFE_EDITS, reorders]) : SAFE_EDITS;
+/** Without keys, no worker can tell one round from another. `patched` needs a loop in a fixed order. */
+function editsFor(hasKeys: boolean, random: Random): readonly Edit[] {
+  if (!hasKeys) return SAFE_EDITS;
+  return pick(random, [SAFE_EDITS, [...SAFE_EDITS, ...UNSAFE_EDITS], UNSAFE_EDITS, ['order', 'order', 'attempts', ...UNSAFE_EDITS]]);
 }
 
 function edited({ items, actions }: Loop, edit: Edit, fresh: Action, random: Random): Loop {
@@ -78,12 +76,12 @@ function edited({ items, actions }: Loop, edit: Edit, fresh: Action, random: Ran
 }
 
 /** The causes with which a run may stop after so many edits. */
-export function allowedStops({ isStrict, hasKeys, versions, edits }: EditedProgram, deployed: number): readonly RegExp[] {
+export function allowedStops({ hasOldJournal, hasCheckpoints, versions, edits }: EditedProgram, deployed: number): readonly RegExp[] {
   const isSafe = edits.slice(0, deployed).every((edit) => SAFE_EDITS.some((safe) => safe === edit));
   const hasCleanUp = versions.flat().some(({ actions }) => actions.some(({ kind }) => kind === 'cleaned up'));
   return [
-    ...(isStrict && !isSafe ? [/patched/i] : []),
-    ...(isStrict && !hasKeys ? [/without a key/] : []),
-    ...(!isStrict && hasCleanUp ? [/failure is in the journal/] : []),
+    ...(isSafe ? [] : [/patched|deprecated/]),
+    ...(hasOldJournal && hasCheckpoints ? [/checkpoint between steps/] : []),
+    ...(hasOldJournal && hasCleanUp ? [/failure is in the journal/] : []),
   ];
 }

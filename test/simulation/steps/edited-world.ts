@@ -25,8 +25,10 @@ export async function runEditedSeed(seed: number): Promise<Outcome> {
   fleet.listeners.add(() => {
     for (const event of fleet.newEvents()) {
       if (event.valueType === 'JOB' && event.intent === 'COMPLETED' && event.value.type === 'main') end = 'completed';
-      if (event.valueType !== 'INCIDENT') continue;
+      if (event.valueType !== 'INCIDENT' && !(event.valueType === 'JOB' && event.intent === 'POSTPONED' && event.value.handBacks > 0)) continue;
       const { errorMessage } = event.value;
+      // A handler that crashes before it has read a patch hands its run back, too, but only once.
+      if (event.valueType === 'JOB' && /crashed|given back/.test(errorMessage)) continue;
       if (!allowedStops(program, deployed).some((cause) => cause.test(errorMessage))) fail(`the run stops without need: ${errorMessage}`);
       end = 'stopped';
     }
@@ -35,17 +37,15 @@ export async function runEditedSeed(seed: number): Promise<Outcome> {
     if (random.integer(10) === 0 && crashes++ < CRASHES_MAX) throw new Error('crashed');
   };
   const gateway = new SimGateway(fleet, timing, random);
-  worker({ gateway, timing, source: 'poll', leakDetection: false, log: silentLogger, ...(program.isStrict && { steps: 'strict' }) })
+  const declared = worker({ gateway, timing, source: 'poll', leakDetection: false, log: silentLogger })
     .task('main', ({ variables }, ctx) => {
       const version = program.versions[deployed] ?? [];
-      // No name has repeated in the first round, so without keys no worker could tell that its item has changed.
-      const isKnowable = program.hasKeys || program.edits[deployed] !== 'order' || handler.hasFinishedARound;
-      if (deployed < program.edits.length && random.integer(4) === 0 && isKnowable) deployed += 1;
+      if (deployed < program.edits.length && random.integer(4) === 0) deployed += 1;
       return handler.run(version, variables, ctx, mayCrash);
     })
-    .task<{ deed: string }>('child', ({ variables }) => ({ deed: handler.commit(variables.deed) }))
-    .run();
+    .task<{ deed: string }>('child', ({ variables }) => ({ deed: handler.commit(variables.deed) }));
   fleet.at(() => fleet.create('main-process'));
+  void Promise.resolve(program.hasOldJournal && gateway.beginOldJournal('main')).then(() => declared.run());
   await clock.runUntil(END_MS, () => failure !== '' || end !== '');
   if (end === '') fail('the handler never ends');
   if (end === 'completed') handler.checkEnd();

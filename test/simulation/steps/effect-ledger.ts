@@ -31,10 +31,6 @@ export class EffectLedger {
     this.#fail = fail;
   }
 
-  get hasFinishedARound(): boolean {
-    return this.#firstVersions.has(2);
-  }
-
   /** The handler runs from its top. */
   begin(version: Version): void {
     this.#version = version;

@@ -28,7 +28,6 @@ export const JOB_OPTIONS = { attempts: JOB_ATTEMPTS, backoff: { from: 200 }, onE
 
 export interface Host {
   readonly release: Release;
-  readonly hasEdition: boolean;
   /** Called when the code of a step has begun. The process may die in it. */
   onStep(): void;
   /** Called before that, except for an undo. */
@@ -112,7 +111,7 @@ export class OrderHandler implements Calls {
   }
 
   all(branches: readonly (() => Promise<number>)[], isNative: boolean): Promise<readonly number[]> {
-    return isNative || !this.#host.hasEdition ? Promise.all(branches.map((branch) => branch())) : this.#ctx.all(branches);
+    return isNative ? Promise.all(branches.map((branch) => branch())) : this.#ctx.all(branches);
   }
 
   async race(name: string, operands: Operands): Promise<{ winner: string; value: unknown }> {

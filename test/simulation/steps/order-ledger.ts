@@ -15,8 +15,6 @@ export interface Throw {
 }
 
 export interface Witness {
-  /** Without the edition, only effects are judged, and not its rules. */
-  readonly hasEdition: boolean;
   tell(text: string): void;
   fail(problem: string): void;
   mark(name: string): void;
@@ -77,7 +75,7 @@ export class OrderLedger implements Facts {
 
   /** The code of a step runs. Returns its result, or undefined if it fails. */
   attempt(step: Step, scope: string, key: string, given: number): number | undefined {
-    const { fail, tell, hasEdition } = this.#witness;
+    const { fail, tell } = this.#witness;
     const deed = scope + step.name;
     this.#checkKey(deed, key);
     if (this.confirmed.has(deed) || this.effects.get(deed)?.undoKey) fail(`the finished step ${deed} runs again`);
@@ -89,14 +87,14 @@ export class OrderLedger implements Facts {
       return resultOfStep(deed, given);
     }
     this.failures.set(deed, failures + 1);
-    if (hasEdition && failures >= attemptsOf(step) + this.interruptions) fail(`${deed} is tried ${failures + 1} times`);
+    if (failures >= attemptsOf(step) + this.interruptions) fail(`${deed} is tried ${failures + 1} times`);
     return undefined;
   }
 
   /** The handler has got the failure of a step. */
   noteFailure(step: Step, scope: string): void {
     const failures = this.failures.get(scope + step.name) ?? 0;
-    if (this.#witness.hasEdition && failures < attemptsOf(step))
+    if (failures < attemptsOf(step))
       this.#witness.fail(`the handler sees a failure of ${scope}${step.name} after ${failures} of its tries`);
   }
 

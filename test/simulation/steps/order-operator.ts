@@ -124,13 +124,13 @@ export class OrderOperator {
   }
 
   async #compare({ state, result, error }: Run): Promise<void> {
-    const { program, idle, fail, hasEdition } = this.#desk;
+    const { program, idle, fail } = this.#desk;
     const hasThrown = state === 'failed' && this.ledger.throws.at(-1)?.cause !== 'bad release';
     const ending: Ending = state === 'completed' ? { result } : hasThrown ? 'threw' : 'cut short';
     const { problems, applied } = this.patches.judge(program.patches);
     const ordinary = new OrdinaryRun(program, this.ledger, applied);
     await idle();
-    const differences = [...ordinary.differences(ending), ...(hasEdition ? problems : [])];
+    const differences = [...ordinary.differences(ending), ...problems];
     if (differences.length > 0) fail([...differences, ...(error ? [`its error: ${error}`] : [])].join('; '));
   }
 
@@ -173,7 +173,7 @@ export class OrderOperator {
   /** The outage and the bad release are over, so one retry must do, unless the handler has acted on a failure. */
   #retry(): void {
     const { ledger } = this;
-    const { fail, tell, mark, hasEdition } = this.#desk;
+    const { fail, tell, mark } = this.#desk;
     const last = ledger.throws.at(-1);
     const mayBeRefused = ledger.throws.some(({ cause, isAhead }) => cause !== 'bad release' && isAhead);
     const progress = ledger.effects.size + ledger.confirmed.size;
@@ -188,7 +188,7 @@ export class OrderOperator {
       mark('retries');
       // An error of the handler's own is a throw outside steps. New code may cure that, so its plain retry is not refused.
       if (isRepeat && last?.cause === 'wrapped failure' && last.isAhead) return this.#retryFromStart(client);
-      if (isRepeat && hasEdition) fail('a retry was accepted after the repair, but the run fails again');
+      if (isRepeat) fail('a retry was accepted after the repair, but the run fails again');
       this.isDone = isRepeat;
       if (isRepeat) return;
       await this.#retryRun(client, this.#key).then(

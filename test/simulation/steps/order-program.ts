@@ -9,9 +9,7 @@ const FORMS = ['catch', 'finally', 'all', 'race', 'receive', 'call', 'callAll', 
 const INTERRUPTIONS = ['crash', 'broker crash', 'drain deadline', 'timeout'] as const;
 /** A seed has about half of them, so that each is also tried without the others. */
 const FEATURES = [...FORMS, 'undo', 'flaky', 'outage', 'rollback', 'bad release', 'cancel', ...INTERRUPTIONS] as const;
-export type Feature = (typeof FEATURES)[number] | 'adoption';
-/** In an `adoption`, only the new release has the edition. So the handler must be right by the released rules, too. */
-const ADOPTION: readonly Feature[] = ['adoption', 'receive', 'call', 'callAll', 'undo', 'flaky', 'rollback', 'cancel', 'crash'];
+export type Feature = (typeof FEATURES)[number];
 
 export interface Step {
   readonly kind: 'step';
@@ -181,7 +179,7 @@ class Drawing {
 
 export function drawOrderProgram(random: Random, forced?: readonly Feature[]): OrderProgram {
   const isDrawn = (feature: Feature): boolean => random.integer(feature === 'bad release' ? 4 : 2) === 0;
-  const features = forced ?? (random.integer(12) === 0 ? ADOPTION : FEATURES.filter(isDrawn));
+  const features = forced ?? FEATURES.filter(isDrawn);
   const drawing = new Drawing(random, features);
   const first: Step = { kind: 'step', name: FIRST_STEP, mode: 'works', ms: 0, ...(features.includes('undo') && { undo: 'works' }) };
   // Only a wait lets another release take over.

@@ -1,9 +1,9 @@
 /** Faults of a replay that the simulation must find. */
 import { JournalState } from '@millrace/proto/v1/journal';
 import { JOURNAL_HEADER, Journal } from '../../../workers/src/steps/journal.ts';
-import { Replay } from '../../../workers/src/steps/legacy/replay.ts';
-import { ReplayChecks } from '../../../workers/src/steps/legacy/replay-checks.ts';
-import { ReplayedPast } from '../../../workers/src/steps/legacy/replayed-past.ts';
+import { OldJournal } from '../../../workers/src/steps/old-journal.ts';
+import { Operations } from '../../../workers/src/steps/operations.ts';
+import { UnreadEntries } from '../../../workers/src/steps/unread-entries.ts';
 import { method, type PlantedMember, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';
 import { runSeed } from './world.ts';
@@ -30,46 +30,39 @@ export const plantedBugs: readonly PlantedStepBug[] = [
   },
   { name: 'a replay lacks the last entry', breaks: /confirmed step .* runs again/, member: misreading((settled) => settled.slice(0, -1)) },
   {
-    name: 'a handler acts on a caught failure that a replay sees later',
+    name: 'in an old journal, a handler acts on a caught failure that a replay sees later',
     breaks: /that of ordinary code/,
-    member: method(Replay.prototype, 'agreesWithJournal', () => true),
+    member: [OldJournal.prototype, 'isOutOfOrder', { get: () => false, configurable: true }],
   },
 ];
 
+const IGNORING_UNREAD = method(UnreadEntries.prototype, 'add', () => {});
 const MIXED_UP = /gets the result of|idempotency key|after its fallback|left out/;
 
 /** Faults that only edited handlers show, each with a seed from which the search is short. */
-export const editBugs: readonly (PlantedStepBug & { readonly from: number })[] = [
+export const editBugs: readonly (PlantedStepBug & { readonly from: number; readonly needsOldJournal?: true })[] = [
+  { name: 'an added step runs for past rounds', breaks: /in the past/, from: 1, member: IGNORING_UNREAD },
+  { name: 'a renamed step runs again', breaks: /twice/, from: 1, member: IGNORING_UNREAD },
   {
     name: 'the attempts of today say which entries were tries',
     breaks: MIXED_UP,
-    from: 4,
-    member: method(ReplayedPast.prototype, 'isTriedAgain', (_sound, _entry, _pause, isWanted) => isWanted),
-  },
-  {
-    name: 'an added step runs for past rounds',
-    breaks: /in the past/,
-    from: 8,
-    member: method(ReplayedPast.prototype, 'departureOf', () => undefined),
-  },
-  { name: 'a renamed step runs again', breaks: /twice/, from: 19, member: method(ReplayedPast.prototype, 'departureOf', () => undefined) },
-  {
-    name: 'a loop in another order is matched by its count',
-    breaks: MIXED_UP,
-    from: 21,
-    member: method(ReplayChecks.prototype, 'checkName', () => {}),
+    from: 1,
+    needsOldJournal: true,
+    member: method(OldJournal.prototype, 'isRetried', (_sound, _entry, _pause, isWanted) => isWanted),
   },
   {
     name: 'a checkpoint shifts the count',
     breaks: MIXED_UP,
-    from: 30,
-    member: method(ReplayChecks.prototype, 'admitCheckpoint', () => true),
+    from: 1,
+    needsOldJournal: true,
+    member: method(Operations.prototype, 'admitCheckpoint', () => true),
   },
   {
-    name: 'a clean-up step makes a failure final',
+    name: 'a patch in a running loop changes past rounds',
     breaks: /stops without need/,
-    from: 2,
-    member: method(Replay.prototype, 'markForRerun', () => false),
+    from: 1,
+    needsOldJournal: true,
+    member: method(OldJournal.prototype, 'takesPatch', () => true),
   },
 ];
 

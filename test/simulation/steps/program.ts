@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { pick } from '../workers/plan.ts';
 
-/** `flaky`: it fails at first, so that its job is tried again. `tried`: it fails twice, and has three tries. */
+/** `flaky`: it fails at first, and relies on the attempts of its job. `tried`: it fails twice, and has three tries. */
 export type StepMode = 'works' | 'fails' | 'BPMN error' | 'flaky' | 'tried';
 export type WaitMode = 'comes early' | 'comes late' | 'times out';
 
@@ -49,7 +49,7 @@ export function drawProgram(random: Random): Part {
     return { kind, name, ms, mode: pick(random, ['works', 'works', 'works', 'works', 'tried', ...failing]) };
   };
   const part = (place: Place): Part => {
-    // The handler goes on after this failure without a further step, so the failure stays unwritten for a while.
+    // The handler goes on after this failure without a further step, so an old journal lacks the failure for a while.
     if (place.depth > 1 && random.integer(5) === 0) {
       const body = { kind: 'step', name: `n${++count}`, mode: 'fails', ms: pick(random, TIMES_MS) } as const;
       return { kind: 'try', name: `n${++count}`, body };
@@ -77,7 +77,7 @@ type Winners = Record<string, number>;
 export type Outcome = { readonly value: number; readonly winners: Winners };
 
 export interface Runtime {
-  /** `name` repeats in a loop where it may; `path` never does. Rejects with an error whose message is the same in each run. */
+  /** `name` repeats in a loop where an old journal allows it; `path` never does. Rejects with an error whose message is the same in each run. */
   leaf(leaf: Leaf, name: string, path: string, value: number): Promise<number>;
   /** Ordinary code runs only the branch that has won with durable steps. */
   readonly forced?: Winners;

@@ -1,4 +1,4 @@
-/** Faults that the simulation of rollouts must find. Those without a member are strict steps as released, which the edition cures. */
+/** Faults that the simulation of rollouts must find. */
 import { Journal as StoredJournal } from '../../../broker/src/core/engine/state/journals.ts';
 import { NonRetryable } from '../../../workers/src/job/errors.ts';
 import { outcomeOfError } from '../../../workers/src/job/outcome.ts';
@@ -12,7 +12,7 @@ import { runSeed } from './rollout-world.ts';
 
 interface RolloutBug extends Bug {
   readonly features: readonly Feature[];
-  readonly member?: PlantedMember;
+  readonly member: PlantedMember;
 }
 
 function takingLeaseAsLost(isInterrupted: boolean): PlantedMember {
@@ -23,12 +23,6 @@ function takingLeaseAsLost(isInterrupted: boolean): PlantedMember {
 }
 
 export const plantedBugs: readonly RolloutBug[] = [
-  { name: 'a refunded saga goes on', features: ['catch', 'flaky'], seed: 13, breaks: /but not in ordinary code/ },
-  { name: 'work follows its clean-up', features: ['finally', 'flaky'], seed: 2, breaks: /at another point/ },
-  { name: 'an old worker ignores a patch', features: ['patch', 'rollback'], seed: 2, breaks: /but not in ordinary code/ },
-  { name: 'a rollback needs an operator', features: ['patch', 'rollback'], seed: 4, breaks: /somebody has to retry/ },
-  { name: 'one patch gives two answers', features: ['patch asked twice'], seed: 2, breaks: /but not in ordinary code/ },
-  { name: 'a second message is lost', features: ['all', 'receive'], seed: 4, breaks: /ends with "threw".*loser of a race/ },
   {
     name: 'a retried caller pays again',
     features: ['call', 'outage'],
@@ -94,7 +88,7 @@ export const plantedBugs: readonly RolloutBug[] = [
 ];
 
 export function runPlanted({ features, member }: RolloutBug, seed: number): Promise<Outcome> {
-  return withMember(member, () => runSeed(seed, { features, hasEdition: member !== undefined }));
+  return withMember(member, () => runSeed(seed, { features }));
 }
 
 export function runSound({ features }: RolloutBug, seed: number): Promise<Outcome> {

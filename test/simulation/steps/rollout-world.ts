@@ -40,8 +40,6 @@ const CRASHES_MAX = 3;
 const DEPLOYMENTS_MAX = 6;
 
 export interface Knobs {
-  /** false: strict steps with `onExhausted: 'fail'`. Default: true. */
-  readonly hasEdition?: boolean;
   /** Default: the seed draws them. */
   readonly features?: readonly Feature[];
 }
@@ -58,7 +56,6 @@ class Rollout {
   failure = '';
   readonly #random: Random;
   readonly #program: OrderProgram;
-  readonly #hasEdition: boolean;
   readonly #grpc: SimGrpc;
   readonly #brokers: Brokers;
   readonly #orders: readonly OrderOperator[];
@@ -69,23 +66,21 @@ class Rollout {
   #processCount = 0;
   #crashCount = 0;
 
-  constructor(seed: number, { hasEdition = true, features }: Knobs) {
+  constructor(seed: number, { features }: Knobs) {
     const random = createSeededRandom(seed);
     this.#random = random;
-    this.#hasEdition = hasEdition;
     this.#program = drawOrderProgram(random, features);
     this.story = [JSON.stringify({ ...this.#program, calls: undefined, patches: undefined, messages: undefined })];
     this.#grpc = new SimGrpc(new Lines(createSimScheduler(createSeededRandom(random.uint32())), () => 1 + 4 * random.fraction()));
     this.#brokers = new Brokers({ brokers: 1, partitions: 1 }, this.#grpc, random, () => {});
     const office = this.#newProcess();
     let client: Client | undefined;
-    const connected = (): Client => (client ??= createClient({ address: this.#address, env: {}, ...(hasEdition && { edition: 2027 }) }));
+    const connected = (): Client => (client ??= createClient({ address: this.#address, env: {} }));
     this.#orders = times(ORDERS, (order) => {
       return new OrderOperator(order, {
         program: this.#program,
         random,
         records: this.#records,
-        hasEdition: hasEdition && !this.#program.features.includes('adoption'),
         nowMs: () => this.nowMs,
         idle: () => this.#grpc.lines.scheduler.runFor(0),
         later: (delayMs, calls) => office.after(delayMs, () => void calls(connected())),
@@ -162,7 +157,6 @@ class Rollout {
       const host: Host = {
         ...this.#watch(order, job, ctx.signal),
         release,
-        hasEdition: this.#hasEdition,
         onStep: () => this.#maybeCrash(deployed, order),
         onUnaborted: () =>
           void (this.nowMs > order.canceledAtMs + ABORT_MS && this.#fail(`order ${number}: a step outlasts the cancellation`)),
@@ -173,15 +167,13 @@ class Rollout {
       return scope === '' ? execution.runOrder(this.#program) : execution.runChild(this.#program);
     };
     deployed.process.after(0, () => {
-      const hasEdition = this.#hasEdition && (release !== 'old' || !this.#program.features.includes('adoption'));
-      const rules = hasEdition ? ({ edition: 2027 } as const) : ({ steps: 'strict' } as const);
       const clusters = [{ id: 'main', address: this.#address, connect: { env: {} } }];
       const log = { debug: () => {}, info: () => {}, warn: () => {}, error: tell };
       const source = pick(this.#random, ['job-stream', 'job-stream', 'poll'] as const);
       const { features } = this.#program;
       const drain = features.includes('drain deadline') && { drainDeadline: pick(this.#random, DRAIN_DEADLINES_MS) };
       const limit = features.includes('timeout') && release === 'old' && slot < WORKERS ? { timeout: pick(this.#random, TIMEOUTS_MS) } : {};
-      const built = worker({ ...rules, ...drain, clusters, name, log, source, lease: LEASE_MS, maxLostLeases: 100, leakDetection: false });
+      const built = worker({ ...drain, clusters, name, log, source, lease: LEASE_MS, maxLostLeases: 100, leakDetection: false });
       deployed.running = built.task<OrderInput>('order', limit, handler).task<OrderInput>('child', handler).run();
     });
   }

@@ -1,8 +1,10 @@
 /** The way of one worker to the engines. Journals pass the real code of the client and of the gateway. */
+import { FORMAT } from '@millrace/client/internal';
 import { clusterOfKey, clustersAway, partitionOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { journalCommand } from '../../../broker/src/shell/gateway/service/commands/write-journal.ts';
+import { readToken } from '../../../broker/src/shell/gateway/service/jobs/job-command.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import type { Transport } from '../../../clients/typescript/src/calls/transport.ts';
 import { type WriteJournalRequest, type WrittenJournal, writeJournal } from '../../../clients/typescript/src/jobs/journal.ts';
@@ -22,6 +24,8 @@ import type { SimFleet } from './sim-fleet.ts';
 /** Moves that a key is followed through. */
 const HOPS_MAX = 10;
 const LATENCIES_MS = [0, 1, 1, 5, 40];
+
+export const FIRST_SLEEP = 'begin';
 
 export class SimGateway implements JobGateway {
   readonly #fleet: SimFleet;
@@ -57,14 +61,14 @@ export class SimGateway implements JobGateway {
   }
 
   async sendCommand(jobKey: string, command: JobCommand): Promise<void> {
-    const { leaseToken } = command;
+    const { leaseToken, wasCutOff } = readToken(command.leaseToken ?? '');
     const variables = JSON.stringify(('variables' in command && command.variables) || {});
     if (command.kind === 'complete') await this.#toJob(jobKey, 'JOB', 'COMPLETE', { leaseToken, variables });
     else if (command.kind === 'error')
       await this.#toJob(jobKey, 'JOB', 'THROW_ERROR', { leaseToken, variables, errorCode: command.code, errorMessage: command.message });
     else {
       const errorMessage = command.kind === 'fail' ? command.message : 'given back by the worker';
-      await this.#toJob(jobKey, 'JOB', 'FAIL', { leaseToken, variables, errorMessage, retries: command.retries });
+      await this.#toJob(jobKey, 'JOB', 'FAIL', { leaseToken, variables, errorMessage, retries: command.retries, wasCutOff });
     }
   }
 
@@ -88,6 +92,15 @@ export class SimGateway implements JobGateway {
     return writeJournal({ unary } as unknown as Transport, request);
   }
 
+  /** Gives the waiting job an old journal, whose only entry is the sleep {@link FIRST_SLEEP}. */
+  async beginOldJournal(type: string): Promise<void> {
+    const request = { type, worker: 'old', leaseMs: 60_000, jobsMax: 1, waitMs: 0, fetch: [], tenantIds: [] };
+    for (const { key, leaseToken = '', retries } of await this.#call(() => this.#activate(request))) {
+      await this.writeJournal({ jobKey: key, leaseToken, entries: [{ kind: 'sleep', name: FIRST_SLEEP, occurrence: 1, durationMs: 0 }] });
+      await this.sendCommand(key, { kind: 'giveBack', retries, leaseToken });
+    }
+  }
+
   async close(): Promise<void> {}
 
   #hasJobs(type: string): boolean {
@@ -98,7 +111,7 @@ export class SimGateway implements JobGateway {
 
   #activate({ type, worker, leaseMs, jobsMax, lostLeasesMax = 0 }: PollRequest): RawJob[] {
     for (const [number, { config }] of this.#fleet.engines) {
-      const request = { type, worker, timeout: leaseMs, maxJobsToActivate: jobsMax, lostLeasesMax };
+      const request = { type, worker, timeout: leaseMs, maxJobsToActivate: jobsMax, lostLeasesMax, journalEdition: FORMAT };
       const answer = this.#fleet.submit(clustersAway(number), 'JOB_BATCH', 'ACTIVATE', request, config.partitionId);
       if (answer?.valueType !== 'JOB_BATCH' || answer.value.jobs.length === 0) continue;
       return answer.value.jobs.map(({ leaseToken, variables, customHeaders }, at) => {

@@ -12,7 +12,7 @@ import { pick } from '../workers/plan.ts';
 import { type ChildInput, childResult, DurableLeaves } from './durable-leaves.ts';
 import { differenceFromOrdinary, drawProgram, interpret, type Outcome, type Part } from './program.ts';
 import { SimFleet } from './sim-fleet.ts';
-import { SimGateway } from './sim-gateway.ts';
+import { FIRST_SLEEP, SimGateway } from './sim-gateway.ts';
 
 /** A handler that has not ended by then hangs, ms. */
 const END_MS = 600_000;
@@ -34,7 +34,7 @@ class World {
   readonly #clock: Clock;
   readonly #fleet: SimFleet;
   readonly #program: Part;
-  readonly #processes: Process[];
+  readonly #processes: Process[] = [];
   readonly #leaves = new DurableLeaves('', {
     fail: (problem) => this.#fail(problem),
     publish: (message, delayMs) => {
@@ -42,8 +42,7 @@ class World {
       this.#clock.after(delayMs, () => this.#fleet.at(() => this.#fleet.submit(0, 'MESSAGE', 'PUBLISH', value)));
     },
   });
-  /** No fault may make a strict worker stop unchanged code. */
-  readonly #isStrict: boolean;
+  readonly #hasOldJournal: boolean;
   #faultsLeft: number;
   #result: Outcome | undefined;
   readonly counts: Record<string, number> = {};
@@ -51,7 +50,7 @@ class World {
 
   constructor(seed: number) {
     this.#random = createSeededRandom(seed);
-    this.#isStrict = seed % 2 === 0;
+    this.#hasOldJournal = seed % 2 === 1;
     this.#program = drawProgram(this.#random);
     for (const kind of ['loop', 'all', 'race', 'first', 'try'])
       if (JSON.stringify(this.#program).includes(`"kind":"${kind}"`)) this.#count(`handlers with ${kind}`);
@@ -61,7 +60,6 @@ class World {
     this.#fleet.listeners.add(() => {
       for (const event of this.#fleet.newEvents()) this.#read(event);
     });
-    this.#processes = [this.#start(0), this.#start(1)];
   }
 
   get nowMs(): number {
@@ -70,6 +68,8 @@ class World {
 
   async run(): Promise<void> {
     this.#fleet.at(() => this.#fleet.create('main-process'));
+    const begun = this.#hasOldJournal && new SimGateway(this.#fleet, this.#clock.worker, this.#random).beginOldJournal('main');
+    void Promise.resolve(begun).then(() => this.#processes.push(this.#start(0), this.#start(1)));
     await this.#clock.runUntil(END_MS, () => this.failure !== '' || this.#result !== undefined);
     for (const process of this.#processes) process.kill();
     if (this.#result === undefined) return this.#fail('the handler never ends');
@@ -87,6 +87,7 @@ class World {
 
   #read(event: AnyRecord): void {
     if (event.valueType === 'INCIDENT') this.#fail(`there is an incident: ${event.value.errorMessage}`);
+    if (event.valueType === 'JOB' && event.intent === 'POSTPONED' && event.value.handBacks > 0) this.#fail(`the run is handed back: ${event.value.errorMessage}`);
     if (event.valueType === 'JOB' && event.intent === 'PARKED') this.#count('parked');
     if (event.valueType === 'JOB' && event.intent === 'COMPLETED' && event.value.type === 'main')
       this.#result = JSON.parse(event.value.variables);
@@ -108,12 +109,13 @@ class World {
     gateway.onWritten = () => this.#maybeFault(index);
     const use = this.#random.integer(3) === 0 ? [retry()] : [];
     const options = { source: 'poll', lease: '3s', maxLostLeases: 100, leakDetection: false, log: silentLogger } as const;
-    const running = worker({ ...options, gateway, timing, use, steps: this.#isStrict ? 'strict' : 'warn', name: `worker-${index}` })
-      .task('main', (_job, ctx) => {
+    const running = worker({ ...options, gateway, timing, use, name: `worker-${index}` })
+      .task('main', async (_job, ctx) => {
         this.#count('runs');
+        if (this.#hasOldJournal) await ctx.sleep(FIRST_SLEEP, 0);
         const run = { ctx, timing, onStep: () => this.#maybeFault(index) };
         return interpret(this.#program, {
-          leaf: (leaf, name, path, value) => this.#leaves.run(run, leaf, this.#isStrict ? path : name, path, value),
+          leaf: (leaf, name, path, value) => this.#leaves.run(run, leaf, this.#hasOldJournal ? name : path, path, value),
         });
       })
       .task<ChildInput>('child', async ({ variables }) => {

@@ -52,8 +52,7 @@ export class Cluster {
 
   /** Commands that make a job available again wait until the result is called. */
   holdReturns(): () => void {
-    let release = () => {};
-    const hold = new Promise<void>((resolve) => (release = resolve));
+    const { promise: hold, resolve: release } = Promise.withResolvers<void>();
     this.#holds.add(hold);
     return () => {
       this.#holds.delete(hold);

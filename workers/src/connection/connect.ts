@@ -3,8 +3,8 @@
  * calls the client.
  */
 import { type Client, createClient, type JobOutcome, MillraceError, type Written } from '@millrace/client';
-import { workersGatewayOf } from '../deprecated.ts';
 import { messageOf } from '../job/errors.ts';
+import { FORMAT } from '@millrace/client/internal';
 import { clients } from '../job/job-codec.ts';
 import type { ClusterOptions } from '../options.ts';
 import {
@@ -32,7 +32,7 @@ export interface Connection {
 /** Connects to a cluster: lazily, so it never fails here for a cluster that is down. */
 export function connect(options: ClusterOptions): Connection {
   const { gateway } = options;
-  if (gateway) return { gateway: workersGatewayOf(gateway), addresses: [], close: () => gateway.close() };
+  if (gateway) return { gateway, addresses: [], close: () => gateway.close() };
   if (options.client) return { gateway: gatewayOf(options.client), addresses: options.client.addresses, close: async () => {} };
   const { address, addresses } = options;
   const client = createClient({
@@ -119,7 +119,7 @@ const requestOf = ({ type, worker, leaseMs, fetch, tenantIds, lostLeasesMax }: S
   lease: leaseMs,
   fetchVariables: fetch,
   maxLostLeases: lostLeasesMax,
-  journalEdition: 2027 as const,
+  journalEdition: FORMAT,
   ...(tenantIds.length > 0 ? { tenantIds } : {}),
 });
 

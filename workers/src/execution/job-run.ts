@@ -1,11 +1,12 @@
 /** One delivery of a job while its interceptors and its handler work: what its attempts start from, and what they save. */
 import { checkVariables, encodeVariablesLeniently, type JobCodec, parseJson } from '@millrace/client';
+import { FORMAT_OF_JOB } from '@millrace/client/internal';
 import type { Cluster } from '../connection/cluster.ts';
 import type { RawJob } from '../connection/gateway.ts';
 import type { Slot, Slots } from '../flow-control/slots.ts';
 import type { ProgressReport } from '../job/context.ts';
 import { type LeaseLost, messageOf } from '../job/errors.ts';
-import { hasStoredBackoff, type Job, readJob, storedBackoffOf } from '../job/job.ts';
+import { type Job, readJob, storedBackoffOf } from '../job/job.ts';
 import { clients } from '../job/job-codec.ts';
 import { copyOfJob } from '../job/job-copy.ts';
 import { type Outcome, outcome } from '../job/outcome.ts';
@@ -105,11 +106,10 @@ export class JobRun implements AttemptScope {
   get enqueue(): AttemptScope['enqueue'] {
     const client = clients.get(this.gateway);
     if (client === undefined) return undefined;
-    // The worker's edition decides, also if its client has none.
-    const ofEdition = this.stepRules.edition === undefined ? {} : { [Symbol.for('millrace.editionOfJob')]: this.stepRules.edition };
     return (job, variables, options) => {
       const caller = { callerJobKey: BigInt(this.#raw.key), callerLeaseToken: this.#held.lease.token };
-      const ofHandler = { ...options, ...ofEdition, [CALLER]: caller };
+      // The jobs of an old journal keep its format and its defaults.
+      const ofHandler = { ...options, [CALLER]: caller, ...(this.journal?.isOld && { [FORMAT_OF_JOB]: 0 }) };
       return client.enqueue(job, variables, ofHandler);
     };
   }
@@ -145,7 +145,6 @@ export class JobRun implements AttemptScope {
         outputStored: () => this.#output?.stored,
         stay,
         codec: this.codec,
-        edition: task.stepRules.journalEdition,
       },
       headersJson,
     );
@@ -153,10 +152,8 @@ export class JobRun implements AttemptScope {
     return this.journal;
   }
 
-  /** The handler of a task in a process may rely on fresh variables in each replay. */
   #beginStay(): number {
     const { task, slot } = this.#held;
-    if (!(task.stepRules.isStrict || this.journal?.edition || hasStoredBackoff(this.#raw))) return 0;
     const stayMs = Math.min(STAY_MS_MAX, Math.floor(this.beganAtMs + task.stayAgeMsMax - this.timing.now()));
     return stayMs > 0 && this.#worker.slots.beginStay(slot, task.canLendSlot) ? stayMs : 0;
   }
@@ -204,7 +201,7 @@ export class JobRun implements AttemptScope {
     }
     // The values are those of this moment, in the form in which the broker would deliver them.
     const saved = parseJson(text || '{}') as object;
-    if (this.latestRun?.admitCheckpoint(saved) === false) return;
+    if (this.latestRun?.admitCheckpoint() === false) return;
     this.#checkpoints = { ...this.#checkpoints, ...saved };
     this.#writer ??= new ProgressWriter({ raw: this.#raw, gateway: cluster.gateway, lease, log, stop, codec });
     this.#writer.write(saved, this.journal?.loneStep !== undefined);

@@ -18,7 +18,7 @@ const QUEUED = { outputsMax: 100_000, bytesMax: 16 * 1024 * 1024 };
 /** Longest time of a call, in milliseconds. */
 const CALL_MS_MAX = 10_000;
 
-const NO_OUTPUT = "Expected a Millrace broker at feature level 5 for ctx.emit. Upgrade the brokers, and run 'millrace admin finalize'";
+const NO_OUTPUT = 'Expected a Millrace broker for ctx.emit, but this one keeps no output. Take the call out of the handler';
 
 export interface Output {
   readonly name: string;

@@ -306,7 +306,7 @@ export class Runner {
     // Another worker has the job, or nobody: a command now could only do harm, unless it brings finished work.
     if (lost && lost.why !== 'closing' && !(lost.why === 'ended' && isFinished(end))) return this.#abandon(held, gone(lost.message));
     if (redelivery && isFinished(end)) lease.token = redelivery.raw.leaseToken;
-    report(held.raw, recorded(end, held.raw, held.task.stepRules.edition), this.#reportContext(held, lease.token, nowMs), (settled) =>
+    report(held.raw, recorded(end, held.raw), this.#reportContext(held, lease.token, nowMs), (settled) =>
       this.#finish(held, settled),
     );
   }
@@ -318,7 +318,7 @@ export class Runner {
     const { lease } = this.#held.get(held.id) ?? held;
     report(
       held.raw,
-      recorded(end, held.raw, held.task.stepRules.edition),
+      recorded(end, held.raw),
       this.#reportContext(held, lease.token, timing.now()),
       ({ kind }) => {
         if (kind === 'completed' || kind === 'error-thrown') this.#takeAway(held.id, `An earlier attempt has ended job ${held.raw.key}`);

@@ -31,30 +31,18 @@ function hasMember(signal: AbortSignal, key: symbol): boolean {
 }
 
 /**
- * The members of a source that show a dependent signal. `AbortSignal.any` adds no listener, but Node sets members of each source.
- * Node 24 does so only for a dependent signal with a listener; one without reads its sources when it is read. Where neither shows,
- * there are none, and every abort counts as noticed.
+ * The members of a source that show a dependent signal. `AbortSignal.any` adds no listener, but Node sets members of each source
+ * once the dependent signal has a listener; one without reads its sources when it is read. Where no member shows, as with the signals
+ * of a test environment, every abort counts as noticed.
  */
 const dependantKeys = ((): readonly symbol[] => {
   // The signals of some test environments lack it.
   if (typeof AbortSignal.any !== 'function') return [];
   const { signal } = new AbortController();
-  let reads = 0;
-  Object.defineProperty(signal, 'aborted', {
-    get(): boolean {
-      reads += 1;
-      return false;
-    },
-  });
   const keys = (): symbol[] => Object.getOwnPropertySymbols(signal).filter((key) => hasMember(signal, key));
   const before = keys();
-  const added = (): symbol[] => keys().filter((key) => !before.includes(key));
-  const dependant = AbortSignal.any([signal]);
-  if (added().length > 0) return added();
-  const readsBefore = reads;
-  const readsSource = !dependant.aborted && reads > readsBefore;
-  dependant.addEventListener('abort', () => {});
-  return readsSource ? added() : [];
+  AbortSignal.any([signal]).addEventListener('abort', () => {});
+  return keys().filter((key) => !before.includes(key));
 })();
 
 /** A signal that only code of the user gets, so that the worker's own listeners and reads do not count. */

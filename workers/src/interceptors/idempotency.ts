@@ -125,7 +125,7 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
         ctx.log.warn(PARKED, sdkFields({ code: 'worker-idempotency-parked' }));
       }
       if (end.kind !== 'complete') return end;
-      const kept = await converted(isSingleValue(end) ? recorded(end, job, scope?.stepRules.edition) : end, codec, sealed);
+      const kept = await converted(isSingleValue(end) ? recorded(end, job) : end, codec, sealed);
       if (kept.kind !== 'complete') return kept;
       try {
         await entry.write({ variables: kept.variables, result: kept.result });

@@ -1,6 +1,5 @@
 /** What an interceptor is, and where it stands among the others. */
 
-import { type DeprecatedInterceptorMembers, deprecatedMembersOf } from '../deprecated.ts';
 import type { AttemptScope } from '../execution/attempt.ts';
 import type { DemandLimit } from '../flow-control/demand-limit.ts';
 import type { JobContext } from '../job/context.ts';
@@ -58,7 +57,7 @@ export type Layer = (typeof layers)[number] | 'retry';
  * const withCustomer: Interceptor<object, { customer: Customer }> = async (job, ctx, next) =>
  *   next({ ...ctx, customer: await loadCustomer(job) });
  */
-export interface Interceptor<Needs extends object = object, Adds extends object = object> extends DeprecatedInterceptorMembers {
+export interface Interceptor<Needs extends object = object, Adds extends object = object> {
   (job: Job, ctx: JobContext & Needs, next: (ctx: JobContext & Needs & Adds) => Promise<Outcome>): Promise<Outcome>;
   /** Makes the limit of a task's demand. */
   demandLimit?(task: TaskContext): DemandLimit;
@@ -67,7 +66,7 @@ export interface Interceptor<Needs extends object = object, Adds extends object 
 }
 
 /** Any interceptor, for lists of them. */
-export interface AnyInterceptor extends DeprecatedInterceptorMembers {
+export interface AnyInterceptor {
   (job: Job, ctx: never, next: (ctx: unknown) => Promise<Outcome>): Promise<Outcome>;
   /** Makes the limit of a task's demand. */
   demandLimit?(task: TaskContext): DemandLimit;
@@ -77,7 +76,7 @@ export interface AnyInterceptor extends DeprecatedInterceptorMembers {
 
 /** Gives an interceptor its layer. */
 export function atLayer<I extends AnyInterceptor>(layer: Layer, interceptor: I): I {
-  return Object.assign(interceptor, { layer }, deprecatedMembersOf(interceptor));
+  return Object.assign(interceptor, { layer });
 }
 
 /** An interceptor of this package. It has no scope when an interceptor of the user calls it. */

@@ -36,7 +36,7 @@ export interface Job<V = Variables> {
   readonly elementInstanceKey: RawJob['elementInstanceKey'];
   /**
    * Counts the attempts of the job over all workers, from 1: a failure that uses a retry and a lost lease end one. It is always 1
-   * from Zeebe and below feature level 3, where `ctx.attempt` is the best guess.
+   * from Zeebe, where `ctx.attempt` is the best guess.
    * Only a job that a test has made can lack it.
    */
   readonly attempt?: number;
@@ -61,7 +61,7 @@ export interface Job<V = Variables> {
   readonly userTask: RawJob['userTask'];
   /** Tags of the instance. */
   readonly tags: readonly string[];
-  /** The id, enqueue time, attempts and tags of an enqueued, scheduled or called job. From feature level 4. */
+  /** The id, enqueue time, attempts and tags of an enqueued, scheduled or called job. */
   readonly run?: RawJob['run'];
 }
 

@@ -2,7 +2,6 @@
 import { defer, map, type Observable, Subject, startWith } from 'rxjs';
 import type { Cluster, ClusterRole } from '../connection/cluster.ts';
 import type { HealthState } from '../connection/cluster-health.ts';
-import type { DeprecatedCounts } from '../deprecated.ts';
 import type { CreditPool } from '../flow-control/credit-pool.ts';
 import type { SourceMode } from '../sources/source.ts';
 import type { Task } from '../task.ts';
@@ -33,7 +32,7 @@ export interface ClusterStatus {
 }
 
 /** State of a worker. */
-export interface WorkerStatus extends DeprecatedCounts {
+export interface WorkerStatus {
   readonly state: WorkerState;
   readonly clusters: readonly ClusterStatus[];
   /** Credits at most, held and asked for. */
@@ -68,7 +67,6 @@ export function createStatus(
     max: pool.max,
     held: pool.held,
     requested: pool.requested,
-    asked: pool.requested,
     clusters: clusters.map(({ id, role, health }) => ({
       id,
       role,

@@ -17,9 +17,9 @@ export class BacklogPolls {
   /** Aborted to end the wait before the next poll. */
   #rest = new AbortController();
   /** Settled by the next poll that succeeds. */
-  #polled = deferred();
+  #polled = Promise.withResolvers<void>();
   /** Settled by the next poll that finds no job. */
-  #emptied = deferred();
+  #emptied = Promise.withResolvers<void>();
 
   constructor(context: SourceContext) {
     this.#context = context;
@@ -65,11 +65,11 @@ export class BacklogPolls {
         }
         backoff.reset();
         const polled = this.#polled;
-        this.#polled = deferred();
+        this.#polled = Promise.withResolvers<void>();
         polled.resolve();
         if (end.jobs > 0) continue;
         this.#emptied.resolve();
-        this.#emptied = deferred();
+        this.#emptied = Promise.withResolvers<void>();
         if (!stop.aborted) await pause(timing, backlogPollMs, this.#rest.signal);
       }
     } finally {
@@ -80,12 +80,4 @@ export class BacklogPolls {
       credits.close();
     }
   }
-}
-
-function deferred(): { readonly promise: Promise<void>; readonly resolve: () => void } {
-  let resolve = () => {};
-  const promise = new Promise<void>((fulfil) => {
-    resolve = fulfil;
-  });
-  return { promise, resolve };
 }

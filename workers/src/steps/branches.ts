@@ -25,6 +25,7 @@ export interface Operation {
   readonly isEnd?: boolean;
   /** Undefined for a step. */
   opening?: Opening;
+  hasSettled?: boolean;
 }
 
 /** A process whose handlers have no branches never turns the storage on. */

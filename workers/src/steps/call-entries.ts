@@ -37,7 +37,7 @@ const ONLY_OF_ENQUEUE = ['id', 'sequence', 'ifExists', 'debounce', 'maxDebounce'
 
 const msOf = (time: Duration | undefined): number | undefined => (time === undefined ? time : safe(durationMs(time)));
 
-/** `tenantId` is that of the calling job, and `onExhausted` the default of its worker. */
+/** `tenantId` is that of the calling job, and `onExhausted` the default of its journal. */
 export function callOf(
   target: object,
   variables: object | undefined,
@@ -106,7 +106,7 @@ function callOfJob(
   variables: object | undefined,
   tenantId: string,
   options: ChildOptions & EnqueueOptions,
-  defaultEnd: ChildOptions['onExhausted'] = 'incident',
+  defaultEnd: ChildOptions['onExhausted'],
 ): Call {
   const foreign = defaults.debounce === undefined ? ONLY_OF_ENQUEUE.find((name) => options[name] !== undefined) : 'debounce';
   if (foreign)
@@ -135,7 +135,7 @@ function callOfJob(
     priority: options.priority ?? defaults.priority,
     backoffFromMs: msOf(backoff.from),
     backoffToMs: msOf(backoff.to),
-    failWhenExhausted: onExhausted === 'fail' || undefined,
+    failWhenExhausted: onExhausted === 'fail',
     queue: options.queue ?? defaults.queue,
     delayMs: delay === undefined ? undefined : remainingMs(delay),
     atMs: options.at === undefined ? undefined : Math.max(0, Number(timeToWire(options.at, 'at'))),

@@ -14,7 +14,7 @@ export type Enqueue = (job: Target, variables: object, options: EnqueueOptions) 
 
 /** `tenantId` is that of the handler's job. */
 export function enqueueStep(
-  { codec, enqueue, stepRules }: AttemptScope,
+  { codec, enqueue }: AttemptScope,
   tenantId: string,
   job: Target,
   variables: object = {},
@@ -24,7 +24,7 @@ export function enqueueStep(
     if (!enqueue)
       throw new NonRetryable('Expected a worker with an address or a client for ctx.enqueue. In a test, use runHandler or a test broker');
     const definition = typeof job === 'string' ? undefined : job;
-    const options = optionsOf(step.id, given, definition?.defaults ?? {}, { tenantId, onExhausted: stepRules.onExhausted });
+    const options = optionsOf(step.id, given, definition?.defaults ?? {}, tenantId);
     const input = codec ? await codec.encode(variables) : passedOn(variables);
     codec?.checkKeys?.([given.id ?? [], given.sequence ?? [], given.tags ?? []].flat(), input);
     try {
@@ -37,10 +37,9 @@ export function enqueueStep(
   };
 }
 
-function optionsOf(stepId: string, given: EnqueueOptions, defaults: EnqueueOptions, ofCaller: EnqueueOptions): EnqueueOptions {
+function optionsOf(stepId: string, given: EnqueueOptions, defaults: EnqueueOptions, tenantId: string): EnqueueOptions {
   // The step may run twice. A hash has a fixed length, and does not show the step's key.
   const once = { id: `step:${createHash('sha256').update(stepId).digest('base64url')}`, ifExists: 'keep', keepId: '24h' } as const;
   const isNamed = (given.id ?? given.requestId ?? given.sequence ?? given.ifExists ?? given.debounce ?? defaults.debounce) !== undefined;
-  const end = ofCaller.onExhausted && { onExhausted: given.onExhausted ?? defaults.onExhausted ?? ofCaller.onExhausted };
-  return { ...given, ...end, ...(!isNamed && once), tenantId: given.tenantId ?? defaults.tenantId ?? ofCaller.tenantId };
+  return { ...given, ...(!isNamed && once), tenantId: given.tenantId ?? defaults.tenantId ?? tenantId };
 }

@@ -1,5 +1,5 @@
 /**
- * Drives one execution of a handler over a journal of the edition: docs/reference/steps.md, "Rules of the edition". It acts only
+ * Drives one execution of a handler over its journal: docs/reference/steps.md, "Rules". It acts only
  * while the handler is idle, one action at a time. A handler that must not go on stands still: its promises never settle.
  */
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
@@ -12,6 +12,7 @@ import { hasLost, hasLostRace, type Operation, raceOf } from './branches.ts';
 import { isInsideStep } from './inside-step.ts';
 import { idOf, type Journal } from './journal.ts';
 import { DEPRECATED_PATCH, type Identity, OLD_WAY, PATCH_PREFIX, UNDO_ANNOUNCED } from './names.ts';
+import { isFinalFailure, OldJournal } from './old-journal.ts';
 import { handBack, refusalOf } from './refusal.ts';
 import type { StepEntry } from './step-code.ts';
 import { retryMarkOf } from './step-failed.ts';
@@ -83,6 +84,7 @@ export class Execution {
   given = 0;
   isPastJournal: boolean;
   readonly undoing: Undoing | undefined;
+  readonly old: OldJournal | undefined;
 
   constructor(journal: Journal, scope: AttemptScope, ctx: JobContext, onIdle: () => void, onEnd: (end: Outcome) => void) {
     this.#journal = journal;
@@ -90,6 +92,7 @@ export class Execution {
     this.#onIdle = onIdle;
     this.#onEnd = onEnd;
     this.undoing = journal.isUndoing ? new Undoing(journal) : undefined;
+    this.old = journal.isOld ? new OldJournal(journal, this.#unread, scope.stepRules.trial === 'dry') : undefined;
     this.#replayedCount = journal.settled.length;
     this.#seesCheckpoint = journal.hasStepCheckpoint;
     journal.loneStep = undefined;
@@ -178,7 +181,7 @@ export class Execution {
       const thrown = end.kind === 'fail' ? `. The handler has failed: ${end.message}` : '';
       return mayPass ? this.#end(asDeparture({ ...end })) : this.#end(refusalOf('the run', this.#unread.describe() + thrown), true);
     }
-    if (failed && !this.#ending && this.#scope.stepRules.trial !== 'dry') this.#failed = [failed];
+    if (failed && !this.#ending && !this.old && this.#scope.stepRules.trial !== 'dry') this.#failed = [failed];
     // After an error, the next attempt and the undo need the results of the other steps.
     if (!this.#ending && (end.kind === 'complete' || end.kind === 'later')) {
       // A cancellation may still come, and needs the results of the steps with an undo.
@@ -298,6 +301,9 @@ export class Execution {
     this.#ready.pop();
     this.given = Math.max(this.given, position + 1);
     this.isPastJournal ||= isLast;
+    // A step or call without an entry may be one of the unread ones under another name.
+    if (this.old && !this.#new.some((one) => this.#waiting.has(idOf(one.entry)) && (one.run || one.entry.kind === 'call')))
+      this.old.pass(position);
     this.#noteActivity();
     if (!hasLost(request.operation)) request.onSettled(entry);
   }
@@ -314,6 +320,7 @@ export class Execution {
 
   /** Opens what is new, and then starts the steps: they may cause a message, or depend on a patch. */
   #begin(): void {
+    if (this.old && this.#servesFailure(this.old)) return;
     // One of them may have lost a race, or another worker may have written it meanwhile.
     const fresh = this.#new.splice(0).filter(({ entry }) => this.#waiting.has(idOf(entry)));
     const restarts = fresh.some(({ operation: { opening } }) => opening?.kind === 'call' && opening.restarts);
@@ -328,7 +335,7 @@ export class Execution {
     if (steps.length === 0) return this.#writeOrWait();
     // Results need not hold up other steps.
     const mustWrite = this.#unsent.some((entry) => entry.kind !== 'step' || entry.name.startsWith(PATCH_PREFIX));
-    if (mustWrite || !this.#journal.isEditionConfirmed) {
+    if (mustWrite) {
       this.#new = steps;
       return this.#write(false);
     }
@@ -338,6 +345,24 @@ export class Execution {
     if (this.#journal.positionOf(idOf(UNDO_ANNOUNCED)) === undefined)
       this.#unsent.push({ ...UNDO_ANNOUNCED, value: '', undo: 'announced' });
     this.#write(false);
+  }
+
+  /** An old journal gets the final failure of a step only if the handler goes on after it. Returns whether that took an action. */
+  #servesFailure(old: OldJournal): boolean {
+    const at = this.#unsent.findIndex(isFinalFailure);
+    if (old.isOutOfOrder) this.#end(outcome.giveBack());
+    else if (old.hasUnwritten && this.#new.length > 0) old.writeFailures();
+    else if (at > 0) this.#journal.write(this.#unsent.splice(0, at), false);
+    else if (at < 0) return false;
+    else {
+      const entry = this.#unsent.shift() as StepEntry;
+      const request = this.#waiting.get(idOf(entry));
+      this.#waiting.delete(idOf(entry));
+      this.#noteActivity();
+      if (request) old.withhold(entry);
+      if (request && !hasLost(request.operation)) request.onSettled(entry);
+    }
+    return true;
   }
 
   /** Another worker can go on from here, so no step is cut off at the deadline of a drain. */
@@ -357,7 +382,7 @@ export class Execution {
   #start(steps: readonly Step[]): void {
     const journal = this.#journal;
     this.isPastJournal = true;
-    journal.loneStep = this.#waiting.size === 1 ? steps[0] : undefined;
+    journal.loneStep = this.#waiting.size === 1 && !this.old ? steps[0] : undefined;
     for (const step of steps) {
       const controller = new AbortController();
       this.#running.set(step, controller);
@@ -383,6 +408,7 @@ export class Execution {
     const onlyWaits = this.#waiting.size > 0 && this.#running.size === 0 && !hasResults;
     const parkAtMs = onlyWaits ? this.#activeAtMs + journal.parkDelayMs : Number.POSITIVE_INFINITY;
     const nowMs = timing.now();
+    if (nowMs >= parkAtMs && this.old?.hasUnwritten) return this.old.writeFailures();
     if (nowMs >= parkAtMs || this.#unsent.length > 0) return this.#write(nowMs >= parkAtMs);
     // Only the answer to a write tells of entries that have settled, and of a cancellation that waits for an undo.
     const awaitsNews = [...this.#waiting.values()].some(({ run }) => !run) || (this.#running.size > 0 && journal.mayUndo);
@@ -398,6 +424,7 @@ export class Execution {
 
   #windDown(): void {
     const { end, isUnfit } = this.#ending as { readonly end: Outcome; readonly isUnfit?: boolean };
+    if (this.old) ({ entries: this.#unsent, failed: this.#failed } = this.old.lastWrite(this.#unsent));
     if (this.#unsent.length + this.#failed.length > 0 && !this.#journal.refusal) return this.#write(false);
     // After a signal the next attempt should not run beside code of this one. The worker limits that wait.
     const isInOwnCode = this.#stopped.signal.aborted && !this.#hasHandlerEnded && this.#waiting.size + this.#ready.length === 0;

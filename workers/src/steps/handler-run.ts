@@ -10,8 +10,6 @@ import { callAllOf, callOf, restartOf } from './call-entries.ts';
 import { enqueueStep } from './enqueue-step.ts';
 import { sleepOf, waitOf } from './entries.ts';
 import { currentTry } from './inside-step.ts';
-import { LegacyRules } from './legacy/legacy-rules.ts';
-import type { StepMachine } from './machine.ts';
 import { RESTART_NAME } from './names.ts';
 import { Operations } from './operations.ts';
 import type { Branches, DurableCalls } from './steps.ts';
@@ -80,9 +78,7 @@ export class HandlerRun {
   readonly #scope: AttemptScope;
   readonly #earlier: HandlerRun | undefined;
   readonly #members: StepMembers & Reports & Emits & Pick<DurableCalls, 'checkpoint'>;
-  /** Set from the start for a replay of a journal without an edition. */
-  readonly #legacy: LegacyRules | undefined;
-  #steps: StepMachine | undefined;
+  #steps: Operations | undefined;
   #handlerEnd: Outcome['kind'] | undefined;
   /** Gets the outcome of a handler that waits or has used steps. Only the first call counts. */
   onEnd: (end: Outcome) => void = ignore;
@@ -103,7 +99,7 @@ export class HandlerRun {
       receive: (names, options) => this.#use()?.receive(names, options) ?? never(),
       call: (name, target, variables, options) =>
         this.#use()?.open('call', name, options, () =>
-          callOf(target, this.#packed(variables), job.tenantId, scope.stepRules.onExhausted, options),
+          callOf(target, this.#packed(variables), job.tenantId, scope.openJournal().isOld ? 'incident' : 'fail', options),
         ) ?? never(),
       callAll: (name, target, inputs, options) =>
         this.#use()?.open('call', name, options, () => callAllOf(target, this.#packed(inputs), job.tenantId, !!scope.codec, options)) ??
@@ -117,7 +113,6 @@ export class HandlerRun {
     };
     if (isPipeline) pipelineRuns.set(this.#members.sleep, this);
     else this.#onStepsEnd = ignore;
-    if (scope.isReplay && !scope.openJournal().edition) this.#legacy = new LegacyRules(job, scope);
     this.#earlier = scope.latestRun;
     scope.latestRun = this;
     if (this.#earlier) this.#earlier.#steps?.supersede();
@@ -134,9 +129,9 @@ export class HandlerRun {
     return this.#steps?.isPastJournal;
   }
 
-  /** After a dry replay of a journal without an edition: what the run needs, and the handler has not asked for. */
-  get leftOver(): string | undefined {
-    return this.#legacy?.leftOver();
+  /** What an old journal has allowed the handler, and a new run would be refused for. */
+  get newRunProblem(): string | undefined {
+    return this.#steps?.newRunProblem;
   }
 
   get hasSteps(): boolean {
@@ -148,8 +143,8 @@ export class HandlerRun {
   }
 
   /** Returns whether a checkpoint is to be saved. */
-  admitCheckpoint(variables: object): boolean {
-    return !this.isRunning || (this.#steps?.admitCheckpoint(variables) ?? true);
+  admitCheckpoint(): boolean {
+    return !this.isRunning || (this.#steps?.admitCheckpoint() ?? true);
   }
 
   /**
@@ -224,7 +219,7 @@ export class HandlerRun {
   }
 
   outcomeOfThrow(error: unknown): Outcome {
-    const end = this.#steps?.outcomeOfThrow(error) ?? this.#legacy?.outcomeBeforeSteps(error) ?? outcomeOfError(error);
+    const end = this.#steps?.outcomeOfThrow(error) ?? outcomeOfError(error);
     // A worker with the codec can go on from the journal, so nothing is undone.
     return isUnopened(error) && (this.hasSteps || this.#scope.isReplay) ? asDeparture(end) : end;
   }
@@ -261,13 +256,13 @@ export class HandlerRun {
     return end;
   }
 
-  /** A handler must account for a journal of the edition, even if it has no steps any more. */
+  /** A handler must account for its journal, even if it has no steps any more. */
   #expectSteps(): void {
-    if (this.#scope.isReplay && !this.#legacy) this.#use();
+    if (this.#scope.isReplay) this.#use();
   }
 
   /** Undefined: this run may begin nothing any more. */
-  #use(): StepMachine | undefined {
+  #use(): Operations | undefined {
     const scope = this.#scope;
     if (!this.#onStepsEnd) throw new NonRetryable('In an RxJS pipeline, only the handlers of mergeJobs and groupByKey have durable steps');
     const end = (last: Outcome): void => {
@@ -281,10 +276,7 @@ export class HandlerRun {
       end(outcome.giveBack());
       return undefined;
     }
-    const journal = scope.openJournal();
-    this.#steps = journal.edition
-      ? new Operations(journal, this.#job, scope, this.#ctx, end)
-      : (this.#legacy ?? new LegacyRules(this.#job, scope, false)).machine(this.#ctx, end);
+    this.#steps = new Operations(scope.openJournal(), this.#job, scope, this.#ctx, end);
     return this.#steps;
   }
 }

@@ -1,6 +1,5 @@
 /** The journal of one job in hand: the entries that have settled, and the writes that add more. All attempts of a delivery share it. */
 import {
-  type Edition,
   type JobCodec,
   type JournalEntry,
   type NewJournalEntry,
@@ -9,6 +8,7 @@ import {
   type WriteJournalRequest,
   type WrittenJournal,
 } from '@millrace/client';
+import { FORMAT } from '@millrace/client/internal';
 import { classifyError } from '../connection/error-class.ts';
 import { asGatewayError, GatewayError, type JobGateway, type RawJob } from '../connection/gateway.ts';
 import type { JobStreamChannel } from '../connection/job-stream-channel.ts';
@@ -39,21 +39,10 @@ const RESUME_MS_MAX = 600_000;
 const PARK_DELAY_MS_MAX = 3_600_000;
 /** Added to twice the time for which a handler was idle, in milliseconds. */
 const PARK_MARGIN_MS = 100;
-/** After UNIMPLEMENTED, steps are refused for so long without running, in milliseconds. Then the broker may have been upgraded. */
-const UNSUPPORTED_MS = 60_000;
 
 const NO_JOURNAL =
-  'Expected a broker that keeps journals for durable steps, but this one has none. Use a Millrace broker at feature level 3 or ' +
-  "higher ('millrace admin finalize' raises it), or take ctx.step, ctx.sleep, ctx.waitFor and ctx.call out of the handler";
-
-const NO_EDITION =
-  'Expected a broker at feature level 5 for durable steps under the edition. Upgrade the brokers and finalize ' +
-  "('millrace admin finalize'), or leave the edition out until then";
-
-/** The gateways that are known to keep journals of the edition. A feature level never falls. */
-const withEdition = new WeakSet<object>();
-/** When each gateway last answered UNIMPLEMENTED. */
-const unsupportedAtMs = new WeakMap<object, number>();
+  'Expected a broker that keeps journals for durable steps, but this one has none. Use a Millrace broker, ' +
+  'or take ctx.step, ctx.sleep, ctx.waitFor and ctx.call out of the handler';
 
 export function idOf({ kind, name, occurrence }: Pick<JournalEntry, 'kind' | 'name' | 'occurrence'>): string {
   return `${kind}:${occurrence}:${name}`;
@@ -63,8 +52,6 @@ export function idOf({ kind, name, occurrence }: Pick<JournalEntry, 'kind' | 'na
 export type Marks = { readonly [Kind in 'started' | 'failed']?: readonly Identity[] };
 
 export interface JournalParts {
-  /** That of a journal whose first entry this worker writes. */
-  readonly edition?: Edition | undefined;
   readonly job: Pick<RawJob, 'key' | 'type'>;
   readonly gateway: Pick<JobGateway, 'writeJournal' | 'readOutcomes'>;
   readonly channel?: Pick<JobStreamChannel, 'writeJournal'>;
@@ -101,8 +88,8 @@ export class Journal {
   #wroteAtMs = Number.NEGATIVE_INFINITY;
   /** When the next open sleep or time-out is due, by the last answer. */
   #nextDueAtMs = Number.POSITIVE_INFINITY;
-  /** The edition whose rules the journal keeps. */
-  edition: number | undefined;
+  /** It has the format 0. */
+  isOld = false;
   hasEntries = false;
   /** In the order in which they have settled. */
   readonly settled: JournalEntry[] = [];
@@ -136,11 +123,9 @@ export class Journal {
 
   constructor(parts: JournalParts, headersJson: string) {
     this.#parts = parts;
-    this.edition = parts.edition;
     this.hasStepCheckpoint = headersJson.includes(CHECKPOINT_HEADER);
-    const { gateway, lease, timing } = parts;
-    const isUnsupported = timing.now() - (unsupportedAtMs.get(gateway) ?? Number.NEGATIVE_INFINITY) < UNSUPPORTED_MS;
-    if (lease.token === undefined || gateway.writeJournal === undefined || isUnsupported) this.refusal = new NonRetryable(NO_JOURNAL);
+    const { gateway, lease } = parts;
+    if (lease.token === undefined || gateway.writeJournal === undefined) this.refusal = new NonRetryable(NO_JOURNAL);
     else this.merge(headersJson);
     this.#isMade = true;
   }
@@ -159,11 +144,6 @@ export class Journal {
   get failure(): Outcome | undefined {
     const end = this.refusal && outcomeOfError(this.refusal);
     return end && this.refusal?.message !== NO_JOURNAL ? asDeparture(end) : end;
-  }
-
-  /** Whether the broker is known to take the entries of the edition. Until then no step may run. */
-  get isEditionConfirmed(): boolean {
-    return this.hasEntries || withEdition.has(this.#parts.gateway);
   }
 
   /** Whether a cancellation would wait for this worker, which then learns of it only by a write. */
@@ -193,11 +173,10 @@ export class Journal {
     try {
       const header = (parseJson(headersJson) as Readonly<Record<string, string | undefined>>)[JOURNAL_HEADER];
       const { settled, parkDelayMs, open = [], isUndoing = false, edition } = readJournal(header ?? '');
-      // Below feature level 5, the header itself is the only sign of an open sleep or wait.
-      if (edition !== undefined || settled.length + open.length > 0 || parkDelayMs === 0) {
-        // Another worker has written the first entry meanwhile, by other rules.
-        if (this.#isMade && (edition || undefined) !== this.edition) this.close();
-        this.edition = edition || undefined;
+      if (edition !== undefined || settled.length + open.length > 0) {
+        // Another worker has written the first entry meanwhile, in the other format.
+        if (this.#isMade && this.isOld !== !edition) this.close();
+        this.isOld = !edition;
         this.hasEntries = true;
       }
       this.open = open;
@@ -220,9 +199,8 @@ export class Journal {
 
   /** Begins a write. The caller waits until none is under way. */
   write(entries: readonly NewJournalEntry[], park: boolean, marks: Marks = {}): void {
-    const { edition } = this;
     this.#wroteAtMs = this.#parts.timing.now();
-    const written = this.#write(edition ? entries.map((entry) => ({ ...entry, edition })) : entries, park, marks);
+    const written = this.#write(this.isOld ? entries : entries.map((entry) => ({ ...entry, edition: FORMAT })), park, marks);
     this.#occupy(park ? written.then(() => this.#endStay()) : written);
   }
 
@@ -347,19 +325,12 @@ export class Journal {
       });
       if (!written) return;
       this.hasEntries ||= entries.length > 0;
-      if (this.edition && !this.#confirmEdition(written)) return;
       // The answer to the last part has all that has settled beyond `known`.
       if (!isLast && !written.parked) continue;
       if (!codec) return this.#accept(written, leaseToken);
       if (written.settled.length > 0) await this.#decodeAndAdd(written.settled, codec);
       return this.#accept({ ...written, settled: [] }, leaseToken);
     }
-  }
-
-  #confirmEdition({ edition, parked }: WrittenJournal): boolean {
-    if (edition !== undefined) withEdition.add(this.#parts.gateway);
-    else if (!parked) this.refusal ??= new NonRetryable(NO_EDITION);
-    return this.refusal === undefined;
   }
 
   async #readOutcomes(entry: JournalEntry): Promise<void> {
@@ -428,9 +399,7 @@ export class Journal {
   }
 
   #refuse(error: unknown): undefined {
-    const { gateway, timing } = this.#parts;
     const isUnsupported = asGatewayError(error).status === 'UNIMPLEMENTED';
-    if (isUnsupported) unsupportedAtMs.set(gateway, timing.now());
     this.refusal = new NonRetryable(isUnsupported ? NO_JOURNAL : `The broker refused to write the journal: ${messageOf(error)}`);
   }
 }

@@ -18,7 +18,7 @@ beforeAll(async () => {
 afterAll(() => broker.close());
 
 function serve<V>(type: string, handler: (job: Job<V>, ctx: DurableContext) => Promise<object | void>) {
-  const running = broker.worker({ steps: 'strict', log: silentLogger }).task<V>(type, handler).run();
+  const running = broker.worker({ log: silentLogger }).task<V>(type, handler).run();
   onTestFinished(async () => void (await running.drain()));
 }
 

@@ -48,7 +48,7 @@ test.each<[string, (ctx: DurableContext) => object, RegExp]>([
   const end = await runHandler(
     async (_job, ctx) => {
       await ctx.step('hold', () => 1, ++runs === 1 ? { undo() {} } : later(ctx));
-      if (runs === 1) throw new Error('failed');
+      if (runs === 1) throw new NonRetryable('failed');
     },
     {},
     { undo: true },
@@ -94,7 +94,7 @@ test('an open call does not start again under a new name', async () => {
     {},
     { strict: true },
   );
-  expect(end).toMatchObject(incident(/'pay-2'.*'pay-1'/));
+  expect(end).toMatchObject(incident(/the call 'pay-1', which the handler does not ask for/));
 });
 
 test('a patch is false before a call that is still open', async () => {
@@ -117,7 +117,7 @@ test('an undo sees the variable that has got the result of its step', async () =
   await runHandler(
     async (_job, ctx) => {
       const hold: string = await ctx.step('hold', () => 'held', { undo: (): number => undone.push(hold) });
-      throw new Error('failed');
+      throw new NonRetryable('failed');
     },
     {},
     { undo: true },
@@ -125,38 +125,9 @@ test('an undo sees the variable that has got the result of its step', async () =
   expect(undone).toEqual(['held']);
 });
 
-test('a patch can be removed while its step has not run yet', async () => {
-  let runs = 0;
+test('parallel branches get their messages, although each goes on with a step', async () => {
   const end = await runHandler(
-    async (_job, ctx) => {
-      if (++runs > 1 || (await ctx.patched('fee'))) await ctx.step('fee', () => 1);
-    },
-    {},
-    { strict: true },
-  );
-  expect([end, runs]).toEqual([{ kind: 'complete' }, 2]);
-});
-
-test.each([
-  [false, { kind: 'complete' }],
-  [true, incident(/loser of a race/)],
-])('two receives end as on a broker; a step between them: %s', async (hasStep, expected) => {
-  const end = await runHandler(
-    async (_job, ctx) => {
-      await Promise.all(['a', 'b'].map((name) => ctx.receive(name).then(() => hasStep && ctx.step(name, () => true))));
-    },
-    {},
-    { steps: { mailbox: [{ name: 'a' }, { name: 'b' }] } },
-  );
-  expect(end).toMatchObject(expected);
-});
-
-test('parallel branches get their messages if they receive again after Lost, as its message says', async () => {
-  const end = await runHandler(
-    async (_job, ctx) => {
-      const receive = (name: string): ReturnType<typeof ctx.receive> => ctx.receive(name).catch(() => receive(name));
-      return { got: await Promise.all(['a', 'b'].map((name) => receive(name).then((mail) => ctx.step(name, () => mail?.name)))) };
-    },
+    async (_job, ctx) => ({ got: await Promise.all(['a', 'b'].map((name) => ctx.receive(name).then((mail) => ctx.step(name, () => mail.name)))) }),
     {},
     { strict: true, steps: { mailbox: [{ name: 'a' }, { name: 'b' }] } },
   );

@@ -18,6 +18,8 @@ export const CUT_OFF_SUFFIX = '+interrupted';
 export const UNDO_ANNOUNCED = { kind: 'step', name: 'millrace:undo', occurrence: 1 } as const;
 /** The broker adds it when it ends a run whose job a worker has. */
 export const UNDO_WANTED = { kind: 'step', name: 'millrace:undoing', occurrence: 1 } as const;
+/** Begins the name of an entry that no codec has opened. */
+export const SEALED_PREFIX = '<sealed>';
 export const RESTART_NAME = 'millrace:restart';
 
 export const shown = (value: unknown): string =>

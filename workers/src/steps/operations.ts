@@ -1,24 +1,24 @@
-/** The calls of one execution of a handler under the edition: docs/reference/steps.md, "Rules of the edition". */
+/** The calls of one execution of a handler: docs/reference/steps.md, "Rules". */
 import { AsyncResource } from 'node:async_hooks';
 import type { JournalEntry } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { sdkFields } from '../execution/job-reporter.ts';
 import type { JobContext } from '../job/context.ts';
-import { BpmnError, failureOf, isError, NonRetryable } from '../job/errors.ts';
+import { BpmnError, failureOf, isError, messageOf, NonRetryable } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
 import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { isUnopened } from '../job/unopened.ts';
 import { type Branch, currentBranches, hasLost, type Operation, PendingOperations, runAsBranch } from './branches.ts';
 import { askedPauseMs, type Opening, operandsOf, patchOf, receiveOf, type Tries, triesOf } from './entries.ts';
 import { Execution } from './execution.ts';
-import { isInsideStep, NESTED } from './inside-step.ts';
+import { currentTry, isInsideStep, NESTED } from './inside-step.ts';
 import type { Journal } from './journal.ts';
-import type { StepMachine } from './machine.ts';
 import { DEPRECATED_PATCH, entryName, type Identity } from './names.ts';
+import { CHECKPOINT_BETWEEN_STEPS, type OldJournal } from './old-journal.ts';
 import { asFinal, refusalOf } from './refusal.ts';
 import { checkInputs, resultOf } from './results.ts';
 import { entryOfTry, runTry, StepArgument, type StepCode, type StepEntry } from './step-code.ts';
-import { errorOf, journalFailureOf, retryMarkOf, StepFailed } from './step-failed.ts';
+import { endsTries, errorOf, journalFailureOf, retryMarkOf, StepFailed } from './step-failed.ts';
 import type { ChildOutcome, KeyOption, PatchOptions, ReceiveOptions, StepOptions } from './steps.ts';
 import { FORGOTTEN, never, Use } from './use.ts';
 
@@ -30,15 +30,18 @@ const RACE_DEPTH_MAX = 16;
 /** Causes can form a cycle. */
 const CAUSES_MAX = 16;
 
-export class Operations implements StepMachine {
+export class Operations {
   readonly #execution: Execution;
+  readonly #old: OldJournal | undefined;
   readonly #journal: Journal;
   readonly #scope: AttemptScope;
   readonly #ctx: JobContext;
   readonly #job: Job;
   /** How often each kind and name was used. */
   readonly #counts = new Map<string, number>();
-  readonly #patches = new Map<string, boolean>();
+  /** In an old journal, the last operation of each kind and name. */
+  readonly #rounds = new Map<string, Operation>();
+  readonly #patches = new Map<string, Promise<boolean>>();
   readonly #pending = new PendingOperations();
   /** The operations that were made since the handler was last idle, by their promises. */
   readonly #latest = new Map<unknown, Operation>();
@@ -51,27 +54,36 @@ export class Operations implements StepMachine {
 
   constructor(journal: Journal, job: Job, scope: AttemptScope, ctx: JobContext, onEnd: (end: Outcome) => void) {
     this.#execution = new Execution(journal, scope, ctx, () => this.#onIdle(), onEnd);
+    this.#old = this.#execution.old;
     this.#journal = journal;
     this.#scope = scope;
     this.#ctx = ctx;
     this.#job = job;
   }
 
+  /** Whether the handler does what no earlier execution has done. */
   get isPastJournal(): boolean {
     return this.#execution.isPastJournal;
   }
 
+  get newRunProblem(): string | undefined {
+    return this.#old?.newRunProblem;
+  }
+
   step(name: string, code: StepCode, options: StepOptions | undefined): Promise<unknown> {
     return this.#operation('step', name, (operation, onSettled) => {
-      const tries = triesOf(code, options, this.#scope.stepRules.triesOfJob(this.#job, this.#scope.backoff));
-      void this.#tryAll(operation, this.#unique('step', entryName('step', name, options?.key)).name, code, tries).then(onSettled);
+      const tries = triesOf(code, options, this.#old ? undefined : this.#scope.stepRules.triesOfJob(this.#job, this.#scope.backoff));
+      const first = this.#unique(operation, 'step', entryName('step', name, options?.key));
+      this.#old?.checkRound(first, this.#peek('sleep', first.name));
+      void this.#tryAll(operation, first, code, tries).then(onSettled);
     });
   }
 
+  /** A sleep, wait or call. `describe` throws for bad arguments. */
   open(kind: Kind, name: string, options: KeyOption | undefined, describe: () => Opening): Promise<unknown> {
     return this.#operation(kind, name, (operation, onSettled) => {
       const whole = entryName(kind, name, options?.key);
-      this.#open(operation, kind === 'sleep' ? this.#next(kind, whole) : this.#unique(kind, whole), describe(), onSettled);
+      this.#open(operation, kind === 'sleep' ? this.#next(kind, whole) : this.#unique(operation, kind, whole), describe(), onSettled);
     });
   }
 
@@ -86,16 +98,25 @@ export class Operations implements StepMachine {
     return this.#guarded('a patch', () => {
       const name = patchOf(given, options);
       const marker = { kind: 'step', name, occurrence: 1, value: options?.deprecated ? DEPRECATED_PATCH : 'true' } as const;
-      const answer = this.#patches.get(name) ?? (this.#execution.takesPatch(marker) || options?.deprecated === true);
+      // In an old journal, only the calls with a key share an answer.
+      const known = this.#old && options?.key === undefined ? undefined : this.#patches.get(name);
+      const answer =
+        known ??
+        (this.#old
+          ? this.#askOldPatch(this.#old, { ...marker, ...this.#next('step', patchOf(given)), kind: 'step' })
+          : Promise.resolve(this.#execution.takesPatch(marker) || marker.value === DEPRECATED_PATCH));
       this.#patches.set(name, answer);
-      return Promise.resolve(answer);
+      return answer;
     });
   }
 
   all(given: readonly unknown[]): Promise<unknown> {
     return this.#guarded('ctx.all', () => {
       const forks = this.#fork(operandsOf('all', given), {});
-      return Promise.all(forks.map(({ ended }) => ended)).catch((error: unknown) => {
+      const results = Promise.all(forks.map(({ ended }) => ended));
+      // In an old journal, the other operands go on after an error.
+      if (this.#old) return results;
+      return results.catch((error: unknown) => {
         for (const { branch } of forks) branch.isLost = true;
         this.#pending.deleteLosers(this.#execution.dropLosers());
         throw error;
@@ -112,27 +133,29 @@ export class Operations implements StepMachine {
       // Unlike a count of all races, its place stays when the code before it changes.
       const place = `millrace:race:${beganAfter}`;
       const race = `${place}.${this.#next('step', place).occurrence}`;
-      const forks = this.#fork(operandsOf('race', given), { race });
+      // An old journal knows no races: no entry decides one, and what the losers have begun goes on.
+      const forks = this.#fork(operandsOf('race', given), this.#old ? {} : { race });
       return new Promise((resolve, reject) => {
         for (const { label, branch, ended } of forks) {
           const end = { use: Use.of('race', label), beganAfter, branches: [...outer, branch], isEnd: true };
           const decide = async (failure?: unknown): Promise<void> => {
-            if (!branch.isPlain) await this.#endBranch(end, `${race}[${label}]`, failure);
+            if (!branch.isPlain && !this.#old) await this.#endBranch(end, `${race}[${label}]`, failure);
             for (const other of forks) other.branch.isLost = other.branch !== branch;
             this.#pending.deleteLosers(this.#execution.dropLosers());
           };
           ended.then(
             (value) => decide().then(() => resolve({ winner: label, value })),
             // Any other error may be gone in the next attempt, so it must not decide the race for good.
-            (error: Error) => (StepFailed.is(error) || BpmnError.is(error) ? decide(error).then(() => reject(error)) : reject(error)),
+            (error: Error) => (this.#old || StepFailed.is(error) || BpmnError.is(error) ? decide(error).then(() => reject(error)) : reject(error)),
           );
         }
       });
     });
   }
 
-  /** One of a running step is that step's own position. */
+  /** Returns whether a checkpoint is to be saved. One of a running step is that step's own position. */
   admitCheckpoint(): boolean {
+    if (this.#old) return this.#admitOldCheckpoint();
     const inStep = this.#journal.loneStep !== undefined;
     this.#journal.hasStepCheckpoint ||= inStep;
     if (inStep || this.#counts.size === 0) return true;
@@ -149,9 +172,11 @@ export class Operations implements StepMachine {
   }
 
   outcomeOfThrow(error: unknown): Outcome {
+    const ofOld = this.#old?.outcomeOfThrow(error, (one) => this.#failures.get(one));
+    if (ofOld) return ofOld;
     if (!StepFailed.is(error)) return NonRetryable.is(error) ? asFinal(outcomeOfError(error)) : outcomeOfError(error);
-    // Without the edition, each attempt of the job calls the handler anew, and a program may rely on that.
-    const wasRetriedAlone = this.#hasStepResult && (this.#failures.get(error)?.occurrence ?? 1) > 1;
+    // Its author may expect each attempt to call the handler anew.
+    const wasRetriedAlone = !this.#old && this.#hasStepResult && (this.#failures.get(error)?.occurrence ?? 1) > 1;
     const cure = wasRetriedAlone ? '. Its attempts repeat no earlier step: for that, loop with keys, or retry the run with fromStep' : '';
     return asFinal(outcome.fail(`The step or call '${error.step}' failed: ${failureOf(error)}${cure}`, { retries: 0, cause: error }));
   }
@@ -161,8 +186,24 @@ export class Operations implements StepMachine {
     this.#execution.handlerEnded(end, end.kind === 'fail' ? this.#failureIn(end.cause) : undefined);
   }
 
+  /** A later execution takes over. */
   supersede(): void {
     this.#execution.supersede();
+  }
+
+  /** A marker of an old journal is handed over in its order, like the result of a step. */
+  async #askOldPatch(old: OldJournal, entry: StepEntry): Promise<boolean> {
+    if (!old.takesPatch(entry)) return entry.value === DEPRECATED_PATCH;
+    const operation = { use: Use.of('patch', entry.name), beganAfter: this.#execution.given, branches: currentBranches(this) };
+    await new Promise((onSettled) => this.#execution.request({ operation, entry, onSettled }));
+    return true;
+  }
+
+  /** The journal does not say whether its worker saved those between steps, and either guess could change the result. */
+  #admitOldCheckpoint(): boolean {
+    if (this.#counts.size === 0 || this.#execution.isRunningCode || currentTry()) return true;
+    if (!this.#execution.undoing) this.#execution.refuse(refusalOf('a checkpoint between steps', CHECKPOINT_BETWEEN_STEPS), true);
+    return false;
   }
 
   /** The entry whose error this is, or wraps as its cause. */
@@ -174,9 +215,19 @@ export class Operations implements StepMachine {
   #onIdle(): void {
     for (const operation of this.#latest.values()) {
       if (!operation.use.isAwaited) this.#unawaited.add(operation.use);
-      if (!hasLost(operation)) void this.#guarded(operation.use.label, () => this.#pending.add(operation), []);
+      if (!hasLost(operation)) void this.#guarded(operation.use.label, () => this.#addPending(operation), []);
     }
     this.#latest.clear();
+  }
+
+  /** In an old journal, the broker infers which wait was abandoned. */
+  #addPending(operation: Operation): void {
+    try {
+      this.#pending.add(operation);
+    } catch (error) {
+      if (!this.#old) throw error;
+      this.#old.allow(`${operation.use.label}. ${messageOf(error)}`);
+    }
   }
 
   /** Refuses what `call` throws. */
@@ -201,15 +252,17 @@ export class Operations implements StepMachine {
   #settle(operation: Operation, name: string, entry: JournalEntry): void {
     const { use, opening } = operation;
     const { failure } = entry;
+    operation.hasSettled = true;
     this.#pending.delete(operation);
     if (opening && failure?.type === 'JournalFull') return this.#execution.refuse(refusalOf(use.label, failure.message));
     try {
       if (opening) checkInputs(opening, entry);
-      const value = resultOf(name, entry, this.#journal.outcomes.get(entry), this.#scope);
+      const value = resultOf(name, entry, this.#journal.outcomes.get(entry), this.#scope.codec);
       if (entry.fanOut && !failure)
         for (const child of value as ChildOutcome<unknown>[]) if (child.status === 'rejected') this.#failures.set(child.reason, entry);
       if (!failure) return use.resolve(value);
-      const [error, thrown] = [errorOf(name, failure, value as object | undefined, {}), this.#thrown.get(operation)];
+      const thrown = this.#thrown.get(operation);
+      const error = errorOf(name, failure, value as object | undefined, this.#old && this.#thrown.has(operation) ? { cause: thrown } : {});
       this.#failures.set(error, entry);
       use.reject(isError(thrown) && thrown.stack ? Object.assign(error, { stack: thrown.stack }) : error);
     } catch (error) {
@@ -217,16 +270,26 @@ export class Operations implements StepMachine {
     }
   }
 
-  #next(kind: Kind, name: string): Identity {
-    const occurrence = (this.#counts.get(`${kind}:${name}`) ?? 0) + 1;
-    this.#counts.set(`${kind}:${name}`, occurrence);
-    return { kind, name, occurrence };
+  #peek(kind: Kind, name: string): Identity {
+    return { kind, name, occurrence: (this.#counts.get(`${kind}:${name}`) ?? 0) + 1 };
   }
 
-  #unique(kind: Kind, name: string): Identity {
+  #next(kind: Kind, name: string): Identity {
+    const identity = this.#peek(kind, name);
+    this.#counts.set(`${kind}:${name}`, identity.occurrence);
+    return identity;
+  }
+
+  /** In an old journal, a name may repeat once its last use has ended. */
+  #unique(operation: Operation, kind: Kind, name: string): Identity {
     const identity = this.#next(kind, name);
+    const before = this.#old && this.#rounds.get(`${kind}:${name}`);
+    if (this.#old) this.#rounds.set(`${kind}:${name}`, operation);
     if (identity.occurrence === 1) return identity;
-    throw new Error(`The run has used the name '${name}' before. Give each use its own name or key, such as { key: order.id }`);
+    const problem = `The run has used the name '${name}' before. Give each use its own name or key, such as { key: order.id }`;
+    if (!before || !(before.hasSettled || hasLost(before))) throw new Error(problem);
+    this.#old?.allow(`${operation.use.label}. ${problem}`);
+    return identity;
   }
 
   #open(operation: Operation, { name, occurrence }: Identity, opening: Opening, onSettled: OnSettled): void {
@@ -235,17 +298,18 @@ export class Operations implements StepMachine {
   }
 
   /** The journal says whether a try is followed by another, so that other `attempts` do not change the past. */
-  async #tryAll(operation: Operation, name: string, code: StepCode, tries: Tries): Promise<JournalEntry> {
-    const execution = this.#execution;
-    const id = `${this.#job.id ?? this.#job.key}:${name}:1`;
+  async #tryAll(operation: Operation, first: Identity, code: StepCode, tries: Tries): Promise<JournalEntry> {
+    const [execution, old, { name }] = [this.#execution, this.#old, first];
+    const id = `${this.#job.id ?? this.#job.key}:${name}:${first.occurrence}`;
     const hasUndo = tries.undo !== undefined;
-    for (let occurrence = 1; ; occurrence += 1) {
-      const step = { kind: 'step', name, occurrence } as const;
+    for (let [own, count] = [first, 1]; ; [own, count] = [this.#next('step', name), count + 1]) {
+      const step = old?.latestOf(own) ?? own;
+      const isLast = count >= tries.attempts || step !== own;
       const run = async (signal: () => AbortSignal): Promise<StepEntry | undefined> => {
         const ended = await runTry(execution, this.#scope, name, code, new StepArgument(id, signal), tries);
         if (ended.hasFailed) this.#thrown.set(operation, ended.result);
         try {
-          return entryOfTry(step, ended, { isLast: occurrence >= tries.attempts, hasUndo }, this.#scope.codec);
+          return entryOfTry(step, ended, { isLast, hasUndo }, this.#scope.codec);
         } catch (error) {
           if (!signal().aborted) execution.refuse(refusalOf(`the result of the step '${name}'`, error), isUnopened(error));
           return undefined;
@@ -258,15 +322,17 @@ export class Operations implements StepMachine {
         execution.request({ operation, entry: step, hasUndo, run: (signal) => context.runInAsyncScope(run, undefined, signal), onSettled }),
       );
       this.#hasStepResult ||= !entry.failure;
-      if (!entry.failure || retryMarkOf(entry) !== true) return entry;
-      await this.#pause(operation, entry, tries);
+      if (!entry.failure || endsTries(entry.failure)) return entry;
+      if (tries.attempts === 1) old?.noteSingleTry(entry, name);
+      if (!(old ? old.isRetried(entry, this.#peek('sleep', name), !isLast) : retryMarkOf(entry))) return entry;
+      await this.#pause(operation, entry, count, tries);
     }
   }
 
-  #pause(operation: Operation, { name, occurrence, failure }: JournalEntry, tries: Tries): Promise<JournalEntry> {
-    const durationMs = Math.max(tries.pauseMs(occurrence), askedPauseMs(this.#thrown.get(operation)));
+  #pause(operation: Operation, { name, failure }: JournalEntry, count: number, tries: Tries): Promise<JournalEntry> {
+    const durationMs = Math.max(tries.pauseMs(count), askedPauseMs(this.#thrown.get(operation)));
     if (this.#thrown.delete(operation)) {
-      const text = `step '${name}' failed in attempt ${occurrence}, and is tried again in ${durationMs} ms: ${failure?.message}`;
+      const text = `step '${name}' failed in attempt ${count}, and is tried again in ${durationMs} ms: ${failure?.message}`;
       this.#ctx.log.warn(this.#scope.codec?.redact(text) ?? text, sdkFields({ code: 'worker-step-retried' }));
     }
     const entry = { ...this.#next('sleep', name), kind: 'sleep', durationMs } as const;

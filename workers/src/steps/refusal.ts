@@ -11,10 +11,10 @@ export function refusalOf(label: string, error: unknown): FailOutcome {
   return asDeparture(outcome.fail(message, { retries: 0, cause: new NonRetryable(message, { cause: error }) }));
 }
 
-/** Leaves a run to a worker that fits its journal. Only the edition can; otherwise the failure becomes an incident. */
+/** Leaves a run to a worker that fits its journal. Without an entry, the failure becomes an incident. */
 export async function handBack({ codec }: AttemptScope, journal: Journal, failure: FailOutcome): Promise<Outcome> {
   const problem = codec ? concealed(failure.message, codec) : failure.message;
-  if (!(journal.edition && journal.hasEntries && (await journal.handBack(problem)))) return asDeparture(failure);
+  if (!(journal.hasEntries && (await journal.handBack(problem)))) return asDeparture(failure);
   return journal.isParked ? parkedOutcome() : outcome.giveBack();
 }
 
@@ -24,8 +24,8 @@ const finalMark = Symbol.for('millrace.finalFailure');
 /** Marks an uncaught `NonRetryable`, or final failure of a step or call. */
 export const asFinal = (end: Outcome): Outcome => Object.assign(end, { [finalMark]: true });
 
-/** Under the edition, no other failure may start an undo. */
+/** No other failure may start an undo. In an old journal, steps fail by the attempts of their job. */
 export function guardingUndo(end: Outcome, journal: Journal | undefined): Outcome {
-  if (end.kind !== 'fail' || !journal?.edition || finalMark in end || NonRetryable.is(end.cause)) return end;
+  if (end.kind !== 'fail' || !journal || journal.isOld || finalMark in end || NonRetryable.is(end.cause)) return end;
   return journal.settled.some(({ hasUndo }) => hasUndo) ? asDeparture({ ...end }) : end;
 }

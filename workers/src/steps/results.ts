@@ -1,6 +1,5 @@
 /** Reads what a handler gets for a settled entry. */
 import { type JobCodec, type JournalEntry, parseJson } from '@millrace/client';
-import type { AttemptScope } from '../execution/attempt.ts';
 import { resultOfCall } from '../job/run-result.ts';
 import { withoutEnvelopes } from '../job/unopened.ts';
 import type { Opening } from './entries.ts';
@@ -18,17 +17,17 @@ export function resultOf(
   name: string,
   entry: JournalEntry,
   children: readonly JournalEntry[] | undefined,
-  { codec, stepRules: { edition } }: AttemptScope,
+  codec: JobCodec | undefined,
 ): unknown {
   const outcomeOf = (child: JournalEntry): ChildOutcome<object> => {
     const value = storedValue(child, codec) as object | undefined;
     return child.failure
       ? { status: 'rejected', reason: errorOf(name, child.failure, value, {}) }
-      : { status: 'fulfilled', value: resultOfCall(value, edition) as object };
+      : { status: 'fulfilled', value: resultOfCall(value) as object };
   };
   if (children !== undefined) return children.map(outcomeOf);
   const value = storedValue(entry, codec);
-  return entry.kind === 'call' && !entry.failure ? resultOfCall(value, edition) : value;
+  return entry.kind === 'call' && !entry.failure ? resultOfCall(value) : value;
 }
 
 /** Throws unless a fan-out has the inputs with which its jobs have run. */

@@ -3,8 +3,8 @@ import type { JournalEntry, JournalFailure } from '@millrace/client';
 import { BpmnError, isError, messageOf, NonRetryable, shortened } from '../job/errors.ts';
 
 /**
- * A step or a call has failed. The handler gets the same in the first run and in each replay, so decide by `type` and `code`:
- * only the first run has the original error as `cause`, and with `steps: 'strict'` no run has.
+ * A step or a call has failed. The handler gets the same in the first run and in each replay, so it has no `cause`: decide by
+ * `type` and `code`.
  */
 export class StepFailed extends Error {
   override readonly name = 'StepFailed';

@@ -88,7 +88,7 @@ test('steps run without a replay between them, with one write each', async () =>
   let runs = 0;
   start(async (ctx) => {
     runs += 1;
-    for (let count = 0; count < 1_000; count += 1) await ctx.step('a', () => count);
+    for (let count = 0; count < 1_000; count += 1) await ctx.step('a', () => count, { key: count });
   });
   await timing.advance(1);
   expect([runs, writes.length, commands()]).toMatchObject([1, 1_000, [{ kind: 'complete' }]]);
@@ -186,18 +186,12 @@ test('a cancellation aborts the step, and the handler neither goes on nor catche
 });
 
 test('without a journal the first step fails before its code runs', async () => {
-  const refusal = { kind: 'fail', retries: 0, message: expect.stringMatching(/keeps journals.*feature level 3/) };
+  const refusal = { kind: 'fail', retries: 0, message: expect.stringMatching(/keeps journals.*Use a Millrace broker/) };
   let runs = 0;
   const zeebe = setUp({}, {});
   zeebe.start((ctx) => ctx.step('a', () => ++runs).catch(() => ({})));
   await zeebe.timing.advance(100);
   expect([runs, zeebe.commands()]).toMatchObject([0, [refusal]]);
-  const proxy = setUp({ max: 1 });
-  proxy.wire.write = () => Promise.reject(new GatewayError('UNIMPLEMENTED', 'no such method'));
-  proxy.start((ctx) => ctx.step('a', () => ++runs));
-  proxy.gateway.add('a');
-  await proxy.timing.advance(100);
-  expect([runs, proxy.commands()]).toMatchObject([1, [refusal, refusal]]);
 });
 
 test('jobs of two clusters with one key have a journal each', async () => {
@@ -237,7 +231,7 @@ test('the handler of a pipeline has steps, and a parked job frees its key', asyn
   const effects: string[] = [];
   let runs = 0;
   for (const _ of [1, 2]) gateway.add('a');
-  const subscription = fromPoll({ id: 'default', gateway }, 'a', { timing, log: silentLogger, steps: 'strict' })
+  const subscription = fromPoll({ id: 'default', gateway }, 'a', { timing, log: silentLogger })
     .pipe(
       groupByKey(
         () => 'same',
@@ -253,7 +247,7 @@ test('the handler of a pipeline has steps, and a parked job frees its key', asyn
   await timing.advance(60_000);
   subscription.unsubscribe();
   expect([runs, effects]).toEqual([5, ['hold', 'hold', 'ship', 'ship', 'ship']]);
-  expect(commands()).toMatchObject([{ message: expect.stringMatching(/Step 'ship' failed/) }, { kind: 'complete' }, { kind: 'complete' }]);
+  expect(commands()).toMatchObject([{ kind: 'complete' }, { kind: 'complete' }]);
 });
 
 test.each([
@@ -264,23 +258,11 @@ test.each([
   const { timing, gateway } = setUp();
   const write = vi.spyOn(gateway, 'writeJournal');
   gateway.add('a');
-  worker({ ...options, gateway, timing, log: silentLogger, steps: 'strict' })
+  worker({ ...options, gateway, timing, log: silentLogger })
     .task('a', task, async (_job, ctx) => {
       for (let round = 0; round < 20; round++) await ctx.sleep('rest', 10);
     })
     .run();
   await timing.advance(5_000);
   expect([gateway.commands.length, write.mock.calls.filter(([{ stayMs }]) => stayMs === 2_000).length]).toEqual([1, offers]);
-});
-
-test('below feature level 5, a step of the edition is refused before its code runs', async () => {
-  const { timing, start, commands, wire, sound } = setUp({ edition: 2027 });
-  wire.write = async (request, limits) => ({ ...(await sound(request, limits)), edition: undefined });
-  let runs = 0;
-  start((ctx) => ctx.step('a', () => ++runs));
-  await timing.advance(100);
-  expect([runs, commands()]).toMatchObject([
-    0,
-    [{ kind: 'fail', retries: -1, message: expect.stringMatching(/feature level 5.*finalize/) }],
-  ]);
 });

@@ -31,7 +31,7 @@ test('a task of a diagram takes an early message, calls jobs, and sleeps for 14 
       const paid = await ctx.waitFor('paid', { correlationKey: 'a', timeout: '3d' });
       const late = await ctx.waitFor('late', { correlationKey: 'a', timeout: '3d' });
       const sent = await ctx.call('remind', defineJob('mail', { attempts: 7 }), { to: 'ada' });
-      const refused = await ctx.call('remind', { job: 'mail' }).catch((error: BpmnError) => error.code);
+      const refused = await ctx.call('refused', { job: 'mail' }).catch((error: BpmnError) => error.code);
       const failed = await ctx
         .step('charge', () => Promise.reject(new Error(`try ${ran.push('charge')}`)), { attempts: 2 })
         .catch(StepFailed.is);
@@ -133,7 +133,7 @@ test('an error whose message or name is no text fails its step, and its job', { 
     [{ name: null, code: 7 }, 'Error (code 7)'],
   ] as const) {
     expect(await resultOf('caught', members)).toEqual({ type: 'Error', message });
-    await expect(resultOf('plain', members)).rejects.toMatchObject({ details: { incident: { errorMessage: message } } });
+    await expect(resultOf('plain', members)).rejects.toMatchObject({ details: { failure: message } });
   }
 });
 

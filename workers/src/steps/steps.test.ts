@@ -2,7 +2,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { defineJob } from '@millrace/client';
 import { describe, expect, test } from 'vitest';
-import { retry } from '../interceptors/retry.ts';
 import { BpmnError, NonRetryable, Retryable } from '../job/errors.ts';
 import { type RunHandlerOptions, runHandler } from '../testing/run-handler.ts';
 import { createVirtualTiming } from '../testing/virtual-timing.ts';
@@ -28,30 +27,17 @@ describe('results', () => {
     expect(seen).toEqual([value, undefined, value, undefined]);
   });
 
-  test('a name counts its uses in a loop, and each use has its own idempotency key', async () => {
+  test('each key of a loop has its own idempotency key', async () => {
     const keys: string[] = [];
     const end = await run(async (ctx) => {
       let sum = 0;
       for (const item of [1, 2, 3]) {
-        sum += await ctx.step('add', ({ id }) => keys.push(id) && item);
+        sum += await ctx.step('add', ({ id }) => keys.push(id) && item, { key: item });
         await ctx.sleep('add', '1h');
       }
       return { sum };
     });
-    expect([end, keys]).toEqual([completed({ sum: 6 }), ['7:add:1', '7:add:2', '7:add:3']]);
-  });
-
-  test('code may change: a new step runs, and a removed one blocks nothing', async () => {
-    const ran: string[] = [];
-    const versions = [
-      ['a', 'removed', 'b'],
-      ['b', 'new', 'a'],
-    ];
-    await run(async (ctx) => {
-      for (const name of versions.shift() ?? []) await ctx.step(name, () => ran.push(name));
-      await ctx.sleep('deploy', '1d');
-    });
-    expect(ran).toEqual(['a', 'removed', 'b', 'new']);
+    expect([end, keys]).toEqual([completed({ sum: 6 }), ['7:add[1]:1', '7:add[2]:1', '7:add[3]:1']]);
   });
 
   test('a race has the same winner in a replay, whatever the order of its arguments', async () => {
@@ -120,42 +106,27 @@ describe('failures', () => {
     const errors: unknown[] = [];
     let runs = 0;
     await run(async (ctx) => {
-      await ctx.step('charge', () => (runs++, Promise.reject(declined))).catch((error: unknown) => errors.push(error));
+      await ctx.step('charge', () => (runs++, Promise.reject(declined)), { attempts: 1 }).catch((error: unknown) => errors.push(error));
       await ctx.sleep('grace', '1d');
     });
     const same = { name: 'StepFailed', step: 'charge', type: 'Declined', message: 'no funds', code: '51' };
-    expect(errors).toMatchObject([{ ...same, cause: declined }, same]);
+    expect(errors).toMatchObject([same, same]);
     expect([runs, errors.every(StepFailed.is)]).toEqual([1, true]);
   });
 
-  test('an uncaught failure acts as its original, and the next attempt runs only that step again', async () => {
-    const later = new Retryable('busy', { backoff: '5s' });
-    expect(await run((ctx) => ctx.step('a', thrower(later)))).toEqual({
-      kind: 'fail',
-      message: "Step 'a' failed: busy",
-      backoff: '5s',
-      cause: later,
-    });
+  test('an uncaught failure is final, and only its step was tried again', async () => {
+    expect(await run((ctx) => ctx.step('a', thrower(declined)))).toMatchObject(incident(/'a' failed: no funds/));
     expect(await run((ctx) => ctx.step('a', thrower(new NonRetryable('bad'))))).toMatchObject(incident(/bad/));
     const refused = new BpmnError('REFUSED', 'no', { variables: { at: new Date(0) } });
     expect(await run((ctx) => ctx.step('a', thrower(refused)))).toMatchObject({ code: 'REFUSED', variables: { at: new Date(0).toJSON() } });
     const ran: string[] = [];
     const flaky = () => (ran.push('flaky') < 3 ? Promise.reject(declined) : 1);
     const handler = (ctx: StepContext) => Promise.all([ctx.step('slow', () => ran.push('slow') && delay(10, 2)), ctx.step('flaky', flaky)]);
-    expect(await run(async (ctx) => ({ both: await handler(ctx) }), { use: [retry({ delay: 0 })] })).toEqual(completed({ both: [2, 1] }));
+    expect(await run(async (ctx) => ({ both: await handler(ctx) }))).toEqual(completed({ both: [2, 1] }));
     expect(ran).toEqual(['slow', 'flaky', 'flaky']);
   });
 
-  test('a pool that starts the next step at a failure does not make the failure final', async () => {
-    let hasNextRun = false;
-    const end = await run((ctx) => {
-      const first = ctx.step('first', thrower(declined));
-      return Promise.all([first, first.catch(() => {}).then(() => ctx.step('next', () => (hasNextRun = true)))]);
-    });
-    expect([end, hasNextRun]).toEqual([{ kind: 'fail', message: "Step 'first' failed: no funds", cause: declined }, false]);
-  });
-
-  test('a failure in the journal that is not caught is an incident', async () => {
+  test('a failure that is thrown after a clean-up is final', async () => {
     const end = await run(async (ctx) => {
       try {
         await ctx.step('charge', thrower(declined));
@@ -163,7 +134,7 @@ describe('failures', () => {
         await ctx.step('release', () => {});
       }
     });
-    expect(end).toMatchObject(incident(/'charge' failed: no funds\. The failure is in the journal/));
+    expect(end).toMatchObject(incident(/'charge' failed: no funds/));
   });
 
   test('nothing is done by an order of failures and results that a replay would not see', async () => {
@@ -217,13 +188,13 @@ async function deepInside(ctx: StepContext): Promise<void> {
 }
 
 test.each<[string, RegExp, (ctx: StepContext) => unknown]>([
-  ['two open steps with one name', /step 'a'.*different names/, (ctx) => Promise.all([ctx.step('a', nothing), ctx.step('a', nothing)])],
+  ['two open steps with one name', /step 'a'.*its own name or key/, (ctx) => Promise.all([ctx.step('a', nothing), ctx.step('a', nothing)])],
   ['a step inside a step', /step 'inner'.*inside a step/, (ctx) => ctx.step('outer', () => ctx.step('inner', nothing))],
   ['a sleep deep inside a step', /sleep 'inner'.*inside a step/, (ctx) => ctx.step('outer', () => deepInside(ctx))],
   ['a step that is not awaited', /never awaited the step 'a'/, async (ctx) => (void ctx.step('a', nothing), ctx.step('b', nothing))],
   ['a step in a handler that does not wait', /never awaited the step 'a'/, (ctx) => ({ a: ctx.step('a', nothing) })],
   // oxlint-disable-next-line typescript/no-misused-promises -- that is the mistake
-  ['steps in forEach', /never awaited the step 'b'/, async (ctx) => ['a', 'b'].forEach(async (name) => await ctx.step(name, nothing))],
+  ['steps in forEach', /never awaited the step 'a'/, async (ctx) => ['a', 'b'].forEach(async (name) => await ctx.step(name, nothing))],
   ['a result that JSON cannot hold', /step 'a'.*'result.all' is a Set/, (ctx) => ctx.step('a', () => ({ all: new Set() })).catch(nothing)],
   ['a promise in place of code', /Expected a function/, (ctx) => ctx.step('a', delay(1) as never)],
   ['no name', /name of the step first/, (ctx) => ctx.step(nothing as never, nothing)],

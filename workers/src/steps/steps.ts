@@ -19,7 +19,7 @@ export interface RunningStep {
 export interface KeyOption {
   /**
    * Names the item of a loop, such as an order's id, and must be the same in each replay. The journal has it as `name[key]`.
-   * Default: none, and the uses of a name are matched by their count.
+   * Default: none. Then only the name of a sleep may repeat.
    */
   readonly key?: string | number | bigint | undefined;
 }
@@ -28,7 +28,7 @@ export interface KeyOption {
 export interface UndoOption<Result = unknown> {
   /**
    * Takes the step back. It runs with the step's result, at least once and in reverse order, when the run is canceled or ends as
-   * failed; never at a pause, a retry or an incident. Only for runs, from feature level 4. Default: none.
+   * failed; never at a pause, a retry or an incident. Only for runs. Default: none.
    */
   readonly undo?: (result: Result, step: RunningStep) => unknown;
 }
@@ -37,7 +37,7 @@ export interface UndoOption<Result = unknown> {
 export interface StepOptions extends KeyOption {
   /** Limits each try. Then its `signal` aborts, and it fails with the type `TimeoutError`. Default: no limit. */
   readonly timeout?: Duration;
-  /** Tries in all. They use none of the job's attempts. `NonRetryable` and `BpmnError` end them. Default: 1; under the edition, the job's number and backoff. */
+  /** Tries in all. They use none of the job's attempts. `NonRetryable` and `BpmnError` end them. Default: the job's number and backoff. */
   readonly attempts?: number;
   /** The durable sleep between two tries doubles from `from` (default '1s') to `to` (default '1m'). `Retryable` can ask for more. */
   readonly backoff?: { readonly from?: Duration; readonly to?: Duration };
@@ -82,7 +82,7 @@ export interface ChildOptions
   readonly timeout?: Duration;
 }
 
-/** The options of `ctx.callAll`. Here `onExhausted` is `fail` by default. */
+/** The options of `ctx.callAll`. */
 export interface CallAllOptions extends Omit<ChildOptions, 'timeout'> {
   /** The most jobs that are open at a time, up to 1,000. Default: 100. */
   readonly concurrency?: number;
@@ -97,7 +97,7 @@ export type CallTarget = { readonly job: string } | { readonly process: string }
 
 /**
  * Durable steps. Their results are kept in the job's journal by name. Whenever the job comes again, the handler runs from the
- * top, and what has finished returns at once. They need a Millrace broker at feature level 3.
+ * top, and what has finished returns at once. They need a Millrace broker.
  */
 export interface Steps {
   /**
@@ -157,8 +157,8 @@ export interface DurableCalls extends Steps {
    */
   readonly checkpoint: (variables: object) => void;
   /**
-   * Guards a change of the code: resolves with false where the run had passed this place before, and otherwise with true. Under
-   * the edition, a run has one answer for each name and `key`. Otherwise each call has its own, which is the same in every replay.
+   * Guards a change of the code: resolves with false where the run had passed this place before, and otherwise with true. A run
+   * has one answer for each name and `key`.
    *
    * @example
    * if (await ctx.patched('fee')) await ctx.step('fee', () => bank.fee(account));
@@ -177,7 +177,6 @@ export interface DurableCalls extends Steps {
   ) => Promise<{ readonly key: RunKey<O> }>;
   /**
    * Takes the oldest message with one of these names out of the mailbox of the run; resolves with undefined after the `timeout`.
-   * Without the edition, one that another branch overtakes takes nothing, and rejects with `StepFailed` of the type `Lost`.
    *
    * @example
    * const mail = await ctx.receive(['cancel', 'upgrade'], { timeout: '30d' });
@@ -216,7 +215,7 @@ export type WithDurableCalls<C extends object> = WithSteps<C> & Omit<DurableCall
 type Operand = Promise<unknown> | (() => unknown);
 type ResultOf<O> = O extends () => infer Result ? Awaited<Result> : Awaited<O>;
 
-/** Operations side by side. In a journal without the edition, the losers of a race stand still, but what they have begun goes on. */
+/** Operations side by side. */
 export interface Branches {
   /**
    * Resolves with the results of all operands in their order, or rejects with the first error. Unlike after `Promise.all`, the handler

@@ -67,16 +67,15 @@ export class Undoing {
     return outcome.giveBack();
   }
 
-  /** The journal counts the tries of a step that has its own `attempts`. Any other undo uses the job's, which also follow those tries without the edition. */
+  /** The journal counts the tries of a step that has its own `attempts`. Any other undo uses the job's. */
   async #afterFailure(name: string, { result, durationMs }: EndedTry, tries: Tries, signal: AbortSignal): Promise<Outcome> {
     const { settled } = this.#journal;
     const [end, failure] = [outcomeOfError(result), journalFailureOf(result)];
     const message = `The undo of '${name}' failed: ${failureOf(result)}`;
-    const last = outcome.fail(this.#journal.edition ? this.#withCure(message) : message, { retries: 0, cause: result });
+    const last = outcome.fail(this.#withCure(message), { retries: 0, cause: result });
     const count = settled.length - settled.findLastIndex((entry) => retryMarkOf(entry) !== true);
     const isRetried = count < tries.attempts;
-    const isCounted = tries.hasOwnAttempts && (isRetried || this.#journal.edition);
-    if (!isCounted || endsTries(failure) || signal.aborted) return end.kind === 'fail' ? { ...end, message: last.message } : last;
+    if (!tries.hasOwnAttempts || endsTries(failure) || signal.aborted) return end.kind === 'fail' ? { ...end, message: last.message } : last;
     await this.#write({ ...sequelOf(name, 'undo failed', settled.length), kind: 'step', value: retryMark(isRetried), failure, durationMs });
     return isRetried ? { ...outcome.giveBack(), backoff: Math.max(tries.pauseMs(count), askedPauseMs(result)) } : last;
   }

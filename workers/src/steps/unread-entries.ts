@@ -1,7 +1,7 @@
 /** The entries of a journal that the handler has not asked for. While there is one, the worker cannot account for the journal. */
 import type { JournalEntry } from '@millrace/client';
 import { idOf } from './journal.ts';
-import { DEPRECATED_PATCH, OLD_WAY, PATCH_PREFIX, UNDO_ANNOUNCED, UNDO_WANTED } from './names.ts';
+import { DEPRECATED_PATCH, OLD_WAY, PATCH_PREFIX, SEALED_PREFIX, UNDO_ANNOUNCED, UNDO_WANTED } from './names.ts';
 
 /** From here on, occurrences belong to a codec: docs/reference/codec-format.md, "Names of steps". */
 const CODEC_OCCURRENCE_MIN = 1_000_000;
@@ -41,10 +41,11 @@ export class UnreadEntries {
   describe(): string {
     const entries = [...this.#entries.values()];
     const { kind, name = '' } = entries.find(isPatch) ?? entries[0] ?? {};
-    if (name.startsWith('<sealed>')) return "Its journal is sealed, and only a codec can read it. Give the worker the option 'codec'";
+    if (name.startsWith(SEALED_PREFIX)) return "Its journal is sealed, and only a codec can read it. Give the worker the option 'codec'";
     const [missing, cure] = name.startsWith(PATCH_PREFIX)
       ? [`the patch '${name.slice(PATCH_PREFIX.length)}'`, 'keep the call with { deprecated: true }']
       : [`the ${kind} '${name}'`, 'guard the change with ctx.patched'];
-    return `Its journal has ${missing}, which the handler does not ask for. Run a worker with the code that wrote it, or ${cure}`;
+    const order = name.endsWith(']') ? '. A loop must visit its items in a fixed order' : '';
+    return `Its journal has ${missing}, which the handler does not ask for. Run a worker with the code that wrote it, or ${cure}${order}`;
   }
 }

@@ -1,6 +1,5 @@
 /** Counts what a worker does. */
 
-import type { DeprecatedCounts } from '../deprecated.ts';
 import type { SettledKind } from '../execution/report.ts';
 import type { CreditPool, JobTypeCredits } from '../flow-control/credit-pool.ts';
 
@@ -38,7 +37,7 @@ export interface TypeCredits {
 }
 
 /** A snapshot of a worker's counts. */
-export interface WorkerMetrics extends DeprecatedCounts {
+export interface WorkerMetrics {
   /** Credits at most, held, and asked for. */
   readonly max: number;
   readonly held: number;
@@ -76,5 +75,5 @@ export function snapshotOf(
     const jobType = jobTypes.get(type);
     return [type, { ...count, settled: { ...count.settled }, held: jobType?.held ?? 0, requested: jobType?.expected ?? 0 }] as const;
   });
-  return { max, held, requested, asked: requested, creditWaits: waits, types: Object.fromEntries(types) };
+  return { max, held, requested, creditWaits: waits, types: Object.fromEntries(types) };
 }

@@ -1,6 +1,6 @@
 /** Replays the journals of open runs against new code, before that is deployed. */
 
-import { type Edition, type JobDefinition, MillraceError, parseJson, type RunSummary, type Runs } from '@millrace/client';
+import { type JobDefinition, MillraceError, parseJson, type RunSummary, type Runs } from '@millrace/client';
 import { GatewayError } from '../connection/gateway.ts';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { codecInterceptor } from '../interceptors/codec.ts';
@@ -32,19 +32,22 @@ export interface CheckReplayOptions extends Pick<RunHandlerOptions, 'use' | 'cod
 export interface ReplayReport {
   /** The open runs that have a journal. */
   readonly checked: number;
-  /** Those that the handler would hand back or stop, whose replay fails, or whose undo or open entry is gone from the code. */
+  /**
+   * Those that the handler would hand back or stop, or whose replay fails. Also those with an old journal that allows what a new run
+   * would be refused for.
+   */
   readonly departures: readonly (Pick<RunSummary, 'key' | 'id'> & { readonly problem: string })[];
 }
 
 /**
- * Replays each open run of a job by the rules of its journal, or else as a strict worker would. No step runs and nothing is written, but code
- * outside of steps runs as in any replay. It needs the history and the permission to read, and rejects with the client's errors.
+ * Replays each open run of a job. No step runs and nothing is written, but code outside of steps runs as in any replay.
+ * It needs the history and the permission to read, and rejects with the client's errors.
  *
  * @example
  * const { departures } = await checkReplay(client, 'charge-card', chargeCard);
  */
 export async function checkReplay<V = Variables, C extends object = DurableContext & Branches & Emits>(
-  { runs, edition }: { readonly runs: Omit<Runs, 'delete' | 'deleteAll' | 'events'>; readonly edition?: Edition | undefined },
+  { runs }: { readonly runs: Omit<Runs, 'delete' | 'deleteAll' | 'events'> },
   job: string | JobDefinition<V, unknown, unknown>,
   handler: AcceptedHandler<V, object, C>,
   { use = [], codec, timeout = '1m' }: CheckReplayOptions = {},
@@ -59,20 +62,20 @@ export async function checkReplay<V = Variables, C extends object = DurableConte
     // Without a journal, the handler would do its work for the first time.
     if (!stored || stored.isUndoing || stored.settled.length + (stored.open?.length ?? 0) === 0) continue;
     checked += 1;
-    const [given, ctx, scope] = deliveryOf(runs, run, stored, codec !== undefined, edition);
+    const [given, ctx, scope] = deliveryOf(runs, run, stored, codec !== undefined);
     const working = Promise.resolve(work(given, ctx, scope));
     const end = (await within(realTiming, durationMs(timeout), working))
       ? await working
       : outcomeOfError(new Error('The replay has not ended within the timeout'));
-    const problem = end.kind === 'fail' || end.kind === 'error' ? end.message : removalIn(scope);
+    const problem = end.kind === 'fail' || end.kind === 'error' ? end.message : newRunProblemOf(scope);
     if (problem !== undefined) departures.push({ key: run.key, id: run.id, problem });
   }
   return { checked, departures };
 }
 
-function removalIn(scope: AttemptScope): string | undefined {
-  const missing = scope.latestRun?.leftOver;
-  return missing && `The handler does not have ${missing} any more, which this run needs. Guard the removal with ctx.patched`;
+function newRunProblemOf(scope: AttemptScope): string | undefined {
+  const problem = scope.latestRun?.newRunProblem;
+  return problem && `This run can go on, because it has an old journal. In a new run, the worker would refuse ${problem}`;
 }
 
 function unlessEnded(error: unknown): undefined {
@@ -84,7 +87,6 @@ function deliveryOf(
   run: RunSummary,
   stored: Awaited<ReturnType<Runs['journal']>>,
   hasCodec: boolean,
-  edition: Edition | undefined,
 ): Parameters<ReturnType<typeof compose>> {
   const { tenantId, tags, attempt } = run;
   // A list of runs does not say how many attempts each was given.
@@ -105,7 +107,7 @@ function deliveryOf(
     isWatched: true,
     isDraining: false,
     isReplay: true,
-    stepRules: new StepRules({ steps: 'strict', trial: 'dry', edition }),
+    stepRules: new StepRules({ trial: 'dry' }),
     enqueue: undefined,
     latestRun: undefined,
     openJournal: () =>

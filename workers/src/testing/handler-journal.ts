@@ -1,5 +1,4 @@
 /** The journal of a handler that runs alone. Its clock jumps to the next due time whenever the job is parked. */
-import type { Edition } from '@millrace/client';
 import type { Job } from '../job/job.ts';
 import { Journal, type JournalParts } from '../steps/journal.ts';
 import type { Logger } from '../telemetry/log.ts';
@@ -24,13 +23,13 @@ export class HandlerJournal {
   }
 
   /** The journal of one more delivery. */
-  open(job: Job, timing: Timing, log: Logger, edition: Edition | undefined): Journal {
+  open(job: Job, timing: Timing, log: Logger): Journal {
     const broker = this.#broker;
     const gateway: JournalParts['gateway'] = {
       writeJournal: async (request) => broker.write(request),
       readOutcomes: async (request) => broker.outcomes(request),
     };
-    return journalWithoutLease({ job, gateway, timing, log, edition }, broker.headersJson('{}'));
+    return journalWithoutLease({ job, gateway, timing, log }, broker.headersJson('{}'));
   }
 
   /** If the handler has restarted its run, empties the journal and returns the JSON text of the new input. */

@@ -8,12 +8,13 @@ import {
   type WriteJournalRequest,
   type WrittenJournal,
 } from '@millrace/client';
+import { FORMAT } from '@millrace/client/internal';
 import { EntryKind, JournalState, type JournalEntry as WireEntry } from '@millrace/proto/v1/journal';
 import { GatewayError } from '../connection/gateway.ts';
 import { BpmnError } from '../job/errors.ts';
 import type { Variables } from '../job/job.ts';
 import { idOf, JOURNAL_HEADER } from '../steps/journal.ts';
-import { journalFailureOf, retryMarkOf } from '../steps/step-failed.ts';
+import { journalFailureOf } from '../steps/step-failed.ts';
 
 const WIRE_KINDS: Readonly<Record<JournalEntry['kind'], EntryKind>> = {
   step: EntryKind.ENTRY_KIND_STEP,
@@ -68,14 +69,6 @@ type Key = Pick<JournalEntry, 'kind' | 'name' | 'occurrence'>;
 type End = Omit<JournalEntry, keyof Key>;
 type Call = Extract<NewJournalEntry, { readonly kind: 'call' }>;
 
-const LOST = {
-  type: 'Lost',
-  code: '',
-  message:
-    'Another branch went on while this receive waited, so it counts as the loser of a race, even if all branches are awaited. ' +
-    'It has taken no message. Receive after the other branches, since the mailbox keeps messages, or catch Lost and receive again.',
-};
-
 const WITHDRAWN = { type: 'Lost', code: '', message: 'Another operand has won the race' };
 
 const failedBy = (error: unknown): End => ({
@@ -97,15 +90,11 @@ export class MemoryJournal {
   readonly #mailbox: NonNullable<StepAnswers['mailbox']>[number][];
   /** The inputs of each fan-out that have come, by the id of its entry. */
   readonly #inputs = new Map<string, readonly string[]>();
-  /** The open receives, with the first result that has come before their message. */
-  readonly #receives = new Map<
-    Key,
-    { readonly names: readonly string[]; overtaken?: { readonly position: number; readonly atMs: number } }
-  >();
+  /** The open receives, with their names. */
+  readonly #receives = new Map<Key, readonly string[]>();
   readonly #outcomes: End[][] = [];
   readonly #races = new Map<Key, NonNullable<NewJournalEntry['race']>>();
   readonly #decided = new Set<string>();
-  #edition = 0;
   /** The JSON text of the input with which the run begins anew. */
   restartsWith: string | undefined;
   isUndoing = false;
@@ -145,9 +134,9 @@ export class MemoryJournal {
   /** The headers of a delivery. */
   headersJson(given: string): string {
     if (this.#ids.size === 0) return given;
-    const open = this.open.flatMap((key) => (key.kind === 'call' || this.#edition ? [{ ...key, value: '' }] : []));
+    const open = this.open.map((key) => ({ ...key, value: '' }));
     return headersWith(
-      { settled: this.#settled, parkDelayMs: this.#parkDelayMs, open, isUndoing: this.isUndoing, edition: this.#edition },
+      { settled: this.#settled, parkDelayMs: this.#parkDelayMs, open, isUndoing: this.isUndoing, edition: FORMAT },
       given,
     );
   }
@@ -156,7 +145,6 @@ export class MemoryJournal {
     const { known = 0, entries = [], park = false, resumeWithParkDelayMs = 0 } = request;
     // No other worker could take the run, so the test gets the reason as a failure.
     if (request.handBack !== undefined) throw new GatewayError('FAILED_PRECONDITION', request.handBack);
-    if (this.#ids.size === 0) this.#edition = entries[0]?.edition ?? 0;
     const added = entries.filter((entry) => !this.#ids.has(idOf(entry)));
     const bytes = added.reduce(
       (sum, entry) => sum + Buffer.byteLength(entry.name + (entry.kind === 'step' ? entry.value : '')),
@@ -171,17 +159,16 @@ export class MemoryJournal {
     this.settleDue();
     for (const entry of added) {
       this.#add(entry);
-      if (this.#edition) this.#deliver(true);
+      this.#deliver();
     }
-    for (const entry of added) this.#loseRaces(entry, known);
-    this.#deliver(park && known === this.#settled.length);
+    this.#deliver();
     this.#parkDelayMs = Math.max(this.#parkDelayMs, resumeWithParkDelayMs);
     if (resumeWithParkDelayMs > 0) this.#wake();
     const settled = this.#settled.slice(known);
     const isOver = this.restartsWith !== undefined || entries.some((entry) => entry.kind === 'step' && entry.undo === 'finished');
     const parked = isOver || (park && settled.length === 0);
     this.isParked ||= parked;
-    return { settled, parked, nextDueInMs: this.dueInMs, edition: this.#edition };
+    return { settled, parked, nextDueInMs: this.dueInMs, edition: FORMAT };
   }
 
   settleDue(): void {
@@ -212,7 +199,7 @@ export class MemoryJournal {
       if (durationMs === 0) this.#settle(key, { value: '' });
     } else {
       this.#open.set(key, nowMs + (entry.timeoutMs ?? Number.POSITIVE_INFINITY));
-      if (entry.names) this.#receives.set(key, { names: entry.names });
+      if (entry.names) this.#receives.set(key, entry.names);
       else if (onWait)
         this.#await(key, async () => {
           const variables = await onWait({ name, message: entry.messageName, correlationKey: entry.correlationKey });
@@ -221,19 +208,12 @@ export class MemoryJournal {
     }
   }
 
-  /** Gives a message to a receive that nothing has overtaken, or to any if the handler knows all results and still waits. */
-  #deliver(isIdle: boolean): void {
-    for (const [key, { names, overtaken }] of this.#receives) {
-      const at = overtaken && !isIdle ? -1 : this.#mailbox.findIndex(({ name }) => names.includes(name));
+  /** Gives one message to the oldest receive that waits for it. */
+  #deliver(): void {
+    for (const [key, names] of this.#receives) {
+      const at = this.#mailbox.findIndex(({ name }) => names.includes(name));
       if (at >= 0) return this.#settle(key, { value: encodeVariables({ data: {}, ...this.#mailbox.splice(at, 1)[0] }) });
     }
-  }
-
-  /** The handler has begun an entry after the first `known` had settled. */
-  #loseRaces(begun: NewJournalEntry, known: number): void {
-    const beganAtMs = this.#now() - (begun.kind === 'step' ? (begun.durationMs ?? 0) : 0);
-    for (const [key, { overtaken }] of this.#receives)
-      if (overtaken && overtaken.position < known && overtaken.atMs <= beganAtMs + 1) this.#settle(key, { value: '', failure: LOST });
   }
 
   #addCall(key: Key, { name, jobType: job, processId: process, variables, restarts, all, timeoutMs }: Call): void {
@@ -264,21 +244,13 @@ export class MemoryJournal {
 
   #settle(key: Key, end: End): void {
     if (!this.#open.delete(key)) return;
-    const position = this.#settled.push({ ...key, ...end }) - 1;
+    this.#settled.push({ ...key, ...end });
     this.#receives.delete(key);
     const { names = [], decides = false } = this.#races.get(key) ?? {};
     if (decides && !this.#hasLost(key)) {
       this.#decided.add(names.at(-1) ?? '');
       for (const other of this.open) if (this.#hasLost(other)) this.#settle(other, { value: '', failure: WITHDRAWN });
     }
-    if (
-      !this.#edition &&
-      end.failure !== LOST &&
-      !key.name.startsWith('millrace:') &&
-      retryMarkOf(end) !== true &&
-      retryMarkOf(this.#settled[position - 1] ?? end) !== true
-    )
-      for (const receive of this.#receives.values()) receive.overtaken ??= { position, atMs: this.#now() };
     this.#wake();
   }
 

@@ -1,5 +1,5 @@
 /** Runs a handler on a made-up job, without worker or broker, and returns its outcome. */
-import { type Edition, type EnqueueOptions, parseJson, resolveEdition, type VariableCodec } from '@millrace/client';
+import { type EnqueueOptions, parseJson, type VariableCodec } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { codecInterceptor } from '../interceptors/codec.ts';
 import { compose } from '../interceptors/compose.ts';
@@ -11,6 +11,7 @@ import type { Job, Variables } from '../job/job.ts';
 import { withVariables } from '../job/job-codec.ts';
 import { copyOf, copyOfJob } from '../job/job-copy.ts';
 import { comparable, isDeparture, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { checkEdition } from '@millrace/client/internal';
 import type { Journal } from '../steps/journal.ts';
 import { guardingUndo } from '../steps/refusal.ts';
 import { retryMarkOf } from '../steps/step-failed.ts';
@@ -32,9 +33,9 @@ export interface RunHandlerOptions {
   readonly timing?: Timing;
   /** Answers the handler's waits and calls. Sleeps and time-outs take no time, and the handler is replayed after each. */
   readonly steps?: StepAnswers;
-  /** The edition whose rules the steps follow. Default: `MILLRACE_EDITION`, else none. */
-  readonly edition?: Edition | undefined;
-  /** Checks steps as `worker({ steps: 'strict' })` does, and also replays the handler between two steps. Default: false. */
+  /** Has no effect. */
+  readonly edition?: 2027 | undefined;
+  /** Also replays the handler between two steps. Default: false. */
   readonly strict?: boolean;
   /** If the handler fails, or waits for something that never comes, its steps are undone as at the end of its run. Default: false. */
   readonly undo?: boolean;
@@ -71,7 +72,7 @@ export function testJob<V = Variables>(job: Partial<Job<V>> = {}): Job<V> {
 }
 
 /**
- * Runs a handler alone. Never rejects: an error becomes an outcome, as in a worker. The outcome
+ * Runs a handler alone. An error of the handler becomes an outcome, as in a worker. The outcome
  * equals the plain object that a test writes down.
  *
  * @example
@@ -83,6 +84,7 @@ export async function runHandler<V = Variables, C extends object = DurableContex
   job: Partial<Job<V>> = {},
   options: RunHandlerOptions = {},
 ): Promise<Outcome> {
+  checkEdition(options.edition);
   const { codec, steps = {}, use = [] } = options;
   const run = handler as unknown as Run;
   const given = testJob<V>(job) as unknown as Job;
@@ -127,10 +129,10 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
   let failure: Outcome | undefined;
   const delivered = copyOfJob(first);
   const handle = compose(options.use ?? [], (attempt, context) => settle(run(attempt, context), context));
-  const stepRules = stepRulesOf(options);
+  const stepRules = new StepRules({ trial: options.strict ? 'replay each step' : undefined });
   for (let given = first; ; given = copyOfJob(delivered, allCheckpoints())) {
     const ctx = testContext(first, options, timing, (saved): boolean => {
-      if (scope.latestRun?.admitCheckpoint(saved) === false) return false;
+      if (scope.latestRun?.admitCheckpoint() === false) return false;
       if (journal?.loneStep) ofStep = { saved: { ...unlessEnded(ofStep, journal)?.saved, ...saved }, after: journal.settled.length };
       else Object.assign(checkpoints, saved);
       return true;
@@ -158,7 +160,7 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
       },
       latestRun: undefined,
       openJournal: () =>
-        (journal ??= Object.assign(journals.open(first, scope.timing, ctx.log, stepRules.journalEdition), {
+        (journal ??= Object.assign(journals.open(first, scope.timing, ctx.log), {
           hasStepCheckpoint: ofStep !== undefined,
         })),
       checkLease() {},
@@ -178,10 +180,6 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
     failure = problem === undefined ? end : outcome.fail(problem, { retries: 0 });
     if (failure.kind !== 'fail' || isDeparture(failure) || !options.undo || !journals.beginUndoing()) return failure;
   }
-}
-
-function stepRulesOf({ edition, strict }: RunHandlerOptions): StepRules {
-  return new StepRules({ edition: resolveEdition(edition), ...(strict && { steps: 'strict', trial: 'replay each step' }) });
 }
 
 /** As in the broker, the checkpoint of a step ends with the next step that is not tried again. */

@@ -3,7 +3,8 @@
  * Only a history is stored on disk.
  */
 
-import { type Client, createClient, type Edition, resolveEdition, stringifyJson, type VariableCodec } from '@millrace/client';
+import { checkEdition } from '@millrace/client/internal';
+import { type Client, createClient, stringifyJson, type VariableCodec } from '@millrace/client';
 import { copyOf } from '../../job/job-copy.ts';
 import { withoutEnvelopes } from '../../job/unopened.ts';
 import type { WorkerOptions } from '../../options.ts';
@@ -33,8 +34,8 @@ export interface TestBrokerOptions {
   readonly timeout?: TestDuration;
   /** The codec of its `client`, its `worker` and `toHaveVariables`. Records and histories keep their envelopes. */
   readonly codec?: VariableCodec;
-  /** The edition of its `client` and its `worker`. Default: `MILLRACE_EDITION`, else none. */
-  readonly edition?: Edition | undefined;
+  /** Has no effect. */
+  readonly edition?: 2027 | undefined;
 }
 
 /** How to wait for the broker to be idle. */
@@ -121,10 +122,10 @@ export async function createTestBroker(options: TestBrokerOptions = {}): Promise
   const timeoutMs = durationMs(options.timeout ?? '10s');
   const time = new Date(options.now ?? Date.now());
   if (Number.isNaN(time.getTime())) throw new RangeError(`Expected a date such as '2026-01-01T00:00:00Z' as now, but got '${options.now}'`);
-  const edition = resolveEdition(options.edition);
+  checkEdition(options.edition);
   const module = await loadBroker();
   const engine = await module.startInProcessBroker({ partitions: options.partitions ?? 1, history: options.history === true });
-  const client = createClient({ address: engine.address, codec: options.codec, edition });
+  const client = createClient({ address: engine.address, codec: options.codec });
   const { timeMs } = await client.pinClock({ time });
   return new InProcessTestBroker({ module, engine, client, timeoutMs }, timeMs);
 }
@@ -170,7 +171,6 @@ class InProcessTestBroker implements TestBroker {
       address: this.address,
       log: silentLogger,
       codec: options.client?.codec ?? this.client.codec,
-      edition: this.client.edition,
       ...options,
     })) as typeof worker;
 

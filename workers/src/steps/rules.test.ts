@@ -1,9 +1,9 @@
-/** The rules of the edition, on a handler that runs alone. It is replayed after each sleep and before each step. */
-import { Session } from 'node:inspector/promises';
+/** The rules of a journal, on a handler that runs alone. It is replayed after each sleep and before each step. */
 import { describe, expect, test } from 'vitest';
 import { BpmnError, NonRetryable } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
 import { type RunHandlerOptions, runHandler } from '../testing/run-handler.ts';
+import { worker } from '../worker.ts';
 import type { StepFailed } from './step-failed.ts';
 import type { Branches, DurableContext, RunningStep } from './steps.ts';
 
@@ -31,7 +31,6 @@ async function run(handler: (ctx: Context, story: Story) => Promise<object | voi
     (_job, ctx) => handler(ctx, { isNew, effect, decline, undo: (_, step) => effect(step) }),
     { id: '7', retries: 3 },
     {
-      edition: 2027,
       strict: true,
       undo: true,
       ...options,
@@ -96,30 +95,28 @@ describe('a failure', () => {
     expect(ended).toEqual([failure(/^fail/), effects]);
   });
 
-  test.each([2027, undefined] as const)('outside of steps undoes nothing while entries are unread (edition %s)', async (edition) => {
+  test('outside of steps undoes nothing while entries are unread', async () => {
     const ended = await run(
       async (ctx, { isNew, effect, undo }) => {
         if (isNew) throw new TypeError('bad release');
         await ctx.step('hold', effect, { undo });
         await ctx.sleep('deploy', '1d');
       },
-      { edition },
     );
     expect(ended).toEqual([failure(/bad release/), 'hold']);
   });
 
-  test.each([2027, undefined] as const)("of an undo is repeated as often as its step's attempts say (edition %s)", async (edition) => {
+  test("of an undo is repeated as often as its step's attempts say", async () => {
     const ended = await run(
       async (ctx, { effect, decline }) => {
         await ctx.step('hold', effect, { attempts: 4, undo: (_, step) => decline(step) });
         throw new NonRetryable('no');
       },
-      { edition },
     );
     expect(ended).toEqual([failure(/undo of 'hold' failed/), 'hold hold:undo hold:undo hold:undo hold:undo']);
   });
 
-  test.each([2027, undefined] as const)('for want of a codec is no failure of a step (edition %s)', async (edition) => {
+  test('for want of a codec is no failure of a step', async () => {
     const onWait = () => ({ card: { 'millrace:codec': { v: 1 } } });
     const ended = await run(
       async (ctx, { effect, undo }) => {
@@ -127,7 +124,7 @@ describe('a failure', () => {
         const given = await ctx.waitFor('card', { correlationKey: 'a' });
         await ctx.step('charge', () => given['card']).catch(() => ctx.step('invoice', effect));
       },
-      { edition, steps: { onWait } },
+      { steps: { onWait } },
     );
     expect(ended).toEqual([failure(/only a codec can read it/), 'hold']);
   });
@@ -237,9 +234,9 @@ describe('side by side,', () => {
     expect(taken).toEqual([{ winners: ['a', 'b', 'late'] }, '']);
   });
 
-  test.each([2027, undefined] as const)(
-    'a function wins when it ends, and one that has lost never goes on (edition %s)',
-    async (edition) => {
+  test(
+    'a function wins when it ends, and one that has lost never goes on',
+    async () => {
       const raced = await run(
         async (ctx, { effect }) => {
           const work = (name: string, time: '1h' | '2h') => async () => {
@@ -252,7 +249,6 @@ describe('side by side,', () => {
           await ctx.receive('stop', { timeout: 0 });
           return won;
         },
-        { edition },
       );
       expect(raced).toEqual([{ winner: 'quick', value: 5 }, 'quick']);
     },
@@ -286,18 +282,17 @@ describe('side by side,', () => {
     expect(end).toMatch(/The message 'ok' was awaited beside/);
   });
 
-  test.each([2027, undefined] as const)('the names of losers are free again (edition %s)', async (edition) => {
+  test('the names of losers are free again', async () => {
     const raced = await run(
       async (ctx) => {
         for (const key of [1, 2]) await ctx.race({ late: ctx.sleep('late', '1h'), work: ctx.step('work', () => {}, { key }) });
       },
-      { edition },
     );
     expect(raced).toEqual(['complete', '']);
   });
 
   test('a promise that has begun elsewhere is no operand', async () => {
-    const end = await runHandler((_job, ctx) => ctx.race({ work: ctx.sleep('a', 1).then(() => 1) }), {}, { edition: 2027 });
+    const end = await runHandler((_job, ctx) => ctx.race({ work: ctx.sleep('a', 1).then(() => 1) }));
     expect(end).toMatchObject({ message: failure(/or a function such as/) });
   });
 });
@@ -305,38 +300,6 @@ describe('side by side,', () => {
 test('a receive takes as many names as the limits promise', async () => {
   const names = Array.from({ length: 100 }, (_, at) => `message-${at}`);
   expect(await run((ctx) => ctx.receive(names), mail('message-99'))).toEqual([{ name: 'message-99', data: {} }, '']);
-});
-
-test('a run of the edition enters nothing in legacy', async () => {
-  const session = new Session();
-  session.connect();
-  await session.post('Profiler.enable');
-  await session.post('Profiler.startPreciseCoverage', { callCount: true });
-  const enteredBy = async (edition: 2027 | undefined): Promise<string[]> => {
-    await session.post('Profiler.takePreciseCoverage');
-    const [, effects] = await run(
-      async (ctx, { effect, decline, undo }) => {
-        if (await ctx.patched('hold')) await ctx.step('hold', effect, { undo });
-        ctx.checkpoint({ page: 1 });
-        await ctx.all([ctx.receive('go'), ctx.callAll('none', 'job', [])]);
-        await ctx.race({ tick: ctx.sleep('tick', '1h'), paid: ctx.waitFor('paid', { correlationKey: 'a' }) });
-        await ctx.step('ship', decline, { attempts: 2 });
-      },
-      { edition, ...mail('go') },
-    );
-    expect(effects).toBe('hold ship ship hold:undo');
-    const { result } = await session.post('Profiler.takePreciseCoverage');
-    return result.flatMap(({ url, functions }) =>
-      url.includes('/steps/legacy/') && functions.some(({ ranges }) => ranges[0]?.count) ? url : [],
-    );
-  };
-  try {
-    expect(await enteredBy(2027)).toEqual([]);
-    expect(await enteredBy(undefined)).not.toEqual([]);
-  } finally {
-    await session.post('Profiler.stopPreciseCoverage');
-    session.disconnect();
-  }
 });
 
 test.each([false, true])('the checkpoint of a step reaches only its next attempts, strict: %s', async (strict) => {
@@ -351,6 +314,72 @@ test.each([false, true])('the checkpoint of a step reaches only its next attempt
       await ctx.step('copy', copy, { key });
     }
   };
-  const { kind } = await runHandler(handler, { retries: 3 }, { edition: 2027, strict });
+  const { kind } = await runHandler(handler, { retries: 3 }, { strict });
   expect([kind, starts]).toEqual(['complete', ['a0', 'a5', 'b0', 'b5']]);
+});
+
+test('a checkpoint between steps is not saved, so a loop begins at its first item', async () => {
+  const pages: number[] = [];
+  const { kind } = await runHandler(async ({ variables: { next = 0 } }, ctx) => {
+    for (let page = Number(next); page < 3; page++) {
+      await ctx.step('page', () => pages.push(page), { key: page });
+      ctx.checkpoint({ next: page + 2 });
+      await ctx.sleep('rest', '1s');
+    }
+  });
+  expect([kind, pages]).toEqual(['complete', [0, 1, 2]]);
+});
+
+test('a loop in another order stops before its next effect', async () => {
+  const ended = await run(async (ctx, { isNew, effect }) => {
+    for (const key of isNew ? ['b', 'a'] : ['a', 'b']) {
+      await ctx.step('pay', effect, { key });
+      await ctx.sleep('deploy', '1d');
+    }
+  });
+  expect(ended).toEqual([failure(/'pay\[a\]'.*in a fixed order/), 'pay[a]']);
+});
+
+test.each([null, '', {}, Number.NaN, 'x'.repeat(300)])('a key that cannot be is refused: %#', async (key) => {
+  expect(await run((ctx, { effect }) => ctx.step('pay', effect, { key: key as never }))).toEqual([failure(/key/), '']);
+});
+
+test('a strict test replays between steps, and so finds a name that differs from run to run', async () => {
+  let runs = 0;
+  const ended = await run(async (ctx, { effect }) => {
+    await ctx.step(`pay-${++runs}`, effect);
+    await ctx.step('mail', effect);
+  });
+  expect(ended).toEqual([failure(/'pay-1'/), 'pay-1']);
+});
+
+test('a try that times out is told so, and the handler gets the same error in each run', async () => {
+  const errors = new Set<string>();
+  const [, effects] = await run(async (ctx, { effect }) => {
+    const slow = (step: RunningStep) => new Promise((resolve) => step.signal.addEventListener('abort', () => resolve(effect(step))));
+    await ctx
+      .step('ask', slow, { timeout: 1, attempts: 2 })
+      .catch((error: StepFailed) => errors.add(`${error.step} ${error.type} ${'cause' in error}`));
+    await ctx.sleep('replay', '1d');
+  });
+  expect([effects, [...errors]]).toEqual(['ask ask', ['ask TimeoutError false']]);
+});
+
+test('enqueue repeats its id after a lost answer, and is not repeated by a replay', async () => {
+  const ids: unknown[] = [];
+  const [end] = await run(
+    async (ctx) => {
+      for (const key of [1, 2]) await ctx.enqueue('mail', 'send-mail', {}, { key });
+      await ctx.sleep('replay', '1d');
+    },
+    { onEnqueue: ({ options }) => ids.push(options.id) === 1 && Promise.reject(new Error('lost')) },
+  );
+  expect([end, ids.map((id) => ids.indexOf(id))]).toEqual(['complete', [0, 0, 2]]);
+});
+
+test("the options edition: 2027 and steps: 'strict' are accepted, and no other values", async () => {
+  worker({ edition: 2027, steps: 'strict' });
+  expect(await runHandler(() => {}, {}, { edition: 2027 })).toEqual({ kind: 'complete' });
+  expect(() => worker({ steps: 'warn' as never })).toThrow(/'strict', but got "warn". Remove the option/);
+  expect(() => worker({ edition: 2028 as never })).toThrow(/2027, but got 2028. Remove the option/);
 });

@@ -8,7 +8,6 @@ import { temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 
 type Handler = (job: Job, ctx: DurableContext & Branches) => Promise<object | void>;
 
-const EDITION = { edition: 2027 } as const;
 let broker: TestBroker;
 
 beforeAll(async () => {
@@ -16,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => broker.close());
 
-function serve(type: string, handler: Handler, options: WorkerOptions = EDITION): () => Promise<unknown> {
+function serve(type: string, handler: Handler, options: WorkerOptions = {}): () => Promise<unknown> {
   const running = broker
     .worker({ log: silentLogger, ...options })
     .task(type, handler)
@@ -52,8 +51,7 @@ test('an old worker hands back a run with a patch, as checkReplay predicts, and 
   const problem = expect.stringContaining("the patch 'prepay'");
   expect((await checkReplay(broker.client, 'order', code(false))).departures).toMatchObject([{ key, problem }]);
 
-  // The journal keeps its rules, also on a worker without the edition.
-  const stopOld = serve('order', code(false), {});
+  const stopOld = serve('order', code(false));
   await broker.client.runs.send(key, 'delivered');
   await broker.untilIdle();
   expect(await broker.client.runs.get(key)).toMatchObject({
@@ -65,22 +63,6 @@ test('an old worker hands back a run with a patch, as checkReplay predicts, and 
   await stopOld();
   serve('order', code(true));
   expect([(await after())?.state, paid]).toEqual(['completed', ['prepay']]);
-});
-
-test('a run that went to sleep without the edition keeps its rules and keys', async () => {
-  const keys: string[] = [];
-  const handler: Handler = async (job, ctx) => {
-    for (let round = 0; round < 3; round++) {
-      await ctx.step('charge', ({ id }) => keys.push(id.replace(`${job.id}:`, '')));
-      await ctx.sleep('month', '20m');
-    }
-  };
-  const stop = serve('monthly', handler, {});
-  const { after } = await begin('monthly');
-  await after();
-  await stop();
-  serve('monthly', handler);
-  expect([(await after('1h'))?.state, keys]).toEqual(['completed', ['charge:1', 'charge:2', 'charge:3']]);
 });
 
 test('a message stops work in a race, and a wait that has lost takes none', async () => {
@@ -100,9 +82,9 @@ test('a message stops work in a race, and a wait that has lost takes none', asyn
   expect([(await after('1h'))?.result, ticks]).toEqual([{ key: 2 }, [0, 1]]);
 });
 
-test.each([EDITION, {}])('a cancellation aborts a step without an undo after one with an undo (%j)', async (options) => {
+test('a cancellation aborts a step without an undo after one with an undo', async () => {
   const effects: string[] = [];
-  const type = `canceled-${Object.keys(options).length}`;
+  const type = 'canceled';
   serve(
     type,
     async (_job, ctx) => {
@@ -113,7 +95,6 @@ test.each([EDITION, {}])('a cancellation aborts a step without an undo after one
         effects.push('aborted');
       });
     },
-    options,
   );
   const { key, after } = await begin(type);
   await expect.poll(() => effects).toEqual(['ship']);
@@ -121,14 +102,14 @@ test.each([EDITION, {}])('a cancellation aborts a step without an undo after one
   expect([(await after())?.state, effects]).toEqual(['canceled', ['ship', 'aborted', 'release']]);
 });
 
-test.each([EDITION, {}])('a step with an undo that has failed is no lost outcome (%j)', async (options) => {
-  const type = `declined-${Object.keys(options).length}`;
+test('a step with an undo that has failed is no lost outcome', async () => {
+  const type = 'declined';
   const effects: string[] = [];
   const handler: Handler = async (_job, ctx) => {
     await ctx.step('hold', () => {}, { undo: () => effects.push('release') });
     await ctx.step('charge', () => Promise.reject(new Error('declined')), { undo: () => effects.push('refund') });
   };
-  serve(type, handler, options);
+  serve(type, handler);
   expect([await (await begin(type)).after('1h'), effects]).toMatchObject([{ state: 'failed', hasIncident: false }, ['release']]);
 });
 
@@ -140,7 +121,7 @@ test('a worker without the codec leaves a sealed run to one that has it, which u
     await ctx.receive('go');
     await ctx.step('charge', () => Promise.reject(new Error('declined')), { attempts: 1, undo: () => effects.push('refund') });
   };
-  const stopFirst = serve('sealed', handler, { ...EDITION, codec });
+  const stopFirst = serve('sealed', handler, { codec });
   const { key } = await broker.client.enqueue('sealed', { customerId: 1 }, { onExhausted: 'fail' });
   await broker.untilIdle();
   await stopFirst();
@@ -149,7 +130,7 @@ test('a worker without the codec leaves a sealed run to one that has it, which u
   await broker.untilIdle();
   expect(await broker.client.runs.get(key)).toMatchObject({ state: 'waiting', error: expect.stringContaining("option 'codec'") });
   await stopBare();
-  serve('sealed', handler, { ...EDITION, codec });
+  serve('sealed', handler, { codec });
   await broker.advance('1s');
   expect([await broker.client.runs.get(key), effects]).toMatchObject([{ state: 'failed', hasIncident: false }, ['held']]);
 });
@@ -217,7 +198,7 @@ test('gives a caller the code and the cause of a failure two calls below it', as
 test('a step that a timeout has cut off is not replaced by a new patch after a manual retry', async () => {
   const paid: string[] = [];
   const hang: Handler = (_job, ctx) => ctx.step('pay', ({ signal }) => once(signal, 'abort'));
-  const stopOld = serve('cut-off', hang, { ...EDITION, use: [timeOut({ limit: '2s' })] });
+  const stopOld = serve('cut-off', hang, { use: [timeOut({ limit: '2s' })] });
   const { key } = await begin('cut-off', 1);
   await vi.waitFor(async () => expect((await broker.client.runs.get(key))?.state).toBe('failed'), { timeout: 30_000 });
   await stopOld();
@@ -248,7 +229,7 @@ test.each([false, true])(
       }
     };
     const codec = createCodec({ encrypt: { keys: temporaryCodec().keys, variables: ['at'], subject: 'customerId', texts: true } });
-    serve(type, copying, { ...EDITION, ...(isSealed && { codec }) });
+    serve(type, copying, { ...(isSealed && { codec }) });
     const { after } = await begin(type, 3, { customerId: 1 });
     expect([(await after('1h'))?.state, starts]).toEqual(['completed', ['a0', 'a5+', 'b1', 'c1', 'c5+']]);
   },
