@@ -5,7 +5,6 @@ import {
   type Duration,
   MillraceError,
   parseDuration,
-  type ReferencedObjects,
   type SearchResult,
 } from '@millrace/client';
 import { MEMBER } from './envelope.ts';

@@ -55,7 +55,7 @@ class EditedRun {
   constructor(stage: Stage, command: string, seed: number) {
     this.#seed = seed;
     this.#random = createSeededRandom(seed);
-    this.#program = { ...drawEditedProgram(this.#random), isStrict: true, hasKeys: true };
+    this.#program = { ...drawEditedProgram(this.#random), hasOldJournal: false, hasKeys: true };
     this.#ledger = new EffectLedger(this.#program, (problem) => (this.#fault ??= problem));
     this.#server = stage.effects;
     const worker = stage.workerOf(command, {});
@@ -122,9 +122,7 @@ class EditedRun {
     this.#edits = edits;
     this.#ledger.begin(this.#version);
     const edit = this.#program.edits[edits];
-    // No name has repeated in the first round, so without keys no worker could tell that its item has changed.
-    const isKnowable = this.#program.hasKeys || edit !== 'order' || this.#ledger.hasFinishedARound;
-    this.#deploy(edit !== undefined && this.#random.integer(3) === 0 && isKnowable ? edits + 1 : edits);
+    this.#deploy(edit !== undefined && this.#random.integer(3) === 0 ? edits + 1 : edits);
     return { status: 200 };
   }
 

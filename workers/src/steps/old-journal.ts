@@ -4,7 +4,7 @@
  */
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import { failureOf, isError } from '../job/errors.ts';
-import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { asDeparture, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { idOf, type Journal } from './journal.ts';
 import { type Identity, SEALED_PREFIX, sequelOf } from './names.ts';
 import type { StepEntry } from './step-code.ts';
@@ -125,9 +125,10 @@ export class OldJournal {
       const end = outcomeOfError(error.cause);
       return end.kind === 'fail' ? { ...end, message } : end;
     }
-    // What followed the failure may have taken earlier steps back, so a person decides.
+    // What followed the failure may have taken earlier steps back, so a person decides, and nothing is undone.
     const cure = 'The failure is in the journal, because another step followed it. A retry runs it again';
-    return this.#rerun(entry) ? outcome.fail(`${message.replace(/\.$/, '')}. ${cure}`, { retries: 0, cause: error }) : undefined;
+    if (!this.#rerun(entry)) return undefined;
+    return asDeparture(outcome.fail(`${message.replace(/\.$/, '')}. ${cure}`, { retries: 0, cause: error }));
   }
 
   /** What an execution that ends writes in place of `unsent`, and the steps that the next attempt runs again. */
