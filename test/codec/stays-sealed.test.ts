@@ -90,7 +90,9 @@ test('with sealed texts no form of a value reaches the broker, and a replay gets
     .task('tell', async (_job, ctx) => {
       ctx.log.warn(`Lovelace ${'ä'.repeat(900)}`);
       ctx.report({ done: 1, message: 'Lovelace' });
-      const message = await ctx.step('ask', () => Promise.reject(new Error('Lovelace')), { attempts: 1 }).catch((error: Error) => error.message);
+      const message = await ctx
+        .step('ask', () => Promise.reject(new Error('Lovelace')), { attempts: 1 })
+        .catch((error: Error) => error.message);
       await ctx.call('park', { job: 'other' });
       throw new Error(`no ${message}`);
     })

@@ -66,7 +66,8 @@ export function startWorkers(site: Site): () => Promise<unknown> {
         await ctx.step('create', () => ({ tag, text: 'x'.repeat(padding), account: { customerId: atob(login) } }));
       })
       .task<{ tag: string; ids: string[] }>('nightly', async ({ variables: { tag, ids } }, ctx) => {
-        for (const [index, customerId] of ids.entries()) await ctx.call('bill', { job: 'bill' }, { tag, customerId, index }, { key: index });
+        for (const [index, customerId] of ids.entries())
+          await ctx.call('bill', { job: 'bill' }, { tag, customerId, index }, { key: index });
         return { billed: ids.length };
       })
       .task<{ tag: string; index: number }>('bill', async ({ variables: { tag, index } }, ctx) => {

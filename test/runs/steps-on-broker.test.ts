@@ -85,17 +85,14 @@ test('a message stops work in a race, and a wait that has lost takes none', asyn
 test('a cancellation aborts a step without an undo after one with an undo', async () => {
   const effects: string[] = [];
   const type = 'canceled';
-  serve(
-    type,
-    async (_job, ctx) => {
-      await ctx.step('hold', () => {}, { undo: () => effects.push('release') });
-      await ctx.step('ship', async ({ signal }) => {
-        effects.push('ship');
-        await once(signal, 'abort');
-        effects.push('aborted');
-      });
-    },
-  );
+  serve(type, async (_job, ctx) => {
+    await ctx.step('hold', () => {}, { undo: () => effects.push('release') });
+    await ctx.step('ship', async ({ signal }) => {
+      effects.push('ship');
+      await once(signal, 'abort');
+      effects.push('aborted');
+    });
+  });
   const { key, after } = await begin(type);
   await expect.poll(() => effects).toEqual(['ship']);
   await broker.client.runs.cancel(key);

@@ -26,7 +26,11 @@ export class EditedHandler extends EffectLedger {
       for (const [round, item] of items.slice(first).entries()) {
         this.reach(item, version);
         for (const action of actions) {
-          if (action.ifPatched === undefined || action.ifPatched === (await ctx.patched(action.effect, { key: hasKeys ? item : undefined }))) await this.#act(ctx, action, item);
+          if (
+            action.ifPatched === undefined ||
+            action.ifPatched === (await ctx.patched(action.effect, { key: hasKeys ? item : undefined }))
+          )
+            await this.#act(ctx, action, item);
           mayCrash();
         }
         if (this.#program.hasCheckpoints) ctx.progress({ [`next${index}`]: first + round + 1 });

@@ -25,7 +25,8 @@ export async function runEditedSeed(seed: number): Promise<Outcome> {
   fleet.listeners.add(() => {
     for (const event of fleet.newEvents()) {
       if (event.valueType === 'JOB' && event.intent === 'COMPLETED' && event.value.type === 'main') end = 'completed';
-      if (event.valueType !== 'INCIDENT' && !(event.valueType === 'JOB' && event.intent === 'POSTPONED' && event.value.handBacks > 0)) continue;
+      if (event.valueType !== 'INCIDENT' && !(event.valueType === 'JOB' && event.intent === 'POSTPONED' && event.value.handBacks > 0))
+        continue;
       const { errorMessage } = event.value;
       // A handler that crashes before it has read a patch hands its run back, too, but only once.
       if (event.valueType === 'JOB' && /crashed|given back/.test(errorMessage)) continue;

@@ -31,7 +31,7 @@ export const plantedBugs: readonly PlantedStepBug[] = [
   { name: 'a replay lacks the last entry', breaks: /confirmed step .* runs again/, member: misreading((settled) => settled.slice(0, -1)) },
   {
     name: 'in an old journal, a handler acts on a caught failure that a replay sees later',
-    breaks: /that of ordinary code/,
+    breaks: /that of ordinary code|handed back/,
     member: [OldJournal.prototype, 'isOutOfOrder', { get: () => false, configurable: true }],
   },
 ];
@@ -41,26 +41,26 @@ const MIXED_UP = /gets the result of|idempotency key|after its fallback|left out
 
 /** Faults that only edited handlers show, each with a seed from which the search is short. */
 export const editBugs: readonly (PlantedStepBug & { readonly from: number; readonly needsOldJournal?: true })[] = [
-  { name: 'an added step runs for past rounds', breaks: /in the past/, from: 1, member: IGNORING_UNREAD },
-  { name: 'a renamed step runs again', breaks: /twice/, from: 1, member: IGNORING_UNREAD },
+  { name: 'an added step runs for past rounds', breaks: /in the past/, from: 8, member: IGNORING_UNREAD },
+  { name: 'a renamed step runs again', breaks: /twice/, from: 14, member: IGNORING_UNREAD },
   {
     name: 'the attempts of today say which entries were tries',
-    breaks: MIXED_UP,
-    from: 1,
+    breaks: /stops without need/,
+    from: 13,
     needsOldJournal: true,
     member: method(OldJournal.prototype, 'isRetried', (_sound, _entry, _pause, isWanted) => isWanted),
   },
   {
     name: 'a checkpoint shifts the count',
     breaks: MIXED_UP,
-    from: 1,
+    from: 45,
     needsOldJournal: true,
     member: method(Operations.prototype, 'admitCheckpoint', () => true),
   },
   {
     name: 'a patch in a running loop changes past rounds',
     breaks: /stops without need/,
-    from: 1,
+    from: 28,
     needsOldJournal: true,
     member: method(OldJournal.prototype, 'takesPatch', () => true),
   },

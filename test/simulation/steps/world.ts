@@ -87,7 +87,8 @@ class World {
 
   #read(event: AnyRecord): void {
     if (event.valueType === 'INCIDENT') this.#fail(`there is an incident: ${event.value.errorMessage}`);
-    if (event.valueType === 'JOB' && event.intent === 'POSTPONED' && event.value.handBacks > 0) this.#fail(`the run is handed back: ${event.value.errorMessage}`);
+    if (event.valueType === 'JOB' && event.intent === 'POSTPONED' && event.value.handBacks > 0)
+      this.#fail(`the run is handed back: ${event.value.errorMessage}`);
     if (event.valueType === 'JOB' && event.intent === 'PARKED') this.#count('parked');
     if (event.valueType === 'JOB' && event.intent === 'COMPLETED' && event.value.type === 'main')
       this.#result = JSON.parse(event.value.variables);

@@ -3,8 +3,8 @@
  * calls the client.
  */
 import { type Client, createClient, type JobOutcome, MillraceError, type Written } from '@millrace/client';
-import { messageOf } from '../job/errors.ts';
 import { FORMAT } from '@millrace/client/internal';
+import { messageOf } from '../job/errors.ts';
 import { clients } from '../job/job-codec.ts';
 import type { ClusterOptions } from '../options.ts';
 import {

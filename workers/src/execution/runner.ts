@@ -306,9 +306,7 @@ export class Runner {
     // Another worker has the job, or nobody: a command now could only do harm, unless it brings finished work.
     if (lost && lost.why !== 'closing' && !(lost.why === 'ended' && isFinished(end))) return this.#abandon(held, gone(lost.message));
     if (redelivery && isFinished(end)) lease.token = redelivery.raw.leaseToken;
-    report(held.raw, recorded(end, held.raw), this.#reportContext(held, lease.token, nowMs), (settled) =>
-      this.#finish(held, settled),
-    );
+    report(held.raw, recorded(end, held.raw), this.#reportContext(held, lease.token, nowMs), (settled) => this.#finish(held, settled));
   }
 
   /** Keeps the finished work of a handler that outlived its lease. If this worker has the job again, the result ends that attempt. */
@@ -316,14 +314,9 @@ export class Runner {
     const { timing, stop } = this.#context;
     if (held.lease.lost?.why !== 'ended' || !isFinished(end) || stop.aborted) return;
     const { lease } = this.#held.get(held.id) ?? held;
-    report(
-      held.raw,
-      recorded(end, held.raw),
-      this.#reportContext(held, lease.token, timing.now()),
-      ({ kind }) => {
-        if (kind === 'completed' || kind === 'error-thrown') this.#takeAway(held.id, `An earlier attempt has ended job ${held.raw.key}`);
-      },
-    );
+    report(held.raw, recorded(end, held.raw), this.#reportContext(held, lease.token, timing.now()), ({ kind }) => {
+      if (kind === 'completed' || kind === 'error-thrown') this.#takeAway(held.id, `An earlier attempt has ended job ${held.raw.key}`);
+    });
   }
 
   #reportContext(held: HeldJob, leaseToken: string | undefined, nowMs: number): ReportContext {

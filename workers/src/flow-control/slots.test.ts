@@ -12,10 +12,7 @@ interface Plan {
 }
 
 function start(options: WorkerOptions, task: { readonly max?: number; readonly weight?: number } = {}) {
-  const { timing, gateway, declare } = setUpWorker(
-    { steps: {}, jobStream: true, push: true, leases: true },
-    options,
-  );
+  const { timing, gateway, declare } = setUpWorker({ steps: {}, jobStream: true, push: true, leases: true }, options);
   const seen = { calls: 0, working: 0, workingMax: 0, staying: 0, stayingMax: 0, ended: [] as number[] };
   const write = (gateway.writeJournal as NonNullable<JobGateway['writeJournal']>).bind(gateway);
   // The gateway in memory parks at once. A broker holds its answer.

@@ -127,7 +127,9 @@ test('an undo sees the variable that has got the result of its step', async () =
 
 test('parallel branches get their messages, although each goes on with a step', async () => {
   const end = await runHandler(
-    async (_job, ctx) => ({ got: await Promise.all(['a', 'b'].map((name) => ctx.receive(name).then((mail) => ctx.step(name, () => mail.name)))) }),
+    async (_job, ctx) => ({
+      got: await Promise.all(['a', 'b'].map((name) => ctx.receive(name).then((mail) => ctx.step(name, () => mail.name)))),
+    }),
     {},
     { strict: true, steps: { mailbox: [{ name: 'a' }, { name: 'b' }] } },
   );

@@ -265,7 +265,8 @@ describe('checkReplay reports', () => {
     const pays =
       (isCured: boolean): Handler =>
       async (ctx, { effect }) => {
-        for (const id of [1, 2]) await ctx.step('pay', effect, { key: isCured && (await ctx.patched('keys', { key: 'all' })) ? id : undefined });
+        for (const id of [1, 2])
+          await ctx.step('pay', effect, { key: isCured && (await ctx.patched('keys', { key: 'all' })) ? id : undefined });
         await ctx.sleep('rest', '1m');
       };
     expect(await run.check(pays(false))).toEqual([expect.stringMatching(/In a new run, the worker would refuse the step 'pay'.*key/)]);

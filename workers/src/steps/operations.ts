@@ -146,7 +146,8 @@ export class Operations {
           ended.then(
             (value) => decide().then(() => resolve({ winner: label, value })),
             // Any other error may be gone in the next attempt, so it must not decide the race for good.
-            (error: Error) => (this.#old || StepFailed.is(error) || BpmnError.is(error) ? decide(error).then(() => reject(error)) : reject(error)),
+            (error: Error) =>
+              this.#old || StepFailed.is(error) || BpmnError.is(error) ? decide(error).then(() => reject(error)) : reject(error),
           );
         }
       });

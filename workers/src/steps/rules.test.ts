@@ -96,23 +96,19 @@ describe('a failure', () => {
   });
 
   test('outside of steps undoes nothing while entries are unread', async () => {
-    const ended = await run(
-      async (ctx, { isNew, effect, undo }) => {
-        if (isNew) throw new TypeError('bad release');
-        await ctx.step('hold', effect, { undo });
-        await ctx.sleep('deploy', '1d');
-      },
-    );
+    const ended = await run(async (ctx, { isNew, effect, undo }) => {
+      if (isNew) throw new TypeError('bad release');
+      await ctx.step('hold', effect, { undo });
+      await ctx.sleep('deploy', '1d');
+    });
     expect(ended).toEqual([failure(/bad release/), 'hold']);
   });
 
   test("of an undo is repeated as often as its step's attempts say", async () => {
-    const ended = await run(
-      async (ctx, { effect, decline }) => {
-        await ctx.step('hold', effect, { attempts: 4, undo: (_, step) => decline(step) });
-        throw new NonRetryable('no');
-      },
-    );
+    const ended = await run(async (ctx, { effect, decline }) => {
+      await ctx.step('hold', effect, { attempts: 4, undo: (_, step) => decline(step) });
+      throw new NonRetryable('no');
+    });
     expect(ended).toEqual([failure(/undo of 'hold' failed/), 'hold hold:undo hold:undo hold:undo hold:undo']);
   });
 
@@ -234,25 +230,20 @@ describe('side by side,', () => {
     expect(taken).toEqual([{ winners: ['a', 'b', 'late'] }, '']);
   });
 
-  test(
-    'a function wins when it ends, and one that has lost never goes on',
-    async () => {
-      const raced = await run(
-        async (ctx, { effect }) => {
-          const work = (name: string, time: '1h' | '2h') => async () => {
-            await ctx.sleep(name, time);
-            await ctx.step(name, effect);
-            return name.length;
-          };
-          const won = await ctx.race({ slow: work('slow', '2h'), quick: work('quick', '1h'), stop: ctx.receive('stop') });
-          await ctx.sleep('rest', '1d');
-          await ctx.receive('stop', { timeout: 0 });
-          return won;
-        },
-      );
-      expect(raced).toEqual([{ winner: 'quick', value: 5 }, 'quick']);
-    },
-  );
+  test('a function wins when it ends, and one that has lost never goes on', async () => {
+    const raced = await run(async (ctx, { effect }) => {
+      const work = (name: string, time: '1h' | '2h') => async () => {
+        await ctx.sleep(name, time);
+        await ctx.step(name, effect);
+        return name.length;
+      };
+      const won = await ctx.race({ slow: work('slow', '2h'), quick: work('quick', '1h'), stop: ctx.receive('stop') });
+      await ctx.sleep('rest', '1d');
+      await ctx.receive('stop', { timeout: 0 });
+      return won;
+    });
+    expect(raced).toEqual([{ winner: 'quick', value: 5 }, 'quick']);
+  });
 
   test('a losing step is aborted, unless it has an undo', async () => {
     const aborted: boolean[] = [];
@@ -283,11 +274,9 @@ describe('side by side,', () => {
   });
 
   test('the names of losers are free again', async () => {
-    const raced = await run(
-      async (ctx) => {
-        for (const key of [1, 2]) await ctx.race({ late: ctx.sleep('late', '1h'), work: ctx.step('work', () => {}, { key }) });
-      },
-    );
+    const raced = await run(async (ctx) => {
+      for (const key of [1, 2]) await ctx.race({ late: ctx.sleep('late', '1h'), work: ctx.step('work', () => {}, { key }) });
+    });
     expect(raced).toEqual(['complete', '']);
   });
 

@@ -75,7 +75,8 @@ export class Undoing {
     const last = outcome.fail(this.#withCure(message), { retries: 0, cause: result });
     const count = settled.length - settled.findLastIndex((entry) => retryMarkOf(entry) !== true);
     const isRetried = count < tries.attempts;
-    if (!tries.hasOwnAttempts || endsTries(failure) || signal.aborted) return end.kind === 'fail' ? { ...end, message: last.message } : last;
+    if (!tries.hasOwnAttempts || endsTries(failure) || signal.aborted)
+      return end.kind === 'fail' ? { ...end, message: last.message } : last;
     await this.#write({ ...sequelOf(name, 'undo failed', settled.length), kind: 'step', value: retryMark(isRetried), failure, durationMs });
     return isRetried ? { ...outcome.giveBack(), backoff: Math.max(tries.pauseMs(count), askedPauseMs(result)) } : last;
   }

@@ -135,10 +135,7 @@ export class MemoryJournal {
   headersJson(given: string): string {
     if (this.#ids.size === 0) return given;
     const open = this.open.map((key) => ({ ...key, value: '' }));
-    return headersWith(
-      { settled: this.#settled, parkDelayMs: this.#parkDelayMs, open, isUndoing: this.isUndoing, edition: FORMAT },
-      given,
-    );
+    return headersWith({ settled: this.#settled, parkDelayMs: this.#parkDelayMs, open, isUndoing: this.isUndoing, edition: FORMAT }, given);
   }
 
   write(request: Omit<WriteJournalRequest, 'jobKey'>): WrittenJournal {

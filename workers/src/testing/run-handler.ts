@@ -1,5 +1,6 @@
 /** Runs a handler on a made-up job, without worker or broker, and returns its outcome. */
 import { type EnqueueOptions, parseJson, type VariableCodec } from '@millrace/client';
+import { checkEdition } from '@millrace/client/internal';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { codecInterceptor } from '../interceptors/codec.ts';
 import { compose } from '../interceptors/compose.ts';
@@ -11,7 +12,6 @@ import type { Job, Variables } from '../job/job.ts';
 import { withVariables } from '../job/job-codec.ts';
 import { copyOf, copyOfJob } from '../job/job-copy.ts';
 import { comparable, isDeparture, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
-import { checkEdition } from '@millrace/client/internal';
 import type { Journal } from '../steps/journal.ts';
 import { guardingUndo } from '../steps/refusal.ts';
 import { retryMarkOf } from '../steps/step-failed.ts';
