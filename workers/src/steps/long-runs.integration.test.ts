@@ -7,7 +7,7 @@ import { silentLogger } from '../telemetry/log.ts';
 import { createTestBroker, type TestBroker } from '../testing/broker/test-broker.ts';
 import { checkReplay } from '../testing/check-replay.ts';
 import type { StepFailed } from './step-failed.ts';
-import type { DurableContext } from './steps.ts';
+import type { Branches, DurableContext } from './steps.ts';
 
 const timeout = 120_000;
 let broker: TestBroker;
@@ -17,7 +17,7 @@ beforeAll(async () => {
 }, timeout);
 afterAll(() => broker.close());
 
-function serve<V>(type: string, handler: (job: Job<V>, ctx: DurableContext) => Promise<object | void>) {
+function serve<V>(type: string, handler: (job: Job<V>, ctx: DurableContext & Branches) => Promise<object | void>) {
   const running = broker.worker({ log: silentLogger }).task<V>(type, handler).run();
   onTestFinished(async () => void (await running.drain()));
 }
@@ -26,9 +26,9 @@ const stateOf = (key: string) => expect.poll(async () => (await broker.client.ru
 
 test('a run gets each message once and in order, over restarts and lost races', { timeout }, async () => {
   serve<{ seen: number[] }>('account', async ({ variables: { seen } }, ctx) => {
-    const mail = await Promise.race([ctx.receive<{ n: number }>(['add', 'close']), ctx.sleep('day', '1d')]);
+    const { value: mail } = await ctx.race({ mail: ctx.receive<{ n: number }>(['add', 'close']), day: ctx.sleep('day', '1d') });
     if (!mail) await ctx.sleep('night', '1d');
-    return mail?.name === 'close' ? { seen } : ctx.restart({ seen: [...seen, mail?.data.n ?? 0] });
+    return mail && mail.name === 'close' ? { seen } : ctx.restart({ seen: [...seen, mail ? mail.data.n : 0] });
   });
   const send = (name: string, n = 0) => broker.client.runs.send({ job: 'account', id: 'a' }, name, { n }, { orEnqueue: { seen: [] } });
   const [first, second] = [await send('add', 1), await send('add', 2)];
@@ -89,17 +89,17 @@ test('checkReplay names the run that a deployment stops, and that run goes on wi
   await broker.client.enqueue(job, { early: true });
   const { key } = await broker.client.enqueue(job, { early: false }, { id: 'late' });
   await broker.untilIdle();
-  const departures = [{ key, id: 'late', problem: expect.stringMatching(/'fee'.*'month'/) }];
+  const departures = [{ key, id: 'late', problem: expect.stringMatching(/the sleep 'month'/) }];
   expect(await checkReplay(broker.client, job, version('added'))).toEqual({ checked: 2, departures });
   for (const fee of ['none', 'patched'])
     expect(await checkReplay(broker.client, job, version(fee))).toEqual({ checked: 2, departures: [] });
   const { departures: removals } = await checkReplay(broker.client, job, () => {});
-  expect(removals.map(({ problem }) => /undo of|open wait/.exec(problem)?.[0]).sort()).toEqual(['open wait', 'undo of']);
+  expect(removals.map(({ problem }) => /the (step|wait) '[^']*'/.exec(problem)?.[0]).sort()).toEqual(["the step 'charge[late]'", "the wait 'receive:begin'"]);
   deployed = 'added';
   await broker.advance('30d');
-  expect(await broker.client.runs.get(key)).toMatchObject({ state: 'failed', hasIncident: true });
+  expect(await broker.client.runs.get(key)).toMatchObject({ waitingFor: 'no fitting worker', hasIncident: false });
   deployed = 'patched';
-  await broker.client.runs.retry(key);
+  await broker.advance('1m');
   await stateOf(key).toBe('completed');
   expect(effects).toEqual(['charge']);
 });
