@@ -16,7 +16,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseJson, stringifyJson } from '@millrace/client';
+import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { createCodec, folderKeys, folderStore } from '@millrace/codec';
 
 type Peer = (lines: readonly string[]) => Promise<readonly string[]>;

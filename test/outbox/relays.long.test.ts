@@ -266,7 +266,7 @@ describe.skipIf(postgresPrograms === undefined).each(LANGUAGES)('the relay of $l
       expect(await rows()).toMatchObject([{ variables: { at: 0 } }, { variables: { at: 1 } }]);
       await relayOnce();
       await relayOnce();
-      expect([await inputsOf(job), await rows()]).toEqual([[2, 0, 1], []]);
+      expect([await inputsOf(job), await rows()]).toEqual([ifExists === 'after' ? [2, 1] : [2, 0, 1], []]);
     },
   );
 });

@@ -2,7 +2,7 @@
 // Compiling the broker takes long on a busy machine, and must not count as the test's time.
 import '@millrace/broker/in-process';
 import { readFileSync } from 'node:fs';
-import { stringifyJson } from '@millrace/client';
+import { stringifyJson } from '@millrace/client/internal';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';

@@ -13,8 +13,8 @@ const scratch = join(root, '.cache', 'api');
 await setUp();
 const entries = publicPackages.flatMap((folder) => {
   const { name, exports } = manifestOf(folder);
-  // The rest of that package is generated from the contract, which has a check of its own.
-  const written = entryPointsOf(folder, exports).filter(({ types }) => !types.includes('/gen/'));
+  // The rest of that package is generated from the contract, which has a check of its own. An internal entry point is no API.
+  const written = entryPointsOf(folder, exports).filter(({ types, subpath }) => !types.includes('/gen/') && subpath !== '/internal');
   return written.map(({ subpath, types }) => ({ folder, name: name + subpath, file: join(root, folder, types) }));
 });
 const state = CompilerState.create(configOf(entries[0]));

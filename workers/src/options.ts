@@ -1,5 +1,6 @@
 /** Every option of a worker, with its default. */
-import type { Client, ClientOptions, NamesOf, VariableCodec } from '@millrace/client';
+import type { Client, ClientOptions, VariableCodec } from '@millrace/client';
+import type { NamesOf } from '@millrace/client/internal';
 import type { ClusterRole } from './connection/cluster.ts';
 import type { JobGateway } from './connection/gateway.ts';
 import type { AnyInterceptor } from './interceptors/interceptor.ts';

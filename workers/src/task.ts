@@ -1,6 +1,7 @@
 /** A task as the worker runs it: every option is read, every default filled in. */
 
-import { checkNames, type NamesOf, type Schema, type VariableCodec } from '@millrace/client';
+import type { Schema, VariableCodec } from '@millrace/client';
+import { checkNames, type NamesOf } from '@millrace/client/internal';
 import { checkCount, checkNumber } from './check-number.ts';
 import type { DefinitionCheck } from './execution/definition-check.ts';
 import type { FailurePolicy } from './execution/report.ts';

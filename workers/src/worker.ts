@@ -1,6 +1,6 @@
 /** How a worker is declared: options, then tasks, then `run`. Nothing is connected before that. */
-import { checkNames, type JobDefinition } from '@millrace/client';
-import { checkEdition } from '@millrace/client/internal';
+import type { JobDefinition } from '@millrace/client';
+import { checkEdition, checkNames } from '@millrace/client/internal';
 import { checkCount, checkNumber } from './check-number.ts';
 import { CHAIN_CURE, Declaration, expectRun, noteRun } from './declaration.ts';
 import { type AcceptedBatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './execution/batch.ts';

@@ -5,7 +5,8 @@
 
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { type Key, type KeyKind, key, parseJson } from '@millrace/client';
+import { type Key, type KeyKind, key } from '@millrace/client';
+import { parseJson } from '@millrace/client/internal';
 import { decodeText } from '../core/protocol/decode-text.ts';
 import { isProblem } from '../core/protocol/problem.ts';
 import { readTextFile } from '../shell/platform/text-file.ts';

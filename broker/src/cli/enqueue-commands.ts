@@ -1,6 +1,7 @@
 /** `millrace enqueue`, `millrace send` and `millrace result`. */
 
-import { type Duration, type EnqueueOptions, stringifyJson } from '@millrace/client';
+import type { Duration, EnqueueOptions } from '@millrace/client';
+import { stringifyJson } from '@millrace/client/internal';
 import { jsonObject, keyOf, positiveNumber, wholeNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { print, printResult } from './output.ts';

@@ -1,7 +1,7 @@
 /** Prints the results of commands: lines for people, or one JSON text for scripts. */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { stringifyJson } from '@millrace/client';
+import { stringifyJson } from '@millrace/client/internal';
 import { printable, printableLines } from './terminal.ts';
 
 /** Columns of a terminal that does not tell its width. */

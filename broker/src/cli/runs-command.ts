@@ -1,13 +1,6 @@
 /** `millrace runs`: the verbs of `client.runs`. */
-import {
-  type ChangedRuns,
-  type RunFilter,
-  type RunRef,
-  type RunState,
-  type RunSummary,
-  stringifyJson,
-  type Variables,
-} from '@millrace/client';
+import type { ChangedRuns, RunFilter, RunRef, RunState, RunSummary, Variables } from '@millrace/client';
+import { stringifyJson } from '@millrace/client/internal';
 import { jsonObject, keyOf, positiveNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { isConfirmed } from './confirmation.ts';

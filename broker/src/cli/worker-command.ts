@@ -5,7 +5,8 @@
 
 import { spawn } from 'node:child_process';
 import { setTimeout as wait } from 'node:timers/promises';
-import { type Client, type Duration, failureBackoff, type Job, MillraceError, parseJson } from '@millrace/client';
+import { type Client, type Duration, type Job, MillraceError } from '@millrace/client';
+import { failureBackoff, parseJson } from '@millrace/client/internal';
 import { decodeText } from '../core/protocol/decode-text.ts';
 import { isProblem } from '../core/protocol/problem.ts';
 import { printError } from './output.ts';

@@ -28,10 +28,10 @@ import { GatewayList } from './connection/gateway-list.ts';
 import { GatewaySilence } from './connection/gateway-silence.ts';
 import { credentialsSource, type TlsOptions } from './connection/tls.ts';
 import { createFetch } from './connection/tls-fetch.ts';
-import { type Edition, resolveEdition } from './edition.ts';
 import { optionsFromEnvironment } from './environment.ts';
 import { GATEWAY_BYTES_MAX } from './errors/error-texts.ts';
 import { invalidArgument } from './errors/errors.ts';
+import { checkEdition } from './format.ts';
 import { createJobCommands, type JobCommands } from './jobs/job-commands.ts';
 import { createJobSources, type JobSources } from './jobs/job-sources.ts';
 import { openJobStream } from './jobs/job-stream.ts';
@@ -82,8 +82,6 @@ export interface Client
   readonly addresses: readonly string[];
   /** Tenant of requests that name none; '' is the default tenant of the cluster. */
   readonly tenantId: string;
-  /** From the option `edition` or the environment. A worker with this client has it, too. */
-  readonly edition: Edition | undefined;
   /** The option `codec`. A worker with this client uses it, too. */
   readonly codec: VariableCodec | undefined;
   /**
@@ -186,6 +184,7 @@ const DNS_LOOKUP_INTERVAL_MIN_MS = 1_000;
  */
 export function createClient(options: ClientOptions = {}): Client {
   checkNames('options of createClient', options, OPTION_NAMES);
+  checkEdition(options.edition);
   const env = optionsFromEnvironment(options.env ?? process.env);
   const addresses = addressesOf(options) ?? env.addresses ?? [ADDRESS_DEFAULT];
   const tls = options.tls ?? env.tls;
@@ -235,7 +234,6 @@ export function createClient(options: ClientOptions = {}): Client {
     closing: closing.signal,
   };
   const shared = {
-    edition: resolveEdition(options.edition, options.env),
     codec: options.codec,
     addresses: gateways.map(({ target }) => target),
     close,
@@ -250,7 +248,7 @@ export function createClient(options: ClientOptions = {}): Client {
 function clientOver(
   transport: Transport,
   rest: RestSettings,
-  shared: Pick<Client, 'edition' | 'codec' | 'addresses' | 'close' | typeof Symbol.asyncDispose>,
+  shared: Pick<Client, 'codec' | 'addresses' | 'close' | typeof Symbol.asyncDispose>,
 ): Client {
   const [api, unchecked] = [createApi(transport), createUncheckedApi(transport)];
   const client: Client = {

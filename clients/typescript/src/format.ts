@@ -5,7 +5,7 @@ import { invalidArgument } from './errors/errors.ts';
 export const FORMAT = 2027;
 
 /** The key of an option of `enqueue`. With 0, the job has that format, its rules for `after` and `debounce`, and by default an incident. */
-export const FORMAT_OF_JOB: unique symbol = Symbol.for('millrace.editionOfJob');
+export const FORMAT_OF_JOB: unique symbol = Symbol.for('millrace.formatOfJob');
 
 /** The option `edition` has no effect. Throws MillraceError INVALID_ARGUMENT for another value than 2027. */
 export function checkEdition(option: unknown): void {

@@ -3,7 +3,6 @@
 // It must run before grpc-js is loaded.
 import './bundled-require.ts';
 
-export { readDurationMs } from '@millrace/proto/duration';
 export type { ArchiveHealth, Backup, BackupCommands } from './admin/backup-commands.ts';
 export type { ClockState, ClusterCommands } from './admin/cluster-commands.ts';
 export type { ClusterState, ExporterHealth, Replica, Topology } from './admin/cluster-state.ts';
@@ -44,18 +43,14 @@ export type { ClientApi } from './api/create-api.ts';
 export type { Api } from './api/gen/api.ts';
 export type { AuthOptions } from './auth/auth.ts';
 export type { OAuthOptions } from './auth/oauth.ts';
-export { type ExponentialBackoff, exponentialBackoffMs } from './calls/backoff.ts';
 export { type CommandSpan, type CommandTraceApi, type CommandTracingOptions, commandTracing } from './calls/command-tracing.ts';
-export { groupsOf } from './calls/groups.ts';
 export type { Call, Interceptor } from './calls/interceptor.ts';
 export type { Batches } from './calls/iterate-stream.ts';
 export { type Client, createClient } from './client.ts';
 export type { TlsOptions } from './connection/tls.ts';
 export { createFetch } from './connection/tls-fetch.ts';
-export { type Edition, resolveEdition } from './edition.ts';
 export { type ErrorCode, type ErrorDetails, MillraceError } from './errors/errors.ts';
-export { failureBackoff } from './jobs/failure-backoff.ts';
-export { type Job, type JobHeaders, type JobKind, type JobUserTask, type ListenerEvent, type RunOfJob, splitHeaders } from './jobs/job.ts';
+export type { Job, JobHeaders, JobKind, JobUserTask, ListenerEvent, RunOfJob } from './jobs/job.ts';
 export type {
   CompleteJobRequest,
   FailJobRequest,
@@ -83,15 +78,7 @@ export type {
   RevokeReason,
   SubscribeRequest,
 } from './jobs/job-stream-types.ts';
-export {
-  type JobJournal,
-  type JournalEntry,
-  type JournalFailure,
-  type NewJournalEntry,
-  readJournal,
-  type WriteJournalRequest,
-  type WrittenJournal,
-} from './jobs/journal.ts';
+export type { JobJournal, JournalEntry, JournalFailure, NewJournalEntry, WriteJournalRequest, WrittenJournal } from './jobs/journal.ts';
 export type { CallOptions, ClientOptions, CloseOptions, Headers, RetryOptions } from './options.ts';
 export type { InstanceCommands, MigrateInstanceRequest, SetVariablesRequest } from './processes/instance-commands.ts';
 export type { AwaitResultRequest, CompletedInstance, CreatedInstance, CreateInstanceRequest } from './processes/instance-creation.ts';
@@ -186,7 +173,7 @@ export type {
 } from './runs/schedules.ts';
 export type { JobCodec, VariableCodec, WrappableClient } from './values/codec.ts';
 export { type Duration, parseDuration } from './values/duration.ts';
-export { type Jsonified, type JsonValue, parseJson, stringifyJson } from './values/json.ts';
+export type { Jsonified, JsonValue } from './values/json.ts';
 export {
   type ElementInstanceKey,
   type IncidentKey,
@@ -199,8 +186,6 @@ export {
   type ProcessInstanceKey,
   type UserTaskKey,
 } from './values/keys.ts';
-export { checkNames, checkNamesOfCall, type NamesOf } from './values/known-names.ts';
 export type { PositionToken, Written } from './values/position-token.ts';
-export { describeIssues, type Schema, type SchemaIssue, type SchemaResult } from './values/standard-schema.ts';
-export { checkVariables, encodeVariables, encodeVariablesLeniently, type Variables } from './values/variables.ts';
-export { timeToWire } from './values/wire-values.ts';
+export type { Schema, SchemaIssue, SchemaResult } from './values/standard-schema.ts';
+export { checkVariables, type Variables } from './values/variables.ts';

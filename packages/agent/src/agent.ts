@@ -1,5 +1,6 @@
 /** The handler for an agent whose settings are in code. */
-import { checkNames, type Duration, type NamesOf, parseDuration } from '@millrace/client';
+import { type Duration, parseDuration } from '@millrace/client';
+import { checkNames, type NamesOf } from '@millrace/client/internal';
 import {
   type Emits,
   type Job,

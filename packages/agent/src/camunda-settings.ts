@@ -1,5 +1,5 @@
 /** Reads nested settings by their dotted names and remembers which were read, so that none is ignored silently. */
-import { readDurationMs } from '@millrace/client';
+import { readDurationMs } from '@millrace/client/internal';
 import { NonRetryable } from '@millrace/worker';
 import { isObject } from './conversation.ts';
 import { asText } from './json.ts';

@@ -2,7 +2,8 @@
  * The handler for diagrams made with Camunda's "AI Agent Sub-process" template, whose settings are the variables `provider` and `data`.
  * Camunda 8.8 documentation, "AI Agent connector".
  */
-import { checkNames, type NamesOf, parseDuration } from '@millrace/client';
+import { parseDuration } from '@millrace/client';
+import { checkNames, type NamesOf } from '@millrace/client/internal';
 import { type Job, NonRetryable, realTiming } from '@millrace/worker';
 import type { LanguageModel } from 'ai';
 import { type AgentHandler, defaults, requireModel, requirePrompt } from './agent.ts';

@@ -1,6 +1,6 @@
 /** Reads and writes the JSON that a model sees, and checks it against a JSON Schema in words that the model can act on. */
 import { type Schema, Validator } from '@cfworker/json-schema';
-import { parseJson, stringifyJson } from '@millrace/client';
+import { parseJson, stringifyJson } from '@millrace/client/internal';
 
 /** A JSON Schema, draft 7 to 2020-12. */
 export type JsonSchema = Readonly<Record<string, unknown>>;

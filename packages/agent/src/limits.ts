@@ -1,5 +1,6 @@
 /** The budget of a conversation. Its end is a BPMN error, so the diagram decides what happens then. */
-import { checkNames, type Duration, type NamesOf, parseDuration } from '@millrace/client';
+import { type Duration, parseDuration } from '@millrace/client';
+import { checkNames, type NamesOf } from '@millrace/client/internal';
 import type { AgentContext } from './conversation.ts';
 
 /** What one conversation may use. A continued conversation keeps its counts; its time begins anew. */

@@ -4,17 +4,15 @@ import {
   type ApiCodec,
   type CallOptions,
   type WrappableClient as Commands,
-  describeIssues,
   type EnqueueItem,
   type JobDefinition,
   type JobOutcome,
   MillraceError,
-  parseJson,
   type Runs,
   type Schedule,
   type Schema,
-  stringifyJson,
 } from '@millrace/client';
+import { describeIssues, parseJson, stringifyJson } from '@millrace/client/internal';
 import { unlessAborted } from './abort.ts';
 import { MEMBER, type Members } from './envelope.ts';
 import { opened, runsOf } from './run-commands.ts';

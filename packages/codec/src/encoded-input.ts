@@ -1,5 +1,5 @@
 /** Recognizes variables that a codec has written before. See "Variables that are encoded already" in docs/reference/codec-format.md. */
-import { parseJson, stringifyJson } from '@millrace/client';
+import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { escaped, type Fields, isEnvelopeFields, MEMBER, type Members, unescaped } from './envelope.ts';
 import { CodecError } from './errors.ts';
 import { isMembers } from './pack.ts';

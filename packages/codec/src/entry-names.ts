@@ -1,6 +1,7 @@
 /** Keeps sealed values out of the names of journal entries. See "Names of steps" in docs/reference/codec-format.md. */
 import { randomBytes } from 'node:crypto';
-import { type JournalEntry, type NewJournalEntry, parseJson, stringifyJson } from '@millrace/client';
+import type { JournalEntry, NewJournalEntry } from '@millrace/client';
+import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { Contents } from './contents.ts';
 import { MEMBER } from './envelope.ts';
 import { MARK } from './fragments.ts';

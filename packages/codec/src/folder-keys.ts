@@ -2,7 +2,8 @@
 import { createHash, randomBytes, randomUUID } from 'node:crypto';
 import { link, mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { checkNames, type Duration, parseDuration } from '@millrace/client';
+import { type Duration, parseDuration } from '@millrace/client';
+import { checkNames } from '@millrace/client/internal';
 import { KEY_BYTES } from './cipher.ts';
 import { CodecError } from './errors.ts';
 import { codeOf, expectFolder, syncFolder, unlessMissing, writeDurably } from './files.ts';

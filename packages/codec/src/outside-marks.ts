@@ -1,5 +1,5 @@
 /** Notes in a store that its objects are referred to from outside of the cluster. See "Marks" in docs/reference/codec-format.md. */
-import { stringifyJson } from '@millrace/client';
+import { stringifyJson } from '@millrace/client/internal';
 import type { ObjectStore } from './stores.ts';
 import { warnOfFailedMark } from './warning.ts';
 

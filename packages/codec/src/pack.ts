@@ -3,7 +3,8 @@
  * values and references become leaves that JSON writes as envelopes.
  */
 import { isUint8Array } from 'node:util/types';
-import { checkVariables, MillraceError, parseJson, stringifyJson } from '@millrace/client';
+import { checkVariables, MillraceError } from '@millrace/client';
+import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { escaped, type Fields, MEMBER, type Members } from './envelope.ts';
 import { type Reference, referenceOf, unopenedOf } from './reference.ts';
 

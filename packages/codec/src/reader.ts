@@ -1,5 +1,5 @@
 /** Opens the envelopes in one set of values. See "Reading" in docs/reference/codec-format.md. */
-import { parseJson } from '@millrace/client';
+import { parseJson } from '@millrace/client/internal';
 import { Contents } from './contents.ts';
 import { type Fields, fieldsOf, INHERITED, MEMBER, type Members, malformed, unescaped } from './envelope.ts';
 import { CodecError, ofVariable } from './errors.ts';

@@ -12,7 +12,7 @@ import {
   S3Client,
   type S3ClientConfig,
 } from '@aws-sdk/client-s3';
-import { checkNames } from '@millrace/client';
+import { checkNames } from '@millrace/client/internal';
 import { checkedObjectId, OBJECT_ID } from './envelope.ts';
 import { checksumOf } from './s3-checksum.ts';
 import { checkedIdentity } from './store-marks.ts';

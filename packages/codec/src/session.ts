@@ -1,5 +1,6 @@
 /** Reads and writes the values of one job, or of one call of the client. */
-import { checkVariables, type JobCodec, type JournalEntry, type NewJournalEntry, parseJson, stringifyJson } from '@millrace/client';
+import { checkVariables, type JobCodec, type JournalEntry, type NewJournalEntry } from '@millrace/client';
+import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { asEncoded } from './encoded-input.ts';
 import { EntryNames } from './entry-names.ts';
 import { INHERITED, MEMBER, type Members } from './envelope.ts';

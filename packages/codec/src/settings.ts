@@ -1,5 +1,5 @@
 /** The options of a codec, and their checks. */
-import { checkNames } from '@millrace/client';
+import { checkNames } from '@millrace/client/internal';
 import { OutsideMarks } from './outside-marks.ts';
 import type { KeyStore, ObjectStore } from './stores.ts';
 import { warnOnce } from './warning.ts';

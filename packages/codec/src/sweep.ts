@@ -1,5 +1,6 @@
 /** Deletes the stored objects to which nothing refers any more. */
-import { type Client, checkNames, type Duration, MillraceError, parseDuration, type SearchResult } from '@millrace/client';
+import { type Client, type Duration, MillraceError, parseDuration, type SearchResult } from '@millrace/client';
+import { checkNames } from '@millrace/client/internal';
 import { MEMBER } from './envelope.ts';
 import { askStore } from './errors.ts';
 import { OUTSIDE_MARKS } from './outside-marks.ts';

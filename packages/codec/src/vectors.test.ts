@@ -1,7 +1,7 @@
 /** The test vectors that all SDKs share. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseJson } from '@millrace/client';
+import { parseJson } from '@millrace/client/internal';
 import { expect, test } from 'vitest';
 import { IBAN, temporaryCodec } from './stores.suite.ts';
 

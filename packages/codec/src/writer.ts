@@ -1,5 +1,6 @@
 /** Seals and stores one set of packed values. See "Writing" in docs/reference/codec-format.md. */
-import { checkVariables, stringifyJson } from '@millrace/client';
+import { checkVariables } from '@millrace/client';
+import { stringifyJson } from '@millrace/client/internal';
 import { Contents, type Payload } from './contents.ts';
 import type { Members } from './envelope.ts';
 import { ofVariable } from './errors.ts';

@@ -1,6 +1,6 @@
 /** The result expression or the error expression of an HTTP task. */
 import { type ContextFunction, compileFeel, type FeelExpression } from '@millrace/broker/feel';
-import { parseJson, stringifyJson } from '@millrace/client';
+import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { type Job, NonRetryable } from '@millrace/worker';
 import { isObject, type Members, mapLeaves } from './values.ts';
 

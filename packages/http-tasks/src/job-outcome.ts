@@ -1,7 +1,7 @@
 /** Ends the job of an HTTP task as its headers say: `resultVariable`, `resultExpression`, `errorExpression` and `retryBackoff`. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { exponentialBackoffMs, readDurationMs } from '@millrace/client';
+import { exponentialBackoffMs, readDurationMs } from '@millrace/client/internal';
 import { type Job, NonRetryable, type Outcome, outcome } from '@millrace/worker';
 import { HeaderExpression } from './header-expression.ts';
 import type { HttpResponse, Readings } from './response.ts';

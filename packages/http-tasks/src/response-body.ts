@@ -1,7 +1,7 @@
 /** Reads the body of a response as its content type says. What is no text stays whole, as base64. */
 import { isAscii } from 'node:buffer';
 import { getBOMEncoding } from '@exodus/bytes/encoding-browser.js';
-import { parseJson } from '@millrace/client';
+import { parseJson } from '@millrace/client/internal';
 import { charsetOf, DECLARATION_BYTES_MAX, decode, isXml, mediaTypeOf, standardName } from './charsets.ts';
 
 /** How the task wants a text to be read. */

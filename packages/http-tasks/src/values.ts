@@ -1,5 +1,5 @@
 /** Small operations on JSON values. */
-import { stringifyJson } from '@millrace/client';
+import { stringifyJson } from '@millrace/client/internal';
 import { invalid } from './call-error.ts';
 
 export type Members = Readonly<Record<string, unknown>>;

@@ -1,6 +1,6 @@
 /** The tools that are commands of `millrace`. They run the same code, so an assistant reads what an operator reads. */
 import { type CommandRequest, runCommand } from '@millrace/broker/commands';
-import { stringifyJson } from '@millrace/client';
+import { stringifyJson } from '@millrace/client/internal';
 import { key, object, READS, type Schema, type Tool, text, writes } from './tool.ts';
 
 interface CommandTool extends Pick<Tool, 'name' | 'title' | 'description' | 'annotations'> {

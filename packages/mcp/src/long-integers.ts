@@ -4,7 +4,7 @@
  */
 import { Transform } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
-import { parseJson, stringifyJson } from '@millrace/client';
+import { parseJson, stringifyJson } from '@millrace/client/internal';
 
 type Members = Readonly<Record<string, unknown>>;
 

@@ -1,6 +1,7 @@
 /** The tools for models. They take and give text, and never read a file of the server. */
 import { checkResource } from '@millrace/broker/commands';
-import { type Client, type ProcessDefinition, stringifyJson } from '@millrace/client';
+import type { Client, ProcessDefinition } from '@millrace/client';
+import { stringifyJson } from '@millrace/client/internal';
 import { PART_BYTES_MAX, partsOf, withoutShapes } from './model-parts.ts';
 import { connected, object, READS, type Tool, text, writes } from './tool.ts';
 

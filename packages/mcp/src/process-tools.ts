@@ -2,7 +2,8 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { type CommandOutput, runCommand } from '@millrace/broker/commands';
 import { describeProcess } from '@millrace/broker/model';
-import { type Client, type CreatedInstance, type ProcessInstance, parseJson, stringifyJson } from '@millrace/client';
+import type { Client, CreatedInstance, ProcessInstance } from '@millrace/client';
+import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { describeToolArguments, type ToolArguments } from '@millrace/client/tool-schema';
 import { latestDefinition } from './model-tools.ts';
 import { type Connection, connected, type Schema, type Tool, writes } from './tool.ts';

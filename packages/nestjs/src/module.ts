@@ -1,5 +1,6 @@
 /** The modules: a global one for the client, which closes last, and one for the worker, which stops first. */
-import { type Client, checkNames, createClient } from '@millrace/client';
+import { type Client, createClient } from '@millrace/client';
+import { checkNames } from '@millrace/client/internal';
 import type { DynamicModule, OnApplicationShutdown } from '@nestjs/common';
 import { DiscoveryModule, DiscoveryService, ModuleRef, ModulesContainer } from '@nestjs/core';
 import { findHandlers } from './handlers.ts';

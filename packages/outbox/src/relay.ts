@@ -2,7 +2,8 @@
 
 import type { EventEmitter } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { checkNames, type Duration, parseDuration } from '@millrace/client';
+import { type Duration, parseDuration } from '@millrace/client';
+import { checkNames } from '@millrace/client/internal';
 import pRetry from 'p-retry';
 import { type Commands, deliver, REFUSED_REQUEST_ID } from './deliver.ts';
 import { claim, type Failure, invalid, type Queryable, type Row, settle, type TableOptions, tableOf, unmark } from './table.ts';

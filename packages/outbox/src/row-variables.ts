@@ -1,6 +1,7 @@
 /** Encodes the variables of a row once for several tries, each of which would upload its large values anew. */
 import { createHash } from 'node:crypto';
-import { type Client, parseJson, stringifyJson } from '@millrace/client';
+import type { Client } from '@millrace/client';
+import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { withBinaryValues } from './binary-values.ts';
 import type { Row } from './table.ts';
 

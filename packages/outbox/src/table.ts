@@ -1,5 +1,6 @@
 /** The table. Its statements are in ../outbox.sql, and docs/guide/outbox.md describes it. */
-import { checkNames, MillraceError } from '@millrace/client';
+import { MillraceError } from '@millrace/client';
+import { checkNames } from '@millrace/client/internal';
 import { claimSql, schemaSql, settleSql, unmarkSql } from './gen/sql.ts';
 
 /** What runs SQL with `$1` parameters, as the clients and pools of `pg` do. */

@@ -1,5 +1,5 @@
 /** Reads the body of a webhook. */
-import { parseJson } from '@millrace/client';
+import { parseJson } from '@millrace/client/internal';
 
 type Fields = Readonly<Record<string, string | readonly string[]>>;
 

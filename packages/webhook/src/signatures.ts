@@ -1,6 +1,7 @@
 /** Checks the signatures of webhooks, over the bytes as they arrived. */
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import { checkNames, type Duration, MillraceError, parseDuration } from '@millrace/client';
+import { type Duration, MillraceError, parseDuration } from '@millrace/client';
+import { checkNames } from '@millrace/client/internal';
 import { withSender } from './senders.ts';
 
 /** Returns true if the sender is who it claims to be. Any other result refuses the request. */

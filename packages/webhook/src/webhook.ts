@@ -1,6 +1,7 @@
 /** Turns a verified request into a message or a job, and the outcome into a status. */
 import { createHash } from 'node:crypto';
-import { type Client, checkNames, type Duration, type EnqueueItem, MillraceError, parseDuration, type Variables } from '@millrace/client';
+import { type Client, type Duration, type EnqueueItem, MillraceError, parseDuration, type Variables } from '@millrace/client';
+import { checkNames } from '@millrace/client/internal';
 import { hintOfChange, parseBody, Refusal, readBody } from './body.ts';
 import { senderOf } from './senders.ts';
 import { invalid, type Verify } from './signatures.ts';

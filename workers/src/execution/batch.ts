@@ -2,7 +2,7 @@
  * Collects jobs of one type for a handler that takes many. Each job keeps its own credit, lease and
  * outcome, so a batch never holds more jobs than the worker may.
  */
-import type { NamesOf } from '@millrace/client';
+import type { NamesOf } from '@millrace/client/internal';
 import type { JobContext } from '../job/context.ts';
 import { LeaseLost } from '../job/errors.ts';
 import { type Eventual, type Handler, settle } from '../job/handler.ts';

@@ -1,6 +1,6 @@
 /** One delivery of a job while its interceptors and its handler work: what its attempts start from, and what they save. */
-import { checkVariables, encodeVariablesLeniently, type JobCodec, parseJson } from '@millrace/client';
-import { FORMAT_OF_JOB } from '@millrace/client/internal';
+import { checkVariables, type JobCodec } from '@millrace/client';
+import { encodeVariablesLeniently, FORMAT_OF_JOB, parseJson } from '@millrace/client/internal';
 import type { Cluster } from '../connection/cluster.ts';
 import type { RawJob } from '../connection/gateway.ts';
 import type { Slot, Slots } from '../flow-control/slots.ts';

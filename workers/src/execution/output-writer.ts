@@ -1,5 +1,6 @@
 /** Sends what the handler of one job emits: docs/reference/worker-protocol.md, "Output". One call is under way at a time. */
-import { type Api, checkVariables, encodeVariables, type JobCodec, parseJson } from '@millrace/client';
+import { type Api, checkVariables, type JobCodec } from '@millrace/client';
+import { encodeVariables, parseJson } from '@millrace/client/internal';
 import { classifyError } from '../connection/error-class.ts';
 import { ALWAYS_INCIDENT, asGatewayError, type JobGateway, type RawJob } from '../connection/gateway.ts';
 import { OUTPUT_BYTES_MAX, OUTPUT_NAME_LENGTH_MAX, OUTPUT_REPETITION_MAX, OUTPUTS_PER_CALL_MAX } from '../gen/bounds.ts';

@@ -3,7 +3,7 @@
  * the lease ends.
  */
 
-import { failureBackoff } from '@millrace/client';
+import { failureBackoff } from '@millrace/client/internal';
 import type { Cluster } from '../connection/cluster.ts';
 import { UNREACHED_MS_MAX } from '../connection/cluster-health.ts';
 import { classifyError } from '../connection/error-class.ts';

@@ -1,5 +1,5 @@
 /** Applies a task's `attempts` and `backoff` to the failures that name no retries or wait of their own. */
-import { checkNames, exponentialBackoffMs } from '@millrace/client';
+import { checkNames, exponentialBackoffMs } from '@millrace/client/internal';
 import type { Work } from '../interceptors/compose.ts';
 import type { Outcome } from '../job/outcome.ts';
 import { type Duration, durationMs } from '../time/duration.ts';

@@ -3,7 +3,7 @@
  * stay in the broker.
  */
 
-import { checkNames, type NamesOf, readDurationMs } from '@millrace/client';
+import { checkNames, type NamesOf, readDurationMs } from '@millrace/client/internal';
 import type { Timing } from '../time/timing.ts';
 import type { DemandLimit } from './demand-limit.ts';
 

@@ -3,7 +3,7 @@
  * time it requests one job as a trial.
  */
 
-import { checkNames, type NamesOf } from '@millrace/client';
+import { checkNames, type NamesOf } from '@millrace/client/internal';
 import { unlessAbandoned } from '../execution/attempt.ts';
 import { peekSignal } from '../execution/handler-context.ts';
 import type { DemandLimit } from '../flow-control/demand-limit.ts';

@@ -1,5 +1,5 @@
 /** Turns every error that is thrown inside it into a failure of the job, and reports it. */
-import { checkNames, type NamesOf } from '@millrace/client';
+import { checkNames, type NamesOf } from '@millrace/client/internal';
 import { isError } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
 import { outcomeOfError } from '../job/outcome.ts';

@@ -2,7 +2,7 @@
  * Hands jobs that are about to run out of retries to a sink first. A job keeps one retry when the
  * sink fails, so that none is lost.
  */
-import { checkNames, type NamesOf } from '@millrace/client';
+import { checkNames, type NamesOf } from '@millrace/client/internal';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { messageOf } from '../job/errors.ts';
 import { settle } from '../job/handler.ts';

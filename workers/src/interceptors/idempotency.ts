@@ -2,7 +2,8 @@
  * Remembers how jobs were completed. A job that comes again, because its command was lost or its
  * lease ended, is completed without running the handler again.
  */
-import { checkNames, type JobCodec, type JobResult, type NamesOf, parseJson, stringifyJson } from '@millrace/client';
+import type { JobCodec, JobResult } from '@millrace/client';
+import { checkNames, type NamesOf, parseJson, stringifyJson } from '@millrace/client/internal';
 import { unlessAbandoned } from '../execution/attempt.ts';
 import { peekSignal } from '../execution/handler-context.ts';
 import { sdkFields } from '../execution/job-reporter.ts';

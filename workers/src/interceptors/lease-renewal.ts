@@ -2,7 +2,7 @@
  * Renews the lease while the inner interceptors and the handler work. It is for tasks with
  * `renew: false` that need renewals for a part of the work only.
  */
-import { checkNames, type NamesOf } from '@millrace/client';
+import { checkNames, type NamesOf } from '@millrace/client/internal';
 import { peekSignal } from '../execution/handler-context.ts';
 import { messageOf } from '../job/errors.ts';
 import { type Duration, durationMs } from '../time/duration.ts';

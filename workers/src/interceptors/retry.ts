@@ -1,5 +1,5 @@
 /** Repeats a failed handler in this process, for faults that pass sooner than a round through the broker. */
-import { checkNames, exponentialBackoffMs, type NamesOf } from '@millrace/client';
+import { checkNames, exponentialBackoffMs, type NamesOf } from '@millrace/client/internal';
 import { checkNumber } from '../check-number.ts';
 import { openAttempt, type Repetition, repetitionKey } from '../execution/attempt.ts';
 import { peekSignal } from '../execution/handler-context.ts';

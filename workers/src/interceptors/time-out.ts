@@ -2,7 +2,7 @@
  * Limits how long a handler may take. Then its signal aborts, and the attempt fails when the handler has ended or is
  * abandoned.
  */
-import { checkNames, type NamesOf } from '@millrace/client';
+import { checkNames, type NamesOf } from '@millrace/client/internal';
 import { logAbandoned, openAttempt, STOP_MS_MAX } from '../execution/attempt.ts';
 import { AttemptClock, clockKey } from '../execution/attempt-clock.ts';
 import { peekSignal } from '../execution/handler-context.ts';

@@ -2,7 +2,7 @@
  * Makes a span for each job through the OpenTelemetry API, which the caller passes. This package
  * does not depend on it.
  */
-import { checkNames, type NamesOf } from '@millrace/client';
+import { checkNames, type NamesOf } from '@millrace/client/internal';
 import { contextWith } from '../execution/handler-context.ts';
 import { BpmnError, isError, messageOf } from '../job/errors.ts';
 import { type BuiltIn, builtIn, type Interceptor } from './interceptor.ts';

@@ -2,7 +2,8 @@
  * Checks the variables before the handler and its result afterwards. What does not fit fails the
  * job without retries, because a retry cannot help.
  */
-import { checkNames, describeIssues, type JobCodec, type NamesOf, type Schema } from '@millrace/client';
+import type { JobCodec, Schema } from '@millrace/client';
+import { checkNames, describeIssues, type NamesOf } from '@millrace/client/internal';
 import type { Variables } from '../job/job.ts';
 import { outcome } from '../job/outcome.ts';
 import { dropsOtherVariables, fieldsOf } from '../job/schema-fields.ts';

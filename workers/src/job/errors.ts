@@ -2,7 +2,8 @@
  * What a handler may throw to choose how its job ends. Any other error fails the job by the task's
  * policy.
  */
-import { checkNames, type JobCodec, type NamesOf, stringifyJson } from '@millrace/client';
+import type { JobCodec } from '@millrace/client';
+import { checkNames, type NamesOf, stringifyJson } from '@millrace/client/internal';
 import type { Duration } from '../time/duration.ts';
 
 /** What a BPMN error has besides its code and message. */

@@ -3,7 +3,8 @@
  * broker sent.
  */
 import { inspect } from 'node:util';
-import { type JobKey, parseJson, splitHeaders } from '@millrace/client';
+import type { JobKey } from '@millrace/client';
+import { parseJson, splitHeaders } from '@millrace/client/internal';
 import type { RawJob } from '../connection/gateway.ts';
 import { messageOf, NonRetryable } from './errors.ts';
 import { withoutEnvelopes } from './unopened.ts';

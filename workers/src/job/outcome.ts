@@ -1,5 +1,6 @@
 /** How a job ends, as a value. `report.ts` sends it to the broker. */
-import { checkNames, type JobResult, type NamesOf } from '@millrace/client';
+import type { JobResult } from '@millrace/client';
+import { checkNames, type NamesOf } from '@millrace/client/internal';
 import type { Duration } from '../time/duration.ts';
 import { BpmnError, failureOf, NonRetryable, Retryable } from './errors.ts';
 import type { Job } from './job.ts';

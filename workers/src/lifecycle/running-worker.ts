@@ -1,7 +1,7 @@
 /** A worker at work. It connects credits, sources, runner and drain. */
 
 import { setMaxListeners } from 'node:events';
-import { checkNamesOfCall, type NamesOf } from '@millrace/client';
+import { checkNamesOfCall, type NamesOf } from '@millrace/client/internal';
 import { defer, type Observable, Subject } from 'rxjs';
 import { Cluster } from '../connection/cluster.ts';
 import { type Connection, connect } from '../connection/connect.ts';

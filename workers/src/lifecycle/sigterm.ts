@@ -2,7 +2,7 @@
  * Drains a worker when the process gets a signal to end, so that a deployment costs no job its
  * lease. No other file listens to the process.
  */
-import { checkNames, type NamesOf } from '@millrace/client';
+import { checkNames, type NamesOf } from '@millrace/client/internal';
 import type { Unsubscribable } from 'rxjs';
 import { type Duration, durationMs } from '../time/duration.ts';
 import type { DrainReport } from './drain.ts';

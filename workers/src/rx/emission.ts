@@ -1,5 +1,5 @@
 /** One attempt of a job in a pipeline. It never stays unsettled in silence. */
-import { exponentialBackoffMs } from '@millrace/client';
+import { exponentialBackoffMs } from '@millrace/client/internal';
 import type { Subscriber } from 'rxjs';
 import { clockOf } from '../execution/attempt-clock.ts';
 import { peekSignal } from '../execution/handler-context.ts';

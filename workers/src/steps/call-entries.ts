@@ -1,15 +1,7 @@
 /** Checks what a handler passes to `call`, `callAll` and `restart`, and makes entries of it. Each function throws for what cannot be. */
 import { crc32 } from 'node:zlib';
-import {
-  checkNames,
-  type EnqueueOptions,
-  encodeVariables,
-  type JobDefinition,
-  type NamesOf,
-  parseJson,
-  stringifyJson,
-  timeToWire,
-} from '@millrace/client';
+import type { EnqueueOptions, JobDefinition } from '@millrace/client';
+import { checkNames, encodeVariables, type NamesOf, parseJson, stringifyJson, timeToWire } from '@millrace/client/internal';
 import { checkNumber } from '../check-number.ts';
 import { type Duration, durationMs } from '../time/duration.ts';
 import { type Opening, remainingMs, safe } from './entries.ts';

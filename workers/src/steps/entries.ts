@@ -1,13 +1,6 @@
 /** Checks what a handler passes to its steps, and makes entries of it. Each function throws for what cannot be. */
-import {
-  checkNames,
-  encodeVariables,
-  exponentialBackoffMs,
-  type NamesOf,
-  type NewJournalEntry,
-  parseDuration,
-  stringifyJson,
-} from '@millrace/client';
+import { type NewJournalEntry, parseDuration } from '@millrace/client';
+import { checkNames, encodeVariables, exponentialBackoffMs, type NamesOf, stringifyJson } from '@millrace/client/internal';
 import { checkNumber } from '../check-number.ts';
 import { Retryable } from '../job/errors.ts';
 import { type Duration, durationMs } from '../time/duration.ts';

@@ -1,14 +1,6 @@
 /** The journal of one job in hand: the entries that have settled, and the writes that add more. All attempts of a delivery share it. */
-import {
-  type JobCodec,
-  type JournalEntry,
-  type NewJournalEntry,
-  parseJson,
-  readJournal,
-  type WriteJournalRequest,
-  type WrittenJournal,
-} from '@millrace/client';
-import { FORMAT } from '@millrace/client/internal';
+import type { JobCodec, JournalEntry, NewJournalEntry, WriteJournalRequest, WrittenJournal } from '@millrace/client';
+import { FORMAT, parseJson, readJournal } from '@millrace/client/internal';
 import { classifyError } from '../connection/error-class.ts';
 import { asGatewayError, GatewayError, type JobGateway, type RawJob } from '../connection/gateway.ts';
 import type { JobStreamChannel } from '../connection/job-stream-channel.ts';

@@ -1,5 +1,6 @@
 /** Reads what a handler gets for a settled entry. */
-import { type JobCodec, type JournalEntry, parseJson } from '@millrace/client';
+import type { JobCodec, JournalEntry } from '@millrace/client';
+import { parseJson } from '@millrace/client/internal';
 import { resultOfCall } from '../job/run-result.ts';
 import { withoutEnvelopes } from '../job/unopened.ts';
 import type { Opening } from './entries.ts';

@@ -1,5 +1,6 @@
 /** Runs one try of a step, and makes an entry of how it has ended. */
-import { encodeVariables, type JobCodec, type NewJournalEntry } from '@millrace/client';
+import type { JobCodec, NewJournalEntry } from '@millrace/client';
+import { encodeVariables } from '@millrace/client/internal';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { BpmnError } from '../job/errors.ts';
 import { settle } from '../job/handler.ts';

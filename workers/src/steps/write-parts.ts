@@ -1,5 +1,6 @@
 /** Prepares new entries for the wire: encodes them with the job's codec, and splits them into requests. */
-import { groupsOf, type JobCodec, type NewJournalEntry, type WriteJournalRequest } from '@millrace/client';
+import type { JobCodec, NewJournalEntry, WriteJournalRequest } from '@millrace/client';
+import { groupsOf } from '@millrace/client/internal';
 import type { Identity } from './names.ts';
 
 /** Most characters of the values in one request, unless it has only one. Each has up to 3 bytes, and a gateway takes 4 MiB. */

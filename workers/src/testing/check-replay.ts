@@ -1,6 +1,7 @@
 /** Replays the journals of open runs against new code, before that is deployed. */
 
-import { type JobDefinition, MillraceError, parseJson, type RunSummary, type Runs } from '@millrace/client';
+import { type JobDefinition, MillraceError, type RunSummary, type Runs } from '@millrace/client';
+import { parseJson } from '@millrace/client/internal';
 import { GatewayError } from '../connection/gateway.ts';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { codecInterceptor } from '../interceptors/codec.ts';

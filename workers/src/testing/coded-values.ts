@@ -1,5 +1,6 @@
 /** Carries the plain values of a test through the JSON of a handler that runs alone with a codec. */
-import { type JobCodec, parseJson, stringifyJson } from '@millrace/client';
+import type { JobCodec } from '@millrace/client';
+import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { BpmnError } from '../job/errors.ts';
 import type { Variables } from '../job/job.ts';
 import type { StepAnswers } from './memory-journal.ts';

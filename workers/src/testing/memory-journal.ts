@@ -1,14 +1,6 @@
 /** The broker's side of one job's journal, in memory. The test answers its waits and calls. */
-import {
-  encodeVariables,
-  type JobJournal,
-  type JournalEntry,
-  type NewJournalEntry,
-  parseJson,
-  type WriteJournalRequest,
-  type WrittenJournal,
-} from '@millrace/client';
-import { FORMAT } from '@millrace/client/internal';
+import type { JobJournal, JournalEntry, NewJournalEntry, WriteJournalRequest, WrittenJournal } from '@millrace/client';
+import { encodeVariables, FORMAT, parseJson } from '@millrace/client/internal';
 import { EntryKind, JournalState, type JournalEntry as WireEntry } from '@millrace/proto/v1/journal';
 import { GatewayError } from '../connection/gateway.ts';
 import { BpmnError } from '../job/errors.ts';

@@ -1,6 +1,6 @@
 /** Runs a handler on a made-up job, without worker or broker, and returns its outcome. */
-import { type EnqueueOptions, parseJson, type VariableCodec } from '@millrace/client';
-import { checkEdition } from '@millrace/client/internal';
+import type { EnqueueOptions, VariableCodec } from '@millrace/client';
+import { checkEdition, parseJson } from '@millrace/client/internal';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { codecInterceptor } from '../interceptors/codec.ts';
 import { compose } from '../interceptors/compose.ts';

@@ -1,5 +1,5 @@
 /** How long to wait after a failure. The wait is never 0, so no failure can make a hot loop. */
-import { exponentialBackoffMs } from '@millrace/client';
+import { exponentialBackoffMs } from '@millrace/client/internal';
 import { pause, type Timing } from './timing.ts';
 
 /** Bounds of a backoff. */

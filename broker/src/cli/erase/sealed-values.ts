@@ -1,5 +1,6 @@
 /** Searches a cluster for the values that the codec has sealed, in all tenants that the caller may read. */
-import { type Client, MillraceError, type SearchResult, stringifyJson, type Variable } from '@millrace/client';
+import { type Client, MillraceError, type SearchResult, type Variable } from '@millrace/client';
+import { stringifyJson } from '@millrace/client/internal';
 import { ENVELOPE_MEMBER } from '../../core/feel/envelope.ts';
 import type { JsonId } from '../../shell/downstream/read-model/json-ids.ts';
 import { sealPattern } from '../../shell/gateway/service/erasure/find-sealed.ts';

@@ -140,7 +140,7 @@ async function send(
   checkNames('options of send', given, { ...CALL_OPTION_NAMES, orEnqueue: true, requestId: true });
   const { orEnqueue, requestId = randomUUID(), ...options } = given;
   if (typeof name !== 'string') throw invalidArgument(`Expected the name of the message before its data, but got ${typeof name}`);
-  // A gateway of 4080aca02 lets only this field reach a failed run.
+  // A gateway of 0.6.0 lets only this field reach a failed run.
   const names = { name: '', nameUnderEdition: name };
   const request: wire.SendToRunRequest = { ref: refToWire(ref, transport), ...names, data: encodeVariables(data), requestId };
   if (orEnqueue !== undefined) {

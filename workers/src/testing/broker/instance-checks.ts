@@ -3,7 +3,7 @@
  * why not.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { stringifyJson } from '@millrace/client';
+import { stringifyJson } from '@millrace/client/internal';
 import type { ElementHistory, InstanceHistory } from './instance-history.ts';
 import type { WaitingJob } from './waits.ts';
 

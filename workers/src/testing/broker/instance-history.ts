@@ -2,7 +2,7 @@
  * The history of process instances, read from records: elements, flows, variables, incidents,
  * messages.
  */
-import { parseJson } from '@millrace/client';
+import { parseJson } from '@millrace/client/internal';
 import { numberOf, type TestRecord, textOf } from './record.ts';
 
 /** One element instance. */

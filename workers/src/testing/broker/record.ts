@@ -2,7 +2,7 @@
  * A record of a broker's log as tests see it: keys are decimal digits, everything else as exporters
  * write it.
  */
-import { parseJson } from '@millrace/client';
+import { parseJson } from '@millrace/client/internal';
 
 export interface TestRecord {
   readonly partitionId: number;

@@ -3,8 +3,8 @@
  * Only a history is stored on disk.
  */
 
-import { type Client, createClient, stringifyJson, type VariableCodec } from '@millrace/client';
-import { checkEdition } from '@millrace/client/internal';
+import { type Client, createClient, type VariableCodec } from '@millrace/client';
+import { checkEdition, stringifyJson } from '@millrace/client/internal';
 import { copyOf } from '../../job/job-copy.ts';
 import { withoutEnvelopes } from '../../job/unopened.ts';
 import type { WorkerOptions } from '../../options.ts';

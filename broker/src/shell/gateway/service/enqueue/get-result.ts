@@ -58,7 +58,7 @@ export async function getResult(
     if (explain && !isProblem<Refusal>(outcome) && outcome.state === ResultState.RESULT_STATE_RUNNING)
       return { ...outcome, explanation: await explainMissingResult(outcome.processInstanceKey, context, { caller }) };
     if (acceptsFailed || isProblem<Refusal>(outcome) || outcome.failure === undefined) return outcome;
-    // The Go SDK of 4080aca02 sends false for programs that would take the state for a cancellation.
+    // The Go SDK of 0.6.0 sends false for programs that would take the state for a cancellation.
     const failure = outcome.failure.slice(0, FAILURE_LENGTH_MAX).toWellFormed();
     return refuse(status.FAILED_PRECONDITION, `Expected a result of run ${processInstanceKey}, but it has failed: ${failure}`);
   } finally {

@@ -100,7 +100,7 @@ export const sendById: CommandRpc<Sending, SendToRunResponse> = {
 };
 
 export async function sendToRun(given: SendToRunRequest, context: ServiceContext, requester: Requester): Promise<Result> {
-  // Brokers of 4080aca02, to which it may be forwarded, let only this field reach a failed run.
+  // Brokers of 0.6.0, to which it may be forwarded, let only this field reach a failed run.
   const request = given.nameUnderEdition === undefined ? { ...given, name: '', nameUnderEdition: given.name } : given;
   const target = targetOf(request.ref, context);
   if (isProblem(target)) return target;
