@@ -57,7 +57,7 @@ export const JOBS = {
   shortId: { type: 'echo', variables: VALUES, options: { keepId: '1h' } },
   delayed: { type: 'echo', variables: VALUES, options: { delay: '2h' } },
   waiting: { type: 'unserved', variables: VALUES, options: { priority: 7, attempts: 4 } },
-  failed: { type: 'flaky', variables: VALUES, options: { attempts: 1 } },
+  failed: { type: 'flaky', variables: VALUES, options: { attempts: 1, onExhausted: 'incident' } },
   backsOff: { type: 'flaky', variables: VALUES, options: { attempts: 5, backoff: { from: '2h', to: '2h' } } },
   sleeps: { type: 'sleeps', variables: VALUES, options: {} },
   waits: { type: 'waits', variables: VALUES, options: {} },

@@ -50,7 +50,7 @@ const failures: Story = {
     return flaky(stage, job, ctx);
   },
   async begin(stage) {
-    await stage.start('incident', 'failed', { attempts: 1 });
+    await stage.start('incident', 'failed', { attempts: 1, onExhausted: 'incident' });
     await stage.start('tagged', 'failed', { ...ENDS_AT_ONCE, id: 'ä', tags: [stage.job], keep: { completed: '2d', failed: '3d' } });
     await stage.start('retried', 'failed', ENDS_AT_ONCE);
     stage.note('retry', (await stage.client.runs.retry(stage.noted('retried'))).key);
@@ -104,7 +104,7 @@ const ids: Story = {
 const sequence: Story = {
   handle: flaky,
   async begin(stage) {
-    await stage.start('a', 'failed', { sequence: stage.job, attempts: 1 });
+    await stage.start('a', 'failed', { sequence: stage.job, attempts: 1, onExhausted: 'incident' });
     await stage.start('b', 'waiting', { sequence: stage.job });
     await stage.start('c', 'waiting', { sequence: stage.job, priority: 9 });
   },

@@ -103,7 +103,8 @@ const saga: Story = {
       await ctx.step('book', () => `${label} ${stage.cast.by} ${key}`, { key, undo });
     }
     if (label !== 'undone') await ctx.receive('fail');
-    throw new Error('the saga fails');
+    // The retry of an undone run has a new journal, in which an ordinary error would undo nothing.
+    throw label === 'undone' ? new stage.cast.sdk.worker.NonRetryable('the saga fails') : new Error('the saga fails');
   },
   async begin(stage) {
     for (const label of ['open', 'canceled', 'half undone']) await stage.start(label, 'sleeping', ENDS_AT_ONCE);
@@ -170,7 +171,7 @@ const sealed: Story = {
     return { paidBy, isWhole: (await sdk.codec.load(variables['letter'])) === SECRETS.letter };
   },
   async begin(stage) {
-    await stage.start('open', 'failed', { attempts: 1 }, SECRETS);
+    await stage.start('open', 'failed', { attempts: 1, onExhausted: 'incident' }, SECRETS);
     await stage.start('ended', 'failed', ENDS_AT_ONCE, SECRETS);
   },
   async resume(stage) {
