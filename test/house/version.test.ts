@@ -21,12 +21,12 @@ it('a new version reaches the manifest and the user agent of each language', () 
     'clients/go/s3store/go.mod',
     'clients/java/pom.xml',
     'clients/java/client/src/main/java/dev/millrace/Connection.java',
+    'clients/rust/Cargo.toml',
     'clients/rust/Cargo.lock',
     'clients/rust/src/client/mod.rs',
     'deploy/kubernetes/millrace.yaml',
   ];
   expect(paths.filter((path) => !changes.get(path)?.includes('0.99.0-rc.1'))).toEqual([]);
-  expect(changes.get('clients/rust/Cargo.toml')).toContain('version = "0.1.0+0.99.0-rc.1"');
 });
 
 it.each(['', '0.6', 'v0.6.0', '0.06.0', '0.6.0-SNAPSHOT'])('refuses the version "%s"', (wanted) => {

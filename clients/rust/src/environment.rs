@@ -6,7 +6,7 @@ use std::{env, fs};
 
 use tonic::transport::{Certificate, ClientTlsConfig, Identity};
 
-use crate::{Auth, ClientAuth, Edition, Error, OAuth, TokenOptions};
+use crate::{Auth, ClientAuth, Error, OAuth, TokenOptions};
 
 /// Port of a gateway when the address has none.
 const DEFAULT_PORT: u16 = 26500;
@@ -148,16 +148,6 @@ fn complete_oauth(mut oauth: OAuth) -> Result<Auth, Error> {
 pub(crate) fn worker_tenant_ids() -> Vec<String> {
     let list = first_set(&["MILLRACE_WORKER_TENANT_IDS", "CAMUNDA_DEFAULT_JOB_WORKER_TENANT_IDS", "ZEEBE_DEFAULT_JOB_WORKER_TENANT_IDS"]);
     list.unwrap_or_default().split(',').map(str::trim).filter(|id| !id.is_empty()).map(str::to_owned).collect()
-}
-
-pub(crate) fn edition() -> Result<Option<Edition>, Error> {
-    match first_set(&["MILLRACE_EDITION"]).as_deref() {
-        None => Ok(None),
-        Some("2027") => Ok(Some(Edition::E2027)),
-        Some(other) => {
-            Err(Error::invalid(format!("expected MILLRACE_EDITION to be 2027, but got {other:?}. A later edition needs a newer SDK")))
-        }
-    }
 }
 
 pub(crate) fn tenant_id() -> Option<String> {

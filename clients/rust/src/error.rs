@@ -58,7 +58,7 @@ impl Error {
     }
 
     /// Which of several causes of the code it is, such as `RATE_LIMITED` or `DEFINITION_NOT_FOUND`. Later versions may add more.
-    /// `None` if the code says all, and for most refusals of Zeebe and of older brokers.
+    /// `None` if the code says all, and for most refusals of Zeebe.
     pub fn typed_reason(&self) -> Option<&str> {
         Some(&self.refusal.as_ref()?.reason)
     }

@@ -1,7 +1,7 @@
 //! Reads and writes JSON, and refuses the numbers that serde_json would turn into `null`.
 
 use std::any::type_name;
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::fmt::Display;
 use std::time::Duration;
 
@@ -11,7 +11,6 @@ use serde::de::DeserializeOwned;
 use serde::ser::{self, Error, Serialize, SerializeSeq, Serializer};
 use serde_json::value::{RawValue, to_raw_value};
 
-use crate::Edition;
 use crate::standard_form::{DURATION, duration_text, read};
 
 /// The writing of one value.
@@ -19,9 +18,8 @@ use crate::standard_form::{DURATION, duration_text, read};
 struct Writing {
     /// The way to the value that was refused. It is put together from the inside, while the error returns.
     path: RefCell<String>,
-    has_edition: bool,
-    /// The value may have durations or bytes.
-    depends_on_edition: Cell<bool>,
+    /// Durations and bytes keep the form that serde gives them.
+    is_serde_form: bool,
 }
 
 impl Writing {
@@ -31,23 +29,16 @@ impl Writing {
             path => format!("expected variables that can be written as JSON, but at {}: {error}", path.strip_prefix('.').unwrap_or(path)),
         })
     }
-
-    fn takes_standard_form(&self) -> bool {
-        self.depends_on_edition.set(true);
-        self.has_edition
-    }
 }
 
 /// The JSON text of a value. The error names the value that JSON cannot hold.
-pub(crate) fn text_under(value: &impl Serialize, edition: Option<Edition>) -> Result<String, String> {
-    Writing { has_edition: edition.is_some(), ..Writing::default() }.text_of(value)
+pub(crate) fn text_of(value: &impl Serialize) -> Result<String, String> {
+    Writing::default().text_of(value)
 }
 
-/// The text without the edition, and that under it if it differs.
-pub(crate) fn both_texts(value: &impl Serialize) -> Result<(String, Option<String>), String> {
-    let writing = Writing::default();
-    let text = writing.text_of(value)?;
-    Ok((text, writing.depends_on_edition.get().then(|| text_under(value, Some(Edition::E2027))).transpose()?))
+/// The same with durations and bytes as serde writes them, and not in their [standard form](crate::standard_form).
+pub(crate) fn serde_text_of(value: &impl Serialize) -> Result<String, String> {
+    Writing { is_serde_form: true, ..Writing::default() }.text_of(value)
 }
 
 /// Reads a JSON object, for which the empty text stands, too.
@@ -124,7 +115,7 @@ impl<'a, S: Serializer> Serializer for Checked<'a, S> {
     type SerializeStruct = Struct<'a, S>;
 
     fn serialize_struct(self, name: Name, length: usize) -> Result<Struct<'a, S>, S::Error> {
-        if name == DURATION.0 && length == DURATION.1.len() && self.1.takes_standard_form() {
+        if name == DURATION.0 && length == DURATION.1.len() && !self.1.is_serde_form {
             return Ok(Struct::Held(self, Vec::new()));
         }
         Ok(Struct::Open(Compound { inner: self.0.serialize_struct(name, length)?, writing: self.1, index: 0, variant: None }))
@@ -132,7 +123,7 @@ impl<'a, S: Serializer> Serializer for Checked<'a, S> {
 
     /// serde gives it a `Vec` or a slice itself, and has no other way to tell that its items are bytes.
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, items: I) -> Result<S::Ok, S::Error> {
-        if [type_name::<&Vec<u8>>(), type_name::<&[u8]>()].contains(&type_name::<I>()) && self.1.takes_standard_form() {
+        if [type_name::<&Vec<u8>>(), type_name::<&[u8]>()].contains(&type_name::<I>()) && !self.1.is_serde_form {
             let bytes = items.into_iter().map(|item| serde_json::to_value(item).and_then(serde_json::from_value::<u8>));
             return self.0.serialize_str(&BASE64_STANDARD.encode(bytes.collect::<Result<Vec<_>, _>>().map_err(S::Error::custom)?));
         }
@@ -267,9 +258,7 @@ mod tests {
     use serde::Serialize;
     use serde_json::value::RawValue;
 
-    fn text_of(value: &impl Serialize) -> Result<String, String> {
-        super::text_under(value, None)
-    }
+    use super::text_of;
 
     #[derive(Serialize)]
     struct Weight(f32);

@@ -38,9 +38,9 @@ mod client;
 pub mod codec;
 pub mod contract;
 mod duration;
-mod edition;
 mod environment;
 mod error;
+mod ignored_options;
 mod json;
 #[cfg(not(feature = "codec"))]
 mod no_codec;
@@ -66,8 +66,9 @@ pub use client::{
     Client, ClientBuilder, Failure, IfExists, Instance, JobDefinition, JobLimit, JobLimitUse, JobLimits, JobRun, Message, Missed,
     NewInstance, NewJob, NewSchedule, OnExhausted, Overlap, ResultError, RunRef, RunState, Schedule, ScheduleList, ScheduleRun, Schedules,
 };
-pub use edition::Edition;
 pub use error::Error;
+#[doc(hidden)]
+pub use ignored_options::Edition;
 pub use token_options::{ClientAuth, TokenOptions};
 pub use worker::{
     CallOptions, CircuitBreaker, Departure, DrainError, FailedAttempt, Job, JobError, JobRef, LogLevel, Lost, Metrics, Monitor, Next, Race,
@@ -75,8 +76,8 @@ pub use worker::{
     WorkerHealth, keyed, shutdown_signal,
 };
 
+/// The format of the runs and journals that this SDK writes. The contract calls it `edition`.
+const FORMAT: u16 = 2027;
+
 /// The generated client of the gateway, for [`Client::call`].
 pub type Gateway = contract::gateway_protocol::gateway_client::GatewayClient<tonic::transport::Channel>;
-
-/// The generated client that [`Client::call_latest`] hands over.
-pub type LatestGateway = contract::gateway_protocol::latest::gateway_client::GatewayClient<tonic::transport::Channel>;

@@ -1,6 +1,6 @@
 //! Takes the place of the codec's hooks without the feature `codec`. All values pass as they are.
 
-use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry};
+use crate::contract::millrace::v1::{JournalEntry, NewEntry};
 use crate::{Client, Error};
 
 #[derive(Debug, Clone, Default)]

@@ -54,7 +54,7 @@ impl Refusal {
         Some(Self { reason: info.reason, retry_after })
     }
 
-    /// Zeebe, older brokers and gRPC itself have no typed reason.
+    /// Zeebe and gRPC itself have no typed reason.
     fn of_text(text: &str) -> Option<Self> {
         let retry_after = text.rsplit_once("retry after ").and_then(|(_, rest)| millis(rest.split_once(" ms")?.0));
         if retry_after.is_some() {

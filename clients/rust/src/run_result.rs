@@ -4,8 +4,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use crate::Edition;
-use crate::json::{read_object, text_under};
+use crate::json::{read_object, text_of};
 use crate::standard_form::read;
 
 /// The member that records a result as nothing or one value.
@@ -27,30 +26,32 @@ enum Kind {
     Value,
 }
 
-/// The object for any result. One that is no object becomes its member `value`. Only the edition can have the record.
-pub(crate) fn run_result_text(result: &impl Serialize, edition: Option<Edition>, has_record: bool) -> Result<String, String> {
-    let text = text_under(result, edition)?;
-    Ok(match (text.as_bytes().first(), edition.filter(|_| has_record)) {
+/// The object for any result. One that is no object becomes its member `value`, and the record says so.
+pub(crate) fn run_result_text(result: &impl Serialize, has_record: bool) -> Result<String, String> {
+    let text = text_of(result)?;
+    Ok(match (text.as_bytes().first(), has_record) {
         (Some(b'{'), _) => text,
-        (Some(b'n'), None) => String::new(),
-        (Some(b'n'), Some(_)) => format!(r#"{{"{KIND}":"nothing"}}"#),
-        (_, None) => format!(r#"{{"value":{text}}}"#),
-        (_, Some(_)) => format!(r#"{{"{KIND}":"value","value":{text}}}"#),
+        (Some(b'n'), false) => String::new(),
+        (Some(b'n'), true) => format!(r#"{{"{KIND}":"nothing"}}"#),
+        (_, false) => format!(r#"{{"value":{text}}}"#),
+        (_, true) => format!(r#"{{"{KIND}":"value","value":{text}}}"#),
     })
 }
 
-/// Reads what [`run_result_text`] has written. Without the edition it ignores the record.
-pub(crate) fn run_result_reader<T: DeserializeOwned>(edition: Option<Edition>) -> fn(&str) -> serde_json::Result<T> {
-    match edition {
-        Some(_) => |text| match recorded(text) {
-            Some(Wrapped { value, .. }) => read(value.as_deref().map_or("null", RawValue::get)),
-            None => read_by_type(text),
-        },
-        None => |text| match recorded(text) {
-            Some(Wrapped { value: Some(value), .. }) => read_by_type(&format!(r#"{{"value":{value}}}"#)),
-            Some(_) => read_by_type("{}"),
-            None => read_by_type(text),
-        },
+/// Reads what [`run_result_text`] has written.
+pub(crate) fn read_run_result<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
+    match recorded(text) {
+        Some(Wrapped { value, .. }) => read(value.as_deref().map_or("null", RawValue::get)),
+        None => read_by_type(text),
+    }
+}
+
+/// Reads variables, which may be the result of a run. They stay an object, as the contract declares them.
+pub(crate) fn read_without_record<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
+    match recorded(text) {
+        Some(Wrapped { value: Some(value), .. }) => read_by_type(&format!(r#"{{"value":{value}}}"#)),
+        Some(_) => read_by_type("{}"),
+        None => read_by_type(text),
     }
 }
 
@@ -71,18 +72,17 @@ fn read_by_type<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
 mod tests {
     use super::*;
 
-    const EDITION: Option<Edition> = Some(Edition::E2027);
-
     #[test]
     fn results_follow_the_shared_cases() {
         let file = std::fs::read_to_string("../../proto/result-cases.json").unwrap();
         let file: serde_json::Value = serde_json::from_str(&file).unwrap();
         for case in file["cases"].as_array().unwrap() {
             let [result, recorded, plain] = ["result", "recorded", "plain"].map(|name| case[name].as_str().unwrap());
-            let write = |edition| run_result_text(&RawValue::from_string(result.to_owned()).unwrap(), edition, true).unwrap();
-            let read = |stored, edition| run_result_reader::<Box<RawValue>>(edition)(stored).unwrap().to_string();
+            let write = |has_record| run_result_text(&RawValue::from_string(result.to_owned()).unwrap(), has_record).unwrap();
+            let read = |stored| read_run_result::<Box<RawValue>>(stored).unwrap().to_string();
+            let as_object = read_without_record::<Box<RawValue>>(recorded).unwrap().to_string();
             assert_eq!(
-                [write(EDITION), write(None), read(recorded, EDITION), read(recorded, None), read(plain, EDITION)],
+                [write(true), write(false), read(recorded), as_object, read(plain)],
                 [recorded, if result == "null" { "" } else { plain }, result, plain, plain]
             );
         }
@@ -96,7 +96,7 @@ mod tests {
             id: i64,
         }
         for result in [None, Some(User { id: 0 })] {
-            assert_eq!(run_result_reader::<Option<User>>(EDITION)(&run_result_text(&result, EDITION, true).unwrap()).unwrap(), result);
+            assert_eq!(read_run_result::<Option<User>>(&run_result_text(&result, true).unwrap()).unwrap(), result);
         }
     }
 }

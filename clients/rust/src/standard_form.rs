@@ -1,4 +1,4 @@
-//! Under the edition, a `Duration` is ISO 8601 text and a `Vec<u8>` is Base64, as in all SDKs: see docs/reference/sdks.md.
+//! A `Duration` is ISO 8601 text and a `Vec<u8>` is Base64, as in all SDKs: see docs/reference/sdks.md.
 //! Any program reads these texts, and the forms of serde.
 
 use std::any::type_name;
@@ -230,10 +230,7 @@ mod tests {
     use serde_json::Value;
 
     use super::*;
-    use crate::Edition;
-    use crate::json::text_under;
-
-    const EDITION: Option<Edition> = Some(Edition::E2027);
+    use crate::json::{serde_text_of, text_of};
 
     #[test]
     fn values_follow_the_shared_cases() {
@@ -241,7 +238,7 @@ mod tests {
         let cases = |name: &str| file[name].as_array().unwrap();
         for case in cases("durations") {
             let duration = case["nanos"].as_str().unwrap().parse().ok().map(Duration::from_nanos);
-            assert!(duration.is_none_or(|duration| text_under(&duration, EDITION) == Ok(case["text"].to_string())), "{case}");
+            assert!(duration.is_none_or(|duration| text_of(&duration) == Ok(case["text"].to_string())), "{case}");
             for text in case["also"].as_array().unwrap().iter().chain([&case["text"]]) {
                 assert_eq!(read(&text.to_string()).ok(), duration, "{text}");
             }
@@ -250,7 +247,7 @@ mod tests {
         for case in cases("bytes") {
             let (hex, text) = (case["hex"].as_str().unwrap(), case["text"].to_string());
             let bytes: Vec<u8> = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap()).collect();
-            assert_eq!((text_under(&bytes, EDITION).unwrap(), read(&text).ok()), (text, Some(bytes)));
+            assert_eq!((text_of(&bytes).unwrap(), read(&text).ok()), (text, Some(bytes)));
         }
     }
 
@@ -291,10 +288,10 @@ mod tests {
         );
         let plan: Plan = read(text).unwrap();
         assert_eq!(plan.tagged[0], Tagged::Clip { name: "PT1S".into(), length: Duration::from_secs(1), content: vec![255] });
-        assert_eq!(text_under(&plan, EDITION).unwrap(), text);
-        let earlier = text_under(&plan, None).unwrap();
+        assert_eq!(text_of(&plan).unwrap(), text);
+        let earlier = serde_text_of(&plan).unwrap();
         assert_eq!(earlier, serde_json::to_string(&plan).unwrap());
-        assert_eq!(text_under(&read::<Plan>(&earlier).unwrap(), EDITION).unwrap(), text);
+        assert_eq!(text_of(&read::<Plan>(&earlier).unwrap()).unwrap(), text);
         assert!(read::<Vec<u16>>(r#""AQ==""#).is_err());
         assert!(read::<Plan>(&text.replace("counts", "other")).unwrap_err().to_string().contains("missing field `counts`"));
     }

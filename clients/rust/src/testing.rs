@@ -28,7 +28,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::api::{GetRunRequest, RunRef, RunState, rpcs};
 use crate::client::millis;
-use crate::contract::millrace::v1::latest::{AdvanceClockRequest, IdleWait};
+use crate::contract::millrace::v1::{AdvanceClockRequest, IdleWait};
 use crate::worker::Activity;
 pub use crate::worker::TestRun;
 use crate::{Auth, Client, Error};

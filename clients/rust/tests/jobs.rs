@@ -1,7 +1,7 @@
 //! One job never harms another: odd handlers, idle job types, checkpoints, traces. They need a real broker.
 
 mod common;
-mod edition;
+mod defaults;
 mod in_memory;
 mod service;
 

@@ -4,7 +4,7 @@ mod readme;
 
 use std::time::Duration;
 
-use millrace::{Client, Edition, Job, JobError, NewInstance, Worker};
+use millrace::{Client, Job, JobError, NewInstance, Worker};
 use serde::{Deserialize, Serialize};
 
 #[derive(Serialize, Deserialize)]
@@ -26,7 +26,7 @@ async fn charge_card(job: Job<Order>) -> Result<Receipt, JobError> {
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let client = Client::builder().edition(Edition::E2027).build()?; // MILLRACE_ADDRESS, or 127.0.0.1:26500
+    let client = Client::builder().build()?; // MILLRACE_ADDRESS, or 127.0.0.1:26500
     client.deploy(&[("order.bpmn", include_bytes!("order.bpmn"))]).await?;
 
     let customer = client.clone();

@@ -65,9 +65,9 @@ function methodOf(call: Call): string[] {
   ];
 }
 
-function listCheckOf({ field, filter, isLenient }: Selection): string {
+function listCheckOf({ field, filter }: Selection): string {
   const found = field.isRequired ? 'empty_list()' : `as_ref().and_then(${filter.name}::empty_list)`;
-  return `self.check_list(request.${identifier(field.name)}.${found}, ${isLenient})?;`;
+  return `Self::check_list(request.${identifier(field.name)}.${found})?;`;
 }
 
 function withId(holder: string, { name, hasPresence }: Field): string {

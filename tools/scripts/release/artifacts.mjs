@@ -8,7 +8,7 @@ import { setUp } from '../set-up.mjs';
 import { manifestOf, publicPackages } from '../shipped-files.mjs';
 import { withAbsoluteLinks } from './metadata.mjs';
 import { execute, replaceIn } from './steps.mjs';
-import { LEGACY_VERSION, version } from './version.mjs';
+import { version } from './version.mjs';
 
 /** @typedef {import('./metadata.mjs').Repository} Repository */
 /** @typedef {{ stage: string, out: string, repository: Repository }} Build stage, out: empty folders for the copy and the result */
@@ -138,9 +138,8 @@ async function buildGo({ stage, out }) {
 async function buildRust({ stage, out, repository }) {
   await copySources('clients/rust', stage);
   writeReadme('clients/rust', stage, repository, 'cargo add millrace');
-  for (const file of ['Cargo.toml', 'Cargo.lock']) replaceIn(join(stage, file), `"${LEGACY_VERSION}+${version}"`, `"${version}"`);
   const head = `[package]\nrepository = "${repository.url}"\nhomepage = "${repository.sources}/clients/rust/README.md"\n`;
-  replaceIn(join(stage, 'Cargo.toml'), /^\[package\]\n(#.*\n)*/, head);
+  replaceIn(join(stage, 'Cargo.toml'), /^\[package\]\n/, head);
   replaceIn(join(stage, 'Cargo.toml'), /$/, '\n[package.metadata.docs.rs]\nall-features = true\n');
   // `npm run try-release` compiles the crate.
   await execute(['cargo', 'package', '--no-verify', '--target-dir', 'target'], stage);

@@ -8,9 +8,6 @@ import { root } from '../run.mjs';
 /** @type {string} */
 export const version = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version;
 
-/** Every build up to 323d9dbb had this version, so projects that install from a clone ask for it. */
-export const LEGACY_VERSION = '0.1.0';
-
 /** The forms that npm, PyPI, Maven, Cargo and Go all order alike. */
 const VERSION = String.raw`(?:0|[1-9]\d*)\.(?:0|[1-9]\d*)\.(?:0|[1-9]\d*)(?:-(?:alpha|beta|rc)\.[1-9]\d*)?`;
 /** History names other versions on purpose. */
@@ -24,7 +21,7 @@ const PLACES = [
   [/^clients\/.*\/(pyproject\.toml|_version\.py|version\.go)$/, /^(?:const )?(?:version|VERSION) = "/],
   [/^clients\/go\/.*go\.mod$/, /millrace\.dev\/clients\/go v/],
   [/^clients\/java\/(?!tools).*pom\.xml$/, /<artifactId>millrace-[\w-]+<\/artifactId>\s+<version>/],
-  [/^clients\/rust\/Cargo\.(toml|lock)$/, /name = "millrace"\nversion = "0\.1\.0\+/],
+  [/^clients\/rust\/Cargo\.(toml|lock)$/, /name = "millrace"\nversion = "/],
   [/^deploy\/.*\.yaml$/, /image: \S*millrace:|millrace, newTag: /],
   [PAGES, /<artifactId>millrace-[\w-]+<\/artifactId>\s*<version>|dev\.millrace:[\w-]+:|millrace-[a-z{},-]+-|clients\/go[/@]v/],
 ];

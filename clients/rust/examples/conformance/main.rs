@@ -1,4 +1,4 @@
-//! The program for the conformance tests: `cargo build --example conformance`. With the argument `poll` it
+//! The program for the conformance tests: `cargo build --features codec --example conformance`. With the argument `poll` it
 //! only polls.
 
 mod effects;
@@ -8,7 +8,8 @@ mod run;
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use millrace::{Client, Job, JobError, Source, Task, Worker};
+use millrace::codec::{Codec, FolderKeys};
+use millrace::{Client, ClientBuilder, Job, JobError, Source, Task, Worker};
 use serde::Deserialize;
 use serde_json::json;
 use serde_json::value::{RawValue, to_raw_value};
@@ -104,14 +105,16 @@ async fn work(job: Job<Wish>) -> Result<Box<RawValue>, JobError> {
 
 #[tokio::main]
 async fn main() {
-    let client = Client::builder().address(setting("ADDRESS")).build().expect("expected an address");
+    let sealing = |folder| Codec::new().encrypt(FolderKeys::new(folder), "customer", ["secret"]).seal_texts();
+    let codec = std::env::var("MILLRACE_CONFORMANCE_KEYS").ok().map(sealing);
+    let settings = codec.into_iter().fold(Client::builder(), ClientBuilder::codec);
+    let client = settings.address(setting("ADDRESS")).build().expect("expected an address");
     let worker = Worker::new(client)
         .max(number("MAX") as usize)
         .lease(Duration::from_millis(number("LEASE_MS")))
         .long_poll(Duration::from_millis(number("POLL_MS")))
         .drain_timeout(Duration::from_secs(5))
         .source(if std::env::args().any(|argument| argument == "poll") { Source::Poll } else { Source::Auto });
-    let worker = if std::env::var("MILLRACE_CONFORMANCE_STEPS").as_deref() == Ok("strict") { worker.strict_steps() } else { worker };
     let types = format!("{},{}", std::env::var("MILLRACE_CONFORMANCE_IDLE_TYPES").unwrap_or_default(), setting("TYPE"));
     let timeout = std::env::var("MILLRACE_CONFORMANCE_TIMEOUT_MS").ok().and_then(|text| text.parse().ok()).map(Duration::from_millis);
     let task = |name| timeout.into_iter().fold(Task::new(name, work), Task::timeout);

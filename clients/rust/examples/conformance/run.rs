@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use millrace::api::{CancelRunRequest, CancelRunsRequest, RetryRunRequest, RunFilter, RunRef};
-use millrace::{Client, Edition, Error, ResultError};
+use millrace::{Client, Error, ResultError};
 use tonic::Code;
 
 use crate::Wish;
 
 /// Makes the call, and says how it has ended.
 pub async fn report_call(wish: &Wish) -> Result<String, Error> {
-    let client = Client::builder().address(&wish.address).edition(Edition::E2027).build()?;
+    let client = Client::builder().address(&wish.address).build()?;
     match call(&client, wish).await {
         Err(error) if error.code() == Code::NotFound => Ok("not found".into()),
         report => report,

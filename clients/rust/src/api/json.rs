@@ -5,8 +5,8 @@ use serde::de::DeserializeOwned;
 use tonic::Code;
 
 use crate::Error;
-use crate::json::text_under;
-use crate::run_result::run_result_reader;
+use crate::json::text_of;
+use crate::run_result::read_without_record;
 
 /// A JSON value. It is kept as text, so no number loses a digit.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub struct Json {
 impl Json {
     /// A value that JSON cannot hold, such as NaN, fails the call that sends it with `InvalidArgument`.
     pub fn of(value: &impl Serialize) -> Self {
-        match text_under(value, None) {
+        match text_of(value) {
             Ok(text) => Self { text, ..Self::default() },
             Err(problem) => Self { problem: Some((Code::InvalidArgument, problem)), ..Self::default() },
         }
@@ -34,7 +34,7 @@ impl Json {
 
     /// Reads it. Fails as [`text`](Self::text) does, and with `DataLoss` if it does not fit the type.
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, Error> {
-        run_result_reader(None)(self.text()?).map_err(|error| {
+        read_without_record(self.text()?).map_err(|error| {
             let problem = if self.is_secret { format!("it differs at column {}", error.column()) } else { error.to_string() };
             Error::new(Code::DataLoss, "", format!("expected a value that fits the type, but {problem}"))
         })

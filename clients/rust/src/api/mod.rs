@@ -59,16 +59,11 @@ impl Client {
 
 impl Api<'_> {
     /// Keeps an empty list from widening a bulk call.
-    fn check_list(self, empty: Option<&str>, is_lenient: bool) -> Result<(), Error> {
+    fn check_list(empty: Option<&str>) -> Result<(), Error> {
         let Some(name) = empty else { return Ok(()) };
-        let problem = format!(
+        Err(Error::invalid(format!(
             "expected at least one value in {name}, but it is empty, which matches every run. Skip the call, or leave the condition out"
-        );
-        if !is_lenient || self.0.edition.is_some() {
-            return Err(Error::invalid(problem));
-        }
-        tracing::warn!("{problem}");
-        Ok(())
+        )))
     }
 
     async fn send<Q: Message + Clone, A: Message + Default, Out: FromWire<A> + Visit>(

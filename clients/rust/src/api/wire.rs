@@ -82,3 +82,32 @@ pub(super) fn one_of<W>(names: &str, members: impl IntoIterator<Item = Option<W>
         _ => Err(Error::invalid(format!("expected at most one of {names}, but got several"))),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::api::{EnqueueJobRequest, GetResultRequest, JobOptions, ScheduleSettings};
+    use crate::contract::millrace::v1;
+
+    fn ends(options: Option<v1::JobOptions>) -> Option<(Option<bool>, Option<i32>)> {
+        options.map(|options| (options.fail_when_exhausted, options.edition))
+    }
+
+    #[test]
+    fn a_run_fails_by_default_and_an_explicit_incident_stays() {
+        let sent = |request: EnqueueJobRequest| ends(request.into_wire().unwrap().options);
+        let incident = JobOptions::new().fail_when_exhausted(false);
+        assert_eq!(sent(EnqueueJobRequest::new("mail")), Some((Some(true), Some(2027))));
+        assert_eq!(sent(EnqueueJobRequest::new("mail").options(incident)), Some((Some(false), Some(2027))));
+        assert_eq!(GetResultRequest::new(7).into_wire().unwrap().accepts_failed, Some(true));
+    }
+
+    #[test]
+    fn only_the_schedule_of_a_job_gets_the_defaults_and_a_stored_one_keeps_its_incident() {
+        let sent = |settings: ScheduleSettings| ends(settings.into_wire().unwrap().job_options);
+        assert_eq!(sent(ScheduleSettings::new().job_type("mail")), Some((Some(true), Some(2027))));
+        assert_eq!(sent(ScheduleSettings::new().process_id("order")), None);
+        let stored = v1::ScheduleSettings { job_type: "mail".to_owned(), ..Default::default() };
+        assert_eq!(sent(ScheduleSettings::from_wire(stored)), Some((Some(false), Some(0))));
+    }
+}

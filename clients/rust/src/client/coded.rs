@@ -36,7 +36,7 @@ impl Client {
     /// Makes one short attempt, because a write waits for it.
     #[cfg(feature = "codec")]
     pub(crate) async fn cluster_identity(&self) -> Option<String> {
-        use crate::contract::millrace::v1::latest::{GetClusterIdentityRequest, GetClusterIdentityResponse};
+        use crate::contract::millrace::v1::{GetClusterIdentityRequest, GetClusterIdentityResponse};
         const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
 
         let rpc = super::Rpc::<_, GetClusterIdentityResponse>::new("/millrace.v1.Admin/GetClusterIdentity");

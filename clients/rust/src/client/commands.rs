@@ -8,7 +8,7 @@ use tonic::Code;
 
 use super::{Client, JobDefinition, Variables};
 use crate::api::rpcs;
-use crate::contract::gateway_protocol::{self as gateway, latest};
+use crate::contract::gateway_protocol as gateway;
 use crate::run_result::run_result_text;
 use crate::{Error, api};
 
@@ -71,8 +71,8 @@ impl Client {
         // A second one is refused while the first is kept.
         let is_repeatable = !message.id.is_empty() && !message.time_to_live.is_zero();
         let keys: [&str; 3] = [&message.name, &message.correlation_key, &message.id];
-        let variables = self.encode_for(&self.tenant_id, message.variables.text(self.edition)?, &keys).await?;
-        let request = latest::PublishMessageRequest {
+        let variables = self.encode_for(&self.tenant_id, message.variables.text()?, &keys).await?;
+        let request = gateway::PublishMessageRequest {
             name: message.name,
             correlation_key: message.correlation_key,
             time_to_live: message.time_to_live.as_millis() as i64,
@@ -101,8 +101,8 @@ impl Client {
         job_key: i64,
         result: &Out,
     ) -> Result<(), Error> {
-        let variables = self.encode_for(&self.tenant_id, run_result_text(result, self.edition, true).map_err(Error::invalid)?, &[]).await?;
-        self.send(rpcs::COMPLETE_JOB, latest::CompleteJobRequest { job_key, variables, ..Default::default() }).await.map(drop)
+        let variables = self.encode_for(&self.tenant_id, run_result_text(result, true).map_err(Error::invalid)?, &[]).await?;
+        self.send(rpcs::COMPLETE_JOB, gateway::CompleteJobRequest { job_key, variables, ..Default::default() }).await.map(drop)
     }
 
     /// Reports that an attempt failed.
@@ -124,10 +124,10 @@ impl Client {
     /// Deploys files with processes, decisions and forms, all or none. A file is its name, which ends
     /// with `.bpmn`, `.dmn` or `.form`, and its content.
     pub async fn deploy(&self, files: &[(&str, &[u8])]) -> Result<gateway::DeployResourceResponse, Error> {
-        let resources = files.iter().map(|(name, content)| latest::Resource { name: (*name).to_owned(), content: content.to_vec() });
+        let resources = files.iter().map(|(name, content)| gateway::Resource { name: (*name).to_owned(), content: content.to_vec() });
         let request =
-            latest::DeployResourceRequest { resources: resources.collect(), tenant_id: self.tenant_id.clone(), ..Default::default() };
-        self.send(rpcs::DEPLOY_RESOURCE.with_released_answer(), request).await
+            gateway::DeployResourceRequest { resources: resources.collect(), tenant_id: self.tenant_id.clone(), ..Default::default() };
+        self.send(rpcs::DEPLOY_RESOURCE, request).await
     }
 
     /// Deletes a process definition, a decision requirements graph or a form.
@@ -137,9 +137,9 @@ impl Client {
 
     /// Evaluates the latest version of a decision. The result is `null` when no rule matched.
     pub async fn evaluate_decision<T: DeserializeOwned>(&self, decision_id: &str, variables: &impl Serialize) -> Result<T, Error> {
-        let request = latest::EvaluateDecisionRequest {
+        let request = gateway::EvaluateDecisionRequest {
             decision_id: decision_id.to_owned(),
-            variables: Variables::of(variables).text(self.edition)?,
+            variables: Variables::of(variables).text()?,
             tenant_id: self.tenant_id.clone(),
             ..Default::default()
         };
@@ -154,6 +154,6 @@ impl Client {
 
     /// Returns the brokers and partitions of the cluster.
     pub async fn topology(&self) -> Result<gateway::TopologyResponse, Error> {
-        self.send(rpcs::TOPOLOGY.with_released_answer(), latest::TopologyRequest {}).await
+        self.send(rpcs::TOPOLOGY, gateway::TopologyRequest {}).await
     }
 }

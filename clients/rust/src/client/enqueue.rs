@@ -8,7 +8,7 @@ use tonic::{Code, Request, Status};
 use super::{Client, NewJob};
 use crate::Error;
 use crate::api::rpcs;
-use crate::contract::millrace::v1::latest as wire;
+use crate::contract::millrace::v1 as wire;
 use crate::random::random_id;
 use crate::refusal::Refusal;
 
@@ -38,12 +38,12 @@ impl<Out> JobRun<Out> {
 }
 
 impl Client {
-    /// Enqueues a job, which needs no deployment. Only Millrace can, from feature level 3.
+    /// Enqueues a job, which needs no deployment. Only Millrace can.
     ///
     /// The client's own retries start one run. After an error that [is maybe written](Error::is_maybe_written), only a job
     /// with an id is safe to enqueue again.
     pub async fn enqueue<Out>(&self, job: NewJob<Out>) -> Result<JobRun<Out>, Error> {
-        let job = job.under(self.edition).wire(&self.tenant_id);
+        let job = job.wire(&self.tenant_id);
         self.enqueue_one(self.encode_job(job).await?).await.map(JobRun::of)
     }
 
@@ -55,7 +55,7 @@ impl Client {
 
     /// Enqueues any number of jobs, up to 100 with one call. Each has its own result, in the same order.
     pub async fn enqueue_all<Out>(&self, jobs: impl IntoIterator<Item = NewJob<Out>>) -> Vec<Result<JobRun<Out>, Error>> {
-        let jobs: Vec<_> = jobs.into_iter().map(|job| job.under(self.edition).wire(&self.tenant_id)).collect();
+        let jobs: Vec<_> = jobs.into_iter().map(|job| job.wire(&self.tenant_id)).collect();
         let mut groups: Vec<Vec<wire::EnqueueJobRequest>> = Vec::new();
         let (mut places, mut bytes) = (Vec::new(), 0);
         for job in jobs {
@@ -87,7 +87,7 @@ impl Client {
             }
             let request_id = random_id();
             for (part, item) in (0..).zip(&mut items) {
-                (item.request_id, item.request_part) = (request_id.clone(), item.request_part + part);
+                (item.request_id, item.request_part) = (request_id.clone(), part);
             }
             let request = wire::EnqueueJobsRequest { items };
             match self.send(rpcs::ENQUEUE_JOBS, request.clone()).await {

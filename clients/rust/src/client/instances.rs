@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use prost::Message;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{Client, Variables};
 use crate::api::rpcs;
-use crate::contract::gateway_protocol::{self as released, latest as gateway};
-use crate::contract::millrace::v1::latest as millrace;
+use crate::contract::gateway_protocol as gateway;
+use crate::contract::millrace::v1 as millrace;
 use crate::{Error, api};
 
 /// The process to start.
@@ -80,9 +79,7 @@ impl NewInstance {
             bpmn_process_id: self.process_id.clone(),
             process_definition_key: self.process_definition_key,
             version: self.version.unwrap_or(-1),
-            variables: client
-                .encode_for(self.tenant_id.as_ref().unwrap_or(&client.tenant_id), self.variables.text(client.edition)?, &keys)
-                .await?,
+            variables: client.encode_for(self.tenant_id.as_ref().unwrap_or(&client.tenant_id), self.variables.text()?, &keys).await?,
             business_id: self.business_id.clone(),
             tags: self.tags.clone(),
             tenant_id: self.tenant_id.clone().unwrap_or_else(|| client.tenant_id.clone()),
@@ -152,7 +149,6 @@ impl Client {
         instance: &NewInstance,
         wait: Option<Duration>,
     ) -> Result<(Instance, String), Error> {
-        let wire = released::CreateProcessInstanceRequest::decode(&*wire.encode_to_vec()).expect("both forms are the same on the wire");
         let request = millrace::CreateProcessInstanceRequest {
             instance: Some(wire),
             request_id: instance.request_id.clone(),

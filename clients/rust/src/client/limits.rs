@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::Client;
 use crate::api::rpcs;
-use crate::contract::millrace::v1::latest as wire;
+use crate::contract::millrace::v1 as wire;
 use crate::{Error, api};
 
 /// How many jobs of a type may run, and how fast they may start, over all workers and tenants of the cluster. It
@@ -106,7 +106,7 @@ pub struct JobLimits {
 impl Client {
     /// Sets the limit of a job type, in place of the one that it has. It also holds for jobs that wait or run already.
     /// Fails with `InvalidArgument` if it limits nothing, a number is out of range, or `by` is no expression. Only
-    /// Millrace has limits, from feature level 2.
+    /// Millrace has limits.
     pub async fn set_job_limit(&self, limit: JobLimit) -> Result<(), Error> {
         let request = wire::SetJobLimitRequest { limit: Some(limit.into_wire()?) };
         self.send(rpcs::SET_JOB_LIMIT, request).await.map(drop)

@@ -23,13 +23,12 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::transport::{Channel, ClientTlsConfig, Endpoint};
 use tonic::{Code, Request, Response, Status};
 
-use crate::LatestGateway;
 use crate::coding::Coding;
 use crate::contract::gateway_protocol::gateway_client::GatewayClient;
-use crate::contract::worker::millrace::v1::job_session_client::JobSessionClient;
-use crate::contract::worker::millrace::v1::job_stream_client::JobStreamClient;
+use crate::contract::millrace::v1::job_session_client::JobSessionClient;
+use crate::contract::millrace::v1::job_stream_client::JobStreamClient;
 use crate::random::random_part;
-use crate::{Auth, Edition, Error, environment};
+use crate::{Auth, Error, environment};
 pub use commands::{Failure, Message};
 pub use enqueue::JobRun;
 pub use instances::{Instance, NewInstance};
@@ -75,18 +74,11 @@ pub struct ClientBuilder {
     auth: Option<Auth>,
     tls: Option<ClientTlsConfig>,
     tenant_id: Option<String>,
-    edition: Option<Edition>,
     coding: Coding,
     timeout: Option<Duration>,
 }
 
 impl ClientBuilder {
-    /// Chooses the recommended defaults, also for the workers of this client. Default: `MILLRACE_EDITION`, else none.
-    pub fn edition(mut self, edition: Edition) -> Self {
-        self.edition = Some(edition);
-        self
-    }
-
     /// Adds a gateway: `host`, `host:port`, or one of these with `grpc://` (plain text) or `grpcs://`
     /// (TLS). Calls go to all gateways in turn. Default: `127.0.0.1:26500`.
     pub fn address(mut self, address: impl Into<String>) -> Self {
@@ -152,7 +144,6 @@ impl ClientBuilder {
             auth,
             coding: self.coding.unmarked(),
             tenant_id: self.tenant_id.or_else(environment::tenant_id).unwrap_or_default(),
-            edition: self.edition.map_or_else(environment::edition, |edition| Ok(Some(edition)))?,
             worker_tenant_ids: environment::worker_tenant_ids(),
             addresses: addresses.iter().map(|address| address.target.as_str()).collect::<Vec<_>>().join(","),
             timeout: self.timeout.map_or_else(|| environment::duration(&["MILLRACE_DEADLINE"]), |timeout| Ok(Some(timeout)))?,
@@ -177,7 +168,6 @@ pub struct Client {
     auth: Auth,
     coding: Coding,
     tenant_id: String,
-    pub(crate) edition: Option<Edition>,
     worker_tenant_ids: Vec<String>,
     addresses: String,
     timeout: Option<Duration>,
@@ -217,17 +207,6 @@ impl Client {
         let gateway = GatewayClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX);
         let rpc = Rpc::new(method).idempotent(!starts_something.contains(&method));
         self.repeat(&rpc, message, |request| send(gateway.clone(), request)).await
-    }
-
-    /// Like [`call`](Self::call), for the messages and methods of [`latest`](crate::contract::gateway_protocol::latest).
-    pub async fn call_latest<Q, A, F, Fut>(&self, method: &'static str, message: Q, send: F) -> Result<A, Error>
-    where
-        Q: Clone,
-        F: Fn(LatestGateway, Request<Q>) -> Fut,
-        Fut: Future<Output = Result<Response<A>, Status>>,
-    {
-        let gateway = LatestGateway::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX);
-        self.call(method, message, |_, request| send(gateway.clone(), request)).await
     }
 
     /// Makes the attempts of a command with `send`, within its span.
@@ -323,8 +302,8 @@ impl Client {
     }
 
     /// For polls and push streams.
-    pub(crate) fn worker_gateway(&self) -> LatestGateway {
-        LatestGateway::new(self.streams.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
+    pub(crate) fn worker_gateway(&self) -> GatewayClient<Channel> {
+        GatewayClient::new(self.streams.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
     }
 
     /// For outcomes and jobs.
@@ -354,11 +333,7 @@ impl Client {
 /// Writes a value as a JSON object. The unit type becomes an empty text, which the gateway reads as an
 /// object without members.
 pub(crate) fn object_text(value: &impl Serialize) -> Result<String, String> {
-    object_under(value, None)
-}
-
-pub(crate) fn object_under(value: &impl Serialize, edition: Option<Edition>) -> Result<String, String> {
-    as_object(crate::json::text_under(value, edition)?)
+    as_object(crate::json::text_of(value)?)
 }
 
 pub(crate) fn as_object(text: String) -> Result<String, String> {
@@ -380,24 +355,22 @@ pub(crate) fn epoch_millis(time: SystemTime) -> i64 {
 }
 
 /// Variables of a request. A problem shows when the request is sent, so builders stay simple.
-/// They do not know their client yet, so they also keep their text under the edition, if that differs.
 #[derive(Debug, Clone)]
-struct Variables(Result<(String, Option<String>), String>);
+struct Variables(Result<String, String>);
 
 impl Default for Variables {
     fn default() -> Self {
-        Self(Ok((String::new(), None)))
+        Self(Ok(String::new()))
     }
 }
 
 impl Variables {
     fn of(value: &impl Serialize) -> Self {
-        Self(crate::json::both_texts(value))
+        Self(object_text(value))
     }
 
-    fn text(&self, edition: Option<Edition>) -> Result<String, Error> {
-        let texts = self.0.as_ref().map_err(String::clone);
-        texts.and_then(|(text, other)| as_object(edition.and(other.as_ref()).unwrap_or(text).clone())).map_err(Error::invalid)
+    fn text(&self) -> Result<String, Error> {
+        self.0.clone().map_err(Error::invalid)
     }
 }
 

@@ -8,20 +8,17 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::{Variables, epoch_millis, millis};
-use crate::contract::millrace::v1::latest as wire;
-use crate::{Edition, Error};
-
-/// Added to the part of a request with an option of feature level 4, so that a gateway that would ignore the option refuses it.
-const NEWER_PARTS: i32 = 1_000;
+use crate::contract::millrace::v1 as wire;
+use crate::{Error, FORMAT};
 
 /// What becomes of a run after its last attempt.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum OnExhausted {
     /// It gets an incident, and keeps its id until somebody retries or cancels it.
-    #[default]
     Incident,
     /// It ends as failed: its id is free, and its caller gets an error. It can still be retried.
+    #[default]
     Fail,
 }
 
@@ -49,12 +46,12 @@ struct Options {
     on_exhausted: Option<OnExhausted>,
     keep_completed: Option<Duration>,
     keep_failed: Option<Duration>,
-    edition: Option<Edition>,
+    is_old: bool,
 }
 
 impl Options {
     const DEFAULTS: Self =
-        Self { attempts: None, backoff: None, priority: 0, on_exhausted: None, keep_completed: None, keep_failed: None, edition: None };
+        Self { attempts: None, backoff: None, priority: 0, on_exhausted: None, keep_completed: None, keep_failed: None, is_old: false };
 
     fn wire(self) -> wire::JobOptions {
         wire::JobOptions {
@@ -62,10 +59,10 @@ impl Options {
             backoff_from_ms: self.backoff.map(|(from, _)| millis(from)),
             backoff_to_ms: self.backoff.map(|(_, to)| millis(to)),
             priority: self.priority,
-            fail_when_exhausted: (self.on_exhausted == Some(OnExhausted::Fail)).then_some(true),
+            fail_when_exhausted: Some(self.on_exhausted.map_or(!self.is_old, |end| end == OnExhausted::Fail)),
             keep_completed_ms: self.keep_completed.map(millis),
             keep_failed_ms: self.keep_failed.map(millis),
-            edition: self.edition.map(|Edition::E2027| 2027),
+            edition: Some(if self.is_old { 0 } else { FORMAT.into() }),
         }
     }
 }
@@ -134,10 +131,6 @@ impl<In, Out> JobDefinition<In, Out> {
         self
     }
 
-    pub(crate) fn wants_incident(&self) -> bool {
-        self.options.on_exhausted == Some(OnExhausted::Incident)
-    }
-
     /// The job type.
     pub const fn job_type(&self) -> &'static str {
         self.job_type
@@ -187,8 +180,8 @@ pub struct NewJob<Out = Value> {
     delay: Duration,
     debounce: Duration,
     tenant_id: Option<String>,
-    /// Only its fields of feature level 4 are set.
-    newer: Box<wire::EnqueueJobRequest>,
+    /// The other options, which need no conversion.
+    request: Box<wire::EnqueueJobRequest>,
     result: PhantomData<fn() -> Out>,
 }
 
@@ -211,7 +204,7 @@ impl<Out> NewJob<Out> {
             delay,
             debounce,
             tenant_id: None,
-            newer: Box::default(),
+            request: Box::default(),
             result: PhantomData,
         }
     }
@@ -246,7 +239,7 @@ impl<Out> NewJob<Out> {
         self
     }
 
-    /// Attempts before an incident, at least 1. Default: 20.
+    /// How often the job is tried, at least 1. Default: 20.
     pub fn attempts(mut self, attempts: u32) -> Self {
         self.options.attempts = Some(attempts);
         self
@@ -270,7 +263,7 @@ impl<Out> NewJob<Out> {
         self
     }
 
-    /// Default: `Fail` under the caller's [`Edition`], else `Incident`. This and the following options need feature level 4.
+    /// What becomes of the run after its last attempt. Default: [`OnExhausted::Fail`].
     pub fn on_exhausted(mut self, end: OnExhausted) -> Self {
         self.options.on_exhausted = Some(end);
         self
@@ -288,9 +281,9 @@ impl<Out> NewJob<Out> {
         self
     }
 
-    /// Needs an id. Only [`IfExists::After`] goes with a debounce. Default: [`IfExists::Keep`].
+    /// Needs an id. Only [`IfExists::After`] goes with a debounce, and is then the default. Otherwise the default is [`IfExists::Keep`].
     pub fn if_exists(mut self, choice: IfExists) -> Self {
-        self.newer.if_exists = match choice {
+        self.request.if_exists = match choice {
             IfExists::Keep => None,
             IfExists::Replace => Some(wire::IfExists::Replace.into()),
             IfExists::Fail => Some(wire::IfExists::Fail.into()),
@@ -301,67 +294,62 @@ impl<Out> NewJob<Out> {
 
     /// When workers get the job. A time in the past means now. With a delay, the later time counts.
     pub fn at(mut self, time: SystemTime) -> Self {
-        self.newer.at_ms = Some(epoch_millis(time));
+        self.request.at_ms = Some(epoch_millis(time));
         self
     }
 
     /// Up to 10 tags to find the run by. Each has 1 to 100 characters, none of them a control character.
     pub fn tags<S: Into<String>>(mut self, tags: impl IntoIterator<Item = S>) -> Self {
-        self.newer.tags = Some(wire::RunTags { values: tags.into_iter().map(Into::into).collect() });
+        self.request.tags = Some(wire::RunTags { values: tags.into_iter().map(Into::into).collect() });
         self
     }
 
     /// Runs with the same value, of 1 to 200 characters, run one at a time in the order of their confirmation. An id counts within it.
     pub fn sequence(mut self, value: impl Into<String>) -> Self {
-        self.newer.sequence = Some(value.into());
+        self.request.sequence = Some(value.into());
         self
     }
 
     /// The runs of a queue share a limit and a suspension. The name has 1 to 100 characters. Default: none.
     pub fn queue(mut self, name: impl Into<String>) -> Self {
-        self.newer.queue = Some(name.into());
+        self.request.queue = Some(name.into());
         self
     }
 
     /// Needs a debounce. Further calls delay the job until at most so long after the first. Default: no limit.
     pub fn max_debounce(mut self, time: Duration) -> Self {
-        self.newer.debounce_max_ms = Some(millis(time));
+        self.request.debounce_max_ms = Some(millis(time));
         self
     }
 
-    /// Fills in the defaults of the caller's edition.
-    pub(crate) fn under(mut self, edition: Option<Edition>) -> Self {
-        self.options.edition = edition;
-        self.options.on_exhausted = self.options.on_exhausted.or(edition.map(|_| OnExhausted::Fail));
-        // The broker has one pending run for `After` with a debounce, which may take no time.
-        let after = Some(wire::IfExists::After.into());
-        if edition.is_some() && !self.debounce.is_zero() {
-            self.newer.if_exists = self.newer.if_exists.or(after);
-        } else if edition.is_some() && self.newer.if_exists == after {
-            self.newer.debounce_max_ms = self.newer.debounce_max_ms.or(Some(0));
-        }
+    /// The children of an old journal keep format 0 and its defaults.
+    pub(crate) fn of_old_journal(mut self, is_old: bool) -> Self {
+        self.options.is_old = is_old;
         self
     }
 
     /// `tenant_id` is the default.
-    pub(crate) fn wire(self, tenant_id: &str) -> Result<wire::EnqueueJobRequest, Error> {
+    pub(crate) fn wire(mut self, tenant_id: &str) -> Result<wire::EnqueueJobRequest, Error> {
         if self.id.as_deref() == Some("") {
             return Err(Error::invalid("expected the id of a job, but it is empty"));
         }
-        let options = self.options.wire();
-        let has_newer_option = options.fail_when_exhausted() || options.keep_completed_ms.or(options.keep_failed_ms).is_some();
-        let is_newer = has_newer_option || *self.newer != wire::EnqueueJobRequest::default();
+        // The broker has one pending run for `After` with a debounce, which may take no time.
+        let after = Some(wire::IfExists::After.into());
+        if !self.options.is_old && !self.debounce.is_zero() {
+            self.request.if_exists = self.request.if_exists.or(after);
+        } else if !self.options.is_old && self.request.if_exists == after {
+            self.request.debounce_max_ms.get_or_insert(0);
+        }
         Ok(wire::EnqueueJobRequest {
             r#type: self.job_type,
-            variables: self.variables.text(self.options.edition)?,
+            variables: self.variables.text()?,
             tenant_id: self.tenant_id.unwrap_or_else(|| tenant_id.to_owned()),
             id: self.id.unwrap_or_default(),
             keep_id_ms: self.keep_id.map(millis),
             delay_ms: millis(self.delay),
             debounce_ms: millis(self.debounce),
-            options: Some(options),
-            request_part: if is_newer { NEWER_PARTS } else { 0 },
-            ..*self.newer
+            options: Some(self.options.wire()),
+            ..*self.request
         })
     }
 

@@ -9,8 +9,8 @@ use tokio::time::Instant;
 use super::{Client, JobRun, millis};
 use crate::Error;
 use crate::api::rpcs;
-use crate::contract::millrace::v1::latest::{GetResultRequest, ResultState};
-use crate::run_result::run_result_reader;
+use crate::contract::millrace::v1::{GetResultRequest, ResultState};
+use crate::run_result::read_run_result;
 
 /// The longest wait of one call.
 const WAIT_MAX: Duration = Duration::from_secs(50);
@@ -87,10 +87,7 @@ impl Client {
             };
             match (answer.state(), answer.incident) {
                 (ResultState::Completed, _) => {
-                    return self
-                        .decode(answer.result, "a result that fits", run_result_reader(self.edition))
-                        .await
-                        .map_err(ResultError::Call);
+                    return self.decode(answer.result, "a result that fits", read_run_result).await.map_err(ResultError::Call);
                 }
                 (ResultState::Failed, _) => return Err(ResultError::Failed { message: answer.failure.unwrap_or_default() }),
                 (ResultState::Canceled, _) => return Err(ResultError::Canceled),

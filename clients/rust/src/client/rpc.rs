@@ -75,9 +75,4 @@ impl<Q, A> Rpc<Q, A> {
     pub(crate) fn waiting_or(self, wait: impl Into<Option<Duration>>, default_ms: u64) -> Self {
         self.waiting(wait.into().filter(|wait| !wait.is_zero()).or(Some(Duration::from_millis(default_ms))))
     }
-
-    /// Reads the answer as the message of the first release, which is the same on the wire.
-    pub(super) fn with_released_answer<Released>(self) -> Rpc<Q, Released> {
-        Rpc { policy: self.policy, traced: self.traced, answer: PhantomData }
-    }
 }

@@ -1,11 +1,11 @@
-//! Sends messages to runs, and reads what a replay of them needs. It takes feature level 4.
+//! Sends messages to runs, and reads what a replay of them needs.
 
 use serde::Serialize;
 
 use super::{Client, JobRun, NewJob, Rpc, Variables};
 use crate::Error;
 use crate::api::rpcs;
-use crate::contract::millrace::v1::latest as wire;
+use crate::contract::millrace::v1 as wire;
 
 // Only workers make these calls, so the generator leaves them out.
 pub(crate) const READ_OUTCOMES: Rpc<wire::ReadOutcomesRequest, wire::ReadOutcomesResponse> =
@@ -41,7 +41,7 @@ impl Client {
     /// 1 to 100 characters, and the data is a JSON object. Returns the key of the run. The client's own retries add it once.
     ///
     /// It fails with `NotFound` when there is no such run or it has ended, and with `FailedPrecondition` when the mailbox is full.
-    /// Under an [`Edition`](crate::Edition), a run that has ended as failed takes the message for its retry.
+    /// A run that has ended as failed takes the message for its retry.
     pub async fn send_to_run(&self, run: RunRef, name: &str, data: &impl Serialize) -> Result<i64, Error> {
         let run = wire::RunRef { tenant_id: self.tenant_id.clone(), ..run.0 };
         Ok(self.send_message(run, name, Variables::of(data), None).await?.key)
@@ -50,7 +50,7 @@ impl Client {
     /// Like [`send_to_run`](Self::send_to_run), to the open run with the id of `job`. If there is none, the same command enqueues
     /// the job. It needs an id, and may have no debounce.
     pub async fn send_or_enqueue<Out>(&self, job: NewJob<Out>, name: &str, data: &impl Serialize) -> Result<JobRun<Out>, Error> {
-        let job = self.encode_job(job.under(self.edition).wire(&self.tenant_id)).await?;
+        let job = self.encode_job(job.wire(&self.tenant_id)).await?;
         if job.id.is_empty() || job.debounce_ms > 0 {
             return Err(Error::invalid(format!("expected a job with an id and without a debounce, but '{}' is none", job.r#type)));
         }
@@ -68,10 +68,9 @@ impl Client {
         data: Variables,
         or_enqueue: Option<wire::EnqueueJobRequest>,
     ) -> Result<wire::SendToRunResponse, Error> {
-        let data = self.encode_for(&run.tenant_id, data.text(self.edition)?, &[name, &run.id]).await?;
-        let (name, name_under_edition) = if self.edition.is_some() { (String::new(), Some(name.into())) } else { (name.into(), None) };
+        let data = self.encode_for(&run.tenant_id, data.text()?, &[name, &run.id]).await?;
         let mut request =
-            wire::SendToRunRequest { r#ref: Some(run), name, name_under_edition, data, request_id: String::new(), or_enqueue };
+            wire::SendToRunRequest { r#ref: Some(run), name_under_edition: Some(name.into()), data, or_enqueue, ..Default::default() };
         self.send(rpcs::SEND_TO_RUN.with_id(&mut request.request_id), request).await
     }
 

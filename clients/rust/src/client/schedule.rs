@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::{NewJob, Variables, millis};
 use crate::Error;
-use crate::contract::millrace::v1::latest as wire;
+use crate::contract::millrace::v1 as wire;
 
 /// What happens at a time while the run before has not ended.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
@@ -105,15 +105,15 @@ impl<Out> NewSchedule<Out> {
         self
     }
 
-    pub(super) fn wire(self, tenant_id: &str, edition: Option<crate::Edition>) -> Result<wire::SetScheduleRequest, Error> {
-        let mut settings = wire::ScheduleSettings { variables: self.variables.text(edition)?, ..self.settings };
+    pub(super) fn wire(self, tenant_id: &str) -> Result<wire::SetScheduleRequest, Error> {
+        let mut settings = wire::ScheduleSettings { variables: self.variables.text()?, ..self.settings };
         if let Some(job) = self.job {
-            let job = job.under(edition).wire_within(tenant_id, "Only enqueue takes these")?;
+            let job = job.wire_within(tenant_id, "Only enqueue takes these")?;
             if job.tags.is_some() {
                 return Err(Error::invalid(format!("expected a job without tags, but '{}' has some. A schedule takes none", job.r#type)));
             }
             settings.queue = job.queue;
-            settings.wait_when_suspended = edition.map(|_| true);
+            settings.wait_when_suspended = Some(true);
             (settings.job_type, settings.job_options, settings.variables) = (job.r#type, job.options, job.variables);
         }
         Ok(wire::SetScheduleRequest { id: self.id, tenant_id: tenant_id.to_owned(), settings: Some(settings) })

@@ -5,14 +5,14 @@ use std::time::SystemTime;
 use super::schedule::time_of;
 use super::{Client, NewSchedule, RunState, Schedule, ScheduleRun};
 use crate::api::rpcs;
-use crate::contract::millrace::v1::latest as wire;
+use crate::contract::millrace::v1 as wire;
 use crate::random::random_id;
 use crate::{Error, api};
 
 /// The largest page of a list.
 const PAGE_SIZE: i32 = 500;
 
-/// The schedules of one tenant. Only Millrace has them, from feature level 3. All methods but `set`, `list` and `remove`
+/// The schedules of one tenant. Only Millrace has them. All methods but `set`, `list` and `remove`
 /// fail with `NotFound` when there is no such schedule.
 #[derive(Debug, Clone)]
 #[must_use]
@@ -47,18 +47,11 @@ impl Schedules<'_> {
 
     /// Creates a schedule, or replaces its settings. The same settings change nothing, so a service may set them at each start.
     pub async fn set<Out>(&self, schedule: NewSchedule<Out>) -> Result<Schedule, Error> {
-        let mut request = schedule.wire(&self.tenant_id, self.client.edition)?;
+        let mut request = schedule.wire(&self.tenant_id)?;
         if let Some(settings) = &mut request.settings {
             settings.variables = self.client.encode_for(&self.tenant_id, std::mem::take(&mut settings.variables), &[&request.id]).await?;
         }
-        let waits = |settings: Option<&wire::ScheduleSettings>| settings.is_some_and(wire::ScheduleSettings::wait_when_suspended);
-        let should_wait = waits(request.settings.as_ref());
-        let stored = self.client.send(rpcs::SET_SCHEDULE, request).await?.schedule.unwrap_or_default();
-        if should_wait && !waits(stored.settings.as_ref()) {
-            let message = "expected a gateway that knows the edition, but it has set the schedule without that. Pause it, and upgrade";
-            return Err(Error::new(tonic::Code::Unimplemented, "SetSchedule", message));
-        }
-        Ok(Schedule::of(stored))
+        Ok(Schedule::of(self.client.send(rpcs::SET_SCHEDULE, request).await?.schedule.unwrap_or_default()))
     }
 
     /// Returns a schedule.

@@ -7,7 +7,7 @@ impl Client {
     /// jobs are kept until the resume. Those who see the suspension see the reason, of at most 1,000 characters.
     ///
     /// Fails with `NotFound` if the instance does not run, and with `FailedPrecondition` if it is suspended already.
-    /// Only Millrace can suspend, from feature level 2.
+    /// Only Millrace can suspend.
     pub async fn suspend_instance(&self, key: i64, reason: &str) -> Result<(), Error> {
         self.api().suspend_process_instance(api::SuspendProcessInstanceRequest::new(key).reason(reason)).await.map(drop)
     }

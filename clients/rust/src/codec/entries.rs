@@ -11,8 +11,8 @@ use super::reader::Reader;
 use super::subjects::Subjects;
 use super::text::{Parts, parts_of};
 use super::writer::Writer;
-use crate::contract::millrace::v1::latest::new_entry::Kind;
-use crate::contract::millrace::v1::latest::{CallEntry, JournalEntry, NewEntry, StepEntry};
+use crate::contract::millrace::v1::new_entry::Kind;
+use crate::contract::millrace::v1::{CallEntry, JournalEntry, NewEntry, StepEntry};
 
 /// An earlier codec refuses this version. It would not find the step by its alias, and would run it again.
 const ALIAS_HEAD: &str = r#"[{"millrace:codec":{"v":2}},"#;

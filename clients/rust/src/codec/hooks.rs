@@ -13,7 +13,7 @@ use super::matched_keys;
 use super::reader::Reader;
 use super::subjects::Subjects;
 use super::writer::Writer;
-use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry};
+use crate::contract::millrace::v1::{JournalEntry, NewEntry};
 use crate::unopened::{INHERITED, Names};
 use crate::{Client, Error};
 

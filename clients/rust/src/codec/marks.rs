@@ -33,7 +33,7 @@ pub(super) struct Owner {
 }
 
 impl Owner {
-    /// Empty with Zeebe, with an earlier release, and without an answer.
+    /// Empty with Zeebe, and without an answer.
     fn identity(&self) -> String {
         let Some(client) = &self.client else { return String::new() };
         let (identity, asked_at) = &mut *self.cluster.identity.lock().unwrap_or_else(PoisonError::into_inner);

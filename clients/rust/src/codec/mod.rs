@@ -8,7 +8,7 @@
 //! let settings = millrace::Client::builder().codec(codec);
 //! ```
 
-/// Tells once in a process of what the codec cannot protect, and must not refuse because released programs do it.
+/// Tells once in a process of what the codec cannot protect, and does not refuse.
 macro_rules! warn_once {
     ($($event:tt)+) => {{
         static WARNING: std::sync::Once = std::sync::Once::new();

@@ -81,7 +81,7 @@ impl Subjects {
             warn_once!("a job has sent an error or a log line in plain, with only its recognized sealed values replaced: use `seal_texts`");
         }
         let Some((subject, key)) = self.of_texts.get().filter(|_| !rest.is_empty()) else { return rest };
-        rest.truncate((0..=bytes_max.min(rest.len())).rfind(|&end| rest.is_char_boundary(end)).unwrap_or_default());
+        rest.truncate(rest.floor_char_boundary(bytes_max));
         let mut contents = Contents::with_key(&self.codec, subject, key.clone());
         contents.write(BYTES, rest.into_bytes(), Some(subject.clone()), false).unwrap_or_else(|_| MARK.to_owned())
     }

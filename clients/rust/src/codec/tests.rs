@@ -180,7 +180,7 @@ async fn seals_texts_and_results_for_their_subjects() {
 
 #[tokio::test]
 async fn only_a_new_journal_gets_sealed_names() {
-    use crate::contract::millrace::v1::latest::{NewEntry, SleepEntry, new_entry::Kind};
+    use crate::contract::millrace::v1::{NewEntry, SleepEntry, new_entry::Kind};
 
     let stores = stores();
     let sleep = NewEntry { name: "Zoë".to_owned(), occurrence: 1, kind: Some(Kind::Sleep(SleepEntry::default())), ..Default::default() };

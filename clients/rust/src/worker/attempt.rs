@@ -40,7 +40,7 @@ impl Drop for Contained {
 }
 
 /// Whether a handler has failed. A BPMN error is a result.
-pub(super) fn is_failure(result: &Result<String, JobError>) -> bool {
+fn is_failure(result: &Result<String, JobError>) -> bool {
     result.as_ref().is_err_and(|error| error.bpmn_code().is_none())
 }
 

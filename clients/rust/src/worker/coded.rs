@@ -3,8 +3,8 @@
 use super::held::Claim;
 use super::job::JobError;
 use crate::Error;
-use crate::contract::millrace::v1::latest::NewEntry;
-use crate::contract::worker::millrace::v1::outcome::Kind;
+use crate::contract::millrace::v1::NewEntry;
+use crate::contract::millrace::v1::outcome::Kind;
 
 /// Only the outage of a store leaves a job its retries.
 pub(super) fn failure_of(error: &Error) -> JobError {

@@ -5,7 +5,7 @@ use std::sync::Once;
 
 use tracing::warn;
 
-use crate::contract::gateway_protocol::latest::ActivatedJob;
+use crate::contract::gateway_protocol::ActivatedJob;
 use crate::{JobDefinition, OnExhausted};
 
 pub(super) struct DefinitionCheck {
@@ -21,7 +21,7 @@ impl DefinitionCheck {
     }
 
     pub(super) fn compare(&self, job: &ActivatedJob) {
-        // The job of a process lacks the field, and so does any job of an older broker.
+        // The job of a process lacks the field.
         let Some(fails) = job.run_fails_when_exhausted else { return };
         compare(job, "attempts", &self.attempts, job.run_attempts().unsigned_abs());
         compare(job, "on_exhausted", &self.on_exhausted, if fails { OnExhausted::Fail } else { OnExhausted::Incident });

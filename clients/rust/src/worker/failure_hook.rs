@@ -8,7 +8,7 @@ use tokio::time::timeout;
 use tracing::error;
 
 use super::session::{Session, State};
-use crate::contract::worker::millrace::v1::FailOutcome;
+use crate::contract::millrace::v1::FailOutcome;
 use crate::{Job, Signal, Worker};
 
 /// Calls that hang would pile up.

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use tracing::{error, warn};
 
-use crate::contract::worker::millrace::v1::FailOutcome;
+use crate::contract::millrace::v1::FailOutcome;
 
 /// Failures of a job type that are logged in a minute.
 const SHOWN: u32 = 10;

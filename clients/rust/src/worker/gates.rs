@@ -15,8 +15,8 @@ use super::metrics::Monitor;
 use super::report::GIVEN_BACK;
 use super::session::{Session, State};
 use crate::Error;
-use crate::contract::worker::millrace::v1::FailOutcome;
-use crate::contract::worker::millrace::v1::outcome::Kind;
+use crate::contract::millrace::v1::FailOutcome;
+use crate::contract::millrace::v1::outcome::Kind;
 
 #[derive(Default)]
 pub(super) struct Gate {

@@ -8,7 +8,7 @@ use tracing::debug;
 
 use super::report::late;
 use crate::api::rpcs;
-use crate::contract::millrace::v1::latest::HandOverJobRequest;
+use crate::contract::millrace::v1::HandOverJobRequest;
 use crate::{Job, JobError, StopReason};
 
 /// One short try is enough: without it, the end of the lease only counts as one lost lease.

@@ -22,9 +22,9 @@ use super::signal::{Signal, StopReason, WeakSignal};
 use super::steps::{CHECKPOINT_HEADER, INTERRUPTED_HEADER, JOURNAL_HEADER, Journal};
 use super::stop::{STOP_GRACE, keep_awake};
 use crate::Error;
-use crate::contract::gateway_protocol::latest::ActivatedJob;
-use crate::contract::worker::millrace::v1::ExtendLeaseOutcome;
-use crate::contract::worker::millrace::v1::outcome::Kind;
+use crate::contract::gateway_protocol::ActivatedJob;
+use crate::contract::millrace::v1::ExtendLeaseOutcome;
+use crate::contract::millrace::v1::outcome::Kind;
 use crate::random::random_part;
 
 /// Longest time for one renewal, and the least that it gets.
@@ -72,8 +72,8 @@ pub(super) struct Claim {
     pub(super) is_interrupted: bool,
     /// The job has come with the checkpoint of a step, or a step has saved one since.
     pub(super) has_step_checkpoint: AtomicBool,
-    /// That of the program which has started its run, if the broker says. 0: none.
-    pub(super) run_edition: Option<i32>,
+    /// Its run is stored in format 0, whose result has no record of its kind.
+    pub(super) is_old_run: bool,
     pub(super) journal: OnceLock<Arc<Journal>>,
     pub(super) log: OnceLock<Box<JobLog>>,
     pub(super) output: OnceLock<Box<super::output::Output>>,
@@ -139,7 +139,7 @@ impl Held {
             has_journal: has_header(&job.custom_headers, JOURNAL_HEADER),
             is_interrupted: has_header(&job.custom_headers, INTERRUPTED_HEADER),
             has_step_checkpoint: has_header(&job.custom_headers, CHECKPOINT_HEADER).into(),
-            run_edition: job.run_edition,
+            is_old_run: job.run_edition == Some(0),
             journal: OnceLock::new(),
             log: OnceLock::new(),
             output: OnceLock::new(),

@@ -13,8 +13,8 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use super::held::Claim;
 use super::signal::Signal;
 use super::steps::{CHECKPOINT_HEADER, INTERRUPTED_HEADER, JOURNAL_HEADER};
-use crate::client::{object_under, time_of};
-use crate::contract::gateway_protocol::latest::ActivatedJob;
+use crate::client::{object_text, time_of};
+use crate::contract::gateway_protocol::ActivatedJob;
 pub use error::JobError;
 pub(super) use error::{ALWAYS_INCIDENT, BPMN_ERROR, NON_RETRYABLE, text_of_panic};
 
@@ -45,7 +45,7 @@ pub struct Job<T> {
     pub element_instance_key: i64,
     /// The tenant of the process instance.
     pub tenant_id: String,
-    /// Of an enqueued, scheduled or called job, from feature level 4.
+    /// Of an enqueued, scheduled or called job.
     pub run: Option<RunInfo>,
     /// For code that cannot be dropped.
     pub signal: Signal,
@@ -100,12 +100,12 @@ impl<T> Job<T> {
     }
 
     /// Which attempt this is, from 1, over all workers. It rises with each failure and each lost lease, but not with parking.
-    /// Only Millrace counts it, from feature level 3; elsewhere it is 1.
+    /// Only Millrace counts it; elsewhere it is 1.
     pub fn attempt(&self) -> u32 {
         self.attempt.unwrap_or(1)
     }
 
-    /// Unlike `run`, it also works at feature level 3.
+    /// Unlike `run`, it also holds for the runs that early releases have stored.
     pub(super) fn is_run(&self) -> bool {
         self.run.is_some() || (self.element_id == "job" && self.process_id.starts_with("job."))
     }
@@ -199,20 +199,14 @@ impl Job<String> {
 }
 
 /// What a handler returned, as the text of a JSON object. A run may have any result; a process needs names for its variables.
-pub(super) fn result_text(
-    result: &impl Serialize,
-    is_run: bool,
-    edition: Option<crate::Edition>,
-    has_record: bool,
-) -> Result<String, JobError> {
-    if is_run { crate::run_result::run_result_text(result, edition, has_record) } else { object_under(result, edition) }
-        .map_err(JobError::permanent)
+pub(super) fn result_text(result: &impl Serialize, is_run: bool, has_record: bool) -> Result<String, JobError> {
+    if is_run { crate::run_result::run_result_text(result, has_record) } else { object_text(result) }.map_err(JobError::permanent)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::contract::worker::millrace::v1::outcome::Kind;
+    use crate::contract::millrace::v1::outcome::Kind;
 
     #[test]
     fn headers_of_the_broker_are_hidden() {

@@ -13,7 +13,7 @@ use super::held::Claim;
 use super::job::Job;
 use super::session::Session;
 use crate::api::rpcs;
-use crate::contract::millrace::v1::latest as wire;
+use crate::contract::millrace::v1 as wire;
 
 /// Lines that wait to be sent. Older ones are dropped, and counted.
 const LINES_MAX: usize = 100;

@@ -83,7 +83,7 @@ struct Settings {
     drain_timeout: Duration,
     source: Source,
     send_logs: bool,
-    steps: steps::Rules,
+    replays_each_step: bool,
     circuit_breaker: Option<CircuitBreaker>,
     on_failure: Option<failure_hook::FailureHook>,
     name: String,
@@ -112,22 +112,13 @@ impl Worker {
             drain_timeout: Duration::from_secs(10),
             source: Source::default(),
             send_logs: true,
-            steps: steps::Rules::default(),
+            replays_each_step: false,
             circuit_breaker: None,
             on_failure: None,
             name: format!("{}-{}", host_name(), std::process::id()),
             tenants: Vec::new(),
         };
-        let worker = Self { client, settings, tasks: Vec::new(), interceptors: Vec::new(), monitor: Monitor::default() };
-        worker.client.edition.into_iter().fold(worker, Self::edition)
-    }
-
-    /// Chooses the recommended defaults for steps, and for the jobs that handlers call or enqueue. Default: that of the client.
-    /// Its steps need feature level 5. A journal keeps the rules of the worker that has begun it.
-    pub fn edition(mut self, edition: crate::Edition) -> Self {
-        self.client.edition = Some(edition);
-        self.settings.steps.has_edition = true;
-        self.strict_steps()
+        Self { client, settings, tasks: Vec::new(), interceptors: Vec::new(), monitor: Monitor::default() }
     }
 
     /// The number of jobs that the worker holds or has asked for at a time, of all job types together, at
@@ -169,18 +160,10 @@ impl Worker {
         self
     }
 
-    /// Stops a run with an incident before an effect that cannot be known to be right: when a name repeats without a [key](keyed),
-    /// or when a replay departs from its journal without [`Job::patched`]. The run goes on after a retry with fitting code.
-    /// Default without an edition: the worker warns once, and goes on.
-    pub fn strict_steps(mut self) -> Self {
-        self.settings.steps.is_strict = true;
-        self
-    }
-
     /// For tests: gives each job back between two steps, so that a handler that is not fit for a replay shows it.
     #[cfg(feature = "testing")]
     pub fn replay_each_step(mut self) -> Self {
-        self.settings.steps.replays_each_step = true;
+        self.settings.replays_each_step = true;
         self
     }
 

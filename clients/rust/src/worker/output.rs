@@ -19,14 +19,14 @@ use super::session::Session;
 use super::signal::{StopReason, WeakSignal};
 use super::steps::is_refusal;
 use crate::api::rpcs;
-use crate::client::object_under;
-use crate::contract::gateway_protocol::latest::FailJobRequest;
-use crate::contract::millrace::v1::latest::{EmitOutputRequest, EmittedOutput};
+use crate::client::object_text;
+use crate::contract::gateway_protocol::FailJobRequest;
+use crate::contract::millrace::v1::{EmitOutputRequest, EmittedOutput};
 
 /// Limits one call. With a full call queued, `emit` waits.
 const BATCH_BYTES_MAX: usize = 256 * 1024;
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
-const NO_OUTPUT: &str = "expected a Millrace broker at feature level 5 for emit. Upgrade the brokers, and run 'millrace admin finalize'";
+const NO_OUTPUT: &str = "expected a Millrace broker for emit, but this one stores no output. Take emit out of the handler";
 
 /// One try of a step. All its tries have the same id.
 pub(super) struct Try {
@@ -113,7 +113,7 @@ impl<T> Job<T> {
     /// The future ends once it is queued. It fails for data above 64 KiB, and with a broker that keeps no output. For a job that a
     /// test has made, nothing happens.
     pub fn emit<V: Serialize>(&self, name: &str, data: &V) -> impl Future<Output = Result<(), JobError>> + Send + use<T, V> {
-        let queued = self.queue_output(name, object_under(data, self.edition()));
+        let queued = self.queue_output(name, object_text(data));
         async move {
             let Some(claim) = queued? else { return Ok(()) };
             claim.flush_output().await;

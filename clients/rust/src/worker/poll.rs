@@ -12,7 +12,7 @@ use super::health::{backoff_after, concerns_one_call};
 use super::readiness::Service;
 use super::session::Session;
 use crate::Error;
-use crate::contract::gateway_protocol::latest::ActivateJobsRequest;
+use crate::contract::gateway_protocol::ActivateJobsRequest;
 
 /// Jobs in one poll, at most.
 pub(super) const POLL_JOBS_MAX: usize = 1_000;

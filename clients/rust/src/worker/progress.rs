@@ -19,9 +19,9 @@ use super::session::Session;
 use super::signal::StopReason;
 use crate::Error;
 use crate::api::rpcs;
-use crate::client::{object_text, object_under};
-use crate::contract::gateway_protocol::latest::SetVariablesRequest;
-use crate::contract::millrace::v1::latest::SaveCheckpointRequest;
+use crate::client::object_text;
+use crate::contract::gateway_protocol::SetVariablesRequest;
+use crate::contract::millrace::v1::SaveCheckpointRequest;
 
 /// Longest time to write one checkpoint.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -79,13 +79,13 @@ impl<T> Job<T> {
     ///
     /// The result says whether the broker has it. A failure is logged as `worker-progress-failed`, and does not
     /// fail the job. For a job that a test has made, nothing happens and the result is `true`. The same holds between
-    /// [strict steps](crate::Worker::strict_steps), where the journal keeps the position.
+    /// [steps](Self::step), where the journal keeps the position.
     pub fn progress<V: Serialize>(&self, variables: &V) -> impl Future<Output = bool> + Send + use<T, V> {
-        let (claim, text, signal) = (self.claim.clone(), object_under(variables, self.edition()), self.signal.clone());
+        let (claim, text, signal) = (self.claim.clone(), object_text(variables), self.signal.clone());
         let (key, job_type) = (self.key, self.job_type.clone());
         async move {
             let admitted = match (signal.replay().get(), &text) {
-                (Some(replay), Ok(text)) if !signal.is_over() => replay.admit_checkpoint(text),
+                (Some(replay), Ok(_)) if !signal.is_over() => replay.admit_checkpoint(),
                 _ => Some(false),
             };
             let Some(in_step) = admitted else { return true };
@@ -147,7 +147,7 @@ impl Claim {
         if !latest.is_empty() {
             let mut all = members(variables).map_err(JobError::permanent)?;
             all.extend(latest);
-            *variables = result_text(&all, false, None, false)?;
+            *variables = result_text(&all, false, false)?;
         }
         Ok(())
     }

@@ -18,7 +18,7 @@ use super::push_lag::PushLag;
 use super::session::Session;
 use super::stream::OPEN_FOR_LONG;
 use crate::Error;
-use crate::contract::gateway_protocol::latest::{ActivatedJob, StreamActivatedJobsRequest};
+use crate::contract::gateway_protocol::{ActivatedJob, StreamActivatedJobsRequest};
 
 /// A job that we had to wait for longer than this was in no buffer.
 const UNBUFFERED: Duration = Duration::from_millis(1);

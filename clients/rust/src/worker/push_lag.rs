@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::contract::gateway_protocol::latest::ActivatedJob;
+use crate::contract::gateway_protocol::ActivatedJob;
 
 /// A job may wait unread for a quarter of its lease. Its first renewal then still comes in time.
 const UNREAD_PARTS: u32 = 4;

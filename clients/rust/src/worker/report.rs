@@ -18,10 +18,10 @@ use super::signal::StopReason;
 use super::stream::{Pending, Recipient};
 use crate::Error;
 use crate::api::rpcs;
-use crate::contract::gateway_protocol::latest as gateway;
-use crate::contract::gateway_protocol::latest::ActivatedJob;
-use crate::contract::worker::millrace::v1::outcome::Kind;
-use crate::contract::worker::millrace::v1::{FailOutcome, GiveBackOutcome};
+use crate::contract::gateway_protocol as gateway;
+use crate::contract::gateway_protocol::ActivatedJob;
+use crate::contract::millrace::v1::outcome::Kind;
+use crate::contract::millrace::v1::{FailOutcome, GiveBackOutcome};
 
 /// Longest time for one attempt.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -332,7 +332,7 @@ mod tests {
     use tokio::task::JoinSet;
 
     use super::*;
-    use crate::contract::worker::millrace::v1::CompleteOutcome;
+    use crate::contract::millrace::v1::CompleteOutcome;
     use crate::{Auth, Client, Job, Worker};
 
     #[tokio::test]

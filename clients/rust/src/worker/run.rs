@@ -19,9 +19,9 @@ use super::quick::QUICK;
 use super::session::Session;
 use super::signal::{Signal, StopReason};
 use super::task::default_backoff;
-use crate::contract::gateway_protocol::latest::ActivatedJob;
-use crate::contract::worker::millrace::v1::outcome::Kind;
-use crate::contract::worker::millrace::v1::{CompleteOutcome, FailOutcome};
+use crate::contract::gateway_protocol::ActivatedJob;
+use crate::contract::millrace::v1::outcome::Kind;
+use crate::contract::millrace::v1::{CompleteOutcome, FailOutcome};
 
 /// A job whose handler shall run.
 pub(super) struct Begun {
@@ -180,6 +180,6 @@ mod tests {
         let session = Session::new(worker.client, worker.settings, worker.tasks.into_iter().map(|task| task.in_attempts()).collect());
         let begun = session.begin(&mut session.lock(), 0, ActivatedJob { retries: 3, ..Default::default() }, Instant::now()).unwrap();
         let Some(Kind::Fail(fail)) = session.run(begun).await.outcome else { panic!("expected a failure") };
-        assert!(fail.retries == 0 && fail.message.contains("feature level 3"), "{fail:?}");
+        assert!(fail.retries == 0 && fail.message.contains("keeps journals"), "{fail:?}");
     }
 }

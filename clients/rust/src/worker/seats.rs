@@ -185,7 +185,7 @@ mod tests {
     use tokio::time::sleep;
 
     use super::*;
-    use crate::contract::gateway_protocol::latest::ActivatedJob;
+    use crate::contract::gateway_protocol::ActivatedJob;
     use crate::{Auth, Client, Job, JobError, Worker};
 
     /// The client connects with its first call, and makes none here.

@@ -1,7 +1,6 @@
 //! One run of a worker: what its tasks share, and the arrival of jobs.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -23,10 +22,10 @@ use super::readiness::Service;
 use super::run::Begun;
 use super::seats::Seats;
 use super::signal::WeakSignal;
-use super::steps::{EDITION, JOURNAL_HEADER};
+use super::steps::JOURNAL_HEADER;
 use super::stream::{Outbox, SUBSCRIPTIONS_MAX};
 use super::{JobRef, Settings, Task};
-use crate::contract::gateway_protocol::latest::ActivatedJob;
+use crate::contract::gateway_protocol::ActivatedJob;
 use crate::{Client, Error};
 
 /// What the tasks of a session share.
@@ -67,8 +66,6 @@ pub(super) struct Session {
     pub(super) health: Health,
     pub(super) calls: OpenCalls,
     pub(super) failures: FailureLog,
-    /// The broker has taken a write under the edition.
-    pub(super) takes_edition: AtomicBool,
     /// Ends when the worker stops and asks for no more jobs.
     pub(super) demand: CancellationToken,
     /// Ends when the worker has stopped: outcomes are not repeated any more.
@@ -105,7 +102,6 @@ impl Session {
             health: Health::default(),
             calls: OpenCalls::default(),
             failures: FailureLog::default(),
-            takes_edition: AtomicBool::new(false),
             runtime: Handle::current(),
             client,
             granted: (0..Slot::count(tasks.len())).map(|_| Notify::new()).collect(),
@@ -134,7 +130,7 @@ impl Session {
     pub(super) async fn fenced_request<Q>(&self, task: usize, message: Q) -> Result<Request<Q>, Error> {
         let mut request = self.client.request(message).await?;
         request.metadata_mut().insert("millrace-lost-leases-max", self.max_lost_leases(task).into());
-        request.metadata_mut().insert("millrace-journal-edition", EDITION.into());
+        request.metadata_mut().insert("millrace-journal-edition", crate::FORMAT.into());
         Ok(request)
     }
 

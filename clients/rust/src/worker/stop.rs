@@ -13,8 +13,8 @@ use super::held::{Claim, Held, Phase};
 use super::job::JobError;
 use super::session::Session;
 use super::signal::{StopReason, WeakSignal};
-use crate::contract::worker::millrace::v1::GiveBackOutcome;
-use crate::contract::worker::millrace::v1::outcome::Kind;
+use crate::contract::millrace::v1::GiveBackOutcome;
+use crate::contract::millrace::v1::outcome::Kind;
 
 /// How long a handler may go on after its signal before it is abandoned.
 pub(super) const STOP_GRACE: Duration = Duration::from_millis(800);

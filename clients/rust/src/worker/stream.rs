@@ -25,13 +25,11 @@ use super::report::{Report, late, stream_ended, stream_not_open};
 use super::session::Session;
 use super::sources::Others;
 use crate::Error;
-use crate::contract::worker::millrace::v1::jobs_revoked::Reason;
-use crate::contract::worker::millrace::v1::outcome::Kind;
-use crate::contract::worker::millrace::v1::work_request::Frame as Request;
-use crate::contract::worker::millrace::v1::work_response::Frame as Response;
-use crate::contract::worker::millrace::v1::{
-    Credit, DeliveryAck, Outcome, OutcomeBatch, ResultBatch, Subscribed, WorkRequest, WorkResponse,
-};
+use crate::contract::millrace::v1::jobs_revoked::Reason;
+use crate::contract::millrace::v1::outcome::Kind;
+use crate::contract::millrace::v1::work_request::Frame as Request;
+use crate::contract::millrace::v1::work_response::Frame as Response;
+use crate::contract::millrace::v1::{Credit, DeliveryAck, Outcome, OutcomeBatch, ResultBatch, Subscribed, WorkRequest, WorkResponse};
 
 /// Job types on one stream, at most; a limit of the contract.
 pub(super) const SUBSCRIPTIONS_MAX: usize = 256;

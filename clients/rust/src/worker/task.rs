@@ -76,14 +76,13 @@ impl Task {
     {
         let handler = Arc::new(handler);
         let work = move |job: Job<String>| -> Work {
-            let (handler, is_run, edition) = (handler.clone(), job.is_run(), job.edition());
-            // The caller of a run without the edition may have a released SDK, which knows no record.
-            let has_record = job.claim.as_ref().is_none_or(|claim| claim.run_edition != Some(0));
+            let (handler, is_run) = (handler.clone(), job.is_run());
+            let has_record = job.claim.as_ref().is_none_or(|claim| !claim.is_old_run);
             let signal = job.signal.clone();
             // A result that cannot be written must not undo the steps.
             let refused =
                 move |error: JobError| if signal.replay().get().is_some() { JobError::stopped(&error.to_string()) } else { error };
-            Box::pin(async move { result_text(&handler(job.read()?).await?, is_run, edition, has_record).map_err(refused) })
+            Box::pin(async move { result_text(&handler(job.read()?).await?, is_run, has_record).map_err(refused) })
         };
         Self {
             job_type: job_type.into(),

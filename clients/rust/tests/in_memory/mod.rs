@@ -1,6 +1,6 @@
 //! Handlers with steps, tested without a broker.
 
-mod edition;
+mod rules;
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -41,14 +41,16 @@ async fn a_further_attempt_goes_on_from_the_journal() {
     static CHARGES: AtomicU32 = AtomicU32::new(0);
     let handler = |job: Job<Count>| async move {
         job.step("charge", |_| async { Ok(CHARGES.fetch_add(1, Ordering::SeqCst)) }).await?;
-        job.step("ship", |_| async { if job.attempt() == 1 { Err(JobError::retry_after(DAY, "busy")) } else { Ok(()) } }).await?;
+        if job.attempt() == 1 {
+            return Err(JobError::retry_after(DAY, "busy"));
+        }
         if job.variables.n > 0 {
             return Ok(job.variables.n);
         }
         job.restart(job.receive::<Count>(["again"], None).await?.unwrap().data).await
     };
     let mut run = TestRun::new(handler, &Count { n: 0 });
-    assert_eq!(run.attempt().await.unwrap_err().step_failure().unwrap().step, "ship");
+    assert_eq!(run.attempt().await.unwrap_err().to_string(), "busy");
     assert!(run.attempt().await.unwrap_err().to_string().contains("waits for ever"));
     assert_eq!(CHARGES.load(Ordering::SeqCst), 1);
     assert_eq!(run.send("again", &Count { n: 7 }).attempt().await.unwrap(), 7);
@@ -63,7 +65,7 @@ async fn a_replay_that_takes_another_way_is_refused() {
         job.step("book", |_| async { Ok(()) }).await
     };
     let error = TestRun::new(handler, &()).attempt().await.unwrap_err().to_string();
-    assert!(error.contains("pay-1"), "{error}");
+    assert!(error.contains("the step 'pay-0'"), "{error}");
 }
 
 #[tokio::test]
@@ -76,23 +78,23 @@ async fn undos_run_backwards_and_go_on_after_a_failure() {
     };
     let handler = move |job: Job<()>| async move {
         for seat in 1..=3 {
-            job.step_with_undo(keyed("seat", seat), Tries::new(1), |_| async move { Ok(seat) }, release).await?;
+            job.step_with_undo(keyed("seat", seat), Tries::default(), |_| async move { Ok(seat) }, release).await?;
         }
         Ok(job.wait_for::<()>("paid", Wait::key("A-1")).await.is_some())
     };
     let mut run = TestRun::new(handler, &());
     assert!(run.attempt().await.unwrap_err().to_string().contains("waits for ever"));
-    assert!(run.undo().await.unwrap_err().to_string().contains("The undo of the step 'seat[2]' has failed"));
+    assert!(run.undo().await.unwrap_err().to_string().contains("The undo of 'seat[2]' failed"));
     run.undo().await.unwrap();
     assert_eq!(*UNDONE.lock().unwrap(), [3, 2, 2, 1]);
     assert!(run.attempt().await.unwrap_err().to_string().contains("has ended it"));
 }
 
 #[tokio::test]
-async fn checkpoints_and_enqueued_jobs_outlast_an_attempt() {
+async fn a_checkpoint_lasts_as_long_as_its_step() {
     let handler = |job: Job<Count>| async move {
         job.enqueue("tell", DOUBLE.job(&job.variables)).await?;
-        // A strict worker saves none between steps.
+        // None is saved between steps.
         job.progress(&Count { n: 99 }).await;
         let import = |_| async {
             if job.variables.n == 1 && job.progress(&Count { n: 2 }).await {
@@ -103,7 +105,6 @@ async fn checkpoints_and_enqueued_jobs_outlast_an_attempt() {
         job.step("import", import).await
     };
     let mut run = TestRun::new(handler, &Count { n: 1 });
-    run.attempt().await.unwrap_err();
-    assert_eq!((run.attempt().await.unwrap(), run.variables::<Count>().n), (2, 2));
+    assert_eq!((run.attempt().await.unwrap(), run.variables::<Count>().n), (2, 1));
     assert!(matches!(run.enqueued("double")[..], [Count { n: 1 }]) && run.enqueued::<Count>("other").is_empty());
 }

@@ -15,10 +15,10 @@ async fn parse(trace: &Trace, text: &str) -> Result<u8, JobError> {
     Ok(text.parse()?)
 }
 
-/// The next attempt runs the failed step again, but not the one beside it.
+/// The failed step is tried again, but not the one beside it.
 async fn uncaught(client: &Client) {
     let case = Case::start(client, "uncaught", |job, trace| async move {
-        let text = if job.attempt() == 1 { "x" } else { "2" };
+        let text = if trace.all().is_empty() { "x" } else { "2" };
         let (one, other) = join!(job.step("one", |_| parse(&trace, "1")), job.step("other", |_| parse(&trace, text)));
         Ok(json!({ "sum": one? + other? }))
     });
@@ -27,10 +27,10 @@ async fn uncaught(client: &Client) {
     assert_eq!(case.trace.all().iter().filter(|text| *text == "1").count(), 1);
 }
 
-/// Each replay gets the same failure. No attempt can change it, so returning it is an incident at once.
+/// Each replay gets the same failure. No attempt can change it, so returning it fails the job for good.
 async fn caught(client: &Client) {
     let case = Case::start(client, "caught", |job, trace| async move {
-        let error = job.step("charge", |_| parse(&trace, "x")).await.unwrap_err();
+        let error = job.step_with("charge", Tries::new(1), |_| parse(&trace, "x")).await.unwrap_err();
         trace.add(&error.step_failure().unwrap().error_type);
         job.step("undo", |_| trace.ran("undo")).await?;
         job.wait_for::<()>("go", Wait::key("caught")).await;
@@ -39,7 +39,7 @@ async fn caught(client: &Client) {
     let case = case.await;
     case.parked().await;
     case.publish("go").await;
-    case.expect_incident("'charge' failed: invalid digit found in string. The failure is in the journal").await;
+    case.expect_incident("'charge' failed: invalid digit found in string").await;
     assert_eq!(case.trace.all(), ["x", "ParseIntError", "undo", "ParseIntError"]);
 }
 
@@ -62,7 +62,7 @@ async fn tries(client: &Client) {
 /// Each is an incident that the handler cannot catch.
 async fn misuse(client: &Client) {
     let cases = [
-        ("twice", "another one of that name has not ended"),
+        ("twice", "has used this name before"),
         ("nested", "inside a step"),
         ("forgotten", "never awaited 'lost'"),
         ("spawned", "not polled by its handler"),

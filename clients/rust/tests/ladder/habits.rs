@@ -1,11 +1,10 @@
 //! Habits of Rust that a replay could turn into a wrong effect: time-outs, `select!`, panics and types that JSON changes.
 
-use std::future::{pending, poll_fn};
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::future::pending;
 use std::pin::pin;
-use std::task::Poll;
 
-use millrace::{RunRef, Tries, Wait, keyed};
+use millrace::api::{GetRunRequest, RunRef};
+use millrace::{Tries, Wait, keyed};
 use tokio::time::{sleep, timeout};
 use tokio::{join, select};
 
@@ -15,19 +14,8 @@ use super::*;
 const LIMIT: Duration = Duration::from_millis(200);
 
 pub async fn run(client: &Client) {
-    join!(
-        boxed(|| timed_out_step(client)),
-        boxed(|| timed_out_wait(client)),
-        boxed(|| rethrown_timeout(client)),
-        boxed(|| drop_that_does_not_recur(client))
-    );
-    join!(
-        boxed(|| panics(client)),
-        boxed(|| same_error(client)),
-        boxed(|| changed_result(client)),
-        boxed(|| brackets(client)),
-        boxed(|| timed_out_receive(client))
-    );
+    join!(boxed(|| timed_out_step(client)), boxed(|| timed_out_wait(client)), boxed(|| timed_out_receive(client)));
+    join!(boxed(|| panics(client)), boxed(|| same_error(client)), boxed(|| changed_result(client)), boxed(|| brackets(client)));
 }
 
 /// The code of a step that answers only from the second attempt on.
@@ -63,7 +51,7 @@ async fn timed_out_step(client: &Client) {
     }
 }
 
-/// The message comes after the time-out, so the journal has it in the replay.
+/// The message comes after the time-out, so the replay takes the other way. It is handed back before any effect.
 async fn timed_out_wait(client: &Client) {
     let case = Case::start(client, "late-message", |job, trace| async move {
         let way = if timeout(LIMIT, job.wait_for::<()>("paid", Wait::key("late-message"))).await.is_ok() { "ship" } else { "cancel" };
@@ -75,74 +63,46 @@ async fn timed_out_wait(client: &Client) {
     case.parked().await;
     case.publish("paid").await;
     case.publish("go").await;
-    case.result().await;
+    let request = GetRunRequest::new(RunRef::new().key(case.key));
+    let is_handed_back = async || {
+        client.api().get_run(request.clone()).await.unwrap().run.unwrap().error.is_some_and(|text| text.contains("does not ask for"))
+    };
+    let handed_back = async {
+        while !is_handed_back().await {
+            sleep(LIMIT).await;
+        }
+    };
+    timeout(WAIT_MAX, handed_back).await.unwrap();
+    client.cancel_instance(case.key).await.unwrap();
     assert_eq!(case.trace.all(), ["cancel"]);
 }
 
-/// The receive that was dropped must leave the message to the next one.
+/// The receive that was dropped would take the message of the next one.
 async fn timed_out_receive(client: &Client) {
     let case = Case::start(client, "late-mail", |job, _| async move {
         let is_late = timeout(LIMIT, job.receive::<()>(["go"], None)).await.is_err();
         Ok(json!({ "got": [is_late, job.receive::<()>(["go"], None).await?.is_some()] }))
     });
-    let case = case.await;
-    case.parked().await;
-    client.send_to_run(RunRef::key(case.key), "go", &()).await.unwrap();
-    assert_eq!(case.result().await, json!({ "got": [true, true] }));
+    case.await.expect_incident("Use job.race or job.all").await;
 }
 
-/// A time-out that ends the attempt is not final, although a clean-up has followed it.
-async fn rethrown_timeout(client: &Client) {
-    let case = Case::start(client, "rethrown", |job, trace| async move {
-        let limit = if job.attempt() == 1 { LIMIT } else { WAIT_MAX };
-        let charged = timeout(limit, job.step("first", |_| slow_at_first(&job, &trace))).await;
-        job.step("clean", |_| trace.ran("clean")).await?;
-        charged?.map(|()| json!({}))
-    });
-    let case = case.await;
-    case.result().await;
-    assert_eq!(case.trace.all(), ["clean", "first bank"]);
-}
-
-async fn drop_that_does_not_recur(client: &Client) {
-    let case = Case::start(client, "dropped-once", |job, trace| async move {
-        select! {
-            done = job.step("first", |_| slow_at_first(&job, &trace)) => done?,
-            () = sleep(LIMIT), if job.attempt() == 1 => job.step("second", |_| trace.ran("second bank")).await?,
-        }
+/// The panic of a step is a failure, which is the same in the replay.
+async fn panics(client: &Client) {
+    let case = Case::start(client, "panic", |job, trace| async move {
+        let first =
+            job.step_with("first", Tries::new(1), |_| if job.attempt() == 1 { panic!("asked to") } else { trace.ran("first bank") });
+        trace.add(&first.await.unwrap_err().step_failure().unwrap().error_type);
+        job.step("fallback", |_| trace.ran("fallback")).await?;
         fail_at_first(&job)
     });
     let case = case.await;
-    case.expect_incident("an earlier run has dropped it").await;
-    assert_eq!(case.trace.all(), ["second bank"]);
-}
-
-/// A caught panic comes again in the replay, without its code. After one that ends the attempt, the step runs again.
-async fn panics(client: &Client) {
-    for (job_type, expected) in [("panic-caught", &["fallback"][..]), ("panic-resumed", &["fallback", "first bank"])] {
-        let case = Case::start(client, job_type, move |job, trace| async move {
-            let mut first = pin!(job.step("first", |_| if job.attempt() == 1 { panic!("asked to") } else { trace.ran("first bank") }));
-            let caught = poll_fn(|context| match catch_unwind(AssertUnwindSafe(|| first.as_mut().poll(context))) {
-                Ok(polled) => polled.map(|_| None),
-                Err(reason) => Poll::Ready(Some(reason)),
-            });
-            if let Some(reason) = caught.await {
-                job.step("fallback", |_| trace.ran("fallback")).await?;
-                if job_type == "panic-resumed" {
-                    std::panic::resume_unwind(reason);
-                }
-            }
-            fail_at_first(&job)
-        });
-        let case = case.await;
-        case.result().await;
-        assert_eq!(case.trace.all(), expected, "{job_type}");
-    }
+    case.result().await;
+    assert_eq!(case.trace.all(), ["panic", "fallback", "panic"]);
 }
 
 async fn same_error(client: &Client) {
     let case = Case::start(client, "same-error", |job, trace| async move {
-        let busy = job.step("busy", |_| async { Err::<(), _>(JobError::retry_after(DAY, "busy")) }).await;
+        let busy = job.step_with("busy", Tries::new(1), |_| async { Err::<(), _>(JobError::retry_after(DAY, "busy")) }).await;
         let late = job.step_with("late", Tries::new(1).timeout(MOMENT), |_| slow_at_first(&job, &trace)).await;
         trace.add(format!("{busy:?} {late:?}"));
         job.sleep("go-on", Duration::ZERO).await;

@@ -1,6 +1,5 @@
 //! Jobs, durable steps and schedules. The scenarios share one broker, whose start takes longer than all of them.
 
-mod all_journals;
 #[cfg(feature = "codec")]
 mod codec;
 #[cfg(feature = "codec")]
@@ -11,11 +10,12 @@ mod habits;
 mod output;
 mod runs;
 mod steps;
+mod undos;
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use millrace::{Client, Job, JobError, Message, Monitor, NewJob, ResultError, Worker};
+use millrace::{Client, Job, JobError, Message, Monitor, NewJob, OnExhausted, ResultError, Worker};
 use serde_json::{Value, json};
 
 use crate::common::{WAIT_MAX, start, start_broker, until};
@@ -62,7 +62,8 @@ impl Case {
         let trace = Trace::default();
         let shared = trace.clone();
         let monitor = start(Worker::new(client.clone()).max(1).handle(job_type, move |job| handler(job, shared.clone())));
-        let key = client.enqueue(NewJob::of(job_type).attempts(3).backoff(MOMENT, MOMENT)).await.unwrap().key;
+        let key =
+            client.enqueue(NewJob::of(job_type).attempts(3).backoff(MOMENT, MOMENT).on_exhausted(OnExhausted::Incident)).await.unwrap().key;
         Self { client: client.clone(), job_type, key, trace, monitor }
     }
 
@@ -98,14 +99,14 @@ fn boxed<Fut>(make: impl FnOnce() -> Fut) -> std::pin::Pin<Box<Fut>> {
 async fn jobs_steps_and_schedules() {
     let (broker, client) = start_broker().await;
     tokio::join!(enqueued::run(&client, broker.address()), steps::run(&client), failures::run(&client));
-    tokio::join!(boxed(|| habits::run(&client)), boxed(|| all_journals::run(&client)), boxed(|| runs::run(&broker)));
+    tokio::join!(boxed(|| habits::run(&client)), boxed(|| undos::run(&client)), boxed(|| runs::run(&broker)));
     boxed(|| output::run(&client, broker.address())).await;
     #[cfg(feature = "codec")]
     codec_names::run(broker.address()).await;
     #[cfg(feature = "codec")]
     codec::no_plain_value_reaches_the_broker(broker.address()).await;
     #[cfg(feature = "codec")]
-    tokio::join!(boxed(|| runs::sealed(broker.address(), None)), boxed(|| runs::sealed(broker.address(), Some(millrace::Edition::E2027))));
+    boxed(|| runs::sealed(broker.address())).await;
     // It ends the leases of all others.
     steps::the_clock_of_the_test_ends_sleeps_and_waits(&broker).await;
 }

@@ -1,6 +1,4 @@
-//! Strict steps, mailboxes, children and the check of a replay. The transition files of all languages cover the step machine.
-
-use std::collections::HashSet;
+//! Loops, mailboxes, children and the check of a replay. The transition files of all languages cover the step machine.
 
 use millrace::testing::Broker;
 use millrace::{CallOptions, JobDefinition, RunRef, Tries, keyed};
@@ -13,16 +11,16 @@ const ECHO: JobDefinition<Value, Value> = JobDefinition::new("runs-echo").attemp
 pub async fn run(broker: &Broker) {
     let client = &broker.client();
     join!(
-        boxed(|| loops_in_any_order(client)),
+        boxed(|| loops(client)),
         boxed(|| mailbox(client)),
         boxed(|| children(client)),
-        boxed(|| undo_after_a_removed_patch(client)),
+        boxed(|| undo_after_a_deprecated_patch(client)),
         boxed(|| changed_code(broker))
     );
 }
 
-fn strict(client: &Client) -> Worker {
-    Worker::new(client.clone()).strict_steps().replay_each_step()
+fn replaying(client: &Client) -> Worker {
+    Worker::new(client.clone()).replay_each_step()
 }
 
 async fn result_of(client: &Client, job: NewJob) -> Result<Value, ResultError> {
@@ -33,27 +31,25 @@ async fn echo(job: Job<Value>) -> Outcome {
     if job.variables["fail"] == true { Err(std::fmt::Error.into()) } else { Ok(job.variables) }
 }
 
-async fn loops_in_any_order(client: &Client) {
+async fn loops(client: &Client) {
     let trace = Trace::default();
     let pay = async |job: Job<Value>, trace: Trace| {
-        for seller in HashSet::from(['a', 'b', 'c', 'd', 'e']).into_iter().map(String::from) {
+        for seller in ['a', 'b', 'c', 'd', 'e'].map(String::from) {
             let name = if job.variables["keys"] == true { keyed("pay", &seller) } else { "pay".to_owned() };
             job.step(name, |_| trace.ran(&seller)).await?;
         }
         Ok(())
     };
     let shared = trace.clone();
-    let monitor = start(strict(client).handle("sellers", move |job| pay(job, shared.clone())));
+    let monitor = start(replaying(client).handle("sellers", move |job| pay(job, shared.clone())));
     result_of(client, NewJob::of("sellers").variables(&json!({ "keys": true }))).await.unwrap();
-    let mut paid = trace.all();
-    paid.sort();
-    assert_eq!((paid.concat().as_str(), monitor.metrics().types["sellers"].settled.given_back), ("abcde", 4));
+    assert_eq!((trace.all().concat().as_str(), monitor.metrics().types["sellers"].settled.given_back), ("abcde", 4));
     let error = result_of(client, NewJob::of("sellers")).await.unwrap_err().to_string();
-    assert!(error.contains("without a key") && trace.all().len() == 6, "{error}");
+    assert!(error.contains("has used this name before") && trace.all().len() == 6, "{error}");
 }
 
 async fn mailbox(client: &Client) {
-    start(strict(client).handle("sum", |job: Job<Value>| async move {
+    start(replaying(client).handle("sum", |job: Job<Value>| async move {
         match job.receive::<Value>(["end", "add"], None).await? {
             Some(mail) if mail.name == "add" => job.restart(json!({ "all": [job.variables["all"], mail.data["n"]] })).await,
             _ => Ok(job.variables),
@@ -71,7 +67,7 @@ async fn mailbox(client: &Client) {
 }
 
 async fn children(client: &Client) {
-    start(strict(client).handle_job(ECHO, echo).handle("parent", |job: Job<()>| async move {
+    start(replaying(client).handle_job(ECHO, echo).handle("parent", |job: Job<()>| async move {
         let (good, bad) = (json!({ "n": 1 }), json!({ "fail": true }));
         let mut outcomes = job.call_all("all", ECHO, [&good, &bad], CallOptions::new().concurrency(1)).await;
         outcomes.push(job.call_with("bad", ECHO.job(&bad), CallOptions::new().fail_when_exhausted(true)).await);
@@ -86,13 +82,14 @@ async fn children(client: &Client) {
 }
 
 /// The undo reads what the handler has made of the step's result.
-async fn undo_after_a_removed_patch(client: &Client) {
+async fn undo_after_a_deprecated_patch(client: &Client) {
     let trace = Trace::default();
     let book = async |job: Job<()>, trace: Trace| {
         if trace.all().is_empty() && job.patched("removed").await {
             trace.add("patched");
             return Err(std::fmt::Error.into());
         }
+        job.deprecated_patch("removed").await;
         let bookings = Trace::default();
         let shared = bookings.clone();
         let undo = |_, _| async move { trace.ran(&shared.all().concat()).await };
@@ -100,7 +97,7 @@ async fn undo_after_a_removed_patch(client: &Client) {
         Err::<(), _>(JobError::permanent("no flight"))
     };
     let shared = trace.clone();
-    start(strict(client).handle("book", move |job| book(job, shared.clone())).handle("trip", |job: Job<()>| async move {
+    start(replaying(client).handle("book", move |job| book(job, shared.clone())).handle("trip", |job: Job<()>| async move {
         let booked = job.call_with("book", NewJob::of("book").backoff(MOMENT, MOMENT), CallOptions::new().fail_when_exhausted(true)).await;
         Ok(json!({ "failed": booked.is_err() }))
     }));
@@ -129,7 +126,7 @@ async fn changed_code(broker: &Broker) {
     let (client, trace) = (broker.client(), Trace::default());
     let worker = |version: &'static str| {
         let trace = trace.clone();
-        strict(&client).handle("bill", move |job| bill(job, version, trace.clone()))
+        replaying(&client).handle("bill", move |job| bill(job, version, trace.clone()))
     };
     start(worker("first"));
     let key = client.enqueue(NewJob::of("bill").id("ann")).await.unwrap().key;
@@ -140,7 +137,7 @@ async fn changed_code(broker: &Broker) {
         assert_eq!((report.checked, report.departures), (1, vec![]), "{version}");
     }
     let changes = [
-        ("added", "the step 'fee'"),
+        ("added", "receive:go"),
         ("inputs", "inputs have changed"),
         ("throws", "asked to"),
         ("no-undo", "with an undo"),
@@ -155,12 +152,11 @@ async fn changed_code(broker: &Broker) {
 
 /// A message goes through a fan-out, a restart and an enqueued job, and is never plain on the wire.
 #[cfg(feature = "codec")]
-pub async fn sealed(broker: &str, edition: Option<millrace::Edition>) {
+pub async fn sealed(broker: &str) {
     use super::codec::{IBAN, record};
     use millrace::codec::{Codec, FolderKeys};
 
-    let (child, parent) = if edition.is_some() { ("edition-echo", "edition-run") } else { ("sealed-echo", "sealed-run") };
-    let child = JobDefinition::<Value, Value>::new(child);
+    let (child, parent) = (JobDefinition::<Value, Value>::new("sealed-echo"), "sealed-run");
     let (listener, sent) = (tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap(), Trace::default());
     let address = listener.local_addr().unwrap();
     tokio::spawn(record(listener, broker.to_owned(), sent.clone()));
@@ -168,17 +164,14 @@ pub async fn sealed(broker: &str, edition: Option<millrace::Edition>) {
     std::fs::create_dir(&folder).unwrap();
     let codec = Codec::new().encrypt(FolderKeys::new(&folder), "customerId", ["iban"]).seal_texts();
     let client = Client::builder().address(format!("grpc://{address}")).auth(millrace::Auth::none()).codec(codec).build().unwrap();
-    start(edition.into_iter().fold(strict(&client), Worker::edition).handle_job(child, echo).handle(
-        parent,
-        move |job: Job<Value>| async move {
-            job.step_with_undo(keyed("hold", "Lovelace"), Tries::new(1), |_| async { Ok(()) }, |(), _| async { Ok(()) }).await?;
-            if job.variables["iban"].is_string() {
-                return Ok(json!({ "key": job.enqueue("last", child.job(&job.variables)).await?.key }));
-            }
-            let inputs = job.receive::<Value>(["account"], None).await?.map(|mail| mail.data);
-            job.restart(job.call_all("all", child, inputs, CallOptions::new()).await.remove(0)?).await
-        },
-    ));
+    start(replaying(&client).handle_job(child, echo).handle(parent, move |job: Job<Value>| async move {
+        job.step_with_undo(keyed("hold", "Lovelace"), Tries::new(1), |_| async { Ok(()) }, |(), _| async { Ok(()) }).await?;
+        if job.variables["iban"].is_string() {
+            return Ok(json!({ "key": job.enqueue("last", child.job(&job.variables)).await?.key }));
+        }
+        let inputs = job.receive::<Value>(["account"], None).await?.map(|mail| mail.data);
+        job.restart(job.call_all("all", child, inputs, CallOptions::new()).await.remove(0)?).await
+    }));
     let secret = json!({ "customerId": 7, "iban": IBAN });
     let job = NewJob::of(parent).id("one").variables(&json!({ "customerId": 7 }));
     let result = client.result_of(&client.send_or_enqueue(job, "account", &secret).await.unwrap(), WAIT_MAX).await.unwrap();

@@ -4,7 +4,7 @@ use std::future::pending;
 use std::time::Duration;
 
 use millrace::testing::Broker;
-use millrace::{Client, Job, Message, NewJob, Signal, Task, Wait, Worker};
+use millrace::{Client, Job, Message, NewJob, Signal, Task, Wait, Worker, keyed};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::time::sleep;
@@ -41,8 +41,8 @@ async fn replay(client: &Client) {
         let _guard = Guard(trace.clone(), job.signal.clone());
         let account = job.step("create", |_| async { Ok(Account { secret: 7 }) }).await?;
         trace.add(format!("secret {}", account.secret));
-        for _ in 0..2 {
-            job.step("page", |step| async { trace.ran(&{ step.id }.replace(&job.id(), "job")).await }).await?;
+        for page in 1..=2 {
+            job.step(keyed("page", page), |step| async { trace.ran(&{ step.id }.replace(&job.id(), "job")).await }).await?;
         }
         let paid: Option<Value> = job.wait_for("paid", Wait::key("replay")).await;
         Ok(json!({ "message": paid, "attempt": job.attempt() }))
@@ -51,7 +51,7 @@ async fn replay(client: &Client) {
     case.parked().await;
     case.publish("paid").await;
     assert_eq!(case.result().await, json!({ "message": { "paid": 5 }, "attempt": 1 }));
-    assert_eq!(case.trace.all(), ["secret 0", "job:page:1", "job:page:2", "dropped Some(Parked)", "secret 0", "dropped None"]);
+    assert_eq!(case.trace.all(), ["secret 0", "job:page[1]:1", "job:page[2]:1", "dropped Some(Parked)", "secret 0", "dropped None"]);
 }
 
 /// The job is not parked while a branch runs a step, or awaits something else.
@@ -95,7 +95,7 @@ async fn idle_handler_lends_its_slot(client: &Client) {
         HAS_RUN.notify_one();
         Ok(())
     };
-    start(Worker::new(client.clone()).strict_steps().max(1).handle("lender", lender).handle("borrower", borrower));
+    start(Worker::new(client.clone()).max(1).handle("lender", lender).handle("borrower", borrower));
     let run = client.enqueue(NewJob::of("lender")).await.unwrap();
     until(|| !trace.all().is_empty()).await;
     client.enqueue(NewJob::of("borrower")).await.unwrap();

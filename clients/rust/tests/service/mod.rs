@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use millrace::api::{ListRunsRequest, RetryRunRequest, Run, RunFilter, RunRef, RunState};
 use millrace::testing::Broker;
-use millrace::{CircuitBreaker, Client, IfExists, Job, JobDefinition, JobError, NewJob, OnExhausted, ResultError, Source, Task, Worker};
+use millrace::{CircuitBreaker, Client, IfExists, Job, JobDefinition, JobError, NewJob, ResultError, Source, Task, Worker};
 use opentelemetry::metrics::MeterProvider;
 use opentelemetry_sdk::error::OTelSdkResult;
 use opentelemetry_sdk::metrics::data::ResourceMetrics;
@@ -23,8 +23,7 @@ use crate::common::{WAIT_MAX, nothing, start, until};
 
 const DAY: Duration = Duration::from_secs(86_400);
 const MOMENT: Duration = Duration::from_millis(1);
-const CHARGE: JobDefinition<Invoice, u64> =
-    JobDefinition::new("charge").attempts(2).backoff(MOMENT, MOMENT).on_exhausted(OnExhausted::Fail);
+const CHARGE: JobDefinition<Invoice, u64> = JobDefinition::new("charge").attempts(2).backoff(MOMENT, MOMENT);
 
 static BANK_IS_UP: AtomicBool = AtomicBool::new(false);
 
@@ -57,6 +56,7 @@ fn debit(cents: u64) -> Result<u64> {
 
 async fn charge(job: Job<Invoice>) -> Result<u64> {
     ensure!(job.run.as_ref().is_some_and(|run| run.tags == ["org:7"] && run.attempts == 2));
+    ensure!(job.attempt() > 1 || BANK_IS_UP.load(Ordering::SeqCst), "the first attempt fails outside of steps");
     Ok(job.step("debit", |_| async { Ok(debit(job.variables.cents).context("no debit")?) }).await?)
 }
 

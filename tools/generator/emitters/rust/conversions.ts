@@ -7,21 +7,12 @@ import { block, identifier, isOption, wireType } from './syntax.ts';
 const PLAIN_KEY = /^(id|name|signal_name|correlation_key|message_id|business_id|error_code|tags|values|sequence|queue)$/;
 
 export function conversions({ enums, messages }: Model): string[] {
-  // Within the messages of millrace.v1, those of the gateway have their released types.
-  const embedded = new Set(messages.filter(({ wire }) => wire.package === 'millrace.v1').flatMap(descendantsOf));
-  const ofMessage = (message: Message) => {
-    const forms = embedded.has(message) && message.wire.package !== 'millrace.v1' ? [false, true] : [false];
-    return [
-      ...(message.isSent ? forms.flatMap((isReleased) => intoWire(message, isReleased)) : []),
-      ...(message.isReceived ? forms.flatMap((isReleased) => fromWire(message, isReleased)) : []),
-      ...visitOf(message),
-    ];
-  };
+  const ofMessage = (message: Message) => [
+    ...(message.isSent ? intoWire(message) : []),
+    ...(message.isReceived ? fromWire(message) : []),
+    ...visitOf(message),
+  ];
   return [...enums.flatMap(ofEnum), ...messages.flatMap(ofMessage)];
-}
-
-function descendantsOf({ fields }: Message): Message[] {
-  return fields.flatMap(({ type }) => (type.kind === 'message' ? [type.message, ...descendantsOf(type.message)] : []));
 }
 
 function implOf(trait: string, name: string, method: string, body: readonly string[]): string[] {
@@ -41,15 +32,35 @@ function isSameOnWire({ type }: Field): boolean {
   return type.kind === 'scalar' || type.kind === 'key';
 }
 
-function variantOf({ wire }: Message, { oneof = '', wireName }: Field, isReleased: boolean): string {
-  return `${wireType({ ...wire, path: [...wire.path, oneof] }, isReleased)}::${pascal(wireName)}`;
+function variantOf({ wire }: Message, { oneof = '', wireName }: Field): string {
+  return `${wireType({ ...wire, path: [...wire.path, oneof] })}::${pascal(wireName)}`;
 }
 
-function intoWire(message: Message, isReleased: boolean): string[] {
-  const type = wireType(message.wire, isReleased);
+/** The value that a field with presence gets if it is left out. */
+function optionalDefaultOf({ hasPresence, defaultsToTrue, defaultNumber }: Field): boolean | number | undefined {
+  return hasPresence ? defaultsToTrue || defaultNumber : undefined;
+}
+
+function hasDefaults({ type }: Field): boolean {
+  return type.kind === 'message' && type.message.fields.some((field) => optionalDefaultOf(field) !== undefined);
+}
+
+/** Statements that give each absent message with defaults an empty one. `nameOf` names a field in `holder`. */
+function fillsOf({ fields }: Message, holder: string, nameOf: (field: Field) => string): string[] {
+  return fields.filter(hasDefaults).flatMap((field) => {
+    const fill = `${holder}.${identifier(nameOf(field))}.get_or_insert_default();`;
+    const sibling = fields.find(({ name }) => name === field.sentEmptyWith);
+    if (sibling) return block(`if !${holder}.${identifier(nameOf(sibling))}.is_empty()`, [fill]);
+    return field.isSentEmpty ? [fill] : [];
+  });
+}
+
+function intoWire(message: Message): string[] {
+  const type = wireType(message.wire);
   const sent = (field: Field) => {
     const zero = field.type.kind === 'time' ? 'std::time::UNIX_EPOCH' : '0';
     const own = `self.${identifier(field.name)}${isOption(field, message) && !field.hasPresence ? `.unwrap_or(${zero})` : ''}`;
+    if (optionalDefaultOf(field) !== undefined) return `${own}.or(Some(${optionalDefaultOf(field)}))`;
     if (field.defaultNumber) return `if ${own} == 0 { ${field.defaultNumber} } else { ${own} }`;
     const value = isSameOnWire(field) ? own : `${own}.into_wire()?`;
     return field.hasPresence && field.isRequired ? `Some(${value})` : value;
@@ -57,28 +68,28 @@ function intoWire(message: Message, isReleased: boolean): string[] {
   const plain = message.fields.filter(({ oneof }) => oneof === undefined).map((field) => `${identifier(field.wireName)}: ${sent(field)},`);
   const oneofs = [...new Set(message.fields.flatMap(({ oneof }) => oneof ?? []))].map((oneof) => {
     const members = message.fields.filter((field) => field.oneof === oneof);
-    const values = members.map((field) => `Option::map(${sent(field)}, ${variantOf(message, field, isReleased)})`);
+    const values = members.map((field) => `Option::map(${sent(field)}, ${variantOf(message, field)})`);
     return `${identifier(oneof)}: one_of("${members.map(({ name }) => name).join(', ')}", [${values.join(', ')}])?,`;
   });
-  const body = block(`Ok(${type}`, [...plain, ...oneofs, '..Default::default()'], ')');
-  return implOf(`IntoWire<${type}>`, message.name, `into_wire(self) -> Result<${type}, Error>`, body);
+  const fills = fillsOf(message, 'self', ({ name }) => name);
+  const body = [...fills, ...block(`Ok(${type}`, [...plain, ...oneofs, '..Default::default()'], ')')];
+  return implOf(`IntoWire<${type}>`, message.name, `into_wire(${fills.length > 0 ? 'mut ' : ''}self) -> Result<${type}, Error>`, body);
 }
 
-function fromWire(message: Message, isReleased: boolean): string[] {
-  const type = wireType(message.wire, isReleased);
+function fromWire(message: Message): string[] {
+  const type = wireType(message.wire);
   const values = message.fields.map((field) => {
     let value = `wire.${identifier(field.oneof ?? field.wireName)}`;
-    if (field.oneof) value = `match &${value} { Some(${variantOf(message, field, isReleased)}(one)) => Some(one.clone()), _ => None }`;
+    if (field.oneof) value = `match &${value} { Some(${variantOf(message, field)}(one)) => Some(one.clone()), _ => None }`;
     if (field.hasPresence && field.isRequired) value = `${value}.unwrap_or_default()`;
+    // Absent on the wire means false or 0, and must not become the default when the message is sent again.
+    if (optionalDefaultOf(field) !== undefined) value = `Some(${value}.unwrap_or_default())`;
     if (!field.hasPresence && isOption(field, message)) value = `Some(${value}).filter(|number| *number != 0)`;
     return `${identifier(field.name)}: ${isSameOnWire(field) ? value : `FromWire::from_wire(${value})`},`;
   });
-  return implOf(
-    `FromWire<${type}>`,
-    message.name,
-    `from_wire(${values.length > 0 ? 'wire' : '_'}: ${type}) -> Self`,
-    block('Self', values),
-  );
+  const fills = fillsOf(message, 'wire', ({ wireName }) => wireName);
+  const parameter = `${fills.length > 0 ? 'mut ' : ''}${values.length > 0 ? 'wire' : '_'}: ${type}`;
+  return implOf(`FromWire<${type}>`, message.name, `from_wire(${parameter}) -> Self`, [...fills, ...block('Self', values)]);
 }
 
 function visitOf(message: Message): string[] {
@@ -97,7 +108,7 @@ function visitsOf(message: Message): string[] {
     const isKey = message.isSent && type.kind === 'scalar' && type.scalar === 'string' && PLAIN_KEY.test(field.name);
     const hasParts = type.kind === 'message' && visitsOf(type.message).length > 0;
     if (hasParts && field.isList) return [`parts.items(&mut ${own});`];
-    if (field.isSentEmpty) return [`parts.filter(&mut ${own});`];
+    if (field.isSentEmpty && hasParts) return [`parts.filter(&mut ${own});`];
     return isKey || hasParts || type.kind === 'variables' ? [`${own}.visit(parts);`] : [];
   });
 }

@@ -50,7 +50,7 @@ export function isOption(field: Field, owner: Message): boolean {
   return field.hasPresence || field.zeroIsAbsent || (field.type.kind === 'time' && owner.isSent);
 }
 
-export function wireType(wire: WireName, isReleased = false): string {
+export function wireType(wire: WireName): string {
   const path = wire.path.map((name, index) => (index === wire.path.length - 1 ? pascal(name) : identifier(name)));
-  return ['contract', ...wire.package.split('.'), ...(isReleased ? [] : ['latest']), ...path].join('::');
+  return ['contract', ...wire.package.split('.'), ...path].join('::');
 }

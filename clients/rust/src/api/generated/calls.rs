@@ -393,9 +393,10 @@ impl<'a> Api<'a> {
     /// Enqueues a job. The first job of a type deploys its process, which needs no permission to deploy.
     ///
     /// Errors: INVALID_ARGUMENT for a type or an option that is not valid; FAILED_PRECONDITION when a
-    /// deployed process has the id of the generated one, at the limit of types or ids, and below feature
-    /// level 3. A request id binds a job without an id to one partition. If every try has ended with the
-    /// reason NOT_WRITTEN, the next one may have a new request id, and so reach another partition.
+    /// deployed process has the id of the generated one, at the limit of types or ids, and when the type
+    /// fills the limit of failed runs. A request id binds a job without an id to one partition. If every
+    /// try has ended with the reason NOT_WRITTEN, the next one may have a new request id, and so reach
+    /// another partition.
     pub async fn enqueue_job(self, mut request: EnqueueJobRequest) -> Result<EnqueueJobResponse, Error> {
         let rpc = rpcs::ENQUEUE_JOB.with_id(&mut request.request_id);
         self.send(rpc, request).await
@@ -415,8 +416,7 @@ impl<'a> Api<'a> {
     /// operate its process; that of another instance, the permission to read.
     ///
     /// Errors: NOT_FOUND when the history has no such instance; UNIMPLEMENTED when the broker keeps no
-    /// history; FAILED_PRECONDITION when the history has missed the end, and for a running instance below
-    /// feature level 3.
+    /// history; FAILED_PRECONDITION when the history has missed the end.
     pub async fn get_result(self, request: GetResultRequest) -> Result<GetResultResponse, Error> {
         let rpc = rpcs::GET_RESULT.waiting_or(request.wait, 15000);
         self.send(rpc, request).await
@@ -455,8 +455,7 @@ impl<'a> Api<'a> {
         self.send(rpc, request).await
     }
 
-    /// Adds output to the run or process instance of a job. A repeated call adds nothing. From feature
-    /// level 5.
+    /// Adds output to the run or process instance of a job. A repeated call adds nothing.
     ///
     /// Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
     /// INVALID_ARGUMENT without a lease token, or past a limit.
@@ -561,8 +560,7 @@ impl<'a> Api<'a> {
         self.send(rpc, request).await
     }
 
-    /// Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
-    /// own so that an older gateway refuses it.
+    /// Does RetryRun with a new input, or only from given states.
     ///
     /// Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
     /// run is waiting, running, sleeping or being undone.
@@ -572,7 +570,7 @@ impl<'a> Api<'a> {
     }
 
     /// Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
-    /// stays taken as long as it would have. From feature level 5.
+    /// stays taken as long as it would have.
     ///
     /// Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
     pub async fn delete_run(self, request: DeleteRunRequest) -> Result<DeleteRunResponse, Error> {
@@ -604,7 +602,7 @@ impl<'a> Api<'a> {
     ///
     /// Errors: INVALID_ARGUMENT for a filter without a condition.
     pub async fn cancel_runs(self, request: CancelRunsRequest) -> Result<CancelRunsResponse, Error> {
-        self.check_list(request.filter.empty_list(), true)?;
+        Self::check_list(request.filter.empty_list())?;
         let rpc = rpcs::CANCEL_RUNS;
         self.send(rpc, request).await
     }
@@ -624,7 +622,7 @@ impl<'a> Api<'a> {
 
     /// Retries one page of the runs that match, the oldest first. Repeat it until there is no next page.
     pub async fn retry_runs(self, request: RetryRunsRequest) -> Result<RetryRunsResponse, Error> {
-        self.check_list(request.filter.as_ref().and_then(RunFilter::empty_list), true)?;
+        Self::check_list(request.filter.as_ref().and_then(RunFilter::empty_list))?;
         let rpc = rpcs::RETRY_RUNS;
         self.send(rpc, request).await
     }
@@ -643,11 +641,11 @@ impl<'a> Api<'a> {
     }
 
     /// Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
-    /// next page. From feature level 5.
+    /// next page.
     ///
     /// Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
     pub async fn delete_runs(self, request: DeleteRunsRequest) -> Result<DeleteRunsResponse, Error> {
-        self.check_list(request.filter.empty_list(), false)?;
+        Self::check_list(request.filter.empty_list())?;
         let rpc = rpcs::DELETE_RUNS;
         self.send(rpc, request).await
     }
@@ -1192,7 +1190,7 @@ impl<'a> Api<'a> {
 
     /// Streams the output, the state and the progress of a run, and ends with the run. Each output comes
     /// once and in order. Of states and progress the present ones come, so a short one can be left out. A
-    /// key may also be that of a process instance. It needs the permission to read. From feature level 5.
+    /// key may also be that of a process instance. It needs the permission to read.
     ///
     /// Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
     ///
@@ -1203,7 +1201,7 @@ impl<'a> Api<'a> {
     }
 
     /// Streams the matching runs that have not ended, and then each one whose state, attempt or progress
-    /// changes. A short state can be left out. It needs the permission to read. From feature level 5.
+    /// changes. A short state can be left out. It needs the permission to read.
     ///
     /// It reconnects, and continues where it was.
     pub fn watch_runs(self, request: WatchRunsRequest) -> Items<'a, RunChange> {

@@ -648,9 +648,9 @@ impl FromWire<i32> for RunEventKind {
     }
 }
 
-impl IntoWire<contract::gateway_protocol::latest::CancelProcessInstanceRequest> for CancelProcessInstanceRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::CancelProcessInstanceRequest, Error> {
-        Ok(contract::gateway_protocol::latest::CancelProcessInstanceRequest {
+impl IntoWire<contract::gateway_protocol::CancelProcessInstanceRequest> for CancelProcessInstanceRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::CancelProcessInstanceRequest, Error> {
+        Ok(contract::gateway_protocol::CancelProcessInstanceRequest {
             process_instance_key: self.process_instance_key,
             operation_reference: self.operation_reference,
             ..Default::default()
@@ -660,23 +660,14 @@ impl IntoWire<contract::gateway_protocol::latest::CancelProcessInstanceRequest> 
 
 impl Visit for CancelProcessInstanceRequest {}
 
-impl FromWire<contract::gateway_protocol::latest::CancelProcessInstanceResponse> for CancelProcessInstanceResponse {
-    fn from_wire(_: contract::gateway_protocol::latest::CancelProcessInstanceResponse) -> Self {
+impl FromWire<contract::gateway_protocol::CancelProcessInstanceResponse> for CancelProcessInstanceResponse {
+    fn from_wire(_: contract::gateway_protocol::CancelProcessInstanceResponse) -> Self {
         Self {
         }
     }
 }
 
 impl Visit for CancelProcessInstanceResponse {}
-
-impl IntoWire<contract::gateway_protocol::latest::StringList> for StringList {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::StringList, Error> {
-        Ok(contract::gateway_protocol::latest::StringList {
-            values: self.values,
-            ..Default::default()
-        })
-    }
-}
 
 impl IntoWire<contract::gateway_protocol::StringList> for StringList {
     fn into_wire(self) -> Result<contract::gateway_protocol::StringList, Error> {
@@ -690,20 +681,6 @@ impl IntoWire<contract::gateway_protocol::StringList> for StringList {
 impl Visit for StringList {
     fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
         self.values.visit(parts);
-    }
-}
-
-impl IntoWire<contract::gateway_protocol::latest::JobResultCorrections> for JobResultCorrections {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::JobResultCorrections, Error> {
-        Ok(contract::gateway_protocol::latest::JobResultCorrections {
-            assignee: self.assignee,
-            due_date: self.due_date,
-            follow_up_date: self.follow_up_date,
-            candidate_users: self.candidate_users.into_wire()?,
-            candidate_groups: self.candidate_groups.into_wire()?,
-            priority: self.priority,
-            ..Default::default()
-        })
     }
 }
 
@@ -728,9 +705,9 @@ impl Visit for JobResultCorrections {
     }
 }
 
-impl IntoWire<contract::gateway_protocol::latest::JobResultActivateElement> for JobResultActivateElement {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::JobResultActivateElement, Error> {
-        Ok(contract::gateway_protocol::latest::JobResultActivateElement {
+impl IntoWire<contract::gateway_protocol::JobResultActivateElement> for JobResultActivateElement {
+    fn into_wire(self) -> Result<contract::gateway_protocol::JobResultActivateElement, Error> {
+        Ok(contract::gateway_protocol::JobResultActivateElement {
             element_id: self.element_id,
             variables: self.variables.into_wire()?,
             ..Default::default()
@@ -744,9 +721,9 @@ impl Visit for JobResultActivateElement {
     }
 }
 
-impl IntoWire<contract::gateway_protocol::latest::JobResult> for JobResult {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::JobResult, Error> {
-        Ok(contract::gateway_protocol::latest::JobResult {
+impl IntoWire<contract::gateway_protocol::JobResult> for JobResult {
+    fn into_wire(self) -> Result<contract::gateway_protocol::JobResult, Error> {
+        Ok(contract::gateway_protocol::JobResult {
             denied: self.denied,
             corrections: self.corrections.into_wire()?,
             denied_reason: self.denied_reason,
@@ -766,9 +743,9 @@ impl Visit for JobResult {
     }
 }
 
-impl IntoWire<contract::gateway_protocol::latest::CompleteJobRequest> for CompleteJobRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::CompleteJobRequest, Error> {
-        Ok(contract::gateway_protocol::latest::CompleteJobRequest {
+impl IntoWire<contract::gateway_protocol::CompleteJobRequest> for CompleteJobRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::CompleteJobRequest, Error> {
+        Ok(contract::gateway_protocol::CompleteJobRequest {
             job_key: self.job_key,
             variables: self.variables.into_wire()?,
             result: self.result.into_wire()?,
@@ -785,23 +762,14 @@ impl Visit for CompleteJobRequest {
     }
 }
 
-impl FromWire<contract::gateway_protocol::latest::CompleteJobResponse> for CompleteJobResponse {
-    fn from_wire(_: contract::gateway_protocol::latest::CompleteJobResponse) -> Self {
+impl FromWire<contract::gateway_protocol::CompleteJobResponse> for CompleteJobResponse {
+    fn from_wire(_: contract::gateway_protocol::CompleteJobResponse) -> Self {
         Self {
         }
     }
 }
 
 impl Visit for CompleteJobResponse {}
-
-impl IntoWire<contract::gateway_protocol::latest::ProcessInstanceCreationStartInstruction> for ProcessInstanceCreationStartInstruction {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::ProcessInstanceCreationStartInstruction, Error> {
-        Ok(contract::gateway_protocol::latest::ProcessInstanceCreationStartInstruction {
-            element_id: self.element_id,
-            ..Default::default()
-        })
-    }
-}
 
 impl IntoWire<contract::gateway_protocol::ProcessInstanceCreationStartInstruction> for ProcessInstanceCreationStartInstruction {
     fn into_wire(self) -> Result<contract::gateway_protocol::ProcessInstanceCreationStartInstruction, Error> {
@@ -814,15 +782,6 @@ impl IntoWire<contract::gateway_protocol::ProcessInstanceCreationStartInstructio
 
 impl Visit for ProcessInstanceCreationStartInstruction {}
 
-impl IntoWire<contract::gateway_protocol::latest::TerminateProcessInstanceInstruction> for TerminateProcessInstanceInstruction {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::TerminateProcessInstanceInstruction, Error> {
-        Ok(contract::gateway_protocol::latest::TerminateProcessInstanceInstruction {
-            after_element_id: self.after_element_id,
-            ..Default::default()
-        })
-    }
-}
-
 impl IntoWire<contract::gateway_protocol::TerminateProcessInstanceInstruction> for TerminateProcessInstanceInstruction {
     fn into_wire(self) -> Result<contract::gateway_protocol::TerminateProcessInstanceInstruction, Error> {
         Ok(contract::gateway_protocol::TerminateProcessInstanceInstruction {
@@ -834,15 +793,6 @@ impl IntoWire<contract::gateway_protocol::TerminateProcessInstanceInstruction> f
 
 impl Visit for TerminateProcessInstanceInstruction {}
 
-impl IntoWire<contract::gateway_protocol::latest::ProcessInstanceCreationRuntimeInstruction> for ProcessInstanceCreationRuntimeInstruction {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::ProcessInstanceCreationRuntimeInstruction, Error> {
-        Ok(contract::gateway_protocol::latest::ProcessInstanceCreationRuntimeInstruction {
-            instruction: one_of("terminate", [Option::map(self.terminate.into_wire()?, contract::gateway_protocol::latest::process_instance_creation_runtime_instruction::Instruction::Terminate)])?,
-            ..Default::default()
-        })
-    }
-}
-
 impl IntoWire<contract::gateway_protocol::ProcessInstanceCreationRuntimeInstruction> for ProcessInstanceCreationRuntimeInstruction {
     fn into_wire(self) -> Result<contract::gateway_protocol::ProcessInstanceCreationRuntimeInstruction, Error> {
         Ok(contract::gateway_protocol::ProcessInstanceCreationRuntimeInstruction {
@@ -853,24 +803,6 @@ impl IntoWire<contract::gateway_protocol::ProcessInstanceCreationRuntimeInstruct
 }
 
 impl Visit for ProcessInstanceCreationRuntimeInstruction {}
-
-impl IntoWire<contract::gateway_protocol::latest::CreateProcessInstanceRequest> for CreateProcessInstanceRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::CreateProcessInstanceRequest, Error> {
-        Ok(contract::gateway_protocol::latest::CreateProcessInstanceRequest {
-            process_definition_key: self.process_definition_key,
-            bpmn_process_id: self.bpmn_process_id,
-            version: if self.version == 0 { -1 } else { self.version },
-            variables: self.variables.into_wire()?,
-            start_instructions: self.start_instructions.into_wire()?,
-            tenant_id: self.tenant_id,
-            operation_reference: self.operation_reference,
-            runtime_instructions: self.runtime_instructions.into_wire()?,
-            tags: self.tags,
-            business_id: self.business_id,
-            ..Default::default()
-        })
-    }
-}
 
 impl IntoWire<contract::gateway_protocol::CreateProcessInstanceRequest> for CreateProcessInstanceRequest {
     fn into_wire(self) -> Result<contract::gateway_protocol::CreateProcessInstanceRequest, Error> {
@@ -899,8 +831,8 @@ impl Visit for CreateProcessInstanceRequest {
     }
 }
 
-impl FromWire<contract::gateway_protocol::latest::CreateProcessInstanceResponse> for CreateProcessInstanceResponse {
-    fn from_wire(wire: contract::gateway_protocol::latest::CreateProcessInstanceResponse) -> Self {
+impl FromWire<contract::gateway_protocol::CreateProcessInstanceResponse> for CreateProcessInstanceResponse {
+    fn from_wire(wire: contract::gateway_protocol::CreateProcessInstanceResponse) -> Self {
         Self {
             process_definition_key: wire.process_definition_key,
             bpmn_process_id: wire.bpmn_process_id,
@@ -915,9 +847,9 @@ impl FromWire<contract::gateway_protocol::latest::CreateProcessInstanceResponse>
 
 impl Visit for CreateProcessInstanceResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::CreateProcessInstanceWithResultRequest> for CreateProcessInstanceWithResultRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::CreateProcessInstanceWithResultRequest, Error> {
-        Ok(contract::gateway_protocol::latest::CreateProcessInstanceWithResultRequest {
+impl IntoWire<contract::gateway_protocol::CreateProcessInstanceWithResultRequest> for CreateProcessInstanceWithResultRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::CreateProcessInstanceWithResultRequest, Error> {
+        Ok(contract::gateway_protocol::CreateProcessInstanceWithResultRequest {
             request: Some(self.request.into_wire()?),
             request_timeout: self.request_timeout.into_wire()?,
             fetch_variables: self.fetch_variables,
@@ -932,8 +864,8 @@ impl Visit for CreateProcessInstanceWithResultRequest {
     }
 }
 
-impl FromWire<contract::gateway_protocol::latest::CreateProcessInstanceWithResultResponse> for CreateProcessInstanceWithResultResponse {
-    fn from_wire(wire: contract::gateway_protocol::latest::CreateProcessInstanceWithResultResponse) -> Self {
+impl FromWire<contract::gateway_protocol::CreateProcessInstanceWithResultResponse> for CreateProcessInstanceWithResultResponse {
+    fn from_wire(wire: contract::gateway_protocol::CreateProcessInstanceWithResultResponse) -> Self {
         Self {
             process_definition_key: wire.process_definition_key,
             bpmn_process_id: wire.bpmn_process_id,
@@ -953,9 +885,9 @@ impl Visit for CreateProcessInstanceWithResultResponse {
     }
 }
 
-impl IntoWire<contract::gateway_protocol::latest::EvaluateDecisionRequest> for EvaluateDecisionRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::EvaluateDecisionRequest, Error> {
-        Ok(contract::gateway_protocol::latest::EvaluateDecisionRequest {
+impl IntoWire<contract::gateway_protocol::EvaluateDecisionRequest> for EvaluateDecisionRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::EvaluateDecisionRequest, Error> {
+        Ok(contract::gateway_protocol::EvaluateDecisionRequest {
             decision_key: self.decision_key,
             decision_id: self.decision_id,
             variables: self.variables.into_wire()?,
@@ -971,8 +903,8 @@ impl Visit for EvaluateDecisionRequest {
     }
 }
 
-impl FromWire<contract::gateway_protocol::latest::EvaluatedDecisionOutput> for EvaluatedDecisionOutput {
-    fn from_wire(wire: contract::gateway_protocol::latest::EvaluatedDecisionOutput) -> Self {
+impl FromWire<contract::gateway_protocol::EvaluatedDecisionOutput> for EvaluatedDecisionOutput {
+    fn from_wire(wire: contract::gateway_protocol::EvaluatedDecisionOutput) -> Self {
         Self {
             output_id: wire.output_id,
             output_name: wire.output_name,
@@ -983,8 +915,8 @@ impl FromWire<contract::gateway_protocol::latest::EvaluatedDecisionOutput> for E
 
 impl Visit for EvaluatedDecisionOutput {}
 
-impl FromWire<contract::gateway_protocol::latest::MatchedDecisionRule> for MatchedDecisionRule {
-    fn from_wire(wire: contract::gateway_protocol::latest::MatchedDecisionRule) -> Self {
+impl FromWire<contract::gateway_protocol::MatchedDecisionRule> for MatchedDecisionRule {
+    fn from_wire(wire: contract::gateway_protocol::MatchedDecisionRule) -> Self {
         Self {
             rule_id: wire.rule_id,
             rule_index: wire.rule_index,
@@ -995,8 +927,8 @@ impl FromWire<contract::gateway_protocol::latest::MatchedDecisionRule> for Match
 
 impl Visit for MatchedDecisionRule {}
 
-impl FromWire<contract::gateway_protocol::latest::EvaluatedDecisionInput> for EvaluatedDecisionInput {
-    fn from_wire(wire: contract::gateway_protocol::latest::EvaluatedDecisionInput) -> Self {
+impl FromWire<contract::gateway_protocol::EvaluatedDecisionInput> for EvaluatedDecisionInput {
+    fn from_wire(wire: contract::gateway_protocol::EvaluatedDecisionInput) -> Self {
         Self {
             input_id: wire.input_id,
             input_name: wire.input_name,
@@ -1007,8 +939,8 @@ impl FromWire<contract::gateway_protocol::latest::EvaluatedDecisionInput> for Ev
 
 impl Visit for EvaluatedDecisionInput {}
 
-impl FromWire<contract::gateway_protocol::latest::EvaluatedDecision> for EvaluatedDecision {
-    fn from_wire(wire: contract::gateway_protocol::latest::EvaluatedDecision) -> Self {
+impl FromWire<contract::gateway_protocol::EvaluatedDecision> for EvaluatedDecision {
+    fn from_wire(wire: contract::gateway_protocol::EvaluatedDecision) -> Self {
         Self {
             decision_key: wire.decision_key,
             decision_id: wire.decision_id,
@@ -1026,8 +958,8 @@ impl FromWire<contract::gateway_protocol::latest::EvaluatedDecision> for Evaluat
 
 impl Visit for EvaluatedDecision {}
 
-impl FromWire<contract::gateway_protocol::latest::EvaluateDecisionResponse> for EvaluateDecisionResponse {
-    fn from_wire(wire: contract::gateway_protocol::latest::EvaluateDecisionResponse) -> Self {
+impl FromWire<contract::gateway_protocol::EvaluateDecisionResponse> for EvaluateDecisionResponse {
+    fn from_wire(wire: contract::gateway_protocol::EvaluateDecisionResponse) -> Self {
         Self {
             decision_key: wire.decision_key,
             decision_id: wire.decision_id,
@@ -1047,17 +979,6 @@ impl FromWire<contract::gateway_protocol::latest::EvaluateDecisionResponse> for 
 
 impl Visit for EvaluateDecisionResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::EvaluateConditionalRequest> for EvaluateConditionalRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::EvaluateConditionalRequest, Error> {
-        Ok(contract::gateway_protocol::latest::EvaluateConditionalRequest {
-            tenant_id: self.tenant_id,
-            process_definition_key: self.process_definition_key,
-            variables: self.variables.into_wire()?,
-            ..Default::default()
-        })
-    }
-}
-
 impl IntoWire<contract::gateway_protocol::EvaluateConditionalRequest> for EvaluateConditionalRequest {
     fn into_wire(self) -> Result<contract::gateway_protocol::EvaluateConditionalRequest, Error> {
         Ok(contract::gateway_protocol::EvaluateConditionalRequest {
@@ -1076,15 +997,6 @@ impl Visit for EvaluateConditionalRequest {
     }
 }
 
-impl FromWire<contract::gateway_protocol::latest::ProcessInstanceReference> for ProcessInstanceReference {
-    fn from_wire(wire: contract::gateway_protocol::latest::ProcessInstanceReference) -> Self {
-        Self {
-            process_definition_key: wire.process_definition_key,
-            process_instance_key: wire.process_instance_key,
-        }
-    }
-}
-
 impl FromWire<contract::gateway_protocol::ProcessInstanceReference> for ProcessInstanceReference {
     fn from_wire(wire: contract::gateway_protocol::ProcessInstanceReference) -> Self {
         Self {
@@ -1096,8 +1008,8 @@ impl FromWire<contract::gateway_protocol::ProcessInstanceReference> for ProcessI
 
 impl Visit for ProcessInstanceReference {}
 
-impl FromWire<contract::gateway_protocol::latest::EvaluateConditionalResponse> for EvaluateConditionalResponse {
-    fn from_wire(wire: contract::gateway_protocol::latest::EvaluateConditionalResponse) -> Self {
+impl FromWire<contract::gateway_protocol::EvaluateConditionalResponse> for EvaluateConditionalResponse {
+    fn from_wire(wire: contract::gateway_protocol::EvaluateConditionalResponse) -> Self {
         Self {
             process_instances: FromWire::from_wire(wire.process_instances),
             conditional_evaluation_key: wire.conditional_evaluation_key,
@@ -1108,9 +1020,9 @@ impl FromWire<contract::gateway_protocol::latest::EvaluateConditionalResponse> f
 
 impl Visit for EvaluateConditionalResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::Resource> for Resource {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::Resource, Error> {
-        Ok(contract::gateway_protocol::latest::Resource {
+impl IntoWire<contract::gateway_protocol::Resource> for Resource {
+    fn into_wire(self) -> Result<contract::gateway_protocol::Resource, Error> {
+        Ok(contract::gateway_protocol::Resource {
             name: self.name,
             content: self.content,
             ..Default::default()
@@ -1124,9 +1036,9 @@ impl Visit for Resource {
     }
 }
 
-impl IntoWire<contract::gateway_protocol::latest::DeployResourceRequest> for DeployResourceRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::DeployResourceRequest, Error> {
-        Ok(contract::gateway_protocol::latest::DeployResourceRequest {
+impl IntoWire<contract::gateway_protocol::DeployResourceRequest> for DeployResourceRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::DeployResourceRequest, Error> {
+        Ok(contract::gateway_protocol::DeployResourceRequest {
             resources: self.resources.into_wire()?,
             tenant_id: self.tenant_id,
             only_changed: self.only_changed,
@@ -1142,8 +1054,8 @@ impl Visit for DeployResourceRequest {
     }
 }
 
-impl FromWire<contract::gateway_protocol::latest::ProcessMetadata> for ProcessMetadata {
-    fn from_wire(wire: contract::gateway_protocol::latest::ProcessMetadata) -> Self {
+impl FromWire<contract::gateway_protocol::ProcessMetadata> for ProcessMetadata {
+    fn from_wire(wire: contract::gateway_protocol::ProcessMetadata) -> Self {
         Self {
             bpmn_process_id: wire.bpmn_process_id,
             version: wire.version,
@@ -1156,8 +1068,8 @@ impl FromWire<contract::gateway_protocol::latest::ProcessMetadata> for ProcessMe
 
 impl Visit for ProcessMetadata {}
 
-impl FromWire<contract::gateway_protocol::latest::DecisionMetadata> for DecisionMetadata {
-    fn from_wire(wire: contract::gateway_protocol::latest::DecisionMetadata) -> Self {
+impl FromWire<contract::gateway_protocol::DecisionMetadata> for DecisionMetadata {
+    fn from_wire(wire: contract::gateway_protocol::DecisionMetadata) -> Self {
         Self {
             dmn_decision_id: wire.dmn_decision_id,
             dmn_decision_name: wire.dmn_decision_name,
@@ -1172,8 +1084,8 @@ impl FromWire<contract::gateway_protocol::latest::DecisionMetadata> for Decision
 
 impl Visit for DecisionMetadata {}
 
-impl FromWire<contract::gateway_protocol::latest::DecisionRequirementsMetadata> for DecisionRequirementsMetadata {
-    fn from_wire(wire: contract::gateway_protocol::latest::DecisionRequirementsMetadata) -> Self {
+impl FromWire<contract::gateway_protocol::DecisionRequirementsMetadata> for DecisionRequirementsMetadata {
+    fn from_wire(wire: contract::gateway_protocol::DecisionRequirementsMetadata) -> Self {
         Self {
             dmn_decision_requirements_id: wire.dmn_decision_requirements_id,
             dmn_decision_requirements_name: wire.dmn_decision_requirements_name,
@@ -1187,8 +1099,8 @@ impl FromWire<contract::gateway_protocol::latest::DecisionRequirementsMetadata> 
 
 impl Visit for DecisionRequirementsMetadata {}
 
-impl FromWire<contract::gateway_protocol::latest::FormMetadata> for FormMetadata {
-    fn from_wire(wire: contract::gateway_protocol::latest::FormMetadata) -> Self {
+impl FromWire<contract::gateway_protocol::FormMetadata> for FormMetadata {
+    fn from_wire(wire: contract::gateway_protocol::FormMetadata) -> Self {
         Self {
             form_id: wire.form_id,
             version: wire.version,
@@ -1201,21 +1113,21 @@ impl FromWire<contract::gateway_protocol::latest::FormMetadata> for FormMetadata
 
 impl Visit for FormMetadata {}
 
-impl FromWire<contract::gateway_protocol::latest::Deployment> for Deployment {
-    fn from_wire(wire: contract::gateway_protocol::latest::Deployment) -> Self {
+impl FromWire<contract::gateway_protocol::Deployment> for Deployment {
+    fn from_wire(wire: contract::gateway_protocol::Deployment) -> Self {
         Self {
-            process: FromWire::from_wire(match &wire.metadata { Some(contract::gateway_protocol::latest::deployment::Metadata::Process(one)) => Some(one.clone()), _ => None }),
-            decision: FromWire::from_wire(match &wire.metadata { Some(contract::gateway_protocol::latest::deployment::Metadata::Decision(one)) => Some(one.clone()), _ => None }),
-            decision_requirements: FromWire::from_wire(match &wire.metadata { Some(contract::gateway_protocol::latest::deployment::Metadata::DecisionRequirements(one)) => Some(one.clone()), _ => None }),
-            form: FromWire::from_wire(match &wire.metadata { Some(contract::gateway_protocol::latest::deployment::Metadata::Form(one)) => Some(one.clone()), _ => None }),
+            process: FromWire::from_wire(match &wire.metadata { Some(contract::gateway_protocol::deployment::Metadata::Process(one)) => Some(one.clone()), _ => None }),
+            decision: FromWire::from_wire(match &wire.metadata { Some(contract::gateway_protocol::deployment::Metadata::Decision(one)) => Some(one.clone()), _ => None }),
+            decision_requirements: FromWire::from_wire(match &wire.metadata { Some(contract::gateway_protocol::deployment::Metadata::DecisionRequirements(one)) => Some(one.clone()), _ => None }),
+            form: FromWire::from_wire(match &wire.metadata { Some(contract::gateway_protocol::deployment::Metadata::Form(one)) => Some(one.clone()), _ => None }),
         }
     }
 }
 
 impl Visit for Deployment {}
 
-impl FromWire<contract::gateway_protocol::latest::DeploymentWarning> for DeploymentWarning {
-    fn from_wire(wire: contract::gateway_protocol::latest::DeploymentWarning) -> Self {
+impl FromWire<contract::gateway_protocol::DeploymentWarning> for DeploymentWarning {
+    fn from_wire(wire: contract::gateway_protocol::DeploymentWarning) -> Self {
         Self {
             resource_name: wire.resource_name,
             element_id: wire.element_id,
@@ -1226,8 +1138,8 @@ impl FromWire<contract::gateway_protocol::latest::DeploymentWarning> for Deploym
 
 impl Visit for DeploymentWarning {}
 
-impl FromWire<contract::gateway_protocol::latest::DeployResourceResponse> for DeployResourceResponse {
-    fn from_wire(wire: contract::gateway_protocol::latest::DeployResourceResponse) -> Self {
+impl FromWire<contract::gateway_protocol::DeployResourceResponse> for DeployResourceResponse {
+    fn from_wire(wire: contract::gateway_protocol::DeployResourceResponse) -> Self {
         Self {
             key: wire.key,
             deployments: FromWire::from_wire(wire.deployments),
@@ -1239,9 +1151,9 @@ impl FromWire<contract::gateway_protocol::latest::DeployResourceResponse> for De
 
 impl Visit for DeployResourceResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::FailJobRequest> for FailJobRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::FailJobRequest, Error> {
-        Ok(contract::gateway_protocol::latest::FailJobRequest {
+impl IntoWire<contract::gateway_protocol::FailJobRequest> for FailJobRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::FailJobRequest, Error> {
+        Ok(contract::gateway_protocol::FailJobRequest {
             job_key: self.job_key,
             retries: self.retries,
             error_message: self.error_message,
@@ -1259,8 +1171,8 @@ impl Visit for FailJobRequest {
     }
 }
 
-impl FromWire<contract::gateway_protocol::latest::FailJobResponse> for FailJobResponse {
-    fn from_wire(_: contract::gateway_protocol::latest::FailJobResponse) -> Self {
+impl FromWire<contract::gateway_protocol::FailJobResponse> for FailJobResponse {
+    fn from_wire(_: contract::gateway_protocol::FailJobResponse) -> Self {
         Self {
         }
     }
@@ -1268,9 +1180,9 @@ impl FromWire<contract::gateway_protocol::latest::FailJobResponse> for FailJobRe
 
 impl Visit for FailJobResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::ThrowErrorRequest> for ThrowErrorRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::ThrowErrorRequest, Error> {
-        Ok(contract::gateway_protocol::latest::ThrowErrorRequest {
+impl IntoWire<contract::gateway_protocol::ThrowErrorRequest> for ThrowErrorRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::ThrowErrorRequest, Error> {
+        Ok(contract::gateway_protocol::ThrowErrorRequest {
             job_key: self.job_key,
             error_code: self.error_code,
             error_message: self.error_message,
@@ -1288,28 +1200,14 @@ impl Visit for ThrowErrorRequest {
     }
 }
 
-impl FromWire<contract::gateway_protocol::latest::ThrowErrorResponse> for ThrowErrorResponse {
-    fn from_wire(_: contract::gateway_protocol::latest::ThrowErrorResponse) -> Self {
+impl FromWire<contract::gateway_protocol::ThrowErrorResponse> for ThrowErrorResponse {
+    fn from_wire(_: contract::gateway_protocol::ThrowErrorResponse) -> Self {
         Self {
         }
     }
 }
 
 impl Visit for ThrowErrorResponse {}
-
-impl IntoWire<contract::gateway_protocol::latest::PublishMessageRequest> for PublishMessageRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::PublishMessageRequest, Error> {
-        Ok(contract::gateway_protocol::latest::PublishMessageRequest {
-            name: self.name,
-            correlation_key: self.correlation_key,
-            time_to_live: self.time_to_live.into_wire()?,
-            message_id: self.message_id,
-            variables: self.variables.into_wire()?,
-            tenant_id: self.tenant_id,
-            ..Default::default()
-        })
-    }
-}
 
 impl IntoWire<contract::gateway_protocol::PublishMessageRequest> for PublishMessageRequest {
     fn into_wire(self) -> Result<contract::gateway_protocol::PublishMessageRequest, Error> {
@@ -1335,8 +1233,8 @@ impl Visit for PublishMessageRequest {
     }
 }
 
-impl FromWire<contract::gateway_protocol::latest::PublishMessageResponse> for PublishMessageResponse {
-    fn from_wire(wire: contract::gateway_protocol::latest::PublishMessageResponse) -> Self {
+impl FromWire<contract::gateway_protocol::PublishMessageResponse> for PublishMessageResponse {
+    fn from_wire(wire: contract::gateway_protocol::PublishMessageResponse) -> Self {
         Self {
             key: wire.key,
             tenant_id: wire.tenant_id,
@@ -1346,9 +1244,9 @@ impl FromWire<contract::gateway_protocol::latest::PublishMessageResponse> for Pu
 
 impl Visit for PublishMessageResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::ResolveIncidentRequest> for ResolveIncidentRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::ResolveIncidentRequest, Error> {
-        Ok(contract::gateway_protocol::latest::ResolveIncidentRequest {
+impl IntoWire<contract::gateway_protocol::ResolveIncidentRequest> for ResolveIncidentRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::ResolveIncidentRequest, Error> {
+        Ok(contract::gateway_protocol::ResolveIncidentRequest {
             incident_key: self.incident_key,
             operation_reference: self.operation_reference,
             ..Default::default()
@@ -1358,8 +1256,8 @@ impl IntoWire<contract::gateway_protocol::latest::ResolveIncidentRequest> for Re
 
 impl Visit for ResolveIncidentRequest {}
 
-impl FromWire<contract::gateway_protocol::latest::ResolveIncidentResponse> for ResolveIncidentResponse {
-    fn from_wire(_: contract::gateway_protocol::latest::ResolveIncidentResponse) -> Self {
+impl FromWire<contract::gateway_protocol::ResolveIncidentResponse> for ResolveIncidentResponse {
+    fn from_wire(_: contract::gateway_protocol::ResolveIncidentResponse) -> Self {
         Self {
         }
     }
@@ -1367,9 +1265,9 @@ impl FromWire<contract::gateway_protocol::latest::ResolveIncidentResponse> for R
 
 impl Visit for ResolveIncidentResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::SetVariablesRequest> for SetVariablesRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::SetVariablesRequest, Error> {
-        Ok(contract::gateway_protocol::latest::SetVariablesRequest {
+impl IntoWire<contract::gateway_protocol::SetVariablesRequest> for SetVariablesRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::SetVariablesRequest, Error> {
+        Ok(contract::gateway_protocol::SetVariablesRequest {
             element_instance_key: self.element_instance_key,
             variables: self.variables.into_wire()?,
             local: self.local,
@@ -1385,8 +1283,8 @@ impl Visit for SetVariablesRequest {
     }
 }
 
-impl FromWire<contract::gateway_protocol::latest::SetVariablesResponse> for SetVariablesResponse {
-    fn from_wire(wire: contract::gateway_protocol::latest::SetVariablesResponse) -> Self {
+impl FromWire<contract::gateway_protocol::SetVariablesResponse> for SetVariablesResponse {
+    fn from_wire(wire: contract::gateway_protocol::SetVariablesResponse) -> Self {
         Self {
             key: wire.key,
         }
@@ -1395,9 +1293,9 @@ impl FromWire<contract::gateway_protocol::latest::SetVariablesResponse> for SetV
 
 impl Visit for SetVariablesResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::TopologyRequest> for TopologyRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::TopologyRequest, Error> {
-        Ok(contract::gateway_protocol::latest::TopologyRequest {
+impl IntoWire<contract::gateway_protocol::TopologyRequest> for TopologyRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::TopologyRequest, Error> {
+        Ok(contract::gateway_protocol::TopologyRequest {
             ..Default::default()
         })
     }
@@ -1405,8 +1303,8 @@ impl IntoWire<contract::gateway_protocol::latest::TopologyRequest> for TopologyR
 
 impl Visit for TopologyRequest {}
 
-impl FromWire<contract::gateway_protocol::latest::Partition> for Partition {
-    fn from_wire(wire: contract::gateway_protocol::latest::Partition) -> Self {
+impl FromWire<contract::gateway_protocol::Partition> for Partition {
+    fn from_wire(wire: contract::gateway_protocol::Partition) -> Self {
         Self {
             partition_id: wire.partition_id,
             role: FromWire::from_wire(wire.role),
@@ -1417,8 +1315,8 @@ impl FromWire<contract::gateway_protocol::latest::Partition> for Partition {
 
 impl Visit for Partition {}
 
-impl FromWire<contract::gateway_protocol::latest::BrokerInfo> for BrokerInfo {
-    fn from_wire(wire: contract::gateway_protocol::latest::BrokerInfo) -> Self {
+impl FromWire<contract::gateway_protocol::BrokerInfo> for BrokerInfo {
+    fn from_wire(wire: contract::gateway_protocol::BrokerInfo) -> Self {
         Self {
             node_id: wire.node_id,
             host: wire.host,
@@ -1431,8 +1329,8 @@ impl FromWire<contract::gateway_protocol::latest::BrokerInfo> for BrokerInfo {
 
 impl Visit for BrokerInfo {}
 
-impl FromWire<contract::gateway_protocol::latest::TopologyResponse> for TopologyResponse {
-    fn from_wire(wire: contract::gateway_protocol::latest::TopologyResponse) -> Self {
+impl FromWire<contract::gateway_protocol::TopologyResponse> for TopologyResponse {
+    fn from_wire(wire: contract::gateway_protocol::TopologyResponse) -> Self {
         Self {
             brokers: FromWire::from_wire(wire.brokers),
             cluster_size: wire.cluster_size,
@@ -1446,9 +1344,9 @@ impl FromWire<contract::gateway_protocol::latest::TopologyResponse> for Topology
 
 impl Visit for TopologyResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::UpdateJobRetriesRequest> for UpdateJobRetriesRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::UpdateJobRetriesRequest, Error> {
-        Ok(contract::gateway_protocol::latest::UpdateJobRetriesRequest {
+impl IntoWire<contract::gateway_protocol::UpdateJobRetriesRequest> for UpdateJobRetriesRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::UpdateJobRetriesRequest, Error> {
+        Ok(contract::gateway_protocol::UpdateJobRetriesRequest {
             job_key: self.job_key,
             retries: self.retries,
             operation_reference: self.operation_reference,
@@ -1460,8 +1358,8 @@ impl IntoWire<contract::gateway_protocol::latest::UpdateJobRetriesRequest> for U
 
 impl Visit for UpdateJobRetriesRequest {}
 
-impl FromWire<contract::gateway_protocol::latest::UpdateJobRetriesResponse> for UpdateJobRetriesResponse {
-    fn from_wire(_: contract::gateway_protocol::latest::UpdateJobRetriesResponse) -> Self {
+impl FromWire<contract::gateway_protocol::UpdateJobRetriesResponse> for UpdateJobRetriesResponse {
+    fn from_wire(_: contract::gateway_protocol::UpdateJobRetriesResponse) -> Self {
         Self {
         }
     }
@@ -1469,9 +1367,9 @@ impl FromWire<contract::gateway_protocol::latest::UpdateJobRetriesResponse> for 
 
 impl Visit for UpdateJobRetriesResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::modify_process_instance_request::VariableInstruction> for VariableInstruction {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::modify_process_instance_request::VariableInstruction, Error> {
-        Ok(contract::gateway_protocol::latest::modify_process_instance_request::VariableInstruction {
+impl IntoWire<contract::gateway_protocol::modify_process_instance_request::VariableInstruction> for VariableInstruction {
+    fn into_wire(self) -> Result<contract::gateway_protocol::modify_process_instance_request::VariableInstruction, Error> {
+        Ok(contract::gateway_protocol::modify_process_instance_request::VariableInstruction {
             variables: self.variables.into_wire()?,
             scope_id: self.scope_id,
             ..Default::default()
@@ -1485,9 +1383,9 @@ impl Visit for VariableInstruction {
     }
 }
 
-impl IntoWire<contract::gateway_protocol::latest::modify_process_instance_request::ActivateInstruction> for ActivateInstruction {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::modify_process_instance_request::ActivateInstruction, Error> {
-        Ok(contract::gateway_protocol::latest::modify_process_instance_request::ActivateInstruction {
+impl IntoWire<contract::gateway_protocol::modify_process_instance_request::ActivateInstruction> for ActivateInstruction {
+    fn into_wire(self) -> Result<contract::gateway_protocol::modify_process_instance_request::ActivateInstruction, Error> {
+        Ok(contract::gateway_protocol::modify_process_instance_request::ActivateInstruction {
             element_id: self.element_id,
             ancestor_element_instance_key: self.ancestor_element_instance_key,
             variable_instructions: self.variable_instructions.into_wire()?,
@@ -1502,9 +1400,9 @@ impl Visit for ActivateInstruction {
     }
 }
 
-impl IntoWire<contract::gateway_protocol::latest::modify_process_instance_request::TerminateInstruction> for TerminateInstruction {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::modify_process_instance_request::TerminateInstruction, Error> {
-        Ok(contract::gateway_protocol::latest::modify_process_instance_request::TerminateInstruction {
+impl IntoWire<contract::gateway_protocol::modify_process_instance_request::TerminateInstruction> for TerminateInstruction {
+    fn into_wire(self) -> Result<contract::gateway_protocol::modify_process_instance_request::TerminateInstruction, Error> {
+        Ok(contract::gateway_protocol::modify_process_instance_request::TerminateInstruction {
             element_instance_key: self.element_instance_key,
             element_id: self.element_id,
             ..Default::default()
@@ -1514,9 +1412,9 @@ impl IntoWire<contract::gateway_protocol::latest::modify_process_instance_reques
 
 impl Visit for TerminateInstruction {}
 
-impl IntoWire<contract::gateway_protocol::latest::modify_process_instance_request::MoveInstruction> for MoveInstruction {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::modify_process_instance_request::MoveInstruction, Error> {
-        Ok(contract::gateway_protocol::latest::modify_process_instance_request::MoveInstruction {
+impl IntoWire<contract::gateway_protocol::modify_process_instance_request::MoveInstruction> for MoveInstruction {
+    fn into_wire(self) -> Result<contract::gateway_protocol::modify_process_instance_request::MoveInstruction, Error> {
+        Ok(contract::gateway_protocol::modify_process_instance_request::MoveInstruction {
             source_element_instance_key: self.source_element_instance_key,
             source_element_id: self.source_element_id,
             target_element_id: self.target_element_id,
@@ -1535,9 +1433,9 @@ impl Visit for MoveInstruction {
     }
 }
 
-impl IntoWire<contract::gateway_protocol::latest::ModifyProcessInstanceRequest> for ModifyProcessInstanceRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::ModifyProcessInstanceRequest, Error> {
-        Ok(contract::gateway_protocol::latest::ModifyProcessInstanceRequest {
+impl IntoWire<contract::gateway_protocol::ModifyProcessInstanceRequest> for ModifyProcessInstanceRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::ModifyProcessInstanceRequest, Error> {
+        Ok(contract::gateway_protocol::ModifyProcessInstanceRequest {
             process_instance_key: self.process_instance_key,
             activate_instructions: self.activate_instructions.into_wire()?,
             terminate_instructions: self.terminate_instructions.into_wire()?,
@@ -1555,8 +1453,8 @@ impl Visit for ModifyProcessInstanceRequest {
     }
 }
 
-impl FromWire<contract::gateway_protocol::latest::ModifyProcessInstanceResponse> for ModifyProcessInstanceResponse {
-    fn from_wire(_: contract::gateway_protocol::latest::ModifyProcessInstanceResponse) -> Self {
+impl FromWire<contract::gateway_protocol::ModifyProcessInstanceResponse> for ModifyProcessInstanceResponse {
+    fn from_wire(_: contract::gateway_protocol::ModifyProcessInstanceResponse) -> Self {
         Self {
         }
     }
@@ -1564,9 +1462,9 @@ impl FromWire<contract::gateway_protocol::latest::ModifyProcessInstanceResponse>
 
 impl Visit for ModifyProcessInstanceResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::migrate_process_instance_request::MappingInstruction> for MappingInstruction {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::migrate_process_instance_request::MappingInstruction, Error> {
-        Ok(contract::gateway_protocol::latest::migrate_process_instance_request::MappingInstruction {
+impl IntoWire<contract::gateway_protocol::migrate_process_instance_request::MappingInstruction> for MappingInstruction {
+    fn into_wire(self) -> Result<contract::gateway_protocol::migrate_process_instance_request::MappingInstruction, Error> {
+        Ok(contract::gateway_protocol::migrate_process_instance_request::MappingInstruction {
             source_element_id: self.source_element_id,
             target_element_id: self.target_element_id,
             ..Default::default()
@@ -1576,9 +1474,9 @@ impl IntoWire<contract::gateway_protocol::latest::migrate_process_instance_reque
 
 impl Visit for MappingInstruction {}
 
-impl IntoWire<contract::gateway_protocol::latest::migrate_process_instance_request::MigrationPlan> for MigrationPlan {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::migrate_process_instance_request::MigrationPlan, Error> {
-        Ok(contract::gateway_protocol::latest::migrate_process_instance_request::MigrationPlan {
+impl IntoWire<contract::gateway_protocol::migrate_process_instance_request::MigrationPlan> for MigrationPlan {
+    fn into_wire(self) -> Result<contract::gateway_protocol::migrate_process_instance_request::MigrationPlan, Error> {
+        Ok(contract::gateway_protocol::migrate_process_instance_request::MigrationPlan {
             target_process_definition_key: self.target_process_definition_key,
             mapping_instructions: self.mapping_instructions.into_wire()?,
             ..Default::default()
@@ -1588,9 +1486,9 @@ impl IntoWire<contract::gateway_protocol::latest::migrate_process_instance_reque
 
 impl Visit for MigrationPlan {}
 
-impl IntoWire<contract::gateway_protocol::latest::MigrateProcessInstanceRequest> for MigrateProcessInstanceRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::MigrateProcessInstanceRequest, Error> {
-        Ok(contract::gateway_protocol::latest::MigrateProcessInstanceRequest {
+impl IntoWire<contract::gateway_protocol::MigrateProcessInstanceRequest> for MigrateProcessInstanceRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::MigrateProcessInstanceRequest, Error> {
+        Ok(contract::gateway_protocol::MigrateProcessInstanceRequest {
             process_instance_key: self.process_instance_key,
             migration_plan: Some(self.migration_plan.into_wire()?),
             operation_reference: self.operation_reference,
@@ -1601,8 +1499,8 @@ impl IntoWire<contract::gateway_protocol::latest::MigrateProcessInstanceRequest>
 
 impl Visit for MigrateProcessInstanceRequest {}
 
-impl FromWire<contract::gateway_protocol::latest::MigrateProcessInstanceResponse> for MigrateProcessInstanceResponse {
-    fn from_wire(_: contract::gateway_protocol::latest::MigrateProcessInstanceResponse) -> Self {
+impl FromWire<contract::gateway_protocol::MigrateProcessInstanceResponse> for MigrateProcessInstanceResponse {
+    fn from_wire(_: contract::gateway_protocol::MigrateProcessInstanceResponse) -> Self {
         Self {
         }
     }
@@ -1610,9 +1508,9 @@ impl FromWire<contract::gateway_protocol::latest::MigrateProcessInstanceResponse
 
 impl Visit for MigrateProcessInstanceResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::UpdateJobTimeoutRequest> for UpdateJobTimeoutRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::UpdateJobTimeoutRequest, Error> {
-        Ok(contract::gateway_protocol::latest::UpdateJobTimeoutRequest {
+impl IntoWire<contract::gateway_protocol::UpdateJobTimeoutRequest> for UpdateJobTimeoutRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::UpdateJobTimeoutRequest, Error> {
+        Ok(contract::gateway_protocol::UpdateJobTimeoutRequest {
             job_key: self.job_key,
             timeout: self.timeout.into_wire()?,
             operation_reference: self.operation_reference,
@@ -1624,8 +1522,8 @@ impl IntoWire<contract::gateway_protocol::latest::UpdateJobTimeoutRequest> for U
 
 impl Visit for UpdateJobTimeoutRequest {}
 
-impl FromWire<contract::gateway_protocol::latest::UpdateJobTimeoutResponse> for UpdateJobTimeoutResponse {
-    fn from_wire(_: contract::gateway_protocol::latest::UpdateJobTimeoutResponse) -> Self {
+impl FromWire<contract::gateway_protocol::UpdateJobTimeoutResponse> for UpdateJobTimeoutResponse {
+    fn from_wire(_: contract::gateway_protocol::UpdateJobTimeoutResponse) -> Self {
         Self {
         }
     }
@@ -1633,9 +1531,9 @@ impl FromWire<contract::gateway_protocol::latest::UpdateJobTimeoutResponse> for 
 
 impl Visit for UpdateJobTimeoutResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::DeleteResourceRequest> for DeleteResourceRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::DeleteResourceRequest, Error> {
-        Ok(contract::gateway_protocol::latest::DeleteResourceRequest {
+impl IntoWire<contract::gateway_protocol::DeleteResourceRequest> for DeleteResourceRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::DeleteResourceRequest, Error> {
+        Ok(contract::gateway_protocol::DeleteResourceRequest {
             resource_key: self.resource_key,
             operation_reference: self.operation_reference,
             delete_history: self.delete_history,
@@ -1646,8 +1544,8 @@ impl IntoWire<contract::gateway_protocol::latest::DeleteResourceRequest> for Del
 
 impl Visit for DeleteResourceRequest {}
 
-impl FromWire<contract::gateway_protocol::latest::BatchOperationCreatedResult> for BatchOperationCreatedResult {
-    fn from_wire(wire: contract::gateway_protocol::latest::BatchOperationCreatedResult) -> Self {
+impl FromWire<contract::gateway_protocol::BatchOperationCreatedResult> for BatchOperationCreatedResult {
+    fn from_wire(wire: contract::gateway_protocol::BatchOperationCreatedResult) -> Self {
         Self {
             batch_operation_key: wire.batch_operation_key,
             batch_operation_type: FromWire::from_wire(wire.batch_operation_type),
@@ -1657,8 +1555,8 @@ impl FromWire<contract::gateway_protocol::latest::BatchOperationCreatedResult> f
 
 impl Visit for BatchOperationCreatedResult {}
 
-impl FromWire<contract::gateway_protocol::latest::DeleteResourceResponse> for DeleteResourceResponse {
-    fn from_wire(wire: contract::gateway_protocol::latest::DeleteResourceResponse) -> Self {
+impl FromWire<contract::gateway_protocol::DeleteResourceResponse> for DeleteResourceResponse {
+    fn from_wire(wire: contract::gateway_protocol::DeleteResourceResponse) -> Self {
         Self {
             resource_key: wire.resource_key,
             batch_operation: FromWire::from_wire(wire.batch_operation),
@@ -1668,9 +1566,9 @@ impl FromWire<contract::gateway_protocol::latest::DeleteResourceResponse> for De
 
 impl Visit for DeleteResourceResponse {}
 
-impl IntoWire<contract::gateway_protocol::latest::BroadcastSignalRequest> for BroadcastSignalRequest {
-    fn into_wire(self) -> Result<contract::gateway_protocol::latest::BroadcastSignalRequest, Error> {
-        Ok(contract::gateway_protocol::latest::BroadcastSignalRequest {
+impl IntoWire<contract::gateway_protocol::BroadcastSignalRequest> for BroadcastSignalRequest {
+    fn into_wire(self) -> Result<contract::gateway_protocol::BroadcastSignalRequest, Error> {
+        Ok(contract::gateway_protocol::BroadcastSignalRequest {
             signal_name: self.signal_name,
             variables: self.variables.into_wire()?,
             tenant_id: self.tenant_id,
@@ -1687,8 +1585,8 @@ impl Visit for BroadcastSignalRequest {
     }
 }
 
-impl FromWire<contract::gateway_protocol::latest::BroadcastSignalResponse> for BroadcastSignalResponse {
-    fn from_wire(wire: contract::gateway_protocol::latest::BroadcastSignalResponse) -> Self {
+impl FromWire<contract::gateway_protocol::BroadcastSignalResponse> for BroadcastSignalResponse {
+    fn from_wire(wire: contract::gateway_protocol::BroadcastSignalResponse) -> Self {
         Self {
             key: wire.key,
             tenant_id: wire.tenant_id,
@@ -1698,9 +1596,9 @@ impl FromWire<contract::gateway_protocol::latest::BroadcastSignalResponse> for B
 
 impl Visit for BroadcastSignalResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::SaveCheckpointRequest> for SaveCheckpointRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SaveCheckpointRequest, Error> {
-        Ok(contract::millrace::v1::latest::SaveCheckpointRequest {
+impl IntoWire<contract::millrace::v1::SaveCheckpointRequest> for SaveCheckpointRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SaveCheckpointRequest, Error> {
+        Ok(contract::millrace::v1::SaveCheckpointRequest {
             job_key: self.job_key,
             lease_token: self.lease_token,
             variables: self.variables.into_wire()?,
@@ -1716,8 +1614,8 @@ impl Visit for SaveCheckpointRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::SaveCheckpointResponse> for SaveCheckpointResponse {
-    fn from_wire(_: contract::millrace::v1::latest::SaveCheckpointResponse) -> Self {
+impl FromWire<contract::millrace::v1::SaveCheckpointResponse> for SaveCheckpointResponse {
+    fn from_wire(_: contract::millrace::v1::SaveCheckpointResponse) -> Self {
         Self {
         }
     }
@@ -1725,9 +1623,9 @@ impl FromWire<contract::millrace::v1::latest::SaveCheckpointResponse> for SaveCh
 
 impl Visit for SaveCheckpointResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::HandOverJobRequest> for HandOverJobRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::HandOverJobRequest, Error> {
-        Ok(contract::millrace::v1::latest::HandOverJobRequest {
+impl IntoWire<contract::millrace::v1::HandOverJobRequest> for HandOverJobRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::HandOverJobRequest, Error> {
+        Ok(contract::millrace::v1::HandOverJobRequest {
             job_key: self.job_key,
             lease_token: self.lease_token,
             ..Default::default()
@@ -1737,8 +1635,8 @@ impl IntoWire<contract::millrace::v1::latest::HandOverJobRequest> for HandOverJo
 
 impl Visit for HandOverJobRequest {}
 
-impl FromWire<contract::millrace::v1::latest::HandOverJobResponse> for HandOverJobResponse {
-    fn from_wire(_: contract::millrace::v1::latest::HandOverJobResponse) -> Self {
+impl FromWire<contract::millrace::v1::HandOverJobResponse> for HandOverJobResponse {
+    fn from_wire(_: contract::millrace::v1::HandOverJobResponse) -> Self {
         Self {
         }
     }
@@ -1746,9 +1644,9 @@ impl FromWire<contract::millrace::v1::latest::HandOverJobResponse> for HandOverJ
 
 impl Visit for HandOverJobResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::VariableMatch> for VariableMatch {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::VariableMatch, Error> {
-        Ok(contract::millrace::v1::latest::VariableMatch {
+impl IntoWire<contract::millrace::v1::VariableMatch> for VariableMatch {
+    fn into_wire(self) -> Result<contract::millrace::v1::VariableMatch, Error> {
+        Ok(contract::millrace::v1::VariableMatch {
             name: self.name,
             value: self.value.into_wire()?,
             ..Default::default()
@@ -1762,9 +1660,9 @@ impl Visit for VariableMatch {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::ProcessInstanceFilter> for ProcessInstanceFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ProcessInstanceFilter, Error> {
-        Ok(contract::millrace::v1::latest::ProcessInstanceFilter {
+impl IntoWire<contract::millrace::v1::ProcessInstanceFilter> for ProcessInstanceFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::ProcessInstanceFilter, Error> {
+        Ok(contract::millrace::v1::ProcessInstanceFilter {
             process_definition_id: self.process_definition_id,
             process_definition_key: self.process_definition_key,
             state: self.state.into_wire()?,
@@ -1789,9 +1687,9 @@ impl Visit for ProcessInstanceFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::IncidentFilter> for IncidentFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::IncidentFilter, Error> {
-        Ok(contract::millrace::v1::latest::IncidentFilter {
+impl IntoWire<contract::millrace::v1::IncidentFilter> for IncidentFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::IncidentFilter, Error> {
+        Ok(contract::millrace::v1::IncidentFilter {
             process_instance_key: self.process_instance_key,
             process_definition_id: self.process_definition_id,
             element_id: self.element_id,
@@ -1810,9 +1708,9 @@ impl Visit for IncidentFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::ElementMapping> for ElementMapping {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ElementMapping, Error> {
-        Ok(contract::millrace::v1::latest::ElementMapping {
+impl IntoWire<contract::millrace::v1::ElementMapping> for ElementMapping {
+    fn into_wire(self) -> Result<contract::millrace::v1::ElementMapping, Error> {
+        Ok(contract::millrace::v1::ElementMapping {
             source_element_id: self.source_element_id,
             target_element_id: self.target_element_id,
             ..Default::default()
@@ -1822,9 +1720,9 @@ impl IntoWire<contract::millrace::v1::latest::ElementMapping> for ElementMapping
 
 impl Visit for ElementMapping {}
 
-impl IntoWire<contract::millrace::v1::latest::CreateBatchOperationRequest> for CreateBatchOperationRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CreateBatchOperationRequest, Error> {
-        Ok(contract::millrace::v1::latest::CreateBatchOperationRequest {
+impl IntoWire<contract::millrace::v1::CreateBatchOperationRequest> for CreateBatchOperationRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CreateBatchOperationRequest, Error> {
+        Ok(contract::millrace::v1::CreateBatchOperationRequest {
             r#type: self.r#type.into_wire()?,
             instances: self.instances.into_wire()?,
             incidents: self.incidents.into_wire()?,
@@ -1849,8 +1747,8 @@ impl Visit for CreateBatchOperationRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::CreateBatchOperationResponse> for CreateBatchOperationResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CreateBatchOperationResponse) -> Self {
+impl FromWire<contract::millrace::v1::CreateBatchOperationResponse> for CreateBatchOperationResponse {
+    fn from_wire(wire: contract::millrace::v1::CreateBatchOperationResponse) -> Self {
         Self {
             batch_operation_key: wire.batch_operation_key,
             total: wire.total,
@@ -1860,9 +1758,9 @@ impl FromWire<contract::millrace::v1::latest::CreateBatchOperationResponse> for 
 
 impl Visit for CreateBatchOperationResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::GetBatchOperationRequest> for GetBatchOperationRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetBatchOperationRequest, Error> {
-        Ok(contract::millrace::v1::latest::GetBatchOperationRequest {
+impl IntoWire<contract::millrace::v1::GetBatchOperationRequest> for GetBatchOperationRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::GetBatchOperationRequest, Error> {
+        Ok(contract::millrace::v1::GetBatchOperationRequest {
             batch_operation_key: self.batch_operation_key,
             ..Default::default()
         })
@@ -1871,8 +1769,8 @@ impl IntoWire<contract::millrace::v1::latest::GetBatchOperationRequest> for GetB
 
 impl Visit for GetBatchOperationRequest {}
 
-impl FromWire<contract::millrace::v1::latest::BatchOperationInfo> for BatchOperationInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::BatchOperationInfo) -> Self {
+impl FromWire<contract::millrace::v1::BatchOperationInfo> for BatchOperationInfo {
+    fn from_wire(wire: contract::millrace::v1::BatchOperationInfo) -> Self {
         Self {
             batch_operation_key: wire.batch_operation_key,
             batch_operation_type: FromWire::from_wire(wire.batch_operation_type),
@@ -1889,8 +1787,8 @@ impl FromWire<contract::millrace::v1::latest::BatchOperationInfo> for BatchOpera
 
 impl Visit for BatchOperationInfo {}
 
-impl FromWire<contract::millrace::v1::latest::GetBatchOperationResponse> for GetBatchOperationResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::GetBatchOperationResponse) -> Self {
+impl FromWire<contract::millrace::v1::GetBatchOperationResponse> for GetBatchOperationResponse {
+    fn from_wire(wire: contract::millrace::v1::GetBatchOperationResponse) -> Self {
         Self {
             batch_operation: FromWire::from_wire(wire.batch_operation.unwrap_or_default()),
         }
@@ -1899,9 +1797,9 @@ impl FromWire<contract::millrace::v1::latest::GetBatchOperationResponse> for Get
 
 impl Visit for GetBatchOperationResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CancelBatchOperationRequest> for CancelBatchOperationRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CancelBatchOperationRequest, Error> {
-        Ok(contract::millrace::v1::latest::CancelBatchOperationRequest {
+impl IntoWire<contract::millrace::v1::CancelBatchOperationRequest> for CancelBatchOperationRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CancelBatchOperationRequest, Error> {
+        Ok(contract::millrace::v1::CancelBatchOperationRequest {
             batch_operation_key: self.batch_operation_key,
             ..Default::default()
         })
@@ -1910,8 +1808,8 @@ impl IntoWire<contract::millrace::v1::latest::CancelBatchOperationRequest> for C
 
 impl Visit for CancelBatchOperationRequest {}
 
-impl FromWire<contract::millrace::v1::latest::CancelBatchOperationResponse> for CancelBatchOperationResponse {
-    fn from_wire(_: contract::millrace::v1::latest::CancelBatchOperationResponse) -> Self {
+impl FromWire<contract::millrace::v1::CancelBatchOperationResponse> for CancelBatchOperationResponse {
+    fn from_wire(_: contract::millrace::v1::CancelBatchOperationResponse) -> Self {
         Self {
         }
     }
@@ -1919,9 +1817,9 @@ impl FromWire<contract::millrace::v1::latest::CancelBatchOperationResponse> for 
 
 impl Visit for CancelBatchOperationResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::SuspendBatchOperationRequest> for SuspendBatchOperationRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SuspendBatchOperationRequest, Error> {
-        Ok(contract::millrace::v1::latest::SuspendBatchOperationRequest {
+impl IntoWire<contract::millrace::v1::SuspendBatchOperationRequest> for SuspendBatchOperationRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SuspendBatchOperationRequest, Error> {
+        Ok(contract::millrace::v1::SuspendBatchOperationRequest {
             batch_operation_key: self.batch_operation_key,
             ..Default::default()
         })
@@ -1930,8 +1828,8 @@ impl IntoWire<contract::millrace::v1::latest::SuspendBatchOperationRequest> for 
 
 impl Visit for SuspendBatchOperationRequest {}
 
-impl FromWire<contract::millrace::v1::latest::SuspendBatchOperationResponse> for SuspendBatchOperationResponse {
-    fn from_wire(_: contract::millrace::v1::latest::SuspendBatchOperationResponse) -> Self {
+impl FromWire<contract::millrace::v1::SuspendBatchOperationResponse> for SuspendBatchOperationResponse {
+    fn from_wire(_: contract::millrace::v1::SuspendBatchOperationResponse) -> Self {
         Self {
         }
     }
@@ -1939,9 +1837,9 @@ impl FromWire<contract::millrace::v1::latest::SuspendBatchOperationResponse> for
 
 impl Visit for SuspendBatchOperationResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ResumeBatchOperationRequest> for ResumeBatchOperationRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ResumeBatchOperationRequest, Error> {
-        Ok(contract::millrace::v1::latest::ResumeBatchOperationRequest {
+impl IntoWire<contract::millrace::v1::ResumeBatchOperationRequest> for ResumeBatchOperationRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ResumeBatchOperationRequest, Error> {
+        Ok(contract::millrace::v1::ResumeBatchOperationRequest {
             batch_operation_key: self.batch_operation_key,
             ..Default::default()
         })
@@ -1950,8 +1848,8 @@ impl IntoWire<contract::millrace::v1::latest::ResumeBatchOperationRequest> for R
 
 impl Visit for ResumeBatchOperationRequest {}
 
-impl FromWire<contract::millrace::v1::latest::ResumeBatchOperationResponse> for ResumeBatchOperationResponse {
-    fn from_wire(_: contract::millrace::v1::latest::ResumeBatchOperationResponse) -> Self {
+impl FromWire<contract::millrace::v1::ResumeBatchOperationResponse> for ResumeBatchOperationResponse {
+    fn from_wire(_: contract::millrace::v1::ResumeBatchOperationResponse) -> Self {
         Self {
         }
     }
@@ -1959,9 +1857,9 @@ impl FromWire<contract::millrace::v1::latest::ResumeBatchOperationResponse> for 
 
 impl Visit for ResumeBatchOperationResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::BatchOperationFilter> for BatchOperationFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::BatchOperationFilter, Error> {
-        Ok(contract::millrace::v1::latest::BatchOperationFilter {
+impl IntoWire<contract::millrace::v1::BatchOperationFilter> for BatchOperationFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::BatchOperationFilter, Error> {
+        Ok(contract::millrace::v1::BatchOperationFilter {
             state: self.state.into_wire()?,
             conditions: self.conditions.into_wire()?,
             ..Default::default()
@@ -1971,9 +1869,9 @@ impl IntoWire<contract::millrace::v1::latest::BatchOperationFilter> for BatchOpe
 
 impl Visit for BatchOperationFilter {}
 
-impl IntoWire<contract::millrace::v1::latest::SortField> for SortField {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SortField, Error> {
-        Ok(contract::millrace::v1::latest::SortField {
+impl IntoWire<contract::millrace::v1::SortField> for SortField {
+    fn into_wire(self) -> Result<contract::millrace::v1::SortField, Error> {
+        Ok(contract::millrace::v1::SortField {
             field: self.field,
             descending: self.descending,
             ..Default::default()
@@ -1983,9 +1881,9 @@ impl IntoWire<contract::millrace::v1::latest::SortField> for SortField {
 
 impl Visit for SortField {}
 
-impl IntoWire<contract::millrace::v1::latest::SearchBatchOperationsRequest> for SearchBatchOperationsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchBatchOperationsRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchBatchOperationsRequest {
+impl IntoWire<contract::millrace::v1::SearchBatchOperationsRequest> for SearchBatchOperationsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchBatchOperationsRequest, Error> {
+        Ok(contract::millrace::v1::SearchBatchOperationsRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -1997,8 +1895,8 @@ impl IntoWire<contract::millrace::v1::latest::SearchBatchOperationsRequest> for 
 
 impl Visit for SearchBatchOperationsRequest {}
 
-impl FromWire<contract::millrace::v1::latest::SearchBatchOperationsResponse> for SearchBatchOperationsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchBatchOperationsResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchBatchOperationsResponse> for SearchBatchOperationsResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchBatchOperationsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -2010,9 +1908,9 @@ impl FromWire<contract::millrace::v1::latest::SearchBatchOperationsResponse> for
 
 impl Visit for SearchBatchOperationsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::BatchItemFilter> for BatchItemFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::BatchItemFilter, Error> {
-        Ok(contract::millrace::v1::latest::BatchItemFilter {
+impl IntoWire<contract::millrace::v1::BatchItemFilter> for BatchItemFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::BatchItemFilter, Error> {
+        Ok(contract::millrace::v1::BatchItemFilter {
             batch_operation_key: self.batch_operation_key,
             state: self.state.into_wire()?,
             conditions: self.conditions.into_wire()?,
@@ -2023,9 +1921,9 @@ impl IntoWire<contract::millrace::v1::latest::BatchItemFilter> for BatchItemFilt
 
 impl Visit for BatchItemFilter {}
 
-impl IntoWire<contract::millrace::v1::latest::SearchBatchOperationItemsRequest> for SearchBatchOperationItemsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchBatchOperationItemsRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchBatchOperationItemsRequest {
+impl IntoWire<contract::millrace::v1::SearchBatchOperationItemsRequest> for SearchBatchOperationItemsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchBatchOperationItemsRequest, Error> {
+        Ok(contract::millrace::v1::SearchBatchOperationItemsRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -2037,8 +1935,8 @@ impl IntoWire<contract::millrace::v1::latest::SearchBatchOperationItemsRequest> 
 
 impl Visit for SearchBatchOperationItemsRequest {}
 
-impl FromWire<contract::millrace::v1::latest::BatchItemInfo> for BatchItemInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::BatchItemInfo) -> Self {
+impl FromWire<contract::millrace::v1::BatchItemInfo> for BatchItemInfo {
+    fn from_wire(wire: contract::millrace::v1::BatchItemInfo) -> Self {
         Self {
             batch_operation_key: wire.batch_operation_key,
             item_key: wire.item_key,
@@ -2052,8 +1950,8 @@ impl FromWire<contract::millrace::v1::latest::BatchItemInfo> for BatchItemInfo {
 
 impl Visit for BatchItemInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchBatchOperationItemsResponse> for SearchBatchOperationItemsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchBatchOperationItemsResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchBatchOperationItemsResponse> for SearchBatchOperationItemsResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchBatchOperationItemsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -2065,9 +1963,9 @@ impl FromWire<contract::millrace::v1::latest::SearchBatchOperationItemsResponse>
 
 impl Visit for SearchBatchOperationItemsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CreateProcessInstanceRequest> for CreateProcessInstanceOnceRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CreateProcessInstanceRequest, Error> {
-        Ok(contract::millrace::v1::latest::CreateProcessInstanceRequest {
+impl IntoWire<contract::millrace::v1::CreateProcessInstanceRequest> for CreateProcessInstanceOnceRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CreateProcessInstanceRequest, Error> {
+        Ok(contract::millrace::v1::CreateProcessInstanceRequest {
             instance: Some(self.instance.into_wire()?),
             request_id: self.request_id,
             await_result: self.await_result,
@@ -2084,9 +1982,9 @@ impl Visit for CreateProcessInstanceOnceRequest {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::PositionToken> for PositionToken {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::PositionToken, Error> {
-        Ok(contract::millrace::v1::latest::PositionToken {
+impl IntoWire<contract::millrace::v1::PositionToken> for PositionToken {
+    fn into_wire(self) -> Result<contract::millrace::v1::PositionToken, Error> {
+        Ok(contract::millrace::v1::PositionToken {
             partition_id: self.partition_id,
             position: self.position,
             ..Default::default()
@@ -2094,8 +1992,8 @@ impl IntoWire<contract::millrace::v1::latest::PositionToken> for PositionToken {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::PositionToken> for PositionToken {
-    fn from_wire(wire: contract::millrace::v1::latest::PositionToken) -> Self {
+impl FromWire<contract::millrace::v1::PositionToken> for PositionToken {
+    fn from_wire(wire: contract::millrace::v1::PositionToken) -> Self {
         Self {
             partition_id: wire.partition_id,
             position: wire.position,
@@ -2105,8 +2003,8 @@ impl FromWire<contract::millrace::v1::latest::PositionToken> for PositionToken {
 
 impl Visit for PositionToken {}
 
-impl FromWire<contract::millrace::v1::latest::CreateProcessInstanceResponse> for CreateProcessInstanceOnceResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CreateProcessInstanceResponse) -> Self {
+impl FromWire<contract::millrace::v1::CreateProcessInstanceResponse> for CreateProcessInstanceOnceResponse {
+    fn from_wire(wire: contract::millrace::v1::CreateProcessInstanceResponse) -> Self {
         Self {
             process_definition_key: wire.process_definition_key,
             bpmn_process_id: wire.bpmn_process_id,
@@ -2126,9 +2024,9 @@ impl Visit for CreateProcessInstanceOnceResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::CreateProcessInstancesRequest> for CreateProcessInstancesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CreateProcessInstancesRequest, Error> {
-        Ok(contract::millrace::v1::latest::CreateProcessInstancesRequest {
+impl IntoWire<contract::millrace::v1::CreateProcessInstancesRequest> for CreateProcessInstancesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CreateProcessInstancesRequest, Error> {
+        Ok(contract::millrace::v1::CreateProcessInstancesRequest {
             items: self.items.into_wire()?,
             ..Default::default()
         })
@@ -2141,8 +2039,8 @@ impl Visit for CreateProcessInstancesRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::CreateProcessInstancesResult> for CreateProcessInstancesResult {
-    fn from_wire(wire: contract::millrace::v1::latest::CreateProcessInstancesResult) -> Self {
+impl FromWire<contract::millrace::v1::CreateProcessInstancesResult> for CreateProcessInstancesResult {
+    fn from_wire(wire: contract::millrace::v1::CreateProcessInstancesResult) -> Self {
         Self {
             code: wire.code,
             message: wire.message,
@@ -2158,8 +2056,8 @@ impl Visit for CreateProcessInstancesResult {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::CreateProcessInstancesResponse> for CreateProcessInstancesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CreateProcessInstancesResponse) -> Self {
+impl FromWire<contract::millrace::v1::CreateProcessInstancesResponse> for CreateProcessInstancesResponse {
+    fn from_wire(wire: contract::millrace::v1::CreateProcessInstancesResponse) -> Self {
         Self {
             results: FromWire::from_wire(wire.results),
             positions: FromWire::from_wire(wire.positions),
@@ -2173,9 +2071,9 @@ impl Visit for CreateProcessInstancesResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::PublishMessageRequest> for PublishMessageOnceRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::PublishMessageRequest, Error> {
-        Ok(contract::millrace::v1::latest::PublishMessageRequest {
+impl IntoWire<contract::millrace::v1::PublishMessageRequest> for PublishMessageOnceRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::PublishMessageRequest, Error> {
+        Ok(contract::millrace::v1::PublishMessageRequest {
             message: Some(self.message.into_wire()?),
             request_id: self.request_id,
             ..Default::default()
@@ -2189,8 +2087,8 @@ impl Visit for PublishMessageOnceRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::PublishMessageResponse> for PublishMessageOnceResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::PublishMessageResponse) -> Self {
+impl FromWire<contract::millrace::v1::PublishMessageResponse> for PublishMessageOnceResponse {
+    fn from_wire(wire: contract::millrace::v1::PublishMessageResponse) -> Self {
         Self {
             message_key: wire.message_key,
             tenant_id: wire.tenant_id,
@@ -2202,9 +2100,9 @@ impl FromWire<contract::millrace::v1::latest::PublishMessageResponse> for Publis
 
 impl Visit for PublishMessageOnceResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CorrelateMessageRequest> for CorrelateMessageRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CorrelateMessageRequest, Error> {
-        Ok(contract::millrace::v1::latest::CorrelateMessageRequest {
+impl IntoWire<contract::millrace::v1::CorrelateMessageRequest> for CorrelateMessageRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CorrelateMessageRequest, Error> {
+        Ok(contract::millrace::v1::CorrelateMessageRequest {
             name: self.name,
             correlation_key: self.correlation_key,
             variables: self.variables.into_wire()?,
@@ -2224,8 +2122,8 @@ impl Visit for CorrelateMessageRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::CorrelateMessageResponse> for CorrelateMessageResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CorrelateMessageResponse) -> Self {
+impl FromWire<contract::millrace::v1::CorrelateMessageResponse> for CorrelateMessageResponse {
+    fn from_wire(wire: contract::millrace::v1::CorrelateMessageResponse) -> Self {
         Self {
             message_key: wire.message_key,
             process_instance_key: wire.process_instance_key,
@@ -2238,9 +2136,9 @@ impl FromWire<contract::millrace::v1::latest::CorrelateMessageResponse> for Corr
 
 impl Visit for CorrelateMessageResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CompleteUserTaskRequest> for CompleteUserTaskRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CompleteUserTaskRequest, Error> {
-        Ok(contract::millrace::v1::latest::CompleteUserTaskRequest {
+impl IntoWire<contract::millrace::v1::CompleteUserTaskRequest> for CompleteUserTaskRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CompleteUserTaskRequest, Error> {
+        Ok(contract::millrace::v1::CompleteUserTaskRequest {
             user_task_key: self.user_task_key,
             variables: self.variables.into_wire()?,
             action: self.action,
@@ -2255,8 +2153,8 @@ impl Visit for CompleteUserTaskRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::CompleteUserTaskResponse> for CompleteUserTaskResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CompleteUserTaskResponse) -> Self {
+impl FromWire<contract::millrace::v1::CompleteUserTaskResponse> for CompleteUserTaskResponse {
+    fn from_wire(wire: contract::millrace::v1::CompleteUserTaskResponse) -> Self {
         Self {
             positions: FromWire::from_wire(wire.positions),
         }
@@ -2265,9 +2163,9 @@ impl FromWire<contract::millrace::v1::latest::CompleteUserTaskResponse> for Comp
 
 impl Visit for CompleteUserTaskResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::AssignUserTaskRequest> for AssignUserTaskRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::AssignUserTaskRequest, Error> {
-        Ok(contract::millrace::v1::latest::AssignUserTaskRequest {
+impl IntoWire<contract::millrace::v1::AssignUserTaskRequest> for AssignUserTaskRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::AssignUserTaskRequest, Error> {
+        Ok(contract::millrace::v1::AssignUserTaskRequest {
             user_task_key: self.user_task_key,
             assignee: self.assignee,
             allow_override: self.allow_override,
@@ -2279,8 +2177,8 @@ impl IntoWire<contract::millrace::v1::latest::AssignUserTaskRequest> for AssignU
 
 impl Visit for AssignUserTaskRequest {}
 
-impl FromWire<contract::millrace::v1::latest::AssignUserTaskResponse> for AssignUserTaskResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::AssignUserTaskResponse) -> Self {
+impl FromWire<contract::millrace::v1::AssignUserTaskResponse> for AssignUserTaskResponse {
+    fn from_wire(wire: contract::millrace::v1::AssignUserTaskResponse) -> Self {
         Self {
             positions: FromWire::from_wire(wire.positions),
         }
@@ -2289,9 +2187,9 @@ impl FromWire<contract::millrace::v1::latest::AssignUserTaskResponse> for Assign
 
 impl Visit for AssignUserTaskResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ClaimUserTaskRequest> for ClaimUserTaskRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ClaimUserTaskRequest, Error> {
-        Ok(contract::millrace::v1::latest::ClaimUserTaskRequest {
+impl IntoWire<contract::millrace::v1::ClaimUserTaskRequest> for ClaimUserTaskRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ClaimUserTaskRequest, Error> {
+        Ok(contract::millrace::v1::ClaimUserTaskRequest {
             user_task_key: self.user_task_key,
             assignee: self.assignee,
             action: self.action,
@@ -2302,8 +2200,8 @@ impl IntoWire<contract::millrace::v1::latest::ClaimUserTaskRequest> for ClaimUse
 
 impl Visit for ClaimUserTaskRequest {}
 
-impl FromWire<contract::millrace::v1::latest::ClaimUserTaskResponse> for ClaimUserTaskResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ClaimUserTaskResponse) -> Self {
+impl FromWire<contract::millrace::v1::ClaimUserTaskResponse> for ClaimUserTaskResponse {
+    fn from_wire(wire: contract::millrace::v1::ClaimUserTaskResponse) -> Self {
         Self {
             positions: FromWire::from_wire(wire.positions),
         }
@@ -2312,9 +2210,9 @@ impl FromWire<contract::millrace::v1::latest::ClaimUserTaskResponse> for ClaimUs
 
 impl Visit for ClaimUserTaskResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::UpdateUserTaskRequest> for UpdateUserTaskRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::UpdateUserTaskRequest, Error> {
-        Ok(contract::millrace::v1::latest::UpdateUserTaskRequest {
+impl IntoWire<contract::millrace::v1::UpdateUserTaskRequest> for UpdateUserTaskRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::UpdateUserTaskRequest, Error> {
+        Ok(contract::millrace::v1::UpdateUserTaskRequest {
             user_task_key: self.user_task_key,
             changes: Some(self.changes.into_wire()?),
             action: self.action,
@@ -2329,8 +2227,8 @@ impl Visit for UpdateUserTaskRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::UpdateUserTaskResponse> for UpdateUserTaskResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::UpdateUserTaskResponse) -> Self {
+impl FromWire<contract::millrace::v1::UpdateUserTaskResponse> for UpdateUserTaskResponse {
+    fn from_wire(wire: contract::millrace::v1::UpdateUserTaskResponse) -> Self {
         Self {
             positions: FromWire::from_wire(wire.positions),
         }
@@ -2339,9 +2237,9 @@ impl FromWire<contract::millrace::v1::latest::UpdateUserTaskResponse> for Update
 
 impl Visit for UpdateUserTaskResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::EvaluateConditionalRequest> for EvaluateConditionalOnceRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::EvaluateConditionalRequest, Error> {
-        Ok(contract::millrace::v1::latest::EvaluateConditionalRequest {
+impl IntoWire<contract::millrace::v1::EvaluateConditionalRequest> for EvaluateConditionalOnceRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::EvaluateConditionalRequest, Error> {
+        Ok(contract::millrace::v1::EvaluateConditionalRequest {
             evaluation: Some(self.evaluation.into_wire()?),
             request_id: self.request_id,
             ..Default::default()
@@ -2355,8 +2253,8 @@ impl Visit for EvaluateConditionalOnceRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::EvaluateConditionalResponse> for EvaluateConditionalOnceResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::EvaluateConditionalResponse) -> Self {
+impl FromWire<contract::millrace::v1::EvaluateConditionalResponse> for EvaluateConditionalOnceResponse {
+    fn from_wire(wire: contract::millrace::v1::EvaluateConditionalResponse) -> Self {
         Self {
             conditional_evaluation_key: wire.conditional_evaluation_key,
             process_instances: FromWire::from_wire(wire.process_instances),
@@ -2369,9 +2267,9 @@ impl FromWire<contract::millrace::v1::latest::EvaluateConditionalResponse> for E
 
 impl Visit for EvaluateConditionalOnceResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::AdHocElement> for AdHocElement {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::AdHocElement, Error> {
-        Ok(contract::millrace::v1::latest::AdHocElement {
+impl IntoWire<contract::millrace::v1::AdHocElement> for AdHocElement {
+    fn into_wire(self) -> Result<contract::millrace::v1::AdHocElement, Error> {
+        Ok(contract::millrace::v1::AdHocElement {
             element_id: self.element_id,
             variables: self.variables.into_wire()?,
             ..Default::default()
@@ -2385,9 +2283,9 @@ impl Visit for AdHocElement {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::ActivateAdHocElementsRequest> for ActivateAdHocElementsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ActivateAdHocElementsRequest, Error> {
-        Ok(contract::millrace::v1::latest::ActivateAdHocElementsRequest {
+impl IntoWire<contract::millrace::v1::ActivateAdHocElementsRequest> for ActivateAdHocElementsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ActivateAdHocElementsRequest, Error> {
+        Ok(contract::millrace::v1::ActivateAdHocElementsRequest {
             ad_hoc_sub_process_instance_key: self.ad_hoc_sub_process_instance_key,
             elements: self.elements.into_wire()?,
             cancel_remaining_instances: self.cancel_remaining_instances,
@@ -2402,8 +2300,8 @@ impl Visit for ActivateAdHocElementsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ActivateAdHocElementsResponse> for ActivateAdHocElementsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ActivateAdHocElementsResponse) -> Self {
+impl FromWire<contract::millrace::v1::ActivateAdHocElementsResponse> for ActivateAdHocElementsResponse {
+    fn from_wire(wire: contract::millrace::v1::ActivateAdHocElementsResponse) -> Self {
         Self {
             positions: FromWire::from_wire(wire.positions),
         }
@@ -2412,9 +2310,9 @@ impl FromWire<contract::millrace::v1::latest::ActivateAdHocElementsResponse> for
 
 impl Visit for ActivateAdHocElementsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::UpdateJobRequest> for UpdateJobRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::UpdateJobRequest, Error> {
-        Ok(contract::millrace::v1::latest::UpdateJobRequest {
+impl IntoWire<contract::millrace::v1::UpdateJobRequest> for UpdateJobRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::UpdateJobRequest, Error> {
+        Ok(contract::millrace::v1::UpdateJobRequest {
             job_key: self.job_key,
             retries: self.retries,
             lease_ms: self.lease.into_wire()?,
@@ -2429,8 +2327,8 @@ impl IntoWire<contract::millrace::v1::latest::UpdateJobRequest> for UpdateJobReq
 
 impl Visit for UpdateJobRequest {}
 
-impl FromWire<contract::millrace::v1::latest::UpdateJobResponse> for UpdateJobResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::UpdateJobResponse) -> Self {
+impl FromWire<contract::millrace::v1::UpdateJobResponse> for UpdateJobResponse {
+    fn from_wire(wire: contract::millrace::v1::UpdateJobResponse) -> Self {
         Self {
             positions: FromWire::from_wire(wire.positions),
         }
@@ -2439,9 +2337,9 @@ impl FromWire<contract::millrace::v1::latest::UpdateJobResponse> for UpdateJobRe
 
 impl Visit for UpdateJobResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::PinClockRequest> for PinClockRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::PinClockRequest, Error> {
-        Ok(contract::millrace::v1::latest::PinClockRequest {
+impl IntoWire<contract::millrace::v1::PinClockRequest> for PinClockRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::PinClockRequest, Error> {
+        Ok(contract::millrace::v1::PinClockRequest {
             time_ms: self.time.into_wire()?,
             ..Default::default()
         })
@@ -2450,8 +2348,8 @@ impl IntoWire<contract::millrace::v1::latest::PinClockRequest> for PinClockReque
 
 impl Visit for PinClockRequest {}
 
-impl FromWire<contract::millrace::v1::latest::PinClockResponse> for PinClockResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::PinClockResponse) -> Self {
+impl FromWire<contract::millrace::v1::PinClockResponse> for PinClockResponse {
+    fn from_wire(wire: contract::millrace::v1::PinClockResponse) -> Self {
         Self {
             time: FromWire::from_wire(wire.time_ms),
             positions: FromWire::from_wire(wire.positions),
@@ -2461,9 +2359,9 @@ impl FromWire<contract::millrace::v1::latest::PinClockResponse> for PinClockResp
 
 impl Visit for PinClockResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::IdleWait> for IdleWait {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::IdleWait, Error> {
-        Ok(contract::millrace::v1::latest::IdleWait {
+impl IntoWire<contract::millrace::v1::IdleWait> for IdleWait {
+    fn into_wire(self) -> Result<contract::millrace::v1::IdleWait, Error> {
+        Ok(contract::millrace::v1::IdleWait {
             timeout_ms: self.timeout.into_wire()?,
             ignored_job_types: self.ignored_job_types,
             awaited_job_types: self.awaited_job_types,
@@ -2474,9 +2372,9 @@ impl IntoWire<contract::millrace::v1::latest::IdleWait> for IdleWait {
 
 impl Visit for IdleWait {}
 
-impl IntoWire<contract::millrace::v1::latest::AdvanceClockRequest> for AdvanceClockRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::AdvanceClockRequest, Error> {
-        Ok(contract::millrace::v1::latest::AdvanceClockRequest {
+impl IntoWire<contract::millrace::v1::AdvanceClockRequest> for AdvanceClockRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::AdvanceClockRequest, Error> {
+        Ok(contract::millrace::v1::AdvanceClockRequest {
             duration_ms: self.duration.into_wire()?,
             when_idle: self.when_idle.into_wire()?,
             ..Default::default()
@@ -2486,8 +2384,8 @@ impl IntoWire<contract::millrace::v1::latest::AdvanceClockRequest> for AdvanceCl
 
 impl Visit for AdvanceClockRequest {}
 
-impl FromWire<contract::millrace::v1::latest::AdvanceClockResponse> for AdvanceClockResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::AdvanceClockResponse) -> Self {
+impl FromWire<contract::millrace::v1::AdvanceClockResponse> for AdvanceClockResponse {
+    fn from_wire(wire: contract::millrace::v1::AdvanceClockResponse) -> Self {
         Self {
             time: FromWire::from_wire(wire.time_ms),
             positions: FromWire::from_wire(wire.positions),
@@ -2497,9 +2395,9 @@ impl FromWire<contract::millrace::v1::latest::AdvanceClockResponse> for AdvanceC
 
 impl Visit for AdvanceClockResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ResetClockRequest> for ResetClockRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ResetClockRequest, Error> {
-        Ok(contract::millrace::v1::latest::ResetClockRequest {
+impl IntoWire<contract::millrace::v1::ResetClockRequest> for ResetClockRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ResetClockRequest, Error> {
+        Ok(contract::millrace::v1::ResetClockRequest {
             ..Default::default()
         })
     }
@@ -2507,8 +2405,8 @@ impl IntoWire<contract::millrace::v1::latest::ResetClockRequest> for ResetClockR
 
 impl Visit for ResetClockRequest {}
 
-impl FromWire<contract::millrace::v1::latest::ResetClockResponse> for ResetClockResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ResetClockResponse) -> Self {
+impl FromWire<contract::millrace::v1::ResetClockResponse> for ResetClockResponse {
+    fn from_wire(wire: contract::millrace::v1::ResetClockResponse) -> Self {
         Self {
             time: FromWire::from_wire(wire.time_ms),
             positions: FromWire::from_wire(wire.positions),
@@ -2518,42 +2416,42 @@ impl FromWire<contract::millrace::v1::latest::ResetClockResponse> for ResetClock
 
 impl Visit for ResetClockResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::JobOptions> for JobOptions {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::JobOptions, Error> {
-        Ok(contract::millrace::v1::latest::JobOptions {
+impl IntoWire<contract::millrace::v1::JobOptions> for JobOptions {
+    fn into_wire(self) -> Result<contract::millrace::v1::JobOptions, Error> {
+        Ok(contract::millrace::v1::JobOptions {
             attempts: self.attempts,
             backoff_from_ms: self.backoff_from.into_wire()?,
             backoff_to_ms: self.backoff_to.into_wire()?,
             priority: self.priority,
-            fail_when_exhausted: self.fail_when_exhausted,
+            fail_when_exhausted: self.fail_when_exhausted.or(Some(true)),
             keep_completed_ms: self.keep_completed.into_wire()?,
             keep_failed_ms: self.keep_failed.into_wire()?,
-            edition: self.edition,
+            edition: self.edition.or(Some(2027)),
             ..Default::default()
         })
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::JobOptions> for JobOptions {
-    fn from_wire(wire: contract::millrace::v1::latest::JobOptions) -> Self {
+impl FromWire<contract::millrace::v1::JobOptions> for JobOptions {
+    fn from_wire(wire: contract::millrace::v1::JobOptions) -> Self {
         Self {
             attempts: wire.attempts,
             backoff_from: FromWire::from_wire(wire.backoff_from_ms),
             backoff_to: FromWire::from_wire(wire.backoff_to_ms),
             priority: wire.priority,
-            fail_when_exhausted: wire.fail_when_exhausted,
+            fail_when_exhausted: Some(wire.fail_when_exhausted.unwrap_or_default()),
             keep_completed: FromWire::from_wire(wire.keep_completed_ms),
             keep_failed: FromWire::from_wire(wire.keep_failed_ms),
-            edition: wire.edition,
+            edition: Some(wire.edition.unwrap_or_default()),
         }
     }
 }
 
 impl Visit for JobOptions {}
 
-impl IntoWire<contract::millrace::v1::latest::RunTags> for RunTags {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::RunTags, Error> {
-        Ok(contract::millrace::v1::latest::RunTags {
+impl IntoWire<contract::millrace::v1::RunTags> for RunTags {
+    fn into_wire(self) -> Result<contract::millrace::v1::RunTags, Error> {
+        Ok(contract::millrace::v1::RunTags {
             values: self.values,
             ..Default::default()
         })
@@ -2566,9 +2464,10 @@ impl Visit for RunTags {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::EnqueueJobRequest> for EnqueueJobRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::EnqueueJobRequest, Error> {
-        Ok(contract::millrace::v1::latest::EnqueueJobRequest {
+impl IntoWire<contract::millrace::v1::EnqueueJobRequest> for EnqueueJobRequest {
+    fn into_wire(mut self) -> Result<contract::millrace::v1::EnqueueJobRequest, Error> {
+        self.options.get_or_insert_default();
+        Ok(contract::millrace::v1::EnqueueJobRequest {
             r#type: self.r#type,
             variables: self.variables.into_wire()?,
             tenant_id: self.tenant_id,
@@ -2604,8 +2503,8 @@ impl Visit for EnqueueJobRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::EnqueueJobResponse> for EnqueueJobResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::EnqueueJobResponse) -> Self {
+impl FromWire<contract::millrace::v1::EnqueueJobResponse> for EnqueueJobResponse {
+    fn from_wire(wire: contract::millrace::v1::EnqueueJobResponse) -> Self {
         Self {
             process_instance_key: wire.process_instance_key,
             repeated: wire.repeated,
@@ -2617,9 +2516,9 @@ impl FromWire<contract::millrace::v1::latest::EnqueueJobResponse> for EnqueueJob
 
 impl Visit for EnqueueJobResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::EnqueueJobsRequest> for EnqueueJobsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::EnqueueJobsRequest, Error> {
-        Ok(contract::millrace::v1::latest::EnqueueJobsRequest {
+impl IntoWire<contract::millrace::v1::EnqueueJobsRequest> for EnqueueJobsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::EnqueueJobsRequest, Error> {
+        Ok(contract::millrace::v1::EnqueueJobsRequest {
             items: self.items.into_wire()?,
             ..Default::default()
         })
@@ -2632,8 +2531,8 @@ impl Visit for EnqueueJobsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::EnqueueJobsResult> for EnqueueJobsResult {
-    fn from_wire(wire: contract::millrace::v1::latest::EnqueueJobsResult) -> Self {
+impl FromWire<contract::millrace::v1::EnqueueJobsResult> for EnqueueJobsResult {
+    fn from_wire(wire: contract::millrace::v1::EnqueueJobsResult) -> Self {
         Self {
             code: wire.code,
             message: wire.message,
@@ -2645,8 +2544,8 @@ impl FromWire<contract::millrace::v1::latest::EnqueueJobsResult> for EnqueueJobs
 
 impl Visit for EnqueueJobsResult {}
 
-impl FromWire<contract::millrace::v1::latest::EnqueueJobsResponse> for EnqueueJobsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::EnqueueJobsResponse) -> Self {
+impl FromWire<contract::millrace::v1::EnqueueJobsResponse> for EnqueueJobsResponse {
+    fn from_wire(wire: contract::millrace::v1::EnqueueJobsResponse) -> Self {
         Self {
             results: FromWire::from_wire(wire.results),
             positions: FromWire::from_wire(wire.positions),
@@ -2656,12 +2555,12 @@ impl FromWire<contract::millrace::v1::latest::EnqueueJobsResponse> for EnqueueJo
 
 impl Visit for EnqueueJobsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::GetResultRequest> for GetResultRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetResultRequest, Error> {
-        Ok(contract::millrace::v1::latest::GetResultRequest {
+impl IntoWire<contract::millrace::v1::GetResultRequest> for GetResultRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::GetResultRequest, Error> {
+        Ok(contract::millrace::v1::GetResultRequest {
             process_instance_key: self.process_instance_key,
             wait_ms: self.wait.into_wire()?,
-            accepts_failed: self.accepts_failed,
+            accepts_failed: self.accepts_failed.or(Some(true)),
             explain: self.explain,
             ..Default::default()
         })
@@ -2670,8 +2569,8 @@ impl IntoWire<contract::millrace::v1::latest::GetResultRequest> for GetResultReq
 
 impl Visit for GetResultRequest {}
 
-impl FromWire<contract::millrace::v1::latest::ResultIncident> for ResultIncident {
-    fn from_wire(wire: contract::millrace::v1::latest::ResultIncident) -> Self {
+impl FromWire<contract::millrace::v1::ResultIncident> for ResultIncident {
+    fn from_wire(wire: contract::millrace::v1::ResultIncident) -> Self {
         Self {
             incident_key: wire.incident_key,
             process_instance_key: wire.process_instance_key,
@@ -2684,8 +2583,8 @@ impl FromWire<contract::millrace::v1::latest::ResultIncident> for ResultIncident
 
 impl Visit for ResultIncident {}
 
-impl FromWire<contract::millrace::v1::latest::GetResultResponse> for GetResultResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::GetResultResponse) -> Self {
+impl FromWire<contract::millrace::v1::GetResultResponse> for GetResultResponse {
+    fn from_wire(wire: contract::millrace::v1::GetResultResponse) -> Self {
         Self {
             process_instance_key: wire.process_instance_key,
             state: FromWire::from_wire(wire.state),
@@ -2703,9 +2602,9 @@ impl Visit for GetResultResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::JobLimit> for JobLimit {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::JobLimit, Error> {
-        Ok(contract::millrace::v1::latest::JobLimit {
+impl IntoWire<contract::millrace::v1::JobLimit> for JobLimit {
+    fn into_wire(self) -> Result<contract::millrace::v1::JobLimit, Error> {
+        Ok(contract::millrace::v1::JobLimit {
             r#type: self.r#type,
             concurrency: self.concurrency,
             rate_count: self.rate_count,
@@ -2716,8 +2615,8 @@ impl IntoWire<contract::millrace::v1::latest::JobLimit> for JobLimit {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::JobLimit> for JobLimit {
-    fn from_wire(wire: contract::millrace::v1::latest::JobLimit) -> Self {
+impl FromWire<contract::millrace::v1::JobLimit> for JobLimit {
+    fn from_wire(wire: contract::millrace::v1::JobLimit) -> Self {
         Self {
             r#type: wire.r#type,
             concurrency: wire.concurrency,
@@ -2730,9 +2629,9 @@ impl FromWire<contract::millrace::v1::latest::JobLimit> for JobLimit {
 
 impl Visit for JobLimit {}
 
-impl IntoWire<contract::millrace::v1::latest::SetJobLimitRequest> for SetJobLimitRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SetJobLimitRequest, Error> {
-        Ok(contract::millrace::v1::latest::SetJobLimitRequest {
+impl IntoWire<contract::millrace::v1::SetJobLimitRequest> for SetJobLimitRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SetJobLimitRequest, Error> {
+        Ok(contract::millrace::v1::SetJobLimitRequest {
             limit: Some(self.limit.into_wire()?),
             ..Default::default()
         })
@@ -2741,8 +2640,8 @@ impl IntoWire<contract::millrace::v1::latest::SetJobLimitRequest> for SetJobLimi
 
 impl Visit for SetJobLimitRequest {}
 
-impl FromWire<contract::millrace::v1::latest::SetJobLimitResponse> for SetJobLimitResponse {
-    fn from_wire(_: contract::millrace::v1::latest::SetJobLimitResponse) -> Self {
+impl FromWire<contract::millrace::v1::SetJobLimitResponse> for SetJobLimitResponse {
+    fn from_wire(_: contract::millrace::v1::SetJobLimitResponse) -> Self {
         Self {
         }
     }
@@ -2750,9 +2649,9 @@ impl FromWire<contract::millrace::v1::latest::SetJobLimitResponse> for SetJobLim
 
 impl Visit for SetJobLimitResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::RemoveJobLimitRequest> for RemoveJobLimitRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::RemoveJobLimitRequest, Error> {
-        Ok(contract::millrace::v1::latest::RemoveJobLimitRequest {
+impl IntoWire<contract::millrace::v1::RemoveJobLimitRequest> for RemoveJobLimitRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::RemoveJobLimitRequest, Error> {
+        Ok(contract::millrace::v1::RemoveJobLimitRequest {
             r#type: self.r#type,
             ..Default::default()
         })
@@ -2761,8 +2660,8 @@ impl IntoWire<contract::millrace::v1::latest::RemoveJobLimitRequest> for RemoveJ
 
 impl Visit for RemoveJobLimitRequest {}
 
-impl FromWire<contract::millrace::v1::latest::RemoveJobLimitResponse> for RemoveJobLimitResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::RemoveJobLimitResponse) -> Self {
+impl FromWire<contract::millrace::v1::RemoveJobLimitResponse> for RemoveJobLimitResponse {
+    fn from_wire(wire: contract::millrace::v1::RemoveJobLimitResponse) -> Self {
         Self {
             removed: wire.removed,
         }
@@ -2771,9 +2670,9 @@ impl FromWire<contract::millrace::v1::latest::RemoveJobLimitResponse> for Remove
 
 impl Visit for RemoveJobLimitResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ListJobLimitsRequest> for ListJobLimitsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ListJobLimitsRequest, Error> {
-        Ok(contract::millrace::v1::latest::ListJobLimitsRequest {
+impl IntoWire<contract::millrace::v1::ListJobLimitsRequest> for ListJobLimitsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ListJobLimitsRequest, Error> {
+        Ok(contract::millrace::v1::ListJobLimitsRequest {
             r#type: self.r#type,
             ..Default::default()
         })
@@ -2782,8 +2681,8 @@ impl IntoWire<contract::millrace::v1::latest::ListJobLimitsRequest> for ListJobL
 
 impl Visit for ListJobLimitsRequest {}
 
-impl FromWire<contract::millrace::v1::latest::JobKeyUse> for JobKeyUse {
-    fn from_wire(wire: contract::millrace::v1::latest::JobKeyUse) -> Self {
+impl FromWire<contract::millrace::v1::JobKeyUse> for JobKeyUse {
+    fn from_wire(wire: contract::millrace::v1::JobKeyUse) -> Self {
         Self {
             key: wire.key,
             running: wire.running,
@@ -2794,8 +2693,8 @@ impl FromWire<contract::millrace::v1::latest::JobKeyUse> for JobKeyUse {
 
 impl Visit for JobKeyUse {}
 
-impl FromWire<contract::millrace::v1::latest::JobLimitUse> for JobLimitUse {
-    fn from_wire(wire: contract::millrace::v1::latest::JobLimitUse) -> Self {
+impl FromWire<contract::millrace::v1::JobLimitUse> for JobLimitUse {
+    fn from_wire(wire: contract::millrace::v1::JobLimitUse) -> Self {
         Self {
             limit: FromWire::from_wire(wire.limit.unwrap_or_default()),
             running: wire.running,
@@ -2809,8 +2708,8 @@ impl FromWire<contract::millrace::v1::latest::JobLimitUse> for JobLimitUse {
 
 impl Visit for JobLimitUse {}
 
-impl FromWire<contract::millrace::v1::latest::ListJobLimitsResponse> for ListJobLimitsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ListJobLimitsResponse) -> Self {
+impl FromWire<contract::millrace::v1::ListJobLimitsResponse> for ListJobLimitsResponse {
+    fn from_wire(wire: contract::millrace::v1::ListJobLimitsResponse) -> Self {
         Self {
             limits: FromWire::from_wire(wire.limits),
             is_incomplete: wire.is_incomplete,
@@ -2821,9 +2720,9 @@ impl FromWire<contract::millrace::v1::latest::ListJobLimitsResponse> for ListJob
 
 impl Visit for ListJobLimitsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::JobProgress> for JobProgress {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::JobProgress, Error> {
-        Ok(contract::millrace::v1::latest::JobProgress {
+impl IntoWire<contract::millrace::v1::JobProgress> for JobProgress {
+    fn into_wire(self) -> Result<contract::millrace::v1::JobProgress, Error> {
+        Ok(contract::millrace::v1::JobProgress {
             done: self.done,
             total: self.total,
             message: self.message,
@@ -2834,9 +2733,9 @@ impl IntoWire<contract::millrace::v1::latest::JobProgress> for JobProgress {
 
 impl Visit for JobProgress {}
 
-impl IntoWire<contract::millrace::v1::latest::LogLine> for LogLine {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::LogLine, Error> {
-        Ok(contract::millrace::v1::latest::LogLine {
+impl IntoWire<contract::millrace::v1::LogLine> for LogLine {
+    fn into_wire(self) -> Result<contract::millrace::v1::LogLine, Error> {
+        Ok(contract::millrace::v1::LogLine {
             level: self.level.into_wire()?,
             message: self.message,
             ..Default::default()
@@ -2846,9 +2745,9 @@ impl IntoWire<contract::millrace::v1::latest::LogLine> for LogLine {
 
 impl Visit for LogLine {}
 
-impl IntoWire<contract::millrace::v1::latest::ReportProgressRequest> for ReportProgressRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ReportProgressRequest, Error> {
-        Ok(contract::millrace::v1::latest::ReportProgressRequest {
+impl IntoWire<contract::millrace::v1::ReportProgressRequest> for ReportProgressRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ReportProgressRequest, Error> {
+        Ok(contract::millrace::v1::ReportProgressRequest {
             job_key: self.job_key,
             lease_token: self.lease_token,
             progress: self.progress.into_wire()?,
@@ -2861,8 +2760,8 @@ impl IntoWire<contract::millrace::v1::latest::ReportProgressRequest> for ReportP
 
 impl Visit for ReportProgressRequest {}
 
-impl FromWire<contract::millrace::v1::latest::ReportProgressResponse> for ReportProgressResponse {
-    fn from_wire(_: contract::millrace::v1::latest::ReportProgressResponse) -> Self {
+impl FromWire<contract::millrace::v1::ReportProgressResponse> for ReportProgressResponse {
+    fn from_wire(_: contract::millrace::v1::ReportProgressResponse) -> Self {
         Self {
         }
     }
@@ -2870,9 +2769,9 @@ impl FromWire<contract::millrace::v1::latest::ReportProgressResponse> for Report
 
 impl Visit for ReportProgressResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::EmittedOutput> for EmittedOutput {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::EmittedOutput, Error> {
-        Ok(contract::millrace::v1::latest::EmittedOutput {
+impl IntoWire<contract::millrace::v1::EmittedOutput> for EmittedOutput {
+    fn into_wire(self) -> Result<contract::millrace::v1::EmittedOutput, Error> {
+        Ok(contract::millrace::v1::EmittedOutput {
             name: self.name,
             data: self.data.into_wire()?,
             step: self.step,
@@ -2889,9 +2788,9 @@ impl Visit for EmittedOutput {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::EmitOutputRequest> for EmitOutputRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::EmitOutputRequest, Error> {
-        Ok(contract::millrace::v1::latest::EmitOutputRequest {
+impl IntoWire<contract::millrace::v1::EmitOutputRequest> for EmitOutputRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::EmitOutputRequest, Error> {
+        Ok(contract::millrace::v1::EmitOutputRequest {
             job_key: self.job_key,
             lease_token: self.lease_token,
             offset: self.offset,
@@ -2907,8 +2806,8 @@ impl Visit for EmitOutputRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::EmitOutputResponse> for EmitOutputResponse {
-    fn from_wire(_: contract::millrace::v1::latest::EmitOutputResponse) -> Self {
+impl FromWire<contract::millrace::v1::EmitOutputResponse> for EmitOutputResponse {
+    fn from_wire(_: contract::millrace::v1::EmitOutputResponse) -> Self {
         Self {
         }
     }
@@ -2916,9 +2815,9 @@ impl FromWire<contract::millrace::v1::latest::EmitOutputResponse> for EmitOutput
 
 impl Visit for EmitOutputResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::DecisionDefinitionFilter> for DecisionDefinitionFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::DecisionDefinitionFilter, Error> {
-        Ok(contract::millrace::v1::latest::DecisionDefinitionFilter {
+impl IntoWire<contract::millrace::v1::DecisionDefinitionFilter> for DecisionDefinitionFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::DecisionDefinitionFilter, Error> {
+        Ok(contract::millrace::v1::DecisionDefinitionFilter {
             decision_definition_id: self.decision_definition_id,
             decision_requirements_key: self.decision_requirements_key,
             is_latest_version: self.is_latest_version,
@@ -2935,9 +2834,9 @@ impl Visit for DecisionDefinitionFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchDecisionDefinitionsRequest> for SearchDecisionDefinitionsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchDecisionDefinitionsRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchDecisionDefinitionsRequest {
+impl IntoWire<contract::millrace::v1::SearchDecisionDefinitionsRequest> for SearchDecisionDefinitionsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchDecisionDefinitionsRequest, Error> {
+        Ok(contract::millrace::v1::SearchDecisionDefinitionsRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -2953,8 +2852,8 @@ impl Visit for SearchDecisionDefinitionsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::DecisionDefinitionInfo> for DecisionDefinitionInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::DecisionDefinitionInfo) -> Self {
+impl FromWire<contract::millrace::v1::DecisionDefinitionInfo> for DecisionDefinitionInfo {
+    fn from_wire(wire: contract::millrace::v1::DecisionDefinitionInfo) -> Self {
         Self {
             decision_definition_key: wire.decision_definition_key,
             decision_definition_id: wire.decision_definition_id,
@@ -2969,8 +2868,8 @@ impl FromWire<contract::millrace::v1::latest::DecisionDefinitionInfo> for Decisi
 
 impl Visit for DecisionDefinitionInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchDecisionDefinitionsResponse> for SearchDecisionDefinitionsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchDecisionDefinitionsResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchDecisionDefinitionsResponse> for SearchDecisionDefinitionsResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchDecisionDefinitionsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -2982,9 +2881,9 @@ impl FromWire<contract::millrace::v1::latest::SearchDecisionDefinitionsResponse>
 
 impl Visit for SearchDecisionDefinitionsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::DecisionRequirementsFilter> for DecisionRequirementsFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::DecisionRequirementsFilter, Error> {
-        Ok(contract::millrace::v1::latest::DecisionRequirementsFilter {
+impl IntoWire<contract::millrace::v1::DecisionRequirementsFilter> for DecisionRequirementsFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::DecisionRequirementsFilter, Error> {
+        Ok(contract::millrace::v1::DecisionRequirementsFilter {
             decision_requirements_id: self.decision_requirements_id,
             tenant_id: self.tenant_id,
             conditions: self.conditions.into_wire()?,
@@ -2999,9 +2898,9 @@ impl Visit for DecisionRequirementsFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchDecisionRequirementsRequest> for SearchDecisionRequirementsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchDecisionRequirementsRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchDecisionRequirementsRequest {
+impl IntoWire<contract::millrace::v1::SearchDecisionRequirementsRequest> for SearchDecisionRequirementsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchDecisionRequirementsRequest, Error> {
+        Ok(contract::millrace::v1::SearchDecisionRequirementsRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -3017,8 +2916,8 @@ impl Visit for SearchDecisionRequirementsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::DecisionRequirementsInfo> for DecisionRequirementsInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::DecisionRequirementsInfo) -> Self {
+impl FromWire<contract::millrace::v1::DecisionRequirementsInfo> for DecisionRequirementsInfo {
+    fn from_wire(wire: contract::millrace::v1::DecisionRequirementsInfo) -> Self {
         Self {
             decision_requirements_key: wire.decision_requirements_key,
             decision_requirements_id: wire.decision_requirements_id,
@@ -3032,8 +2931,8 @@ impl FromWire<contract::millrace::v1::latest::DecisionRequirementsInfo> for Deci
 
 impl Visit for DecisionRequirementsInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchDecisionRequirementsResponse> for SearchDecisionRequirementsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchDecisionRequirementsResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchDecisionRequirementsResponse> for SearchDecisionRequirementsResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchDecisionRequirementsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -3045,9 +2944,9 @@ impl FromWire<contract::millrace::v1::latest::SearchDecisionRequirementsResponse
 
 impl Visit for SearchDecisionRequirementsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::FormFilter> for FormFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::FormFilter, Error> {
-        Ok(contract::millrace::v1::latest::FormFilter {
+impl IntoWire<contract::millrace::v1::FormFilter> for FormFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::FormFilter, Error> {
+        Ok(contract::millrace::v1::FormFilter {
             form_id: self.form_id,
             tenant_id: self.tenant_id,
             conditions: self.conditions.into_wire()?,
@@ -3062,9 +2961,9 @@ impl Visit for FormFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchFormsRequest> for SearchFormsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchFormsRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchFormsRequest {
+impl IntoWire<contract::millrace::v1::SearchFormsRequest> for SearchFormsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchFormsRequest, Error> {
+        Ok(contract::millrace::v1::SearchFormsRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -3080,8 +2979,8 @@ impl Visit for SearchFormsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::FormInfo> for FormInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::FormInfo) -> Self {
+impl FromWire<contract::millrace::v1::FormInfo> for FormInfo {
+    fn from_wire(wire: contract::millrace::v1::FormInfo) -> Self {
         Self {
             form_key: wire.form_key,
             form_id: wire.form_id,
@@ -3095,8 +2994,8 @@ impl FromWire<contract::millrace::v1::latest::FormInfo> for FormInfo {
 
 impl Visit for FormInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchFormsResponse> for SearchFormsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchFormsResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchFormsResponse> for SearchFormsResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchFormsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -3108,9 +3007,9 @@ impl FromWire<contract::millrace::v1::latest::SearchFormsResponse> for SearchFor
 
 impl Visit for SearchFormsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ResourceFilter> for ResourceFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ResourceFilter, Error> {
-        Ok(contract::millrace::v1::latest::ResourceFilter {
+impl IntoWire<contract::millrace::v1::ResourceFilter> for ResourceFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::ResourceFilter, Error> {
+        Ok(contract::millrace::v1::ResourceFilter {
             resource_id: self.resource_id,
             tenant_id: self.tenant_id,
             conditions: self.conditions.into_wire()?,
@@ -3125,9 +3024,9 @@ impl Visit for ResourceFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchResourcesRequest> for SearchResourcesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchResourcesRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchResourcesRequest {
+impl IntoWire<contract::millrace::v1::SearchResourcesRequest> for SearchResourcesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchResourcesRequest, Error> {
+        Ok(contract::millrace::v1::SearchResourcesRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -3143,8 +3042,8 @@ impl Visit for SearchResourcesRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ResourceInfo> for ResourceInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::ResourceInfo) -> Self {
+impl FromWire<contract::millrace::v1::ResourceInfo> for ResourceInfo {
+    fn from_wire(wire: contract::millrace::v1::ResourceInfo) -> Self {
         Self {
             resource_key: wire.resource_key,
             resource_id: wire.resource_id,
@@ -3158,8 +3057,8 @@ impl FromWire<contract::millrace::v1::latest::ResourceInfo> for ResourceInfo {
 
 impl Visit for ResourceInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchResourcesResponse> for SearchResourcesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchResourcesResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchResourcesResponse> for SearchResourcesResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchResourcesResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -3171,9 +3070,9 @@ impl FromWire<contract::millrace::v1::latest::SearchResourcesResponse> for Searc
 
 impl Visit for SearchResourcesResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::GetResourceContentRequest> for GetResourceContentRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetResourceContentRequest, Error> {
-        Ok(contract::millrace::v1::latest::GetResourceContentRequest {
+impl IntoWire<contract::millrace::v1::GetResourceContentRequest> for GetResourceContentRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::GetResourceContentRequest, Error> {
+        Ok(contract::millrace::v1::GetResourceContentRequest {
             resource_key: self.resource_key,
             ..Default::default()
         })
@@ -3182,8 +3081,8 @@ impl IntoWire<contract::millrace::v1::latest::GetResourceContentRequest> for Get
 
 impl Visit for GetResourceContentRequest {}
 
-impl FromWire<contract::millrace::v1::latest::GetResourceContentResponse> for GetResourceContentResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::GetResourceContentResponse) -> Self {
+impl FromWire<contract::millrace::v1::GetResourceContentResponse> for GetResourceContentResponse {
+    fn from_wire(wire: contract::millrace::v1::GetResourceContentResponse) -> Self {
         Self {
             resource_name: wire.resource_name,
             content: wire.content,
@@ -3193,9 +3092,9 @@ impl FromWire<contract::millrace::v1::latest::GetResourceContentResponse> for Ge
 
 impl Visit for GetResourceContentResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::GetStartProcessFormRequest> for GetStartProcessFormRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetStartProcessFormRequest, Error> {
-        Ok(contract::millrace::v1::latest::GetStartProcessFormRequest {
+impl IntoWire<contract::millrace::v1::GetStartProcessFormRequest> for GetStartProcessFormRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::GetStartProcessFormRequest, Error> {
+        Ok(contract::millrace::v1::GetStartProcessFormRequest {
             process_definition_key: self.process_definition_key,
             ..Default::default()
         })
@@ -3204,8 +3103,8 @@ impl IntoWire<contract::millrace::v1::latest::GetStartProcessFormRequest> for Ge
 
 impl Visit for GetStartProcessFormRequest {}
 
-impl FromWire<contract::millrace::v1::latest::GetStartProcessFormResponse> for GetStartProcessFormResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::GetStartProcessFormResponse) -> Self {
+impl FromWire<contract::millrace::v1::GetStartProcessFormResponse> for GetStartProcessFormResponse {
+    fn from_wire(wire: contract::millrace::v1::GetStartProcessFormResponse) -> Self {
         Self {
             form_id: wire.form_id,
             schema: wire.schema,
@@ -3215,9 +3114,9 @@ impl FromWire<contract::millrace::v1::latest::GetStartProcessFormResponse> for G
 
 impl Visit for GetStartProcessFormResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::RunRef> for RunRef {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::RunRef, Error> {
-        Ok(contract::millrace::v1::latest::RunRef {
+impl IntoWire<contract::millrace::v1::RunRef> for RunRef {
+    fn into_wire(self) -> Result<contract::millrace::v1::RunRef, Error> {
+        Ok(contract::millrace::v1::RunRef {
             key: self.key,
             r#type: self.r#type,
             id: self.id,
@@ -3234,9 +3133,9 @@ impl Visit for RunRef {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::GetRunRequest> for GetRunRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetRunRequest, Error> {
-        Ok(contract::millrace::v1::latest::GetRunRequest {
+impl IntoWire<contract::millrace::v1::GetRunRequest> for GetRunRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::GetRunRequest, Error> {
+        Ok(contract::millrace::v1::GetRunRequest {
             r#ref: Some(self.r#ref.into_wire()?),
             ..Default::default()
         })
@@ -3249,8 +3148,8 @@ impl Visit for GetRunRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::RunProgress> for RunProgress {
-    fn from_wire(wire: contract::millrace::v1::latest::RunProgress) -> Self {
+impl FromWire<contract::millrace::v1::RunProgress> for RunProgress {
+    fn from_wire(wire: contract::millrace::v1::RunProgress) -> Self {
         Self {
             done: wire.done,
             of: wire.of,
@@ -3261,8 +3160,8 @@ impl FromWire<contract::millrace::v1::latest::RunProgress> for RunProgress {
 
 impl Visit for RunProgress {}
 
-impl FromWire<contract::millrace::v1::latest::LastOutput> for LastOutput {
-    fn from_wire(wire: contract::millrace::v1::latest::LastOutput) -> Self {
+impl FromWire<contract::millrace::v1::LastOutput> for LastOutput {
+    fn from_wire(wire: contract::millrace::v1::LastOutput) -> Self {
         Self {
             name: wire.name,
             data: FromWire::from_wire(wire.data),
@@ -3276,8 +3175,8 @@ impl Visit for LastOutput {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::LastOutputs> for LastOutputs {
-    fn from_wire(wire: contract::millrace::v1::latest::LastOutputs) -> Self {
+impl FromWire<contract::millrace::v1::LastOutputs> for LastOutputs {
+    fn from_wire(wire: contract::millrace::v1::LastOutputs) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
         }
@@ -3290,8 +3189,8 @@ impl Visit for LastOutputs {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::Run> for Run {
-    fn from_wire(wire: contract::millrace::v1::latest::Run) -> Self {
+impl FromWire<contract::millrace::v1::Run> for Run {
+    fn from_wire(wire: contract::millrace::v1::Run) -> Self {
         Self {
             key: wire.key,
             r#type: wire.r#type,
@@ -3329,8 +3228,8 @@ impl Visit for Run {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::GetRunResponse> for GetRunResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::GetRunResponse) -> Self {
+impl FromWire<contract::millrace::v1::GetRunResponse> for GetRunResponse {
+    fn from_wire(wire: contract::millrace::v1::GetRunResponse) -> Self {
         Self {
             run: FromWire::from_wire(wire.run),
         }
@@ -3343,9 +3242,9 @@ impl Visit for GetRunResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::CancelRunRequest> for CancelRunRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CancelRunRequest, Error> {
-        Ok(contract::millrace::v1::latest::CancelRunRequest {
+impl IntoWire<contract::millrace::v1::CancelRunRequest> for CancelRunRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CancelRunRequest, Error> {
+        Ok(contract::millrace::v1::CancelRunRequest {
             r#ref: Some(self.r#ref.into_wire()?),
             ..Default::default()
         })
@@ -3358,8 +3257,8 @@ impl Visit for CancelRunRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::CancelRunResponse> for CancelRunResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CancelRunResponse) -> Self {
+impl FromWire<contract::millrace::v1::CancelRunResponse> for CancelRunResponse {
+    fn from_wire(wire: contract::millrace::v1::CancelRunResponse) -> Self {
         Self {
             run: FromWire::from_wire(wire.run),
         }
@@ -3372,9 +3271,9 @@ impl Visit for CancelRunResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::RetryRunRequest> for RetryRunRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::RetryRunRequest, Error> {
-        Ok(contract::millrace::v1::latest::RetryRunRequest {
+impl IntoWire<contract::millrace::v1::RetryRunRequest> for RetryRunRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::RetryRunRequest, Error> {
+        Ok(contract::millrace::v1::RetryRunRequest {
             r#ref: Some(self.r#ref.into_wire()?),
             from_step: self.from_step,
             ..Default::default()
@@ -3388,8 +3287,8 @@ impl Visit for RetryRunRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::RetryRunResponse> for RetryRunResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::RetryRunResponse) -> Self {
+impl FromWire<contract::millrace::v1::RetryRunResponse> for RetryRunResponse {
+    fn from_wire(wire: contract::millrace::v1::RetryRunResponse) -> Self {
         Self {
             run: FromWire::from_wire(wire.run.unwrap_or_default()),
         }
@@ -3402,9 +3301,9 @@ impl Visit for RetryRunResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::RetryRunWithRequest> for RetryRunWithRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::RetryRunWithRequest, Error> {
-        Ok(contract::millrace::v1::latest::RetryRunWithRequest {
+impl IntoWire<contract::millrace::v1::RetryRunWithRequest> for RetryRunWithRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::RetryRunWithRequest, Error> {
+        Ok(contract::millrace::v1::RetryRunWithRequest {
             r#ref: Some(self.r#ref.into_wire()?),
             from_step: self.from_step,
             input: self.input.into_wire()?,
@@ -3421,8 +3320,8 @@ impl Visit for RetryRunWithRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::RetryRunWithResponse> for RetryRunWithResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::RetryRunWithResponse) -> Self {
+impl FromWire<contract::millrace::v1::RetryRunWithResponse> for RetryRunWithResponse {
+    fn from_wire(wire: contract::millrace::v1::RetryRunWithResponse) -> Self {
         Self {
             run: FromWire::from_wire(wire.run.unwrap_or_default()),
         }
@@ -3435,9 +3334,9 @@ impl Visit for RetryRunWithResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::DeleteRunRequest> for DeleteRunRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::DeleteRunRequest, Error> {
-        Ok(contract::millrace::v1::latest::DeleteRunRequest {
+impl IntoWire<contract::millrace::v1::DeleteRunRequest> for DeleteRunRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::DeleteRunRequest, Error> {
+        Ok(contract::millrace::v1::DeleteRunRequest {
             r#ref: Some(self.r#ref.into_wire()?),
             ..Default::default()
         })
@@ -3450,8 +3349,8 @@ impl Visit for DeleteRunRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::DeleteRunResponse> for DeleteRunResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::DeleteRunResponse) -> Self {
+impl FromWire<contract::millrace::v1::DeleteRunResponse> for DeleteRunResponse {
+    fn from_wire(wire: contract::millrace::v1::DeleteRunResponse) -> Self {
         Self {
             deleted: wire.deleted,
         }
@@ -3460,9 +3359,9 @@ impl FromWire<contract::millrace::v1::latest::DeleteRunResponse> for DeleteRunRe
 
 impl Visit for DeleteRunResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::RunFilter> for RunFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::RunFilter, Error> {
-        Ok(contract::millrace::v1::latest::RunFilter {
+impl IntoWire<contract::millrace::v1::RunFilter> for RunFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::RunFilter, Error> {
+        Ok(contract::millrace::v1::RunFilter {
             types: self.types,
             states: self.states.into_wire()?,
             tags: self.tags,
@@ -3482,9 +3381,9 @@ impl Visit for RunFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::ListRunsRequest> for ListRunsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ListRunsRequest, Error> {
-        Ok(contract::millrace::v1::latest::ListRunsRequest {
+impl IntoWire<contract::millrace::v1::ListRunsRequest> for ListRunsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ListRunsRequest, Error> {
+        Ok(contract::millrace::v1::ListRunsRequest {
             filter: self.filter.into_wire()?,
             page_size: self.page_size,
             page_token: self.page_token,
@@ -3501,8 +3400,8 @@ impl Visit for ListRunsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ListRunsResponse> for ListRunsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ListRunsResponse) -> Self {
+impl FromWire<contract::millrace::v1::ListRunsResponse> for ListRunsResponse {
+    fn from_wire(wire: contract::millrace::v1::ListRunsResponse) -> Self {
         Self {
             runs: FromWire::from_wire(wire.runs),
             next_page_token: wire.next_page_token,
@@ -3516,9 +3415,9 @@ impl Visit for ListRunsResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::CountRunsRequest> for CountRunsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountRunsRequest, Error> {
-        Ok(contract::millrace::v1::latest::CountRunsRequest {
+impl IntoWire<contract::millrace::v1::CountRunsRequest> for CountRunsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CountRunsRequest, Error> {
+        Ok(contract::millrace::v1::CountRunsRequest {
             filter: self.filter.into_wire()?,
             ..Default::default()
         })
@@ -3531,8 +3430,8 @@ impl Visit for CountRunsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::CountRunsResponse> for CountRunsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CountRunsResponse) -> Self {
+impl FromWire<contract::millrace::v1::CountRunsResponse> for CountRunsResponse {
+    fn from_wire(wire: contract::millrace::v1::CountRunsResponse) -> Self {
         Self {
             delayed: wire.delayed,
             waiting: wire.waiting,
@@ -3548,9 +3447,9 @@ impl FromWire<contract::millrace::v1::latest::CountRunsResponse> for CountRunsRe
 
 impl Visit for CountRunsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CancelRunsRequest> for CancelRunsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CancelRunsRequest, Error> {
-        Ok(contract::millrace::v1::latest::CancelRunsRequest {
+impl IntoWire<contract::millrace::v1::CancelRunsRequest> for CancelRunsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CancelRunsRequest, Error> {
+        Ok(contract::millrace::v1::CancelRunsRequest {
             filter: Some(self.filter.into_wire()?),
             page_token: self.page_token,
             page_size: self.page_size,
@@ -3565,8 +3464,8 @@ impl Visit for CancelRunsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::CancelRunsResponse> for CancelRunsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CancelRunsResponse) -> Self {
+impl FromWire<contract::millrace::v1::CancelRunsResponse> for CancelRunsResponse {
+    fn from_wire(wire: contract::millrace::v1::CancelRunsResponse) -> Self {
         Self {
             count: wire.count,
             skipped: wire.skipped,
@@ -3577,9 +3476,9 @@ impl FromWire<contract::millrace::v1::latest::CancelRunsResponse> for CancelRuns
 
 impl Visit for CancelRunsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::RetryRunsRequest> for RetryRunsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::RetryRunsRequest, Error> {
-        Ok(contract::millrace::v1::latest::RetryRunsRequest {
+impl IntoWire<contract::millrace::v1::RetryRunsRequest> for RetryRunsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::RetryRunsRequest, Error> {
+        Ok(contract::millrace::v1::RetryRunsRequest {
             filter: self.filter.into_wire()?,
             page_token: self.page_token,
             page_size: self.page_size,
@@ -3594,8 +3493,8 @@ impl Visit for RetryRunsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::RetryRunsResponse> for RetryRunsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::RetryRunsResponse) -> Self {
+impl FromWire<contract::millrace::v1::RetryRunsResponse> for RetryRunsResponse {
+    fn from_wire(wire: contract::millrace::v1::RetryRunsResponse) -> Self {
         Self {
             count: wire.count,
             skipped: wire.skipped,
@@ -3606,9 +3505,9 @@ impl FromWire<contract::millrace::v1::latest::RetryRunsResponse> for RetryRunsRe
 
 impl Visit for RetryRunsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::DeleteRunsRequest> for DeleteRunsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::DeleteRunsRequest, Error> {
-        Ok(contract::millrace::v1::latest::DeleteRunsRequest {
+impl IntoWire<contract::millrace::v1::DeleteRunsRequest> for DeleteRunsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::DeleteRunsRequest, Error> {
+        Ok(contract::millrace::v1::DeleteRunsRequest {
             filter: Some(self.filter.into_wire()?),
             page_token: self.page_token,
             page_size: self.page_size,
@@ -3623,8 +3522,8 @@ impl Visit for DeleteRunsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::DeleteRunsResponse> for DeleteRunsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::DeleteRunsResponse) -> Self {
+impl FromWire<contract::millrace::v1::DeleteRunsResponse> for DeleteRunsResponse {
+    fn from_wire(wire: contract::millrace::v1::DeleteRunsResponse) -> Self {
         Self {
             count: wire.count,
             skipped: wire.skipped,
@@ -3635,9 +3534,9 @@ impl FromWire<contract::millrace::v1::latest::DeleteRunsResponse> for DeleteRuns
 
 impl Visit for DeleteRunsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::SendToRunRequest> for SendToRunRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SendToRunRequest, Error> {
-        Ok(contract::millrace::v1::latest::SendToRunRequest {
+impl IntoWire<contract::millrace::v1::SendToRunRequest> for SendToRunRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SendToRunRequest, Error> {
+        Ok(contract::millrace::v1::SendToRunRequest {
             r#ref: Some(self.r#ref.into_wire()?),
             name: self.name,
             data: self.data.into_wire()?,
@@ -3658,8 +3557,8 @@ impl Visit for SendToRunRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::SendToRunResponse> for SendToRunResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SendToRunResponse) -> Self {
+impl FromWire<contract::millrace::v1::SendToRunResponse> for SendToRunResponse {
+    fn from_wire(wire: contract::millrace::v1::SendToRunResponse) -> Self {
         Self {
             key: wire.key,
             enqueued: wire.enqueued,
@@ -3669,17 +3568,17 @@ impl FromWire<contract::millrace::v1::latest::SendToRunResponse> for SendToRunRe
 
 impl Visit for SendToRunResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ScheduleTags> for ScheduleTags {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ScheduleTags, Error> {
-        Ok(contract::millrace::v1::latest::ScheduleTags {
+impl IntoWire<contract::millrace::v1::ScheduleTags> for ScheduleTags {
+    fn into_wire(self) -> Result<contract::millrace::v1::ScheduleTags, Error> {
+        Ok(contract::millrace::v1::ScheduleTags {
             values: self.values,
             ..Default::default()
         })
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ScheduleTags> for ScheduleTags {
-    fn from_wire(wire: contract::millrace::v1::latest::ScheduleTags) -> Self {
+impl FromWire<contract::millrace::v1::ScheduleTags> for ScheduleTags {
+    fn from_wire(wire: contract::millrace::v1::ScheduleTags) -> Self {
         Self {
             values: wire.values,
         }
@@ -3692,9 +3591,12 @@ impl Visit for ScheduleTags {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::ScheduleSettings> for ScheduleSettings {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ScheduleSettings, Error> {
-        Ok(contract::millrace::v1::latest::ScheduleSettings {
+impl IntoWire<contract::millrace::v1::ScheduleSettings> for ScheduleSettings {
+    fn into_wire(mut self) -> Result<contract::millrace::v1::ScheduleSettings, Error> {
+        if !self.job_type.is_empty() {
+            self.job_options.get_or_insert_default();
+        }
+        Ok(contract::millrace::v1::ScheduleSettings {
             job_type: self.job_type,
             job_options: self.job_options.into_wire()?,
             process_id: self.process_id,
@@ -3718,8 +3620,11 @@ impl IntoWire<contract::millrace::v1::latest::ScheduleSettings> for ScheduleSett
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ScheduleSettings> for ScheduleSettings {
-    fn from_wire(wire: contract::millrace::v1::latest::ScheduleSettings) -> Self {
+impl FromWire<contract::millrace::v1::ScheduleSettings> for ScheduleSettings {
+    fn from_wire(mut wire: contract::millrace::v1::ScheduleSettings) -> Self {
+        if !wire.job_type.is_empty() {
+            wire.job_options.get_or_insert_default();
+        }
         Self {
             job_type: wire.job_type,
             job_options: FromWire::from_wire(wire.job_options),
@@ -3751,9 +3656,9 @@ impl Visit for ScheduleSettings {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SetScheduleRequest> for SetScheduleRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SetScheduleRequest, Error> {
-        Ok(contract::millrace::v1::latest::SetScheduleRequest {
+impl IntoWire<contract::millrace::v1::SetScheduleRequest> for SetScheduleRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SetScheduleRequest, Error> {
+        Ok(contract::millrace::v1::SetScheduleRequest {
             id: self.id,
             tenant_id: self.tenant_id,
             settings: Some(self.settings.into_wire()?),
@@ -3770,8 +3675,8 @@ impl Visit for SetScheduleRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ScheduleRun> for ScheduleRun {
-    fn from_wire(wire: contract::millrace::v1::latest::ScheduleRun) -> Self {
+impl FromWire<contract::millrace::v1::ScheduleRun> for ScheduleRun {
+    fn from_wire(wire: contract::millrace::v1::ScheduleRun) -> Self {
         Self {
             scheduled_at: FromWire::from_wire(wire.scheduled_at_ms),
             process_instance_key: wire.process_instance_key,
@@ -3785,8 +3690,8 @@ impl FromWire<contract::millrace::v1::latest::ScheduleRun> for ScheduleRun {
 
 impl Visit for ScheduleRun {}
 
-impl FromWire<contract::millrace::v1::latest::Schedule> for Schedule {
-    fn from_wire(wire: contract::millrace::v1::latest::Schedule) -> Self {
+impl FromWire<contract::millrace::v1::Schedule> for Schedule {
+    fn from_wire(wire: contract::millrace::v1::Schedule) -> Self {
         Self {
             id: wire.id,
             tenant_id: wire.tenant_id,
@@ -3807,8 +3712,8 @@ impl Visit for Schedule {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::SetScheduleResponse> for SetScheduleResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SetScheduleResponse) -> Self {
+impl FromWire<contract::millrace::v1::SetScheduleResponse> for SetScheduleResponse {
+    fn from_wire(wire: contract::millrace::v1::SetScheduleResponse) -> Self {
         Self {
             schedule: FromWire::from_wire(wire.schedule.unwrap_or_default()),
             changed: wire.changed,
@@ -3824,9 +3729,9 @@ impl Visit for SetScheduleResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::GetScheduleRequest> for GetScheduleRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetScheduleRequest, Error> {
-        Ok(contract::millrace::v1::latest::GetScheduleRequest {
+impl IntoWire<contract::millrace::v1::GetScheduleRequest> for GetScheduleRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::GetScheduleRequest, Error> {
+        Ok(contract::millrace::v1::GetScheduleRequest {
             id: self.id,
             tenant_id: self.tenant_id,
             ..Default::default()
@@ -3841,8 +3746,8 @@ impl Visit for GetScheduleRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::GetScheduleResponse> for GetScheduleResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::GetScheduleResponse) -> Self {
+impl FromWire<contract::millrace::v1::GetScheduleResponse> for GetScheduleResponse {
+    fn from_wire(wire: contract::millrace::v1::GetScheduleResponse) -> Self {
         Self {
             schedule: FromWire::from_wire(wire.schedule.unwrap_or_default()),
         }
@@ -3855,9 +3760,9 @@ impl Visit for GetScheduleResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::ListSchedulesRequest> for ListSchedulesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ListSchedulesRequest, Error> {
-        Ok(contract::millrace::v1::latest::ListSchedulesRequest {
+impl IntoWire<contract::millrace::v1::ListSchedulesRequest> for ListSchedulesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ListSchedulesRequest, Error> {
+        Ok(contract::millrace::v1::ListSchedulesRequest {
             tenant_id: self.tenant_id,
             only_failing: self.only_failing,
             page_size: self.page_size,
@@ -3873,8 +3778,8 @@ impl Visit for ListSchedulesRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::StartTimer> for StartTimer {
-    fn from_wire(wire: contract::millrace::v1::latest::StartTimer) -> Self {
+impl FromWire<contract::millrace::v1::StartTimer> for StartTimer {
+    fn from_wire(wire: contract::millrace::v1::StartTimer) -> Self {
         Self {
             process_id: wire.process_id,
             tenant_id: wire.tenant_id,
@@ -3887,8 +3792,8 @@ impl FromWire<contract::millrace::v1::latest::StartTimer> for StartTimer {
 
 impl Visit for StartTimer {}
 
-impl FromWire<contract::millrace::v1::latest::ListSchedulesResponse> for ListSchedulesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ListSchedulesResponse) -> Self {
+impl FromWire<contract::millrace::v1::ListSchedulesResponse> for ListSchedulesResponse {
+    fn from_wire(wire: contract::millrace::v1::ListSchedulesResponse) -> Self {
         Self {
             schedules: FromWire::from_wire(wire.schedules),
             next_page_token: wire.next_page_token,
@@ -3905,9 +3810,9 @@ impl Visit for ListSchedulesResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::PauseScheduleRequest> for PauseScheduleRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::PauseScheduleRequest, Error> {
-        Ok(contract::millrace::v1::latest::PauseScheduleRequest {
+impl IntoWire<contract::millrace::v1::PauseScheduleRequest> for PauseScheduleRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::PauseScheduleRequest, Error> {
+        Ok(contract::millrace::v1::PauseScheduleRequest {
             id: self.id,
             tenant_id: self.tenant_id,
             ..Default::default()
@@ -3922,8 +3827,8 @@ impl Visit for PauseScheduleRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::PauseScheduleResponse> for PauseScheduleResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::PauseScheduleResponse) -> Self {
+impl FromWire<contract::millrace::v1::PauseScheduleResponse> for PauseScheduleResponse {
+    fn from_wire(wire: contract::millrace::v1::PauseScheduleResponse) -> Self {
         Self {
             schedule: FromWire::from_wire(wire.schedule.unwrap_or_default()),
             changed: wire.changed,
@@ -3937,9 +3842,9 @@ impl Visit for PauseScheduleResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::ResumeScheduleRequest> for ResumeScheduleRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ResumeScheduleRequest, Error> {
-        Ok(contract::millrace::v1::latest::ResumeScheduleRequest {
+impl IntoWire<contract::millrace::v1::ResumeScheduleRequest> for ResumeScheduleRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ResumeScheduleRequest, Error> {
+        Ok(contract::millrace::v1::ResumeScheduleRequest {
             id: self.id,
             tenant_id: self.tenant_id,
             ..Default::default()
@@ -3954,8 +3859,8 @@ impl Visit for ResumeScheduleRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ResumeScheduleResponse> for ResumeScheduleResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ResumeScheduleResponse) -> Self {
+impl FromWire<contract::millrace::v1::ResumeScheduleResponse> for ResumeScheduleResponse {
+    fn from_wire(wire: contract::millrace::v1::ResumeScheduleResponse) -> Self {
         Self {
             schedule: FromWire::from_wire(wire.schedule.unwrap_or_default()),
             changed: wire.changed,
@@ -3969,9 +3874,9 @@ impl Visit for ResumeScheduleResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::RunScheduleRequest> for RunScheduleRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::RunScheduleRequest, Error> {
-        Ok(contract::millrace::v1::latest::RunScheduleRequest {
+impl IntoWire<contract::millrace::v1::RunScheduleRequest> for RunScheduleRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::RunScheduleRequest, Error> {
+        Ok(contract::millrace::v1::RunScheduleRequest {
             id: self.id,
             tenant_id: self.tenant_id,
             request_id: self.request_id,
@@ -3987,8 +3892,8 @@ impl Visit for RunScheduleRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::RunScheduleResponse> for RunScheduleResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::RunScheduleResponse) -> Self {
+impl FromWire<contract::millrace::v1::RunScheduleResponse> for RunScheduleResponse {
+    fn from_wire(wire: contract::millrace::v1::RunScheduleResponse) -> Self {
         Self {
             scheduled_at: FromWire::from_wire(wire.scheduled_at_ms),
             process_instance_key: wire.process_instance_key,
@@ -3998,9 +3903,9 @@ impl FromWire<contract::millrace::v1::latest::RunScheduleResponse> for RunSchedu
 
 impl Visit for RunScheduleResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::BackfillScheduleRequest> for BackfillScheduleRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::BackfillScheduleRequest, Error> {
-        Ok(contract::millrace::v1::latest::BackfillScheduleRequest {
+impl IntoWire<contract::millrace::v1::BackfillScheduleRequest> for BackfillScheduleRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::BackfillScheduleRequest, Error> {
+        Ok(contract::millrace::v1::BackfillScheduleRequest {
             id: self.id,
             tenant_id: self.tenant_id,
             from_ms: self.from.into_wire()?,
@@ -4019,8 +3924,8 @@ impl Visit for BackfillScheduleRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::BackfillScheduleResponse> for BackfillScheduleResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::BackfillScheduleResponse) -> Self {
+impl FromWire<contract::millrace::v1::BackfillScheduleResponse> for BackfillScheduleResponse {
+    fn from_wire(wire: contract::millrace::v1::BackfillScheduleResponse) -> Self {
         Self {
             added: wire.added,
             repeated: wire.repeated,
@@ -4030,9 +3935,9 @@ impl FromWire<contract::millrace::v1::latest::BackfillScheduleResponse> for Back
 
 impl Visit for BackfillScheduleResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::RemoveScheduleRequest> for RemoveScheduleRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::RemoveScheduleRequest, Error> {
-        Ok(contract::millrace::v1::latest::RemoveScheduleRequest {
+impl IntoWire<contract::millrace::v1::RemoveScheduleRequest> for RemoveScheduleRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::RemoveScheduleRequest, Error> {
+        Ok(contract::millrace::v1::RemoveScheduleRequest {
             id: self.id,
             tenant_id: self.tenant_id,
             ..Default::default()
@@ -4047,8 +3952,8 @@ impl Visit for RemoveScheduleRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::RemoveScheduleResponse> for RemoveScheduleResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::RemoveScheduleResponse) -> Self {
+impl FromWire<contract::millrace::v1::RemoveScheduleResponse> for RemoveScheduleResponse {
+    fn from_wire(wire: contract::millrace::v1::RemoveScheduleResponse) -> Self {
         Self {
             removed: wire.removed,
         }
@@ -4057,9 +3962,9 @@ impl FromWire<contract::millrace::v1::latest::RemoveScheduleResponse> for Remove
 
 impl Visit for RemoveScheduleResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::SearchProcessInstancesRequest> for SearchProcessInstancesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchProcessInstancesRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchProcessInstancesRequest {
+impl IntoWire<contract::millrace::v1::SearchProcessInstancesRequest> for SearchProcessInstancesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchProcessInstancesRequest, Error> {
+        Ok(contract::millrace::v1::SearchProcessInstancesRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -4075,8 +3980,8 @@ impl Visit for SearchProcessInstancesRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ProcessInstanceInfo> for ProcessInstanceInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::ProcessInstanceInfo) -> Self {
+impl FromWire<contract::millrace::v1::ProcessInstanceInfo> for ProcessInstanceInfo {
+    fn from_wire(wire: contract::millrace::v1::ProcessInstanceInfo) -> Self {
         Self {
             process_instance_key: wire.process_instance_key,
             process_definition_id: wire.process_definition_id,
@@ -4097,8 +4002,8 @@ impl FromWire<contract::millrace::v1::latest::ProcessInstanceInfo> for ProcessIn
 
 impl Visit for ProcessInstanceInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchProcessInstancesResponse> for SearchProcessInstancesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchProcessInstancesResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchProcessInstancesResponse> for SearchProcessInstancesResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchProcessInstancesResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -4110,9 +4015,9 @@ impl FromWire<contract::millrace::v1::latest::SearchProcessInstancesResponse> fo
 
 impl Visit for SearchProcessInstancesResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::GetProcessInstanceRequest> for GetProcessInstanceRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetProcessInstanceRequest, Error> {
-        Ok(contract::millrace::v1::latest::GetProcessInstanceRequest {
+impl IntoWire<contract::millrace::v1::GetProcessInstanceRequest> for GetProcessInstanceRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::GetProcessInstanceRequest, Error> {
+        Ok(contract::millrace::v1::GetProcessInstanceRequest {
             process_instance_key: self.process_instance_key,
             ..Default::default()
         })
@@ -4121,8 +4026,8 @@ impl IntoWire<contract::millrace::v1::latest::GetProcessInstanceRequest> for Get
 
 impl Visit for GetProcessInstanceRequest {}
 
-impl FromWire<contract::millrace::v1::latest::GetProcessInstanceResponse> for GetProcessInstanceResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::GetProcessInstanceResponse) -> Self {
+impl FromWire<contract::millrace::v1::GetProcessInstanceResponse> for GetProcessInstanceResponse {
+    fn from_wire(wire: contract::millrace::v1::GetProcessInstanceResponse) -> Self {
         Self {
             process_instance: FromWire::from_wire(wire.process_instance.unwrap_or_default()),
         }
@@ -4131,9 +4036,9 @@ impl FromWire<contract::millrace::v1::latest::GetProcessInstanceResponse> for Ge
 
 impl Visit for GetProcessInstanceResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ElementInstanceFilter> for ElementInstanceFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ElementInstanceFilter, Error> {
-        Ok(contract::millrace::v1::latest::ElementInstanceFilter {
+impl IntoWire<contract::millrace::v1::ElementInstanceFilter> for ElementInstanceFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::ElementInstanceFilter, Error> {
+        Ok(contract::millrace::v1::ElementInstanceFilter {
             process_instance_key: self.process_instance_key,
             process_definition_id: self.process_definition_id,
             element_id: self.element_id,
@@ -4151,9 +4056,9 @@ impl Visit for ElementInstanceFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchElementInstancesRequest> for SearchElementInstancesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchElementInstancesRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchElementInstancesRequest {
+impl IntoWire<contract::millrace::v1::SearchElementInstancesRequest> for SearchElementInstancesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchElementInstancesRequest, Error> {
+        Ok(contract::millrace::v1::SearchElementInstancesRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -4169,8 +4074,8 @@ impl Visit for SearchElementInstancesRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ElementInstanceInfo> for ElementInstanceInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::ElementInstanceInfo) -> Self {
+impl FromWire<contract::millrace::v1::ElementInstanceInfo> for ElementInstanceInfo {
+    fn from_wire(wire: contract::millrace::v1::ElementInstanceInfo) -> Self {
         Self {
             element_instance_key: wire.element_instance_key,
             element_id: wire.element_id,
@@ -4189,8 +4094,8 @@ impl FromWire<contract::millrace::v1::latest::ElementInstanceInfo> for ElementIn
 
 impl Visit for ElementInstanceInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchElementInstancesResponse> for SearchElementInstancesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchElementInstancesResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchElementInstancesResponse> for SearchElementInstancesResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchElementInstancesResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -4202,9 +4107,9 @@ impl FromWire<contract::millrace::v1::latest::SearchElementInstancesResponse> fo
 
 impl Visit for SearchElementInstancesResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::GetVariablesRequest> for GetVariablesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetVariablesRequest, Error> {
-        Ok(contract::millrace::v1::latest::GetVariablesRequest {
+impl IntoWire<contract::millrace::v1::GetVariablesRequest> for GetVariablesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::GetVariablesRequest, Error> {
+        Ok(contract::millrace::v1::GetVariablesRequest {
             scope_key: self.scope_key,
             names: self.names,
             ..Default::default()
@@ -4214,8 +4119,8 @@ impl IntoWire<contract::millrace::v1::latest::GetVariablesRequest> for GetVariab
 
 impl Visit for GetVariablesRequest {}
 
-impl FromWire<contract::millrace::v1::latest::GetVariablesResponse> for GetVariablesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::GetVariablesResponse) -> Self {
+impl FromWire<contract::millrace::v1::GetVariablesResponse> for GetVariablesResponse {
+    fn from_wire(wire: contract::millrace::v1::GetVariablesResponse) -> Self {
         Self {
             variables: FromWire::from_wire(wire.variables),
         }
@@ -4228,9 +4133,9 @@ impl Visit for GetVariablesResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchIncidentsRequest> for SearchIncidentsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchIncidentsRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchIncidentsRequest {
+impl IntoWire<contract::millrace::v1::SearchIncidentsRequest> for SearchIncidentsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchIncidentsRequest, Error> {
+        Ok(contract::millrace::v1::SearchIncidentsRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -4246,8 +4151,8 @@ impl Visit for SearchIncidentsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::IncidentInfo> for IncidentInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::IncidentInfo) -> Self {
+impl FromWire<contract::millrace::v1::IncidentInfo> for IncidentInfo {
+    fn from_wire(wire: contract::millrace::v1::IncidentInfo) -> Self {
         Self {
             incident_key: wire.incident_key,
             state: FromWire::from_wire(wire.state),
@@ -4267,8 +4172,8 @@ impl FromWire<contract::millrace::v1::latest::IncidentInfo> for IncidentInfo {
 
 impl Visit for IncidentInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchIncidentsResponse> for SearchIncidentsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchIncidentsResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchIncidentsResponse> for SearchIncidentsResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchIncidentsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -4280,9 +4185,9 @@ impl FromWire<contract::millrace::v1::latest::SearchIncidentsResponse> for Searc
 
 impl Visit for SearchIncidentsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::JobFilter> for JobFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::JobFilter, Error> {
-        Ok(contract::millrace::v1::latest::JobFilter {
+impl IntoWire<contract::millrace::v1::JobFilter> for JobFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::JobFilter, Error> {
+        Ok(contract::millrace::v1::JobFilter {
             process_instance_key: self.process_instance_key,
             process_definition_id: self.process_definition_id,
             r#type: self.r#type,
@@ -4300,9 +4205,9 @@ impl Visit for JobFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchJobsRequest> for SearchJobsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchJobsRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchJobsRequest {
+impl IntoWire<contract::millrace::v1::SearchJobsRequest> for SearchJobsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchJobsRequest, Error> {
+        Ok(contract::millrace::v1::SearchJobsRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -4318,8 +4223,8 @@ impl Visit for SearchJobsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::JobInfo> for JobInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::JobInfo) -> Self {
+impl FromWire<contract::millrace::v1::JobInfo> for JobInfo {
+    fn from_wire(wire: contract::millrace::v1::JobInfo) -> Self {
         Self {
             job_key: wire.job_key,
             r#type: wire.r#type,
@@ -4344,8 +4249,8 @@ impl FromWire<contract::millrace::v1::latest::JobInfo> for JobInfo {
 
 impl Visit for JobInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchJobsResponse> for SearchJobsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchJobsResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchJobsResponse> for SearchJobsResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchJobsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -4357,9 +4262,9 @@ impl FromWire<contract::millrace::v1::latest::SearchJobsResponse> for SearchJobs
 
 impl Visit for SearchJobsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::JobProgressFilter> for JobProgressFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::JobProgressFilter, Error> {
-        Ok(contract::millrace::v1::latest::JobProgressFilter {
+impl IntoWire<contract::millrace::v1::JobProgressFilter> for JobProgressFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::JobProgressFilter, Error> {
+        Ok(contract::millrace::v1::JobProgressFilter {
             process_instance_key: self.process_instance_key,
             job_key: self.job_key,
             tenant_id: self.tenant_id,
@@ -4375,9 +4280,9 @@ impl Visit for JobProgressFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchJobProgressRequest> for SearchJobProgressRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchJobProgressRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchJobProgressRequest {
+impl IntoWire<contract::millrace::v1::SearchJobProgressRequest> for SearchJobProgressRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchJobProgressRequest, Error> {
+        Ok(contract::millrace::v1::SearchJobProgressRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -4393,8 +4298,8 @@ impl Visit for SearchJobProgressRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::JobProgressInfo> for JobProgressInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::JobProgressInfo) -> Self {
+impl FromWire<contract::millrace::v1::JobProgressInfo> for JobProgressInfo {
+    fn from_wire(wire: contract::millrace::v1::JobProgressInfo) -> Self {
         Self {
             job_key: wire.job_key,
             done: wire.done,
@@ -4408,8 +4313,8 @@ impl FromWire<contract::millrace::v1::latest::JobProgressInfo> for JobProgressIn
 
 impl Visit for JobProgressInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchJobProgressResponse> for SearchJobProgressResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchJobProgressResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchJobProgressResponse> for SearchJobProgressResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchJobProgressResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -4421,9 +4326,9 @@ impl FromWire<contract::millrace::v1::latest::SearchJobProgressResponse> for Sea
 
 impl Visit for SearchJobProgressResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::JobLogFilter> for JobLogFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::JobLogFilter, Error> {
-        Ok(contract::millrace::v1::latest::JobLogFilter {
+impl IntoWire<contract::millrace::v1::JobLogFilter> for JobLogFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::JobLogFilter, Error> {
+        Ok(contract::millrace::v1::JobLogFilter {
             process_instance_key: self.process_instance_key,
             job_key: self.job_key,
             tenant_id: self.tenant_id,
@@ -4439,9 +4344,9 @@ impl Visit for JobLogFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchJobLogsRequest> for SearchJobLogsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchJobLogsRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchJobLogsRequest {
+impl IntoWire<contract::millrace::v1::SearchJobLogsRequest> for SearchJobLogsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchJobLogsRequest, Error> {
+        Ok(contract::millrace::v1::SearchJobLogsRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -4457,8 +4362,8 @@ impl Visit for SearchJobLogsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::JobLogInfo> for JobLogInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::JobLogInfo) -> Self {
+impl FromWire<contract::millrace::v1::JobLogInfo> for JobLogInfo {
+    fn from_wire(wire: contract::millrace::v1::JobLogInfo) -> Self {
         Self {
             job_key: wire.job_key,
             attempt: wire.attempt,
@@ -4472,8 +4377,8 @@ impl FromWire<contract::millrace::v1::latest::JobLogInfo> for JobLogInfo {
 
 impl Visit for JobLogInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchJobLogsResponse> for SearchJobLogsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchJobLogsResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchJobLogsResponse> for SearchJobLogsResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchJobLogsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -4485,9 +4390,9 @@ impl FromWire<contract::millrace::v1::latest::SearchJobLogsResponse> for SearchJ
 
 impl Visit for SearchJobLogsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::JournalEntryFilter> for JournalEntryFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::JournalEntryFilter, Error> {
-        Ok(contract::millrace::v1::latest::JournalEntryFilter {
+impl IntoWire<contract::millrace::v1::JournalEntryFilter> for JournalEntryFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::JournalEntryFilter, Error> {
+        Ok(contract::millrace::v1::JournalEntryFilter {
             process_instance_key: self.process_instance_key,
             job_key: self.job_key,
             state: self.state.into_wire()?,
@@ -4504,9 +4409,9 @@ impl Visit for JournalEntryFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchJournalEntriesRequest> for SearchJournalEntriesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchJournalEntriesRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchJournalEntriesRequest {
+impl IntoWire<contract::millrace::v1::SearchJournalEntriesRequest> for SearchJournalEntriesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchJournalEntriesRequest, Error> {
+        Ok(contract::millrace::v1::SearchJournalEntriesRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -4522,8 +4427,8 @@ impl Visit for SearchJournalEntriesRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::JournalEntryInfo> for JournalEntryInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::JournalEntryInfo) -> Self {
+impl FromWire<contract::millrace::v1::JournalEntryInfo> for JournalEntryInfo {
+    fn from_wire(wire: contract::millrace::v1::JournalEntryInfo) -> Self {
         Self {
             job_key: wire.job_key,
             kind: FromWire::from_wire(wire.kind),
@@ -4544,8 +4449,8 @@ impl FromWire<contract::millrace::v1::latest::JournalEntryInfo> for JournalEntry
 
 impl Visit for JournalEntryInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchJournalEntriesResponse> for SearchJournalEntriesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchJournalEntriesResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchJournalEntriesResponse> for SearchJournalEntriesResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchJournalEntriesResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -4557,9 +4462,9 @@ impl FromWire<contract::millrace::v1::latest::SearchJournalEntriesResponse> for 
 
 impl Visit for SearchJournalEntriesResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::UserTaskFilter> for UserTaskFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::UserTaskFilter, Error> {
-        Ok(contract::millrace::v1::latest::UserTaskFilter {
+impl IntoWire<contract::millrace::v1::UserTaskFilter> for UserTaskFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::UserTaskFilter, Error> {
+        Ok(contract::millrace::v1::UserTaskFilter {
             process_instance_key: self.process_instance_key,
             process_definition_id: self.process_definition_id,
             element_id: self.element_id,
@@ -4580,9 +4485,9 @@ impl Visit for UserTaskFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchUserTasksRequest> for SearchUserTasksRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchUserTasksRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchUserTasksRequest {
+impl IntoWire<contract::millrace::v1::SearchUserTasksRequest> for SearchUserTasksRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchUserTasksRequest, Error> {
+        Ok(contract::millrace::v1::SearchUserTasksRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -4598,8 +4503,8 @@ impl Visit for SearchUserTasksRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::UserTaskInfo> for UserTaskInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::UserTaskInfo) -> Self {
+impl FromWire<contract::millrace::v1::UserTaskInfo> for UserTaskInfo {
+    fn from_wire(wire: contract::millrace::v1::UserTaskInfo) -> Self {
         Self {
             user_task_key: wire.user_task_key,
             name: wire.name,
@@ -4626,8 +4531,8 @@ impl FromWire<contract::millrace::v1::latest::UserTaskInfo> for UserTaskInfo {
 
 impl Visit for UserTaskInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchUserTasksResponse> for SearchUserTasksResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchUserTasksResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchUserTasksResponse> for SearchUserTasksResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchUserTasksResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -4639,9 +4544,9 @@ impl FromWire<contract::millrace::v1::latest::SearchUserTasksResponse> for Searc
 
 impl Visit for SearchUserTasksResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::GetUserTaskRequest> for GetUserTaskRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetUserTaskRequest, Error> {
-        Ok(contract::millrace::v1::latest::GetUserTaskRequest {
+impl IntoWire<contract::millrace::v1::GetUserTaskRequest> for GetUserTaskRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::GetUserTaskRequest, Error> {
+        Ok(contract::millrace::v1::GetUserTaskRequest {
             user_task_key: self.user_task_key,
             ..Default::default()
         })
@@ -4650,8 +4555,8 @@ impl IntoWire<contract::millrace::v1::latest::GetUserTaskRequest> for GetUserTas
 
 impl Visit for GetUserTaskRequest {}
 
-impl FromWire<contract::millrace::v1::latest::GetUserTaskResponse> for GetUserTaskResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::GetUserTaskResponse) -> Self {
+impl FromWire<contract::millrace::v1::GetUserTaskResponse> for GetUserTaskResponse {
+    fn from_wire(wire: contract::millrace::v1::GetUserTaskResponse) -> Self {
         Self {
             user_task: FromWire::from_wire(wire.user_task.unwrap_or_default()),
         }
@@ -4660,9 +4565,9 @@ impl FromWire<contract::millrace::v1::latest::GetUserTaskResponse> for GetUserTa
 
 impl Visit for GetUserTaskResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ProcessDefinitionFilter> for ProcessDefinitionFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ProcessDefinitionFilter, Error> {
-        Ok(contract::millrace::v1::latest::ProcessDefinitionFilter {
+impl IntoWire<contract::millrace::v1::ProcessDefinitionFilter> for ProcessDefinitionFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::ProcessDefinitionFilter, Error> {
+        Ok(contract::millrace::v1::ProcessDefinitionFilter {
             process_definition_id: self.process_definition_id,
             is_latest_version: self.is_latest_version,
             tenant_id: self.tenant_id,
@@ -4678,9 +4583,9 @@ impl Visit for ProcessDefinitionFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchProcessDefinitionsRequest> for SearchProcessDefinitionsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchProcessDefinitionsRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchProcessDefinitionsRequest {
+impl IntoWire<contract::millrace::v1::SearchProcessDefinitionsRequest> for SearchProcessDefinitionsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchProcessDefinitionsRequest, Error> {
+        Ok(contract::millrace::v1::SearchProcessDefinitionsRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -4696,8 +4601,8 @@ impl Visit for SearchProcessDefinitionsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ProcessDefinitionInfo> for ProcessDefinitionInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::ProcessDefinitionInfo) -> Self {
+impl FromWire<contract::millrace::v1::ProcessDefinitionInfo> for ProcessDefinitionInfo {
+    fn from_wire(wire: contract::millrace::v1::ProcessDefinitionInfo) -> Self {
         Self {
             process_definition_key: wire.process_definition_key,
             process_definition_id: wire.process_definition_id,
@@ -4713,8 +4618,8 @@ impl FromWire<contract::millrace::v1::latest::ProcessDefinitionInfo> for Process
 
 impl Visit for ProcessDefinitionInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchProcessDefinitionsResponse> for SearchProcessDefinitionsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchProcessDefinitionsResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchProcessDefinitionsResponse> for SearchProcessDefinitionsResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchProcessDefinitionsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -4726,9 +4631,9 @@ impl FromWire<contract::millrace::v1::latest::SearchProcessDefinitionsResponse> 
 
 impl Visit for SearchProcessDefinitionsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::VariableFilter> for VariableFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::VariableFilter, Error> {
-        Ok(contract::millrace::v1::latest::VariableFilter {
+impl IntoWire<contract::millrace::v1::VariableFilter> for VariableFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::VariableFilter, Error> {
+        Ok(contract::millrace::v1::VariableFilter {
             process_instance_key: self.process_instance_key,
             scope_key: self.scope_key,
             name: self.name,
@@ -4747,9 +4652,9 @@ impl Visit for VariableFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchVariablesRequest> for SearchVariablesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchVariablesRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchVariablesRequest {
+impl IntoWire<contract::millrace::v1::SearchVariablesRequest> for SearchVariablesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchVariablesRequest, Error> {
+        Ok(contract::millrace::v1::SearchVariablesRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -4765,8 +4670,8 @@ impl Visit for SearchVariablesRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::VariableInfo> for VariableInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::VariableInfo) -> Self {
+impl FromWire<contract::millrace::v1::VariableInfo> for VariableInfo {
+    fn from_wire(wire: contract::millrace::v1::VariableInfo) -> Self {
         Self {
             variable_key: wire.variable_key,
             name: wire.name,
@@ -4780,8 +4685,8 @@ impl FromWire<contract::millrace::v1::latest::VariableInfo> for VariableInfo {
 
 impl Visit for VariableInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchVariablesResponse> for SearchVariablesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchVariablesResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchVariablesResponse> for SearchVariablesResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchVariablesResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -4793,9 +4698,9 @@ impl FromWire<contract::millrace::v1::latest::SearchVariablesResponse> for Searc
 
 impl Visit for SearchVariablesResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::EvaluateExpressionRequest> for EvaluateExpressionRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::EvaluateExpressionRequest, Error> {
-        Ok(contract::millrace::v1::latest::EvaluateExpressionRequest {
+impl IntoWire<contract::millrace::v1::EvaluateExpressionRequest> for EvaluateExpressionRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::EvaluateExpressionRequest, Error> {
+        Ok(contract::millrace::v1::EvaluateExpressionRequest {
             expression: self.expression,
             variables: self.variables.into_wire()?,
             scope_key: self.scope_key,
@@ -4806,8 +4711,8 @@ impl IntoWire<contract::millrace::v1::latest::EvaluateExpressionRequest> for Eva
 
 impl Visit for EvaluateExpressionRequest {}
 
-impl FromWire<contract::millrace::v1::latest::EvaluateExpressionResponse> for EvaluateExpressionResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::EvaluateExpressionResponse) -> Self {
+impl FromWire<contract::millrace::v1::EvaluateExpressionResponse> for EvaluateExpressionResponse {
+    fn from_wire(wire: contract::millrace::v1::EvaluateExpressionResponse) -> Self {
         Self {
             result: FromWire::from_wire(wire.result),
             warnings: wire.warnings,
@@ -4817,9 +4722,9 @@ impl FromWire<contract::millrace::v1::latest::EvaluateExpressionResponse> for Ev
 
 impl Visit for EvaluateExpressionResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::SequenceFlowFilter> for SequenceFlowFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SequenceFlowFilter, Error> {
-        Ok(contract::millrace::v1::latest::SequenceFlowFilter {
+impl IntoWire<contract::millrace::v1::SequenceFlowFilter> for SequenceFlowFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::SequenceFlowFilter, Error> {
+        Ok(contract::millrace::v1::SequenceFlowFilter {
             process_instance_key: self.process_instance_key,
             tenant_id: self.tenant_id,
             conditions: self.conditions.into_wire()?,
@@ -4834,9 +4739,9 @@ impl Visit for SequenceFlowFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchSequenceFlowsRequest> for SearchSequenceFlowsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchSequenceFlowsRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchSequenceFlowsRequest {
+impl IntoWire<contract::millrace::v1::SearchSequenceFlowsRequest> for SearchSequenceFlowsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchSequenceFlowsRequest, Error> {
+        Ok(contract::millrace::v1::SearchSequenceFlowsRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -4852,8 +4757,8 @@ impl Visit for SearchSequenceFlowsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::SequenceFlowInfo> for SequenceFlowInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::SequenceFlowInfo) -> Self {
+impl FromWire<contract::millrace::v1::SequenceFlowInfo> for SequenceFlowInfo {
+    fn from_wire(wire: contract::millrace::v1::SequenceFlowInfo) -> Self {
         Self {
             element_id: wire.element_id,
             process_instance_key: wire.process_instance_key,
@@ -4865,8 +4770,8 @@ impl FromWire<contract::millrace::v1::latest::SequenceFlowInfo> for SequenceFlow
 
 impl Visit for SequenceFlowInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchSequenceFlowsResponse> for SearchSequenceFlowsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchSequenceFlowsResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchSequenceFlowsResponse> for SearchSequenceFlowsResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchSequenceFlowsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -4878,9 +4783,9 @@ impl FromWire<contract::millrace::v1::latest::SearchSequenceFlowsResponse> for S
 
 impl Visit for SearchSequenceFlowsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::GetProcessInstanceCallHierarchyRequest> for GetProcessInstanceCallHierarchyRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetProcessInstanceCallHierarchyRequest, Error> {
-        Ok(contract::millrace::v1::latest::GetProcessInstanceCallHierarchyRequest {
+impl IntoWire<contract::millrace::v1::GetProcessInstanceCallHierarchyRequest> for GetProcessInstanceCallHierarchyRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::GetProcessInstanceCallHierarchyRequest, Error> {
+        Ok(contract::millrace::v1::GetProcessInstanceCallHierarchyRequest {
             process_instance_key: self.process_instance_key,
             ..Default::default()
         })
@@ -4889,8 +4794,8 @@ impl IntoWire<contract::millrace::v1::latest::GetProcessInstanceCallHierarchyReq
 
 impl Visit for GetProcessInstanceCallHierarchyRequest {}
 
-impl FromWire<contract::millrace::v1::latest::CallLevel> for CallLevel {
-    fn from_wire(wire: contract::millrace::v1::latest::CallLevel) -> Self {
+impl FromWire<contract::millrace::v1::CallLevel> for CallLevel {
+    fn from_wire(wire: contract::millrace::v1::CallLevel) -> Self {
         Self {
             process_instance_key: wire.process_instance_key,
             process_definition_id: wire.process_definition_id,
@@ -4901,8 +4806,8 @@ impl FromWire<contract::millrace::v1::latest::CallLevel> for CallLevel {
 
 impl Visit for CallLevel {}
 
-impl FromWire<contract::millrace::v1::latest::GetProcessInstanceCallHierarchyResponse> for GetProcessInstanceCallHierarchyResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::GetProcessInstanceCallHierarchyResponse) -> Self {
+impl FromWire<contract::millrace::v1::GetProcessInstanceCallHierarchyResponse> for GetProcessInstanceCallHierarchyResponse {
+    fn from_wire(wire: contract::millrace::v1::GetProcessInstanceCallHierarchyResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
         }
@@ -4911,9 +4816,9 @@ impl FromWire<contract::millrace::v1::latest::GetProcessInstanceCallHierarchyRes
 
 impl Visit for GetProcessInstanceCallHierarchyResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::MessageFilter> for MessageFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::MessageFilter, Error> {
-        Ok(contract::millrace::v1::latest::MessageFilter {
+impl IntoWire<contract::millrace::v1::MessageFilter> for MessageFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::MessageFilter, Error> {
+        Ok(contract::millrace::v1::MessageFilter {
             name: self.name,
             correlation_key: self.correlation_key,
             message_id: self.message_id,
@@ -4934,9 +4839,9 @@ impl Visit for MessageFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchMessagesRequest> for SearchMessagesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchMessagesRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchMessagesRequest {
+impl IntoWire<contract::millrace::v1::SearchMessagesRequest> for SearchMessagesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchMessagesRequest, Error> {
+        Ok(contract::millrace::v1::SearchMessagesRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -4952,8 +4857,8 @@ impl Visit for SearchMessagesRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::MessageInfo> for MessageInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::MessageInfo) -> Self {
+impl FromWire<contract::millrace::v1::MessageInfo> for MessageInfo {
+    fn from_wire(wire: contract::millrace::v1::MessageInfo) -> Self {
         Self {
             message_key: wire.message_key,
             name: wire.name,
@@ -4974,8 +4879,8 @@ impl Visit for MessageInfo {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::SearchMessagesResponse> for SearchMessagesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchMessagesResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchMessagesResponse> for SearchMessagesResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchMessagesResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -4991,9 +4896,9 @@ impl Visit for SearchMessagesResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::MessageSubscriptionFilter> for MessageSubscriptionFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::MessageSubscriptionFilter, Error> {
-        Ok(contract::millrace::v1::latest::MessageSubscriptionFilter {
+impl IntoWire<contract::millrace::v1::MessageSubscriptionFilter> for MessageSubscriptionFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::MessageSubscriptionFilter, Error> {
+        Ok(contract::millrace::v1::MessageSubscriptionFilter {
             process_instance_key: self.process_instance_key,
             process_definition_id: self.process_definition_id,
             message_name: self.message_name,
@@ -5013,9 +4918,9 @@ impl Visit for MessageSubscriptionFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchMessageSubscriptionsRequest> for SearchMessageSubscriptionsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchMessageSubscriptionsRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchMessageSubscriptionsRequest {
+impl IntoWire<contract::millrace::v1::SearchMessageSubscriptionsRequest> for SearchMessageSubscriptionsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchMessageSubscriptionsRequest, Error> {
+        Ok(contract::millrace::v1::SearchMessageSubscriptionsRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -5031,8 +4936,8 @@ impl Visit for SearchMessageSubscriptionsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::MessageSubscriptionInfo> for MessageSubscriptionInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::MessageSubscriptionInfo) -> Self {
+impl FromWire<contract::millrace::v1::MessageSubscriptionInfo> for MessageSubscriptionInfo {
+    fn from_wire(wire: contract::millrace::v1::MessageSubscriptionInfo) -> Self {
         Self {
             message_subscription_key: wire.message_subscription_key,
             message_name: wire.message_name,
@@ -5050,8 +4955,8 @@ impl FromWire<contract::millrace::v1::latest::MessageSubscriptionInfo> for Messa
 
 impl Visit for MessageSubscriptionInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchMessageSubscriptionsResponse> for SearchMessageSubscriptionsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchMessageSubscriptionsResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchMessageSubscriptionsResponse> for SearchMessageSubscriptionsResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchMessageSubscriptionsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -5063,9 +4968,9 @@ impl FromWire<contract::millrace::v1::latest::SearchMessageSubscriptionsResponse
 
 impl Visit for SearchMessageSubscriptionsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CorrelationFilter> for CorrelationFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CorrelationFilter, Error> {
-        Ok(contract::millrace::v1::latest::CorrelationFilter {
+impl IntoWire<contract::millrace::v1::CorrelationFilter> for CorrelationFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::CorrelationFilter, Error> {
+        Ok(contract::millrace::v1::CorrelationFilter {
             process_instance_key: self.process_instance_key,
             process_definition_id: self.process_definition_id,
             message_name: self.message_name,
@@ -5085,9 +4990,9 @@ impl Visit for CorrelationFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsRequest> for SearchCorrelatedMessageSubscriptionsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsRequest {
+impl IntoWire<contract::millrace::v1::SearchCorrelatedMessageSubscriptionsRequest> for SearchCorrelatedMessageSubscriptionsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchCorrelatedMessageSubscriptionsRequest, Error> {
+        Ok(contract::millrace::v1::SearchCorrelatedMessageSubscriptionsRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -5103,8 +5008,8 @@ impl Visit for SearchCorrelatedMessageSubscriptionsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::CorrelationInfo> for CorrelationInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::CorrelationInfo) -> Self {
+impl FromWire<contract::millrace::v1::CorrelationInfo> for CorrelationInfo {
+    fn from_wire(wire: contract::millrace::v1::CorrelationInfo) -> Self {
         Self {
             message_key: wire.message_key,
             subscription_key: wire.subscription_key,
@@ -5121,8 +5026,8 @@ impl FromWire<contract::millrace::v1::latest::CorrelationInfo> for CorrelationIn
 
 impl Visit for CorrelationInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsResponse> for SearchCorrelatedMessageSubscriptionsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchCorrelatedMessageSubscriptionsResponse> for SearchCorrelatedMessageSubscriptionsResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchCorrelatedMessageSubscriptionsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -5134,9 +5039,9 @@ impl FromWire<contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptio
 
 impl Visit for SearchCorrelatedMessageSubscriptionsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::TimerFilter> for TimerFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::TimerFilter, Error> {
-        Ok(contract::millrace::v1::latest::TimerFilter {
+impl IntoWire<contract::millrace::v1::TimerFilter> for TimerFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::TimerFilter, Error> {
+        Ok(contract::millrace::v1::TimerFilter {
             process_instance_key: self.process_instance_key,
             process_definition_id: self.process_definition_id,
             element_id: self.element_id,
@@ -5153,9 +5058,9 @@ impl Visit for TimerFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchTimersRequest> for SearchTimersRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchTimersRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchTimersRequest {
+impl IntoWire<contract::millrace::v1::SearchTimersRequest> for SearchTimersRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchTimersRequest, Error> {
+        Ok(contract::millrace::v1::SearchTimersRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -5171,8 +5076,8 @@ impl Visit for SearchTimersRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::TimerInfo> for TimerInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::TimerInfo) -> Self {
+impl FromWire<contract::millrace::v1::TimerInfo> for TimerInfo {
+    fn from_wire(wire: contract::millrace::v1::TimerInfo) -> Self {
         Self {
             timer_key: wire.timer_key,
             due_date: FromWire::from_wire(wire.due_date_ms),
@@ -5188,8 +5093,8 @@ impl FromWire<contract::millrace::v1::latest::TimerInfo> for TimerInfo {
 
 impl Visit for TimerInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchTimersResponse> for SearchTimersResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchTimersResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchTimersResponse> for SearchTimersResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchTimersResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -5201,9 +5106,9 @@ impl FromWire<contract::millrace::v1::latest::SearchTimersResponse> for SearchTi
 
 impl Visit for SearchTimersResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::DecisionInstanceFilter> for DecisionInstanceFilter {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::DecisionInstanceFilter, Error> {
-        Ok(contract::millrace::v1::latest::DecisionInstanceFilter {
+impl IntoWire<contract::millrace::v1::DecisionInstanceFilter> for DecisionInstanceFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::DecisionInstanceFilter, Error> {
+        Ok(contract::millrace::v1::DecisionInstanceFilter {
             process_instance_key: self.process_instance_key,
             decision_definition_id: self.decision_definition_id,
             decision_evaluation_key: self.decision_evaluation_key,
@@ -5221,9 +5126,9 @@ impl Visit for DecisionInstanceFilter {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::SearchDecisionInstancesRequest> for SearchDecisionInstancesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchDecisionInstancesRequest, Error> {
-        Ok(contract::millrace::v1::latest::SearchDecisionInstancesRequest {
+impl IntoWire<contract::millrace::v1::SearchDecisionInstancesRequest> for SearchDecisionInstancesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SearchDecisionInstancesRequest, Error> {
+        Ok(contract::millrace::v1::SearchDecisionInstancesRequest {
             filter: self.filter.into_wire()?,
             sort: self.sort.into_wire()?,
             page_size: self.page_size,
@@ -5239,8 +5144,8 @@ impl Visit for SearchDecisionInstancesRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::DecisionInstanceInfo> for DecisionInstanceInfo {
-    fn from_wire(wire: contract::millrace::v1::latest::DecisionInstanceInfo) -> Self {
+impl FromWire<contract::millrace::v1::DecisionInstanceInfo> for DecisionInstanceInfo {
+    fn from_wire(wire: contract::millrace::v1::DecisionInstanceInfo) -> Self {
         Self {
             decision_evaluation_instance_key: wire.decision_evaluation_instance_key,
             decision_evaluation_key: wire.decision_evaluation_key,
@@ -5262,8 +5167,8 @@ impl FromWire<contract::millrace::v1::latest::DecisionInstanceInfo> for Decision
 
 impl Visit for DecisionInstanceInfo {}
 
-impl FromWire<contract::millrace::v1::latest::SearchDecisionInstancesResponse> for SearchDecisionInstancesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SearchDecisionInstancesResponse) -> Self {
+impl FromWire<contract::millrace::v1::SearchDecisionInstancesResponse> for SearchDecisionInstancesResponse {
+    fn from_wire(wire: contract::millrace::v1::SearchDecisionInstancesResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -5275,9 +5180,9 @@ impl FromWire<contract::millrace::v1::latest::SearchDecisionInstancesResponse> f
 
 impl Visit for SearchDecisionInstancesResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CountProcessInstancesRequest> for CountProcessInstancesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountProcessInstancesRequest, Error> {
-        Ok(contract::millrace::v1::latest::CountProcessInstancesRequest {
+impl IntoWire<contract::millrace::v1::CountProcessInstancesRequest> for CountProcessInstancesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CountProcessInstancesRequest, Error> {
+        Ok(contract::millrace::v1::CountProcessInstancesRequest {
             process_definition_id: self.process_definition_id,
             tenant_id: self.tenant_id,
             page_size: self.page_size,
@@ -5293,8 +5198,8 @@ impl Visit for CountProcessInstancesRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ProcessInstanceCounts> for ProcessInstanceCounts {
-    fn from_wire(wire: contract::millrace::v1::latest::ProcessInstanceCounts) -> Self {
+impl FromWire<contract::millrace::v1::ProcessInstanceCounts> for ProcessInstanceCounts {
+    fn from_wire(wire: contract::millrace::v1::ProcessInstanceCounts) -> Self {
         Self {
             process_definition_id: wire.process_definition_id,
             process_definition_key: wire.process_definition_key,
@@ -5309,8 +5214,8 @@ impl FromWire<contract::millrace::v1::latest::ProcessInstanceCounts> for Process
 
 impl Visit for ProcessInstanceCounts {}
 
-impl FromWire<contract::millrace::v1::latest::CountProcessInstancesResponse> for CountProcessInstancesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CountProcessInstancesResponse) -> Self {
+impl FromWire<contract::millrace::v1::CountProcessInstancesResponse> for CountProcessInstancesResponse {
+    fn from_wire(wire: contract::millrace::v1::CountProcessInstancesResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -5320,9 +5225,9 @@ impl FromWire<contract::millrace::v1::latest::CountProcessInstancesResponse> for
 
 impl Visit for CountProcessInstancesResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CountElementInstancesRequest> for CountElementInstancesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountElementInstancesRequest, Error> {
-        Ok(contract::millrace::v1::latest::CountElementInstancesRequest {
+impl IntoWire<contract::millrace::v1::CountElementInstancesRequest> for CountElementInstancesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CountElementInstancesRequest, Error> {
+        Ok(contract::millrace::v1::CountElementInstancesRequest {
             process_definition_key: self.process_definition_key,
             process_instance_key: self.process_instance_key,
             filter: self.filter.into_wire()?,
@@ -5339,8 +5244,8 @@ impl Visit for CountElementInstancesRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ElementCounts> for ElementCounts {
-    fn from_wire(wire: contract::millrace::v1::latest::ElementCounts) -> Self {
+impl FromWire<contract::millrace::v1::ElementCounts> for ElementCounts {
+    fn from_wire(wire: contract::millrace::v1::ElementCounts) -> Self {
         Self {
             element_id: wire.element_id,
             active: wire.active,
@@ -5354,8 +5259,8 @@ impl FromWire<contract::millrace::v1::latest::ElementCounts> for ElementCounts {
 
 impl Visit for ElementCounts {}
 
-impl FromWire<contract::millrace::v1::latest::CountElementInstancesResponse> for CountElementInstancesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CountElementInstancesResponse) -> Self {
+impl FromWire<contract::millrace::v1::CountElementInstancesResponse> for CountElementInstancesResponse {
+    fn from_wire(wire: contract::millrace::v1::CountElementInstancesResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -5365,9 +5270,9 @@ impl FromWire<contract::millrace::v1::latest::CountElementInstancesResponse> for
 
 impl Visit for CountElementInstancesResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CountIncidentsRequest> for CountIncidentsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountIncidentsRequest, Error> {
-        Ok(contract::millrace::v1::latest::CountIncidentsRequest {
+impl IntoWire<contract::millrace::v1::CountIncidentsRequest> for CountIncidentsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CountIncidentsRequest, Error> {
+        Ok(contract::millrace::v1::CountIncidentsRequest {
             filter: self.filter.into_wire()?,
             page_size: self.page_size,
             page_token: self.page_token,
@@ -5382,8 +5287,8 @@ impl Visit for CountIncidentsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::IncidentCounts> for IncidentCounts {
-    fn from_wire(wire: contract::millrace::v1::latest::IncidentCounts) -> Self {
+impl FromWire<contract::millrace::v1::IncidentCounts> for IncidentCounts {
+    fn from_wire(wire: contract::millrace::v1::IncidentCounts) -> Self {
         Self {
             process_definition_id: wire.process_definition_id,
             process_definition_key: wire.process_definition_key,
@@ -5401,8 +5306,8 @@ impl FromWire<contract::millrace::v1::latest::IncidentCounts> for IncidentCounts
 
 impl Visit for IncidentCounts {}
 
-impl FromWire<contract::millrace::v1::latest::CountIncidentsResponse> for CountIncidentsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CountIncidentsResponse) -> Self {
+impl FromWire<contract::millrace::v1::CountIncidentsResponse> for CountIncidentsResponse {
+    fn from_wire(wire: contract::millrace::v1::CountIncidentsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -5412,9 +5317,9 @@ impl FromWire<contract::millrace::v1::latest::CountIncidentsResponse> for CountI
 
 impl Visit for CountIncidentsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CountMessageSubscriptionsRequest> for CountMessageSubscriptionsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountMessageSubscriptionsRequest, Error> {
-        Ok(contract::millrace::v1::latest::CountMessageSubscriptionsRequest {
+impl IntoWire<contract::millrace::v1::CountMessageSubscriptionsRequest> for CountMessageSubscriptionsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CountMessageSubscriptionsRequest, Error> {
+        Ok(contract::millrace::v1::CountMessageSubscriptionsRequest {
             filter: self.filter.into_wire()?,
             page_size: self.page_size,
             page_token: self.page_token,
@@ -5429,8 +5334,8 @@ impl Visit for CountMessageSubscriptionsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::MessageSubscriptionCounts> for MessageSubscriptionCounts {
-    fn from_wire(wire: contract::millrace::v1::latest::MessageSubscriptionCounts) -> Self {
+impl FromWire<contract::millrace::v1::MessageSubscriptionCounts> for MessageSubscriptionCounts {
+    fn from_wire(wire: contract::millrace::v1::MessageSubscriptionCounts) -> Self {
         Self {
             process_definition_id: wire.process_definition_id,
             process_definition_key: wire.process_definition_key,
@@ -5443,8 +5348,8 @@ impl FromWire<contract::millrace::v1::latest::MessageSubscriptionCounts> for Mes
 
 impl Visit for MessageSubscriptionCounts {}
 
-impl FromWire<contract::millrace::v1::latest::CountMessageSubscriptionsResponse> for CountMessageSubscriptionsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CountMessageSubscriptionsResponse) -> Self {
+impl FromWire<contract::millrace::v1::CountMessageSubscriptionsResponse> for CountMessageSubscriptionsResponse {
+    fn from_wire(wire: contract::millrace::v1::CountMessageSubscriptionsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -5454,9 +5359,9 @@ impl FromWire<contract::millrace::v1::latest::CountMessageSubscriptionsResponse>
 
 impl Visit for CountMessageSubscriptionsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CountOpenJobsRequest> for CountOpenJobsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountOpenJobsRequest, Error> {
-        Ok(contract::millrace::v1::latest::CountOpenJobsRequest {
+impl IntoWire<contract::millrace::v1::CountOpenJobsRequest> for CountOpenJobsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CountOpenJobsRequest, Error> {
+        Ok(contract::millrace::v1::CountOpenJobsRequest {
             r#type: self.r#type,
             tenant_id: self.tenant_id,
             page_size: self.page_size,
@@ -5472,8 +5377,8 @@ impl Visit for CountOpenJobsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::OpenJobCounts> for OpenJobCounts {
-    fn from_wire(wire: contract::millrace::v1::latest::OpenJobCounts) -> Self {
+impl FromWire<contract::millrace::v1::OpenJobCounts> for OpenJobCounts {
+    fn from_wire(wire: contract::millrace::v1::OpenJobCounts) -> Self {
         Self {
             r#type: wire.r#type,
             process_definition_id: wire.process_definition_id,
@@ -5491,8 +5396,8 @@ impl FromWire<contract::millrace::v1::latest::OpenJobCounts> for OpenJobCounts {
 
 impl Visit for OpenJobCounts {}
 
-impl FromWire<contract::millrace::v1::latest::CountOpenJobsResponse> for CountOpenJobsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CountOpenJobsResponse) -> Self {
+impl FromWire<contract::millrace::v1::CountOpenJobsResponse> for CountOpenJobsResponse {
+    fn from_wire(wire: contract::millrace::v1::CountOpenJobsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -5502,9 +5407,9 @@ impl FromWire<contract::millrace::v1::latest::CountOpenJobsResponse> for CountOp
 
 impl Visit for CountOpenJobsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CountJobEventsRequest> for CountJobEventsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountJobEventsRequest, Error> {
-        Ok(contract::millrace::v1::latest::CountJobEventsRequest {
+impl IntoWire<contract::millrace::v1::CountJobEventsRequest> for CountJobEventsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CountJobEventsRequest, Error> {
+        Ok(contract::millrace::v1::CountJobEventsRequest {
             start_time_ms: self.start_time.into_wire()?,
             end_time_ms: self.end_time.into_wire()?,
             r#type: self.r#type,
@@ -5521,8 +5426,8 @@ impl IntoWire<contract::millrace::v1::latest::CountJobEventsRequest> for CountJo
 
 impl Visit for CountJobEventsRequest {}
 
-impl FromWire<contract::millrace::v1::latest::JobEventCounts> for JobEventCounts {
-    fn from_wire(wire: contract::millrace::v1::latest::JobEventCounts) -> Self {
+impl FromWire<contract::millrace::v1::JobEventCounts> for JobEventCounts {
+    fn from_wire(wire: contract::millrace::v1::JobEventCounts) -> Self {
         Self {
             r#type: wire.r#type,
             worker: wire.worker,
@@ -5538,8 +5443,8 @@ impl FromWire<contract::millrace::v1::latest::JobEventCounts> for JobEventCounts
 
 impl Visit for JobEventCounts {}
 
-impl FromWire<contract::millrace::v1::latest::CountJobEventsResponse> for CountJobEventsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CountJobEventsResponse) -> Self {
+impl FromWire<contract::millrace::v1::CountJobEventsResponse> for CountJobEventsResponse {
+    fn from_wire(wire: contract::millrace::v1::CountJobEventsResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -5549,9 +5454,9 @@ impl FromWire<contract::millrace::v1::latest::CountJobEventsResponse> for CountJ
 
 impl Visit for CountJobEventsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::CountOverTimeRequest> for CountOverTimeRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountOverTimeRequest, Error> {
-        Ok(contract::millrace::v1::latest::CountOverTimeRequest {
+impl IntoWire<contract::millrace::v1::CountOverTimeRequest> for CountOverTimeRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::CountOverTimeRequest, Error> {
+        Ok(contract::millrace::v1::CountOverTimeRequest {
             start_time_ms: self.start_time.into_wire()?,
             end_time_ms: self.end_time.into_wire()?,
             resolution_ms: self.resolution.into_wire()?,
@@ -5571,8 +5476,8 @@ impl Visit for CountOverTimeRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::DurationQuantiles> for DurationQuantiles {
-    fn from_wire(wire: contract::millrace::v1::latest::DurationQuantiles) -> Self {
+impl FromWire<contract::millrace::v1::DurationQuantiles> for DurationQuantiles {
+    fn from_wire(wire: contract::millrace::v1::DurationQuantiles) -> Self {
         Self {
             median: FromWire::from_wire(wire.median_ms),
             high: FromWire::from_wire(wire.high_ms),
@@ -5582,8 +5487,8 @@ impl FromWire<contract::millrace::v1::latest::DurationQuantiles> for DurationQua
 
 impl Visit for DurationQuantiles {}
 
-impl FromWire<contract::millrace::v1::latest::IntervalCounts> for IntervalCounts {
-    fn from_wire(wire: contract::millrace::v1::latest::IntervalCounts) -> Self {
+impl FromWire<contract::millrace::v1::IntervalCounts> for IntervalCounts {
+    fn from_wire(wire: contract::millrace::v1::IntervalCounts) -> Self {
         Self {
             start_time: FromWire::from_wire(wire.start_time_ms),
             started_instances: wire.started_instances,
@@ -5605,8 +5510,8 @@ impl FromWire<contract::millrace::v1::latest::IntervalCounts> for IntervalCounts
 
 impl Visit for IntervalCounts {}
 
-impl FromWire<contract::millrace::v1::latest::CountOverTimeResponse> for CountOverTimeResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::CountOverTimeResponse) -> Self {
+impl FromWire<contract::millrace::v1::CountOverTimeResponse> for CountOverTimeResponse {
+    fn from_wire(wire: contract::millrace::v1::CountOverTimeResponse) -> Self {
         Self {
             items: FromWire::from_wire(wire.items),
             next_page_token: wire.next_page_token,
@@ -5616,9 +5521,9 @@ impl FromWire<contract::millrace::v1::latest::CountOverTimeResponse> for CountOv
 
 impl Visit for CountOverTimeResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::SuspendProcessInstanceRequest> for SuspendProcessInstanceRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SuspendProcessInstanceRequest, Error> {
-        Ok(contract::millrace::v1::latest::SuspendProcessInstanceRequest {
+impl IntoWire<contract::millrace::v1::SuspendProcessInstanceRequest> for SuspendProcessInstanceRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SuspendProcessInstanceRequest, Error> {
+        Ok(contract::millrace::v1::SuspendProcessInstanceRequest {
             process_instance_key: self.process_instance_key,
             operation_reference: self.operation_reference,
             reason: self.reason,
@@ -5629,8 +5534,8 @@ impl IntoWire<contract::millrace::v1::latest::SuspendProcessInstanceRequest> for
 
 impl Visit for SuspendProcessInstanceRequest {}
 
-impl FromWire<contract::millrace::v1::latest::SuspendProcessInstanceResponse> for SuspendProcessInstanceResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SuspendProcessInstanceResponse) -> Self {
+impl FromWire<contract::millrace::v1::SuspendProcessInstanceResponse> for SuspendProcessInstanceResponse {
+    fn from_wire(wire: contract::millrace::v1::SuspendProcessInstanceResponse) -> Self {
         Self {
             positions: FromWire::from_wire(wire.positions),
         }
@@ -5639,9 +5544,9 @@ impl FromWire<contract::millrace::v1::latest::SuspendProcessInstanceResponse> fo
 
 impl Visit for SuspendProcessInstanceResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ResumeProcessInstanceRequest> for ResumeProcessInstanceRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ResumeProcessInstanceRequest, Error> {
-        Ok(contract::millrace::v1::latest::ResumeProcessInstanceRequest {
+impl IntoWire<contract::millrace::v1::ResumeProcessInstanceRequest> for ResumeProcessInstanceRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ResumeProcessInstanceRequest, Error> {
+        Ok(contract::millrace::v1::ResumeProcessInstanceRequest {
             process_instance_key: self.process_instance_key,
             operation_reference: self.operation_reference,
             ..Default::default()
@@ -5651,8 +5556,8 @@ impl IntoWire<contract::millrace::v1::latest::ResumeProcessInstanceRequest> for 
 
 impl Visit for ResumeProcessInstanceRequest {}
 
-impl FromWire<contract::millrace::v1::latest::ResumeProcessInstanceResponse> for ResumeProcessInstanceResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ResumeProcessInstanceResponse) -> Self {
+impl FromWire<contract::millrace::v1::ResumeProcessInstanceResponse> for ResumeProcessInstanceResponse {
+    fn from_wire(wire: contract::millrace::v1::ResumeProcessInstanceResponse) -> Self {
         Self {
             positions: FromWire::from_wire(wire.positions),
         }
@@ -5661,9 +5566,9 @@ impl FromWire<contract::millrace::v1::latest::ResumeProcessInstanceResponse> for
 
 impl Visit for ResumeProcessInstanceResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::SuspendProcessRequest> for SuspendProcessRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SuspendProcessRequest, Error> {
-        Ok(contract::millrace::v1::latest::SuspendProcessRequest {
+impl IntoWire<contract::millrace::v1::SuspendProcessRequest> for SuspendProcessRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SuspendProcessRequest, Error> {
+        Ok(contract::millrace::v1::SuspendProcessRequest {
             process_id: self.process_id,
             tenant_id: self.tenant_id,
             reason: self.reason,
@@ -5678,8 +5583,8 @@ impl Visit for SuspendProcessRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::SuspendProcessResponse> for SuspendProcessResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SuspendProcessResponse) -> Self {
+impl FromWire<contract::millrace::v1::SuspendProcessResponse> for SuspendProcessResponse {
+    fn from_wire(wire: contract::millrace::v1::SuspendProcessResponse) -> Self {
         Self {
             positions: FromWire::from_wire(wire.positions),
             changed: wire.changed,
@@ -5689,9 +5594,9 @@ impl FromWire<contract::millrace::v1::latest::SuspendProcessResponse> for Suspen
 
 impl Visit for SuspendProcessResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ResumeProcessRequest> for ResumeProcessRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ResumeProcessRequest, Error> {
-        Ok(contract::millrace::v1::latest::ResumeProcessRequest {
+impl IntoWire<contract::millrace::v1::ResumeProcessRequest> for ResumeProcessRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ResumeProcessRequest, Error> {
+        Ok(contract::millrace::v1::ResumeProcessRequest {
             process_id: self.process_id,
             tenant_id: self.tenant_id,
             ..Default::default()
@@ -5705,8 +5610,8 @@ impl Visit for ResumeProcessRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ResumeProcessResponse> for ResumeProcessResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ResumeProcessResponse) -> Self {
+impl FromWire<contract::millrace::v1::ResumeProcessResponse> for ResumeProcessResponse {
+    fn from_wire(wire: contract::millrace::v1::ResumeProcessResponse) -> Self {
         Self {
             positions: FromWire::from_wire(wire.positions),
             changed: wire.changed,
@@ -5716,9 +5621,9 @@ impl FromWire<contract::millrace::v1::latest::ResumeProcessResponse> for ResumeP
 
 impl Visit for ResumeProcessResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::SuspendJobTypeRequest> for SuspendJobTypeRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::SuspendJobTypeRequest, Error> {
-        Ok(contract::millrace::v1::latest::SuspendJobTypeRequest {
+impl IntoWire<contract::millrace::v1::SuspendJobTypeRequest> for SuspendJobTypeRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::SuspendJobTypeRequest, Error> {
+        Ok(contract::millrace::v1::SuspendJobTypeRequest {
             job_type: self.job_type,
             tenant_id: self.tenant_id,
             reason: self.reason,
@@ -5733,8 +5638,8 @@ impl Visit for SuspendJobTypeRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::SuspendJobTypeResponse> for SuspendJobTypeResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::SuspendJobTypeResponse) -> Self {
+impl FromWire<contract::millrace::v1::SuspendJobTypeResponse> for SuspendJobTypeResponse {
+    fn from_wire(wire: contract::millrace::v1::SuspendJobTypeResponse) -> Self {
         Self {
             positions: FromWire::from_wire(wire.positions),
             changed: wire.changed,
@@ -5744,9 +5649,9 @@ impl FromWire<contract::millrace::v1::latest::SuspendJobTypeResponse> for Suspen
 
 impl Visit for SuspendJobTypeResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ResumeJobTypeRequest> for ResumeJobTypeRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ResumeJobTypeRequest, Error> {
-        Ok(contract::millrace::v1::latest::ResumeJobTypeRequest {
+impl IntoWire<contract::millrace::v1::ResumeJobTypeRequest> for ResumeJobTypeRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ResumeJobTypeRequest, Error> {
+        Ok(contract::millrace::v1::ResumeJobTypeRequest {
             job_type: self.job_type,
             tenant_id: self.tenant_id,
             ..Default::default()
@@ -5760,8 +5665,8 @@ impl Visit for ResumeJobTypeRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::ResumeJobTypeResponse> for ResumeJobTypeResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ResumeJobTypeResponse) -> Self {
+impl FromWire<contract::millrace::v1::ResumeJobTypeResponse> for ResumeJobTypeResponse {
+    fn from_wire(wire: contract::millrace::v1::ResumeJobTypeResponse) -> Self {
         Self {
             positions: FromWire::from_wire(wire.positions),
             changed: wire.changed,
@@ -5771,9 +5676,9 @@ impl FromWire<contract::millrace::v1::latest::ResumeJobTypeResponse> for ResumeJ
 
 impl Visit for ResumeJobTypeResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ListSuspensionsRequest> for ListSuspensionsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ListSuspensionsRequest, Error> {
-        Ok(contract::millrace::v1::latest::ListSuspensionsRequest {
+impl IntoWire<contract::millrace::v1::ListSuspensionsRequest> for ListSuspensionsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ListSuspensionsRequest, Error> {
+        Ok(contract::millrace::v1::ListSuspensionsRequest {
             tenant_id: self.tenant_id,
             include_ended: self.include_ended,
             limit: self.limit,
@@ -5789,8 +5694,8 @@ impl Visit for ListSuspensionsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::Suspension> for Suspension {
-    fn from_wire(wire: contract::millrace::v1::latest::Suspension) -> Self {
+impl FromWire<contract::millrace::v1::Suspension> for Suspension {
+    fn from_wire(wire: contract::millrace::v1::Suspension) -> Self {
         Self {
             kind: FromWire::from_wire(wire.kind),
             name: wire.name,
@@ -5808,8 +5713,8 @@ impl FromWire<contract::millrace::v1::latest::Suspension> for Suspension {
 
 impl Visit for Suspension {}
 
-impl FromWire<contract::millrace::v1::latest::ListSuspensionsResponse> for ListSuspensionsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ListSuspensionsResponse) -> Self {
+impl FromWire<contract::millrace::v1::ListSuspensionsResponse> for ListSuspensionsResponse {
+    fn from_wire(wire: contract::millrace::v1::ListSuspensionsResponse) -> Self {
         Self {
             suspensions: FromWire::from_wire(wire.suspensions),
             has_more: wire.has_more,
@@ -5820,9 +5725,9 @@ impl FromWire<contract::millrace::v1::latest::ListSuspensionsResponse> for ListS
 
 impl Visit for ListSuspensionsResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ListWorkersRequest> for ListWorkersRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ListWorkersRequest, Error> {
-        Ok(contract::millrace::v1::latest::ListWorkersRequest {
+impl IntoWire<contract::millrace::v1::ListWorkersRequest> for ListWorkersRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ListWorkersRequest, Error> {
+        Ok(contract::millrace::v1::ListWorkersRequest {
             r#type: self.r#type,
             ..Default::default()
         })
@@ -5831,8 +5736,8 @@ impl IntoWire<contract::millrace::v1::latest::ListWorkersRequest> for ListWorker
 
 impl Visit for ListWorkersRequest {}
 
-impl FromWire<contract::millrace::v1::latest::WorkerSubscription> for WorkerSubscription {
-    fn from_wire(wire: contract::millrace::v1::latest::WorkerSubscription) -> Self {
+impl FromWire<contract::millrace::v1::WorkerSubscription> for WorkerSubscription {
+    fn from_wire(wire: contract::millrace::v1::WorkerSubscription) -> Self {
         Self {
             r#type: wire.r#type,
             tenant_ids: wire.tenant_ids,
@@ -5843,8 +5748,8 @@ impl FromWire<contract::millrace::v1::latest::WorkerSubscription> for WorkerSubs
 
 impl Visit for WorkerSubscription {}
 
-impl FromWire<contract::millrace::v1::latest::ConnectedWorker> for ConnectedWorker {
-    fn from_wire(wire: contract::millrace::v1::latest::ConnectedWorker) -> Self {
+impl FromWire<contract::millrace::v1::ConnectedWorker> for ConnectedWorker {
+    fn from_wire(wire: contract::millrace::v1::ConnectedWorker) -> Self {
         Self {
             name: wire.name,
             protocol: wire.protocol,
@@ -5863,8 +5768,8 @@ impl FromWire<contract::millrace::v1::latest::ConnectedWorker> for ConnectedWork
 
 impl Visit for ConnectedWorker {}
 
-impl FromWire<contract::millrace::v1::latest::SimilarWorker> for SimilarWorker {
-    fn from_wire(wire: contract::millrace::v1::latest::SimilarWorker) -> Self {
+impl FromWire<contract::millrace::v1::SimilarWorker> for SimilarWorker {
+    fn from_wire(wire: contract::millrace::v1::SimilarWorker) -> Self {
         Self {
             worker: wire.worker,
             r#type: wire.r#type,
@@ -5875,8 +5780,8 @@ impl FromWire<contract::millrace::v1::latest::SimilarWorker> for SimilarWorker {
 
 impl Visit for SimilarWorker {}
 
-impl FromWire<contract::millrace::v1::latest::OpenJobType> for OpenJobType {
-    fn from_wire(wire: contract::millrace::v1::latest::OpenJobType) -> Self {
+impl FromWire<contract::millrace::v1::OpenJobType> for OpenJobType {
+    fn from_wire(wire: contract::millrace::v1::OpenJobType) -> Self {
         Self {
             r#type: wire.r#type,
             tenant_id: wire.tenant_id,
@@ -5894,8 +5799,8 @@ impl FromWire<contract::millrace::v1::latest::OpenJobType> for OpenJobType {
 
 impl Visit for OpenJobType {}
 
-impl FromWire<contract::millrace::v1::latest::ListWorkersResponse> for ListWorkersResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ListWorkersResponse) -> Self {
+impl FromWire<contract::millrace::v1::ListWorkersResponse> for ListWorkersResponse {
+    fn from_wire(wire: contract::millrace::v1::ListWorkersResponse) -> Self {
         Self {
             workers: FromWire::from_wire(wire.workers),
             job_types: FromWire::from_wire(wire.job_types),
@@ -5907,9 +5812,9 @@ impl FromWire<contract::millrace::v1::latest::ListWorkersResponse> for ListWorke
 
 impl Visit for ListWorkersResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::GetJobBacklogRequest> for GetJobBacklogRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetJobBacklogRequest, Error> {
-        Ok(contract::millrace::v1::latest::GetJobBacklogRequest {
+impl IntoWire<contract::millrace::v1::GetJobBacklogRequest> for GetJobBacklogRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::GetJobBacklogRequest, Error> {
+        Ok(contract::millrace::v1::GetJobBacklogRequest {
             types: self.types,
             tenant_id: self.tenant_id,
             ..Default::default()
@@ -5923,8 +5828,8 @@ impl Visit for GetJobBacklogRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::GetJobBacklogResponse> for GetJobBacklogResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::GetJobBacklogResponse) -> Self {
+impl FromWire<contract::millrace::v1::GetJobBacklogResponse> for GetJobBacklogResponse {
+    fn from_wire(wire: contract::millrace::v1::GetJobBacklogResponse) -> Self {
         Self {
             backlog: wire.backlog,
             waiting: wire.waiting,
@@ -5939,9 +5844,9 @@ impl FromWire<contract::millrace::v1::latest::GetJobBacklogResponse> for GetJobB
 
 impl Visit for GetJobBacklogResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::ListJobDeliveriesRequest> for ListJobDeliveriesRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::ListJobDeliveriesRequest, Error> {
-        Ok(contract::millrace::v1::latest::ListJobDeliveriesRequest {
+impl IntoWire<contract::millrace::v1::ListJobDeliveriesRequest> for ListJobDeliveriesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::ListJobDeliveriesRequest, Error> {
+        Ok(contract::millrace::v1::ListJobDeliveriesRequest {
             job_key: self.job_key,
             ..Default::default()
         })
@@ -5950,8 +5855,8 @@ impl IntoWire<contract::millrace::v1::latest::ListJobDeliveriesRequest> for List
 
 impl Visit for ListJobDeliveriesRequest {}
 
-impl FromWire<contract::millrace::v1::latest::JobDelivery> for JobDelivery {
-    fn from_wire(wire: contract::millrace::v1::latest::JobDelivery) -> Self {
+impl FromWire<contract::millrace::v1::JobDelivery> for JobDelivery {
+    fn from_wire(wire: contract::millrace::v1::JobDelivery) -> Self {
         Self {
             worker: wire.worker,
             protocol: wire.protocol,
@@ -5965,8 +5870,8 @@ impl FromWire<contract::millrace::v1::latest::JobDelivery> for JobDelivery {
 
 impl Visit for JobDelivery {}
 
-impl FromWire<contract::millrace::v1::latest::ListJobDeliveriesResponse> for ListJobDeliveriesResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::ListJobDeliveriesResponse) -> Self {
+impl FromWire<contract::millrace::v1::ListJobDeliveriesResponse> for ListJobDeliveriesResponse {
+    fn from_wire(wire: contract::millrace::v1::ListJobDeliveriesResponse) -> Self {
         Self {
             deliveries: FromWire::from_wire(wire.deliveries),
             gaps: wire.gaps,
@@ -5976,9 +5881,9 @@ impl FromWire<contract::millrace::v1::latest::ListJobDeliveriesResponse> for Lis
 
 impl Visit for ListJobDeliveriesResponse {}
 
-impl IntoWire<contract::millrace::v1::latest::FollowRunRequest> for FollowRunRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::FollowRunRequest, Error> {
-        Ok(contract::millrace::v1::latest::FollowRunRequest {
+impl IntoWire<contract::millrace::v1::FollowRunRequest> for FollowRunRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::FollowRunRequest, Error> {
+        Ok(contract::millrace::v1::FollowRunRequest {
             r#ref: Some(self.r#ref.into_wire()?),
             after: self.after,
             ..Default::default()
@@ -5992,8 +5897,8 @@ impl Visit for FollowRunRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::RunEvent> for RunEvent {
-    fn from_wire(wire: contract::millrace::v1::latest::RunEvent) -> Self {
+impl FromWire<contract::millrace::v1::RunEvent> for RunEvent {
+    fn from_wire(wire: contract::millrace::v1::RunEvent) -> Self {
         Self {
             cursor: wire.cursor,
             kind: FromWire::from_wire(wire.kind),
@@ -6011,8 +5916,8 @@ impl Visit for RunEvent {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::FollowRunResponse> for FollowRunResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::FollowRunResponse) -> Self {
+impl FromWire<contract::millrace::v1::FollowRunResponse> for FollowRunResponse {
+    fn from_wire(wire: contract::millrace::v1::FollowRunResponse) -> Self {
         Self {
             events: FromWire::from_wire(wire.events),
             cursor: wire.cursor,
@@ -6026,9 +5931,9 @@ impl Visit for FollowRunResponse {
     }
 }
 
-impl IntoWire<contract::millrace::v1::latest::WatchRunsRequest> for WatchRunsRequest {
-    fn into_wire(self) -> Result<contract::millrace::v1::latest::WatchRunsRequest, Error> {
-        Ok(contract::millrace::v1::latest::WatchRunsRequest {
+impl IntoWire<contract::millrace::v1::WatchRunsRequest> for WatchRunsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::WatchRunsRequest, Error> {
+        Ok(contract::millrace::v1::WatchRunsRequest {
             filter: self.filter.into_wire()?,
             after: self.after,
             ..Default::default()
@@ -6042,8 +5947,8 @@ impl Visit for WatchRunsRequest {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::RunChange> for RunChange {
-    fn from_wire(wire: contract::millrace::v1::latest::RunChange) -> Self {
+impl FromWire<contract::millrace::v1::RunChange> for RunChange {
+    fn from_wire(wire: contract::millrace::v1::RunChange) -> Self {
         Self {
             cursor: wire.cursor,
             run: FromWire::from_wire(wire.run.unwrap_or_default()),
@@ -6057,8 +5962,8 @@ impl Visit for RunChange {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::WatchRunsResponse> for WatchRunsResponse {
-    fn from_wire(wire: contract::millrace::v1::latest::WatchRunsResponse) -> Self {
+impl FromWire<contract::millrace::v1::WatchRunsResponse> for WatchRunsResponse {
+    fn from_wire(wire: contract::millrace::v1::WatchRunsResponse) -> Self {
         Self {
             changes: FromWire::from_wire(wire.changes),
             cursor: wire.cursor,

@@ -4,347 +4,347 @@
 use crate::client::Rpc;
 use crate::contract;
 
-pub(crate) const CANCEL_PROCESS_INSTANCE: Rpc<contract::gateway_protocol::latest::CancelProcessInstanceRequest, contract::gateway_protocol::latest::CancelProcessInstanceResponse> =
+pub(crate) const CANCEL_PROCESS_INSTANCE: Rpc<contract::gateway_protocol::CancelProcessInstanceRequest, contract::gateway_protocol::CancelProcessInstanceResponse> =
     Rpc::new("/gateway_protocol.Gateway/CancelProcessInstance").idempotent(true);
 
-pub(crate) const COMPLETE_JOB: Rpc<contract::gateway_protocol::latest::CompleteJobRequest, contract::gateway_protocol::latest::CompleteJobResponse> =
+pub(crate) const COMPLETE_JOB: Rpc<contract::gateway_protocol::CompleteJobRequest, contract::gateway_protocol::CompleteJobResponse> =
     Rpc::new("/gateway_protocol.Gateway/CompleteJob").idempotent(true);
 
-pub(crate) const CREATE_PROCESS_INSTANCE: Rpc<contract::gateway_protocol::latest::CreateProcessInstanceRequest, contract::gateway_protocol::latest::CreateProcessInstanceResponse> =
-    Rpc::new("/gateway_protocol.Gateway/CreateProcessInstance").idempotent(false).carrying_trace(|message: &mut contract::gateway_protocol::latest::CreateProcessInstanceRequest| std::iter::once(&mut message.variables).collect());
+pub(crate) const CREATE_PROCESS_INSTANCE: Rpc<contract::gateway_protocol::CreateProcessInstanceRequest, contract::gateway_protocol::CreateProcessInstanceResponse> =
+    Rpc::new("/gateway_protocol.Gateway/CreateProcessInstance").idempotent(false).carrying_trace(|message: &mut contract::gateway_protocol::CreateProcessInstanceRequest| std::iter::once(&mut message.variables).collect());
 
-pub(crate) const CREATE_PROCESS_INSTANCE_WITH_RESULT: Rpc<contract::gateway_protocol::latest::CreateProcessInstanceWithResultRequest, contract::gateway_protocol::latest::CreateProcessInstanceWithResultResponse> =
-    Rpc::new("/gateway_protocol.Gateway/CreateProcessInstanceWithResult").idempotent(false).carrying_trace(|message: &mut contract::gateway_protocol::latest::CreateProcessInstanceWithResultRequest| message.request.iter_mut().flat_map(|message| std::iter::once(&mut message.variables)).collect());
+pub(crate) const CREATE_PROCESS_INSTANCE_WITH_RESULT: Rpc<contract::gateway_protocol::CreateProcessInstanceWithResultRequest, contract::gateway_protocol::CreateProcessInstanceWithResultResponse> =
+    Rpc::new("/gateway_protocol.Gateway/CreateProcessInstanceWithResult").idempotent(false).carrying_trace(|message: &mut contract::gateway_protocol::CreateProcessInstanceWithResultRequest| message.request.iter_mut().flat_map(|message| std::iter::once(&mut message.variables)).collect());
 
-pub(crate) const EVALUATE_DECISION: Rpc<contract::gateway_protocol::latest::EvaluateDecisionRequest, contract::gateway_protocol::latest::EvaluateDecisionResponse> =
+pub(crate) const EVALUATE_DECISION: Rpc<contract::gateway_protocol::EvaluateDecisionRequest, contract::gateway_protocol::EvaluateDecisionResponse> =
     Rpc::new("/gateway_protocol.Gateway/EvaluateDecision").idempotent(true);
 
-pub(crate) const EVALUATE_CONDITIONAL: Rpc<contract::gateway_protocol::latest::EvaluateConditionalRequest, contract::gateway_protocol::latest::EvaluateConditionalResponse> =
+pub(crate) const EVALUATE_CONDITIONAL: Rpc<contract::gateway_protocol::EvaluateConditionalRequest, contract::gateway_protocol::EvaluateConditionalResponse> =
     Rpc::new("/gateway_protocol.Gateway/EvaluateConditional").idempotent(false);
 
-pub(crate) const DEPLOY_RESOURCE: Rpc<contract::gateway_protocol::latest::DeployResourceRequest, contract::gateway_protocol::latest::DeployResourceResponse> =
+pub(crate) const DEPLOY_RESOURCE: Rpc<contract::gateway_protocol::DeployResourceRequest, contract::gateway_protocol::DeployResourceResponse> =
     Rpc::new("/gateway_protocol.Gateway/DeployResource").idempotent(true);
 
-pub(crate) const FAIL_JOB: Rpc<contract::gateway_protocol::latest::FailJobRequest, contract::gateway_protocol::latest::FailJobResponse> =
+pub(crate) const FAIL_JOB: Rpc<contract::gateway_protocol::FailJobRequest, contract::gateway_protocol::FailJobResponse> =
     Rpc::new("/gateway_protocol.Gateway/FailJob").idempotent(true);
 
-pub(crate) const THROW_ERROR: Rpc<contract::gateway_protocol::latest::ThrowErrorRequest, contract::gateway_protocol::latest::ThrowErrorResponse> =
+pub(crate) const THROW_ERROR: Rpc<contract::gateway_protocol::ThrowErrorRequest, contract::gateway_protocol::ThrowErrorResponse> =
     Rpc::new("/gateway_protocol.Gateway/ThrowError").idempotent(true);
 
-pub(crate) const PUBLISH_MESSAGE: Rpc<contract::gateway_protocol::latest::PublishMessageRequest, contract::gateway_protocol::latest::PublishMessageResponse> =
-    Rpc::new("/gateway_protocol.Gateway/PublishMessage").idempotent(false).carrying_trace(|message: &mut contract::gateway_protocol::latest::PublishMessageRequest| std::iter::once(&mut message.variables).collect());
+pub(crate) const PUBLISH_MESSAGE: Rpc<contract::gateway_protocol::PublishMessageRequest, contract::gateway_protocol::PublishMessageResponse> =
+    Rpc::new("/gateway_protocol.Gateway/PublishMessage").idempotent(false).carrying_trace(|message: &mut contract::gateway_protocol::PublishMessageRequest| std::iter::once(&mut message.variables).collect());
 
-pub(crate) const RESOLVE_INCIDENT: Rpc<contract::gateway_protocol::latest::ResolveIncidentRequest, contract::gateway_protocol::latest::ResolveIncidentResponse> =
+pub(crate) const RESOLVE_INCIDENT: Rpc<contract::gateway_protocol::ResolveIncidentRequest, contract::gateway_protocol::ResolveIncidentResponse> =
     Rpc::new("/gateway_protocol.Gateway/ResolveIncident").idempotent(true);
 
-pub(crate) const SET_VARIABLES: Rpc<contract::gateway_protocol::latest::SetVariablesRequest, contract::gateway_protocol::latest::SetVariablesResponse> =
+pub(crate) const SET_VARIABLES: Rpc<contract::gateway_protocol::SetVariablesRequest, contract::gateway_protocol::SetVariablesResponse> =
     Rpc::new("/gateway_protocol.Gateway/SetVariables").idempotent(true);
 
-pub(crate) const TOPOLOGY: Rpc<contract::gateway_protocol::latest::TopologyRequest, contract::gateway_protocol::latest::TopologyResponse> =
+pub(crate) const TOPOLOGY: Rpc<contract::gateway_protocol::TopologyRequest, contract::gateway_protocol::TopologyResponse> =
     Rpc::new("/gateway_protocol.Gateway/Topology").idempotent(true);
 
-pub(crate) const UPDATE_JOB_RETRIES: Rpc<contract::gateway_protocol::latest::UpdateJobRetriesRequest, contract::gateway_protocol::latest::UpdateJobRetriesResponse> =
+pub(crate) const UPDATE_JOB_RETRIES: Rpc<contract::gateway_protocol::UpdateJobRetriesRequest, contract::gateway_protocol::UpdateJobRetriesResponse> =
     Rpc::new("/gateway_protocol.Gateway/UpdateJobRetries").idempotent(true);
 
-pub(crate) const MODIFY_PROCESS_INSTANCE: Rpc<contract::gateway_protocol::latest::ModifyProcessInstanceRequest, contract::gateway_protocol::latest::ModifyProcessInstanceResponse> =
+pub(crate) const MODIFY_PROCESS_INSTANCE: Rpc<contract::gateway_protocol::ModifyProcessInstanceRequest, contract::gateway_protocol::ModifyProcessInstanceResponse> =
     Rpc::new("/gateway_protocol.Gateway/ModifyProcessInstance").idempotent(false);
 
-pub(crate) const MIGRATE_PROCESS_INSTANCE: Rpc<contract::gateway_protocol::latest::MigrateProcessInstanceRequest, contract::gateway_protocol::latest::MigrateProcessInstanceResponse> =
+pub(crate) const MIGRATE_PROCESS_INSTANCE: Rpc<contract::gateway_protocol::MigrateProcessInstanceRequest, contract::gateway_protocol::MigrateProcessInstanceResponse> =
     Rpc::new("/gateway_protocol.Gateway/MigrateProcessInstance").idempotent(true);
 
-pub(crate) const UPDATE_JOB_TIMEOUT: Rpc<contract::gateway_protocol::latest::UpdateJobTimeoutRequest, contract::gateway_protocol::latest::UpdateJobTimeoutResponse> =
+pub(crate) const UPDATE_JOB_TIMEOUT: Rpc<contract::gateway_protocol::UpdateJobTimeoutRequest, contract::gateway_protocol::UpdateJobTimeoutResponse> =
     Rpc::new("/gateway_protocol.Gateway/UpdateJobTimeout").idempotent(true);
 
-pub(crate) const DELETE_RESOURCE: Rpc<contract::gateway_protocol::latest::DeleteResourceRequest, contract::gateway_protocol::latest::DeleteResourceResponse> =
+pub(crate) const DELETE_RESOURCE: Rpc<contract::gateway_protocol::DeleteResourceRequest, contract::gateway_protocol::DeleteResourceResponse> =
     Rpc::new("/gateway_protocol.Gateway/DeleteResource").idempotent(true);
 
-pub(crate) const BROADCAST_SIGNAL: Rpc<contract::gateway_protocol::latest::BroadcastSignalRequest, contract::gateway_protocol::latest::BroadcastSignalResponse> =
-    Rpc::new("/gateway_protocol.Gateway/BroadcastSignal").idempotent(false).carrying_trace(|message: &mut contract::gateway_protocol::latest::BroadcastSignalRequest| std::iter::once(&mut message.variables).collect());
+pub(crate) const BROADCAST_SIGNAL: Rpc<contract::gateway_protocol::BroadcastSignalRequest, contract::gateway_protocol::BroadcastSignalResponse> =
+    Rpc::new("/gateway_protocol.Gateway/BroadcastSignal").idempotent(false).carrying_trace(|message: &mut contract::gateway_protocol::BroadcastSignalRequest| std::iter::once(&mut message.variables).collect());
 
-pub(crate) const SAVE_CHECKPOINT: Rpc<contract::millrace::v1::latest::SaveCheckpointRequest, contract::millrace::v1::latest::SaveCheckpointResponse> =
+pub(crate) const SAVE_CHECKPOINT: Rpc<contract::millrace::v1::SaveCheckpointRequest, contract::millrace::v1::SaveCheckpointResponse> =
     Rpc::new("/millrace.v1.Attempts/SaveCheckpoint").idempotent(true);
 
-pub(crate) const HAND_OVER_JOB: Rpc<contract::millrace::v1::latest::HandOverJobRequest, contract::millrace::v1::latest::HandOverJobResponse> =
+pub(crate) const HAND_OVER_JOB: Rpc<contract::millrace::v1::HandOverJobRequest, contract::millrace::v1::HandOverJobResponse> =
     Rpc::new("/millrace.v1.Attempts/HandOverJob").idempotent(true);
 
-pub(crate) const CREATE_BATCH_OPERATION: Rpc<contract::millrace::v1::latest::CreateBatchOperationRequest, contract::millrace::v1::latest::CreateBatchOperationResponse> =
+pub(crate) const CREATE_BATCH_OPERATION: Rpc<contract::millrace::v1::CreateBatchOperationRequest, contract::millrace::v1::CreateBatchOperationResponse> =
     Rpc::new("/millrace.v1.BatchOperations/CreateBatchOperation").idempotent(false);
 
-pub(crate) const GET_BATCH_OPERATION: Rpc<contract::millrace::v1::latest::GetBatchOperationRequest, contract::millrace::v1::latest::GetBatchOperationResponse> =
+pub(crate) const GET_BATCH_OPERATION: Rpc<contract::millrace::v1::GetBatchOperationRequest, contract::millrace::v1::GetBatchOperationResponse> =
     Rpc::new("/millrace.v1.BatchOperations/GetBatchOperation").idempotent(true);
 
-pub(crate) const CANCEL_BATCH_OPERATION: Rpc<contract::millrace::v1::latest::CancelBatchOperationRequest, contract::millrace::v1::latest::CancelBatchOperationResponse> =
+pub(crate) const CANCEL_BATCH_OPERATION: Rpc<contract::millrace::v1::CancelBatchOperationRequest, contract::millrace::v1::CancelBatchOperationResponse> =
     Rpc::new("/millrace.v1.BatchOperations/CancelBatchOperation").idempotent(false);
 
-pub(crate) const SUSPEND_BATCH_OPERATION: Rpc<contract::millrace::v1::latest::SuspendBatchOperationRequest, contract::millrace::v1::latest::SuspendBatchOperationResponse> =
+pub(crate) const SUSPEND_BATCH_OPERATION: Rpc<contract::millrace::v1::SuspendBatchOperationRequest, contract::millrace::v1::SuspendBatchOperationResponse> =
     Rpc::new("/millrace.v1.BatchOperations/SuspendBatchOperation").idempotent(false);
 
-pub(crate) const RESUME_BATCH_OPERATION: Rpc<contract::millrace::v1::latest::ResumeBatchOperationRequest, contract::millrace::v1::latest::ResumeBatchOperationResponse> =
+pub(crate) const RESUME_BATCH_OPERATION: Rpc<contract::millrace::v1::ResumeBatchOperationRequest, contract::millrace::v1::ResumeBatchOperationResponse> =
     Rpc::new("/millrace.v1.BatchOperations/ResumeBatchOperation").idempotent(false);
 
-pub(crate) const SEARCH_BATCH_OPERATIONS: Rpc<contract::millrace::v1::latest::SearchBatchOperationsRequest, contract::millrace::v1::latest::SearchBatchOperationsResponse> =
+pub(crate) const SEARCH_BATCH_OPERATIONS: Rpc<contract::millrace::v1::SearchBatchOperationsRequest, contract::millrace::v1::SearchBatchOperationsResponse> =
     Rpc::new("/millrace.v1.BatchOperations/SearchBatchOperations").idempotent(true);
 
-pub(crate) const SEARCH_BATCH_OPERATION_ITEMS: Rpc<contract::millrace::v1::latest::SearchBatchOperationItemsRequest, contract::millrace::v1::latest::SearchBatchOperationItemsResponse> =
+pub(crate) const SEARCH_BATCH_OPERATION_ITEMS: Rpc<contract::millrace::v1::SearchBatchOperationItemsRequest, contract::millrace::v1::SearchBatchOperationItemsResponse> =
     Rpc::new("/millrace.v1.BatchOperations/SearchBatchOperationItems").idempotent(true);
 
-pub(crate) const CREATE_PROCESS_INSTANCE_ONCE: Rpc<contract::millrace::v1::latest::CreateProcessInstanceRequest, contract::millrace::v1::latest::CreateProcessInstanceResponse> =
-    Rpc::new("/millrace.v1.Commands/CreateProcessInstance").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::latest::CreateProcessInstanceRequest| message.instance.iter_mut().flat_map(|message| std::iter::once(&mut message.variables)).collect());
+pub(crate) const CREATE_PROCESS_INSTANCE_ONCE: Rpc<contract::millrace::v1::CreateProcessInstanceRequest, contract::millrace::v1::CreateProcessInstanceResponse> =
+    Rpc::new("/millrace.v1.Commands/CreateProcessInstance").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::CreateProcessInstanceRequest| message.instance.iter_mut().flat_map(|message| std::iter::once(&mut message.variables)).collect());
 
-pub(crate) const CREATE_PROCESS_INSTANCES: Rpc<contract::millrace::v1::latest::CreateProcessInstancesRequest, contract::millrace::v1::latest::CreateProcessInstancesResponse> =
-    Rpc::new("/millrace.v1.Commands/CreateProcessInstances").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::latest::CreateProcessInstancesRequest| message.items.iter_mut().flat_map(|message| message.instance.iter_mut().flat_map(|message| std::iter::once(&mut message.variables))).collect());
+pub(crate) const CREATE_PROCESS_INSTANCES: Rpc<contract::millrace::v1::CreateProcessInstancesRequest, contract::millrace::v1::CreateProcessInstancesResponse> =
+    Rpc::new("/millrace.v1.Commands/CreateProcessInstances").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::CreateProcessInstancesRequest| message.items.iter_mut().flat_map(|message| message.instance.iter_mut().flat_map(|message| std::iter::once(&mut message.variables))).collect());
 
-pub(crate) const PUBLISH_MESSAGE_ONCE: Rpc<contract::millrace::v1::latest::PublishMessageRequest, contract::millrace::v1::latest::PublishMessageResponse> =
-    Rpc::new("/millrace.v1.Commands/PublishMessage").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::latest::PublishMessageRequest| message.message.iter_mut().flat_map(|message| std::iter::once(&mut message.variables)).collect());
+pub(crate) const PUBLISH_MESSAGE_ONCE: Rpc<contract::millrace::v1::PublishMessageRequest, contract::millrace::v1::PublishMessageResponse> =
+    Rpc::new("/millrace.v1.Commands/PublishMessage").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::PublishMessageRequest| message.message.iter_mut().flat_map(|message| std::iter::once(&mut message.variables)).collect());
 
-pub(crate) const CORRELATE_MESSAGE: Rpc<contract::millrace::v1::latest::CorrelateMessageRequest, contract::millrace::v1::latest::CorrelateMessageResponse> =
-    Rpc::new("/millrace.v1.Commands/CorrelateMessage").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::latest::CorrelateMessageRequest| std::iter::once(&mut message.variables).collect());
+pub(crate) const CORRELATE_MESSAGE: Rpc<contract::millrace::v1::CorrelateMessageRequest, contract::millrace::v1::CorrelateMessageResponse> =
+    Rpc::new("/millrace.v1.Commands/CorrelateMessage").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::CorrelateMessageRequest| std::iter::once(&mut message.variables).collect());
 
-pub(crate) const COMPLETE_USER_TASK: Rpc<contract::millrace::v1::latest::CompleteUserTaskRequest, contract::millrace::v1::latest::CompleteUserTaskResponse> =
+pub(crate) const COMPLETE_USER_TASK: Rpc<contract::millrace::v1::CompleteUserTaskRequest, contract::millrace::v1::CompleteUserTaskResponse> =
     Rpc::new("/millrace.v1.Commands/CompleteUserTask").idempotent(true);
 
-pub(crate) const ASSIGN_USER_TASK: Rpc<contract::millrace::v1::latest::AssignUserTaskRequest, contract::millrace::v1::latest::AssignUserTaskResponse> =
+pub(crate) const ASSIGN_USER_TASK: Rpc<contract::millrace::v1::AssignUserTaskRequest, contract::millrace::v1::AssignUserTaskResponse> =
     Rpc::new("/millrace.v1.Commands/AssignUserTask").idempotent(true);
 
-pub(crate) const CLAIM_USER_TASK: Rpc<contract::millrace::v1::latest::ClaimUserTaskRequest, contract::millrace::v1::latest::ClaimUserTaskResponse> =
+pub(crate) const CLAIM_USER_TASK: Rpc<contract::millrace::v1::ClaimUserTaskRequest, contract::millrace::v1::ClaimUserTaskResponse> =
     Rpc::new("/millrace.v1.Commands/ClaimUserTask").idempotent(true);
 
-pub(crate) const UPDATE_USER_TASK: Rpc<contract::millrace::v1::latest::UpdateUserTaskRequest, contract::millrace::v1::latest::UpdateUserTaskResponse> =
+pub(crate) const UPDATE_USER_TASK: Rpc<contract::millrace::v1::UpdateUserTaskRequest, contract::millrace::v1::UpdateUserTaskResponse> =
     Rpc::new("/millrace.v1.Commands/UpdateUserTask").idempotent(true);
 
-pub(crate) const EVALUATE_CONDITIONAL_ONCE: Rpc<contract::millrace::v1::latest::EvaluateConditionalRequest, contract::millrace::v1::latest::EvaluateConditionalResponse> =
+pub(crate) const EVALUATE_CONDITIONAL_ONCE: Rpc<contract::millrace::v1::EvaluateConditionalRequest, contract::millrace::v1::EvaluateConditionalResponse> =
     Rpc::new("/millrace.v1.Commands/EvaluateConditional").idempotent(true);
 
-pub(crate) const ACTIVATE_AD_HOC_ELEMENTS: Rpc<contract::millrace::v1::latest::ActivateAdHocElementsRequest, contract::millrace::v1::latest::ActivateAdHocElementsResponse> =
+pub(crate) const ACTIVATE_AD_HOC_ELEMENTS: Rpc<contract::millrace::v1::ActivateAdHocElementsRequest, contract::millrace::v1::ActivateAdHocElementsResponse> =
     Rpc::new("/millrace.v1.Commands/ActivateAdHocElements").idempotent(false);
 
-pub(crate) const UPDATE_JOB: Rpc<contract::millrace::v1::latest::UpdateJobRequest, contract::millrace::v1::latest::UpdateJobResponse> =
+pub(crate) const UPDATE_JOB: Rpc<contract::millrace::v1::UpdateJobRequest, contract::millrace::v1::UpdateJobResponse> =
     Rpc::new("/millrace.v1.Commands/UpdateJob").idempotent(true);
 
-pub(crate) const PIN_CLOCK: Rpc<contract::millrace::v1::latest::PinClockRequest, contract::millrace::v1::latest::PinClockResponse> =
+pub(crate) const PIN_CLOCK: Rpc<contract::millrace::v1::PinClockRequest, contract::millrace::v1::PinClockResponse> =
     Rpc::new("/millrace.v1.Commands/PinClock").idempotent(true);
 
-pub(crate) const ADVANCE_CLOCK: Rpc<contract::millrace::v1::latest::AdvanceClockRequest, contract::millrace::v1::latest::AdvanceClockResponse> =
+pub(crate) const ADVANCE_CLOCK: Rpc<contract::millrace::v1::AdvanceClockRequest, contract::millrace::v1::AdvanceClockResponse> =
     Rpc::new("/millrace.v1.Commands/AdvanceClock").idempotent(false);
 
-pub(crate) const RESET_CLOCK: Rpc<contract::millrace::v1::latest::ResetClockRequest, contract::millrace::v1::latest::ResetClockResponse> =
+pub(crate) const RESET_CLOCK: Rpc<contract::millrace::v1::ResetClockRequest, contract::millrace::v1::ResetClockResponse> =
     Rpc::new("/millrace.v1.Commands/ResetClock").idempotent(true);
 
-pub(crate) const ENQUEUE_JOB: Rpc<contract::millrace::v1::latest::EnqueueJobRequest, contract::millrace::v1::latest::EnqueueJobResponse> =
-    Rpc::new("/millrace.v1.Jobs/EnqueueJob").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::latest::EnqueueJobRequest| std::iter::once(&mut message.variables).collect());
+pub(crate) const ENQUEUE_JOB: Rpc<contract::millrace::v1::EnqueueJobRequest, contract::millrace::v1::EnqueueJobResponse> =
+    Rpc::new("/millrace.v1.Jobs/EnqueueJob").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::EnqueueJobRequest| std::iter::once(&mut message.variables).collect());
 
-pub(crate) const ENQUEUE_JOBS: Rpc<contract::millrace::v1::latest::EnqueueJobsRequest, contract::millrace::v1::latest::EnqueueJobsResponse> =
-    Rpc::new("/millrace.v1.Jobs/EnqueueJobs").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::latest::EnqueueJobsRequest| message.items.iter_mut().flat_map(|message| std::iter::once(&mut message.variables)).collect());
+pub(crate) const ENQUEUE_JOBS: Rpc<contract::millrace::v1::EnqueueJobsRequest, contract::millrace::v1::EnqueueJobsResponse> =
+    Rpc::new("/millrace.v1.Jobs/EnqueueJobs").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::EnqueueJobsRequest| message.items.iter_mut().flat_map(|message| std::iter::once(&mut message.variables)).collect());
 
-pub(crate) const GET_RESULT: Rpc<contract::millrace::v1::latest::GetResultRequest, contract::millrace::v1::latest::GetResultResponse> =
+pub(crate) const GET_RESULT: Rpc<contract::millrace::v1::GetResultRequest, contract::millrace::v1::GetResultResponse> =
     Rpc::new("/millrace.v1.Jobs/GetResult").idempotent(true);
 
-pub(crate) const SET_JOB_LIMIT: Rpc<contract::millrace::v1::latest::SetJobLimitRequest, contract::millrace::v1::latest::SetJobLimitResponse> =
+pub(crate) const SET_JOB_LIMIT: Rpc<contract::millrace::v1::SetJobLimitRequest, contract::millrace::v1::SetJobLimitResponse> =
     Rpc::new("/millrace.v1.Limits/SetJobLimit").idempotent(true);
 
-pub(crate) const REMOVE_JOB_LIMIT: Rpc<contract::millrace::v1::latest::RemoveJobLimitRequest, contract::millrace::v1::latest::RemoveJobLimitResponse> =
+pub(crate) const REMOVE_JOB_LIMIT: Rpc<contract::millrace::v1::RemoveJobLimitRequest, contract::millrace::v1::RemoveJobLimitResponse> =
     Rpc::new("/millrace.v1.Limits/RemoveJobLimit").idempotent(true);
 
-pub(crate) const LIST_JOB_LIMITS: Rpc<contract::millrace::v1::latest::ListJobLimitsRequest, contract::millrace::v1::latest::ListJobLimitsResponse> =
+pub(crate) const LIST_JOB_LIMITS: Rpc<contract::millrace::v1::ListJobLimitsRequest, contract::millrace::v1::ListJobLimitsResponse> =
     Rpc::new("/millrace.v1.Limits/ListJobLimits").idempotent(true);
 
-pub(crate) const REPORT_PROGRESS: Rpc<contract::millrace::v1::latest::ReportProgressRequest, contract::millrace::v1::latest::ReportProgressResponse> =
+pub(crate) const REPORT_PROGRESS: Rpc<contract::millrace::v1::ReportProgressRequest, contract::millrace::v1::ReportProgressResponse> =
     Rpc::new("/millrace.v1.Progress/ReportProgress").idempotent(false);
 
-pub(crate) const EMIT_OUTPUT: Rpc<contract::millrace::v1::latest::EmitOutputRequest, contract::millrace::v1::latest::EmitOutputResponse> =
+pub(crate) const EMIT_OUTPUT: Rpc<contract::millrace::v1::EmitOutputRequest, contract::millrace::v1::EmitOutputResponse> =
     Rpc::new("/millrace.v1.Progress/EmitOutput").idempotent(true);
 
-pub(crate) const SEARCH_DECISION_DEFINITIONS: Rpc<contract::millrace::v1::latest::SearchDecisionDefinitionsRequest, contract::millrace::v1::latest::SearchDecisionDefinitionsResponse> =
+pub(crate) const SEARCH_DECISION_DEFINITIONS: Rpc<contract::millrace::v1::SearchDecisionDefinitionsRequest, contract::millrace::v1::SearchDecisionDefinitionsResponse> =
     Rpc::new("/millrace.v1.Resources/SearchDecisionDefinitions").idempotent(true);
 
-pub(crate) const SEARCH_DECISION_REQUIREMENTS: Rpc<contract::millrace::v1::latest::SearchDecisionRequirementsRequest, contract::millrace::v1::latest::SearchDecisionRequirementsResponse> =
+pub(crate) const SEARCH_DECISION_REQUIREMENTS: Rpc<contract::millrace::v1::SearchDecisionRequirementsRequest, contract::millrace::v1::SearchDecisionRequirementsResponse> =
     Rpc::new("/millrace.v1.Resources/SearchDecisionRequirements").idempotent(true);
 
-pub(crate) const SEARCH_FORMS: Rpc<contract::millrace::v1::latest::SearchFormsRequest, contract::millrace::v1::latest::SearchFormsResponse> =
+pub(crate) const SEARCH_FORMS: Rpc<contract::millrace::v1::SearchFormsRequest, contract::millrace::v1::SearchFormsResponse> =
     Rpc::new("/millrace.v1.Resources/SearchForms").idempotent(true);
 
-pub(crate) const SEARCH_RESOURCES: Rpc<contract::millrace::v1::latest::SearchResourcesRequest, contract::millrace::v1::latest::SearchResourcesResponse> =
+pub(crate) const SEARCH_RESOURCES: Rpc<contract::millrace::v1::SearchResourcesRequest, contract::millrace::v1::SearchResourcesResponse> =
     Rpc::new("/millrace.v1.Resources/SearchResources").idempotent(true);
 
-pub(crate) const GET_RESOURCE_CONTENT: Rpc<contract::millrace::v1::latest::GetResourceContentRequest, contract::millrace::v1::latest::GetResourceContentResponse> =
+pub(crate) const GET_RESOURCE_CONTENT: Rpc<contract::millrace::v1::GetResourceContentRequest, contract::millrace::v1::GetResourceContentResponse> =
     Rpc::new("/millrace.v1.Resources/GetResourceContent").idempotent(true);
 
-pub(crate) const GET_START_PROCESS_FORM: Rpc<contract::millrace::v1::latest::GetStartProcessFormRequest, contract::millrace::v1::latest::GetStartProcessFormResponse> =
+pub(crate) const GET_START_PROCESS_FORM: Rpc<contract::millrace::v1::GetStartProcessFormRequest, contract::millrace::v1::GetStartProcessFormResponse> =
     Rpc::new("/millrace.v1.Resources/GetStartProcessForm").idempotent(true);
 
-pub(crate) const GET_RUN: Rpc<contract::millrace::v1::latest::GetRunRequest, contract::millrace::v1::latest::GetRunResponse> =
+pub(crate) const GET_RUN: Rpc<contract::millrace::v1::GetRunRequest, contract::millrace::v1::GetRunResponse> =
     Rpc::new("/millrace.v1.Runs/GetRun").idempotent(true);
 
-pub(crate) const CANCEL_RUN: Rpc<contract::millrace::v1::latest::CancelRunRequest, contract::millrace::v1::latest::CancelRunResponse> =
+pub(crate) const CANCEL_RUN: Rpc<contract::millrace::v1::CancelRunRequest, contract::millrace::v1::CancelRunResponse> =
     Rpc::new("/millrace.v1.Runs/CancelRun").idempotent(false);
 
-pub(crate) const RETRY_RUN: Rpc<contract::millrace::v1::latest::RetryRunRequest, contract::millrace::v1::latest::RetryRunResponse> =
+pub(crate) const RETRY_RUN: Rpc<contract::millrace::v1::RetryRunRequest, contract::millrace::v1::RetryRunResponse> =
     Rpc::new("/millrace.v1.Runs/RetryRun").idempotent(false);
 
-pub(crate) const RETRY_RUN_WITH: Rpc<contract::millrace::v1::latest::RetryRunWithRequest, contract::millrace::v1::latest::RetryRunWithResponse> =
+pub(crate) const RETRY_RUN_WITH: Rpc<contract::millrace::v1::RetryRunWithRequest, contract::millrace::v1::RetryRunWithResponse> =
     Rpc::new("/millrace.v1.Runs/RetryRunWith").idempotent(false);
 
-pub(crate) const DELETE_RUN: Rpc<contract::millrace::v1::latest::DeleteRunRequest, contract::millrace::v1::latest::DeleteRunResponse> =
+pub(crate) const DELETE_RUN: Rpc<contract::millrace::v1::DeleteRunRequest, contract::millrace::v1::DeleteRunResponse> =
     Rpc::new("/millrace.v1.Runs/DeleteRun").idempotent(false);
 
-pub(crate) const LIST_RUNS: Rpc<contract::millrace::v1::latest::ListRunsRequest, contract::millrace::v1::latest::ListRunsResponse> =
+pub(crate) const LIST_RUNS: Rpc<contract::millrace::v1::ListRunsRequest, contract::millrace::v1::ListRunsResponse> =
     Rpc::new("/millrace.v1.Runs/ListRuns").idempotent(true);
 
-pub(crate) const COUNT_RUNS: Rpc<contract::millrace::v1::latest::CountRunsRequest, contract::millrace::v1::latest::CountRunsResponse> =
+pub(crate) const COUNT_RUNS: Rpc<contract::millrace::v1::CountRunsRequest, contract::millrace::v1::CountRunsResponse> =
     Rpc::new("/millrace.v1.Runs/CountRuns").idempotent(true);
 
-pub(crate) const CANCEL_RUNS: Rpc<contract::millrace::v1::latest::CancelRunsRequest, contract::millrace::v1::latest::CancelRunsResponse> =
+pub(crate) const CANCEL_RUNS: Rpc<contract::millrace::v1::CancelRunsRequest, contract::millrace::v1::CancelRunsResponse> =
     Rpc::new("/millrace.v1.Runs/CancelRuns").idempotent(false);
 
-pub(crate) const RETRY_RUNS: Rpc<contract::millrace::v1::latest::RetryRunsRequest, contract::millrace::v1::latest::RetryRunsResponse> =
+pub(crate) const RETRY_RUNS: Rpc<contract::millrace::v1::RetryRunsRequest, contract::millrace::v1::RetryRunsResponse> =
     Rpc::new("/millrace.v1.Runs/RetryRuns").idempotent(false);
 
-pub(crate) const DELETE_RUNS: Rpc<contract::millrace::v1::latest::DeleteRunsRequest, contract::millrace::v1::latest::DeleteRunsResponse> =
+pub(crate) const DELETE_RUNS: Rpc<contract::millrace::v1::DeleteRunsRequest, contract::millrace::v1::DeleteRunsResponse> =
     Rpc::new("/millrace.v1.Runs/DeleteRuns").idempotent(false);
 
-pub(crate) const SEND_TO_RUN: Rpc<contract::millrace::v1::latest::SendToRunRequest, contract::millrace::v1::latest::SendToRunResponse> =
-    Rpc::new("/millrace.v1.Runs/SendToRun").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::latest::SendToRunRequest| message.or_enqueue.iter_mut().flat_map(|message| std::iter::once(&mut message.variables)).collect());
+pub(crate) const SEND_TO_RUN: Rpc<contract::millrace::v1::SendToRunRequest, contract::millrace::v1::SendToRunResponse> =
+    Rpc::new("/millrace.v1.Runs/SendToRun").idempotent(true).carrying_trace(|message: &mut contract::millrace::v1::SendToRunRequest| message.or_enqueue.iter_mut().flat_map(|message| std::iter::once(&mut message.variables)).collect());
 
-pub(crate) const SET_SCHEDULE: Rpc<contract::millrace::v1::latest::SetScheduleRequest, contract::millrace::v1::latest::SetScheduleResponse> =
+pub(crate) const SET_SCHEDULE: Rpc<contract::millrace::v1::SetScheduleRequest, contract::millrace::v1::SetScheduleResponse> =
     Rpc::new("/millrace.v1.Schedules/SetSchedule").idempotent(true);
 
-pub(crate) const GET_SCHEDULE: Rpc<contract::millrace::v1::latest::GetScheduleRequest, contract::millrace::v1::latest::GetScheduleResponse> =
+pub(crate) const GET_SCHEDULE: Rpc<contract::millrace::v1::GetScheduleRequest, contract::millrace::v1::GetScheduleResponse> =
     Rpc::new("/millrace.v1.Schedules/GetSchedule").idempotent(true);
 
-pub(crate) const LIST_SCHEDULES: Rpc<contract::millrace::v1::latest::ListSchedulesRequest, contract::millrace::v1::latest::ListSchedulesResponse> =
+pub(crate) const LIST_SCHEDULES: Rpc<contract::millrace::v1::ListSchedulesRequest, contract::millrace::v1::ListSchedulesResponse> =
     Rpc::new("/millrace.v1.Schedules/ListSchedules").idempotent(true);
 
-pub(crate) const PAUSE_SCHEDULE: Rpc<contract::millrace::v1::latest::PauseScheduleRequest, contract::millrace::v1::latest::PauseScheduleResponse> =
+pub(crate) const PAUSE_SCHEDULE: Rpc<contract::millrace::v1::PauseScheduleRequest, contract::millrace::v1::PauseScheduleResponse> =
     Rpc::new("/millrace.v1.Schedules/PauseSchedule").idempotent(true);
 
-pub(crate) const RESUME_SCHEDULE: Rpc<contract::millrace::v1::latest::ResumeScheduleRequest, contract::millrace::v1::latest::ResumeScheduleResponse> =
+pub(crate) const RESUME_SCHEDULE: Rpc<contract::millrace::v1::ResumeScheduleRequest, contract::millrace::v1::ResumeScheduleResponse> =
     Rpc::new("/millrace.v1.Schedules/ResumeSchedule").idempotent(true);
 
-pub(crate) const RUN_SCHEDULE: Rpc<contract::millrace::v1::latest::RunScheduleRequest, contract::millrace::v1::latest::RunScheduleResponse> =
+pub(crate) const RUN_SCHEDULE: Rpc<contract::millrace::v1::RunScheduleRequest, contract::millrace::v1::RunScheduleResponse> =
     Rpc::new("/millrace.v1.Schedules/RunSchedule").idempotent(true);
 
-pub(crate) const BACKFILL_SCHEDULE: Rpc<contract::millrace::v1::latest::BackfillScheduleRequest, contract::millrace::v1::latest::BackfillScheduleResponse> =
+pub(crate) const BACKFILL_SCHEDULE: Rpc<contract::millrace::v1::BackfillScheduleRequest, contract::millrace::v1::BackfillScheduleResponse> =
     Rpc::new("/millrace.v1.Schedules/BackfillSchedule").idempotent(true);
 
-pub(crate) const REMOVE_SCHEDULE: Rpc<contract::millrace::v1::latest::RemoveScheduleRequest, contract::millrace::v1::latest::RemoveScheduleResponse> =
+pub(crate) const REMOVE_SCHEDULE: Rpc<contract::millrace::v1::RemoveScheduleRequest, contract::millrace::v1::RemoveScheduleResponse> =
     Rpc::new("/millrace.v1.Schedules/RemoveSchedule").idempotent(true);
 
-pub(crate) const SEARCH_PROCESS_INSTANCES: Rpc<contract::millrace::v1::latest::SearchProcessInstancesRequest, contract::millrace::v1::latest::SearchProcessInstancesResponse> =
+pub(crate) const SEARCH_PROCESS_INSTANCES: Rpc<contract::millrace::v1::SearchProcessInstancesRequest, contract::millrace::v1::SearchProcessInstancesResponse> =
     Rpc::new("/millrace.v1.Searches/SearchProcessInstances").idempotent(true);
 
-pub(crate) const GET_PROCESS_INSTANCE: Rpc<contract::millrace::v1::latest::GetProcessInstanceRequest, contract::millrace::v1::latest::GetProcessInstanceResponse> =
+pub(crate) const GET_PROCESS_INSTANCE: Rpc<contract::millrace::v1::GetProcessInstanceRequest, contract::millrace::v1::GetProcessInstanceResponse> =
     Rpc::new("/millrace.v1.Searches/GetProcessInstance").idempotent(true);
 
-pub(crate) const SEARCH_ELEMENT_INSTANCES: Rpc<contract::millrace::v1::latest::SearchElementInstancesRequest, contract::millrace::v1::latest::SearchElementInstancesResponse> =
+pub(crate) const SEARCH_ELEMENT_INSTANCES: Rpc<contract::millrace::v1::SearchElementInstancesRequest, contract::millrace::v1::SearchElementInstancesResponse> =
     Rpc::new("/millrace.v1.Searches/SearchElementInstances").idempotent(true);
 
-pub(crate) const GET_VARIABLES: Rpc<contract::millrace::v1::latest::GetVariablesRequest, contract::millrace::v1::latest::GetVariablesResponse> =
+pub(crate) const GET_VARIABLES: Rpc<contract::millrace::v1::GetVariablesRequest, contract::millrace::v1::GetVariablesResponse> =
     Rpc::new("/millrace.v1.Searches/GetVariables").idempotent(true);
 
-pub(crate) const SEARCH_INCIDENTS: Rpc<contract::millrace::v1::latest::SearchIncidentsRequest, contract::millrace::v1::latest::SearchIncidentsResponse> =
+pub(crate) const SEARCH_INCIDENTS: Rpc<contract::millrace::v1::SearchIncidentsRequest, contract::millrace::v1::SearchIncidentsResponse> =
     Rpc::new("/millrace.v1.Searches/SearchIncidents").idempotent(true);
 
-pub(crate) const SEARCH_JOBS: Rpc<contract::millrace::v1::latest::SearchJobsRequest, contract::millrace::v1::latest::SearchJobsResponse> =
+pub(crate) const SEARCH_JOBS: Rpc<contract::millrace::v1::SearchJobsRequest, contract::millrace::v1::SearchJobsResponse> =
     Rpc::new("/millrace.v1.Searches/SearchJobs").idempotent(true);
 
-pub(crate) const SEARCH_JOB_PROGRESS: Rpc<contract::millrace::v1::latest::SearchJobProgressRequest, contract::millrace::v1::latest::SearchJobProgressResponse> =
+pub(crate) const SEARCH_JOB_PROGRESS: Rpc<contract::millrace::v1::SearchJobProgressRequest, contract::millrace::v1::SearchJobProgressResponse> =
     Rpc::new("/millrace.v1.Searches/SearchJobProgress").idempotent(true);
 
-pub(crate) const SEARCH_JOB_LOGS: Rpc<contract::millrace::v1::latest::SearchJobLogsRequest, contract::millrace::v1::latest::SearchJobLogsResponse> =
+pub(crate) const SEARCH_JOB_LOGS: Rpc<contract::millrace::v1::SearchJobLogsRequest, contract::millrace::v1::SearchJobLogsResponse> =
     Rpc::new("/millrace.v1.Searches/SearchJobLogs").idempotent(true);
 
-pub(crate) const SEARCH_JOURNAL_ENTRIES: Rpc<contract::millrace::v1::latest::SearchJournalEntriesRequest, contract::millrace::v1::latest::SearchJournalEntriesResponse> =
+pub(crate) const SEARCH_JOURNAL_ENTRIES: Rpc<contract::millrace::v1::SearchJournalEntriesRequest, contract::millrace::v1::SearchJournalEntriesResponse> =
     Rpc::new("/millrace.v1.Searches/SearchJournalEntries").idempotent(true);
 
-pub(crate) const SEARCH_USER_TASKS: Rpc<contract::millrace::v1::latest::SearchUserTasksRequest, contract::millrace::v1::latest::SearchUserTasksResponse> =
+pub(crate) const SEARCH_USER_TASKS: Rpc<contract::millrace::v1::SearchUserTasksRequest, contract::millrace::v1::SearchUserTasksResponse> =
     Rpc::new("/millrace.v1.Searches/SearchUserTasks").idempotent(true);
 
-pub(crate) const GET_USER_TASK: Rpc<contract::millrace::v1::latest::GetUserTaskRequest, contract::millrace::v1::latest::GetUserTaskResponse> =
+pub(crate) const GET_USER_TASK: Rpc<contract::millrace::v1::GetUserTaskRequest, contract::millrace::v1::GetUserTaskResponse> =
     Rpc::new("/millrace.v1.Searches/GetUserTask").idempotent(true);
 
-pub(crate) const SEARCH_PROCESS_DEFINITIONS: Rpc<contract::millrace::v1::latest::SearchProcessDefinitionsRequest, contract::millrace::v1::latest::SearchProcessDefinitionsResponse> =
+pub(crate) const SEARCH_PROCESS_DEFINITIONS: Rpc<contract::millrace::v1::SearchProcessDefinitionsRequest, contract::millrace::v1::SearchProcessDefinitionsResponse> =
     Rpc::new("/millrace.v1.Searches/SearchProcessDefinitions").idempotent(true);
 
-pub(crate) const SEARCH_VARIABLES: Rpc<contract::millrace::v1::latest::SearchVariablesRequest, contract::millrace::v1::latest::SearchVariablesResponse> =
+pub(crate) const SEARCH_VARIABLES: Rpc<contract::millrace::v1::SearchVariablesRequest, contract::millrace::v1::SearchVariablesResponse> =
     Rpc::new("/millrace.v1.Searches/SearchVariables").idempotent(true);
 
-pub(crate) const EVALUATE_EXPRESSION: Rpc<contract::millrace::v1::latest::EvaluateExpressionRequest, contract::millrace::v1::latest::EvaluateExpressionResponse> =
+pub(crate) const EVALUATE_EXPRESSION: Rpc<contract::millrace::v1::EvaluateExpressionRequest, contract::millrace::v1::EvaluateExpressionResponse> =
     Rpc::new("/millrace.v1.Searches/EvaluateExpression").idempotent(true);
 
-pub(crate) const SEARCH_SEQUENCE_FLOWS: Rpc<contract::millrace::v1::latest::SearchSequenceFlowsRequest, contract::millrace::v1::latest::SearchSequenceFlowsResponse> =
+pub(crate) const SEARCH_SEQUENCE_FLOWS: Rpc<contract::millrace::v1::SearchSequenceFlowsRequest, contract::millrace::v1::SearchSequenceFlowsResponse> =
     Rpc::new("/millrace.v1.Searches/SearchSequenceFlows").idempotent(true);
 
-pub(crate) const GET_PROCESS_INSTANCE_CALL_HIERARCHY: Rpc<contract::millrace::v1::latest::GetProcessInstanceCallHierarchyRequest, contract::millrace::v1::latest::GetProcessInstanceCallHierarchyResponse> =
+pub(crate) const GET_PROCESS_INSTANCE_CALL_HIERARCHY: Rpc<contract::millrace::v1::GetProcessInstanceCallHierarchyRequest, contract::millrace::v1::GetProcessInstanceCallHierarchyResponse> =
     Rpc::new("/millrace.v1.Searches/GetProcessInstanceCallHierarchy").idempotent(true);
 
-pub(crate) const SEARCH_MESSAGES: Rpc<contract::millrace::v1::latest::SearchMessagesRequest, contract::millrace::v1::latest::SearchMessagesResponse> =
+pub(crate) const SEARCH_MESSAGES: Rpc<contract::millrace::v1::SearchMessagesRequest, contract::millrace::v1::SearchMessagesResponse> =
     Rpc::new("/millrace.v1.Searches/SearchMessages").idempotent(true);
 
-pub(crate) const SEARCH_MESSAGE_SUBSCRIPTIONS: Rpc<contract::millrace::v1::latest::SearchMessageSubscriptionsRequest, contract::millrace::v1::latest::SearchMessageSubscriptionsResponse> =
+pub(crate) const SEARCH_MESSAGE_SUBSCRIPTIONS: Rpc<contract::millrace::v1::SearchMessageSubscriptionsRequest, contract::millrace::v1::SearchMessageSubscriptionsResponse> =
     Rpc::new("/millrace.v1.Searches/SearchMessageSubscriptions").idempotent(true);
 
-pub(crate) const SEARCH_CORRELATED_MESSAGE_SUBSCRIPTIONS: Rpc<contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsRequest, contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsResponse> =
+pub(crate) const SEARCH_CORRELATED_MESSAGE_SUBSCRIPTIONS: Rpc<contract::millrace::v1::SearchCorrelatedMessageSubscriptionsRequest, contract::millrace::v1::SearchCorrelatedMessageSubscriptionsResponse> =
     Rpc::new("/millrace.v1.Searches/SearchCorrelatedMessageSubscriptions").idempotent(true);
 
-pub(crate) const SEARCH_TIMERS: Rpc<contract::millrace::v1::latest::SearchTimersRequest, contract::millrace::v1::latest::SearchTimersResponse> =
+pub(crate) const SEARCH_TIMERS: Rpc<contract::millrace::v1::SearchTimersRequest, contract::millrace::v1::SearchTimersResponse> =
     Rpc::new("/millrace.v1.Searches/SearchTimers").idempotent(true);
 
-pub(crate) const SEARCH_DECISION_INSTANCES: Rpc<contract::millrace::v1::latest::SearchDecisionInstancesRequest, contract::millrace::v1::latest::SearchDecisionInstancesResponse> =
+pub(crate) const SEARCH_DECISION_INSTANCES: Rpc<contract::millrace::v1::SearchDecisionInstancesRequest, contract::millrace::v1::SearchDecisionInstancesResponse> =
     Rpc::new("/millrace.v1.Searches/SearchDecisionInstances").idempotent(true);
 
-pub(crate) const COUNT_PROCESS_INSTANCES: Rpc<contract::millrace::v1::latest::CountProcessInstancesRequest, contract::millrace::v1::latest::CountProcessInstancesResponse> =
+pub(crate) const COUNT_PROCESS_INSTANCES: Rpc<contract::millrace::v1::CountProcessInstancesRequest, contract::millrace::v1::CountProcessInstancesResponse> =
     Rpc::new("/millrace.v1.Statistics/CountProcessInstances").idempotent(true);
 
-pub(crate) const COUNT_ELEMENT_INSTANCES: Rpc<contract::millrace::v1::latest::CountElementInstancesRequest, contract::millrace::v1::latest::CountElementInstancesResponse> =
+pub(crate) const COUNT_ELEMENT_INSTANCES: Rpc<contract::millrace::v1::CountElementInstancesRequest, contract::millrace::v1::CountElementInstancesResponse> =
     Rpc::new("/millrace.v1.Statistics/CountElementInstances").idempotent(true);
 
-pub(crate) const COUNT_INCIDENTS: Rpc<contract::millrace::v1::latest::CountIncidentsRequest, contract::millrace::v1::latest::CountIncidentsResponse> =
+pub(crate) const COUNT_INCIDENTS: Rpc<contract::millrace::v1::CountIncidentsRequest, contract::millrace::v1::CountIncidentsResponse> =
     Rpc::new("/millrace.v1.Statistics/CountIncidents").idempotent(true);
 
-pub(crate) const COUNT_MESSAGE_SUBSCRIPTIONS: Rpc<contract::millrace::v1::latest::CountMessageSubscriptionsRequest, contract::millrace::v1::latest::CountMessageSubscriptionsResponse> =
+pub(crate) const COUNT_MESSAGE_SUBSCRIPTIONS: Rpc<contract::millrace::v1::CountMessageSubscriptionsRequest, contract::millrace::v1::CountMessageSubscriptionsResponse> =
     Rpc::new("/millrace.v1.Statistics/CountMessageSubscriptions").idempotent(true);
 
-pub(crate) const COUNT_OPEN_JOBS: Rpc<contract::millrace::v1::latest::CountOpenJobsRequest, contract::millrace::v1::latest::CountOpenJobsResponse> =
+pub(crate) const COUNT_OPEN_JOBS: Rpc<contract::millrace::v1::CountOpenJobsRequest, contract::millrace::v1::CountOpenJobsResponse> =
     Rpc::new("/millrace.v1.Statistics/CountOpenJobs").idempotent(true);
 
-pub(crate) const COUNT_JOB_EVENTS: Rpc<contract::millrace::v1::latest::CountJobEventsRequest, contract::millrace::v1::latest::CountJobEventsResponse> =
+pub(crate) const COUNT_JOB_EVENTS: Rpc<contract::millrace::v1::CountJobEventsRequest, contract::millrace::v1::CountJobEventsResponse> =
     Rpc::new("/millrace.v1.Statistics/CountJobEvents").idempotent(true);
 
-pub(crate) const COUNT_OVER_TIME: Rpc<contract::millrace::v1::latest::CountOverTimeRequest, contract::millrace::v1::latest::CountOverTimeResponse> =
+pub(crate) const COUNT_OVER_TIME: Rpc<contract::millrace::v1::CountOverTimeRequest, contract::millrace::v1::CountOverTimeResponse> =
     Rpc::new("/millrace.v1.Statistics/CountOverTime").idempotent(true);
 
-pub(crate) const SUSPEND_PROCESS_INSTANCE: Rpc<contract::millrace::v1::latest::SuspendProcessInstanceRequest, contract::millrace::v1::latest::SuspendProcessInstanceResponse> =
+pub(crate) const SUSPEND_PROCESS_INSTANCE: Rpc<contract::millrace::v1::SuspendProcessInstanceRequest, contract::millrace::v1::SuspendProcessInstanceResponse> =
     Rpc::new("/millrace.v1.Suspensions/SuspendProcessInstance").idempotent(false);
 
-pub(crate) const RESUME_PROCESS_INSTANCE: Rpc<contract::millrace::v1::latest::ResumeProcessInstanceRequest, contract::millrace::v1::latest::ResumeProcessInstanceResponse> =
+pub(crate) const RESUME_PROCESS_INSTANCE: Rpc<contract::millrace::v1::ResumeProcessInstanceRequest, contract::millrace::v1::ResumeProcessInstanceResponse> =
     Rpc::new("/millrace.v1.Suspensions/ResumeProcessInstance").idempotent(false);
 
-pub(crate) const SUSPEND_PROCESS: Rpc<contract::millrace::v1::latest::SuspendProcessRequest, contract::millrace::v1::latest::SuspendProcessResponse> =
+pub(crate) const SUSPEND_PROCESS: Rpc<contract::millrace::v1::SuspendProcessRequest, contract::millrace::v1::SuspendProcessResponse> =
     Rpc::new("/millrace.v1.Suspensions/SuspendProcess").idempotent(true);
 
-pub(crate) const RESUME_PROCESS: Rpc<contract::millrace::v1::latest::ResumeProcessRequest, contract::millrace::v1::latest::ResumeProcessResponse> =
+pub(crate) const RESUME_PROCESS: Rpc<contract::millrace::v1::ResumeProcessRequest, contract::millrace::v1::ResumeProcessResponse> =
     Rpc::new("/millrace.v1.Suspensions/ResumeProcess").idempotent(true);
 
-pub(crate) const SUSPEND_JOB_TYPE: Rpc<contract::millrace::v1::latest::SuspendJobTypeRequest, contract::millrace::v1::latest::SuspendJobTypeResponse> =
+pub(crate) const SUSPEND_JOB_TYPE: Rpc<contract::millrace::v1::SuspendJobTypeRequest, contract::millrace::v1::SuspendJobTypeResponse> =
     Rpc::new("/millrace.v1.Suspensions/SuspendJobType").idempotent(true);
 
-pub(crate) const RESUME_JOB_TYPE: Rpc<contract::millrace::v1::latest::ResumeJobTypeRequest, contract::millrace::v1::latest::ResumeJobTypeResponse> =
+pub(crate) const RESUME_JOB_TYPE: Rpc<contract::millrace::v1::ResumeJobTypeRequest, contract::millrace::v1::ResumeJobTypeResponse> =
     Rpc::new("/millrace.v1.Suspensions/ResumeJobType").idempotent(true);
 
-pub(crate) const LIST_SUSPENSIONS: Rpc<contract::millrace::v1::latest::ListSuspensionsRequest, contract::millrace::v1::latest::ListSuspensionsResponse> =
+pub(crate) const LIST_SUSPENSIONS: Rpc<contract::millrace::v1::ListSuspensionsRequest, contract::millrace::v1::ListSuspensionsResponse> =
     Rpc::new("/millrace.v1.Suspensions/ListSuspensions").idempotent(true);
 
-pub(crate) const LIST_WORKERS: Rpc<contract::millrace::v1::latest::ListWorkersRequest, contract::millrace::v1::latest::ListWorkersResponse> =
+pub(crate) const LIST_WORKERS: Rpc<contract::millrace::v1::ListWorkersRequest, contract::millrace::v1::ListWorkersResponse> =
     Rpc::new("/millrace.v1.Workers/ListWorkers").idempotent(true);
 
-pub(crate) const GET_JOB_BACKLOG: Rpc<contract::millrace::v1::latest::GetJobBacklogRequest, contract::millrace::v1::latest::GetJobBacklogResponse> =
+pub(crate) const GET_JOB_BACKLOG: Rpc<contract::millrace::v1::GetJobBacklogRequest, contract::millrace::v1::GetJobBacklogResponse> =
     Rpc::new("/millrace.v1.Workers/GetJobBacklog").idempotent(true);
 
-pub(crate) const LIST_JOB_DELIVERIES: Rpc<contract::millrace::v1::latest::ListJobDeliveriesRequest, contract::millrace::v1::latest::ListJobDeliveriesResponse> =
+pub(crate) const LIST_JOB_DELIVERIES: Rpc<contract::millrace::v1::ListJobDeliveriesRequest, contract::millrace::v1::ListJobDeliveriesResponse> =
     Rpc::new("/millrace.v1.Workers/ListJobDeliveries").idempotent(true);
 
-pub(crate) const FOLLOW_RUN: Rpc<contract::millrace::v1::latest::FollowRunRequest, contract::millrace::v1::latest::FollowRunResponse> =
+pub(crate) const FOLLOW_RUN: Rpc<contract::millrace::v1::FollowRunRequest, contract::millrace::v1::FollowRunResponse> =
     Rpc::new("/millrace.v1.Runs/FollowRun").idempotent(false);
 
-pub(crate) const WATCH_RUNS: Rpc<contract::millrace::v1::latest::WatchRunsRequest, contract::millrace::v1::latest::WatchRunsResponse> =
+pub(crate) const WATCH_RUNS: Rpc<contract::millrace::v1::WatchRunsRequest, contract::millrace::v1::WatchRunsResponse> =
     Rpc::new("/millrace.v1.Runs/WatchRuns").idempotent(false);

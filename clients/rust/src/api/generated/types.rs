@@ -161,7 +161,8 @@ pub enum IfExists {
     Replace,
     /// It is refused with ALREADY_EXISTS.
     Fail,
-    /// Its run starts when that one has ended. If a run already waits for that, it gets the new input.
+    /// Its run starts when that one has ended. If a run already waits for that, it gets the input, the time
+    /// and the options of this call.
     After,
     /// A value of a newer broker.
     Unrecognized(i32),
@@ -182,7 +183,7 @@ pub enum ResultState {
     Canceled,
     /// It, or an instance that it has called, has an open incident.
     Incident,
-    /// A run has ended as failed. Only for a request with `accepts_failed`.
+    /// A run has ended as failed.
     Failed,
     /// A value of a newer broker.
     Unrecognized(i32),
@@ -232,8 +233,8 @@ pub enum RunState {
     Unrecognized(i32),
 }
 
-/// What happens at a time while the run before has not ended. From feature level 4 on, a run with an
-/// incident holds no time up, and a time that comes during a backfill waits for it.
+/// What happens at a time while the run before has not ended. A run with an incident holds no time up,
+/// and a time that comes during a backfill waits for it.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum ScheduleOverlap {
@@ -1196,7 +1197,7 @@ pub struct DeployResourceRequest {
     /// Tenant of the deployed resources. Since 8.3. A client that has a tenant sends it by default.
     pub tenant_id: String,
     /// Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
-    /// This field belongs to Millrace, and has no effect below feature level 3.
+    /// This field belongs to Millrace.
     pub only_changed: Option<bool>,
 }
 
@@ -1218,7 +1219,7 @@ impl DeployResourceRequest {
     }
 
     /// Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
-    /// This field belongs to Millrace, and has no effect below feature level 3.
+    /// This field belongs to Millrace.
     #[must_use]
     pub fn only_changed(mut self, only_changed: bool) -> Self {
         self.only_changed = Some(only_changed);
@@ -2187,7 +2188,7 @@ pub struct SaveCheckpointRequest {
     /// An object. Names that it leaves out keep their values.
     pub variables: Json,
     /// They belong to the durable step that runs, and get their earlier values back when a step ends for
-    /// good. From feature level 5.
+    /// good.
     pub in_step: Option<bool>,
 }
 
@@ -2203,7 +2204,7 @@ impl SaveCheckpointRequest {
     }
 
     /// They belong to the durable step that runs, and get their earlier values back when a step ends for
-    /// good. From feature level 5.
+    /// good.
     #[must_use]
     pub fn in_step(mut self, in_step: bool) -> Self {
         self.in_step = Some(in_step);
@@ -3735,7 +3736,7 @@ pub struct ResetClockResponse {
 #[derive(Debug, Default, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct JobOptions {
-    /// Attempts before an incident, at least 1. Default (absent): 20.
+    /// How often the job is tried, at least 1. Default (absent): 20.
     pub attempts: Option<i32>,
     /// The wait after the first failure. It doubles with each further one. Default (absent): 1 s, or
     /// `backoff_to` if that is less.
@@ -3744,18 +3745,17 @@ pub struct JobOptions {
     pub backoff_to: Option<Duration>,
     /// Jobs of a type with a higher number are activated first. Default: 0.
     pub priority: i32,
-    /// true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
-    /// are the following fields.
+    /// true: after its last attempt the run ends as failed. false, or absent on the wire: it stays open
+    /// with an incident. Default: true.
     pub fail_when_exhausted: Option<bool>,
     /// How long the history keeps the run after it has completed. Default (absent), and at most: the
     /// broker's `--keep`.
     pub keep_completed: Option<Duration>,
     /// The same after it has ended as failed.
     pub keep_failed: Option<Duration>,
-    /// The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
-    /// runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
-    /// fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
-    /// none.
+    /// The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
+    /// value has the member `millrace:kind`, and the limit of failed runs never drops the run. 0, or absent
+    /// on the wire: none of that holds. Default: 2027.
     pub edition: Option<i32>,
 }
 
@@ -3765,7 +3765,7 @@ impl JobOptions {
         Self::default()
     }
 
-    /// Attempts before an incident, at least 1. Default (absent): 20.
+    /// How often the job is tried, at least 1. Default (absent): 20.
     #[must_use]
     pub fn attempts(mut self, attempts: i32) -> Self {
         self.attempts = Some(attempts);
@@ -3794,8 +3794,8 @@ impl JobOptions {
         self
     }
 
-    /// true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
-    /// are the following fields.
+    /// true: after its last attempt the run ends as failed. false, or absent on the wire: it stays open
+    /// with an incident. Default: true.
     #[must_use]
     pub fn fail_when_exhausted(mut self, fail_when_exhausted: bool) -> Self {
         self.fail_when_exhausted = Some(fail_when_exhausted);
@@ -3817,10 +3817,9 @@ impl JobOptions {
         self
     }
 
-    /// The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
-    /// runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
-    /// fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
-    /// none.
+    /// The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
+    /// value has the member `millrace:kind`, and the limit of failed runs never drops the run. 0, or absent
+    /// on the wire: none of that holds. Default: 2027.
     #[must_use]
     pub fn edition(mut self, edition: i32) -> Self {
         self.edition = Some(edition);
@@ -3832,8 +3831,7 @@ impl JobOptions {
 #[derive(Debug, Default, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct RunTags {
-    /// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
-    /// letters, digits, '_', '-', ':' and '.', beginning with a letter.
+    /// At most 10, each of 1 to 100 characters without control characters.
     pub values: Vec<String>,
 }
 
@@ -3843,8 +3841,7 @@ impl RunTags {
         Self::default()
     }
 
-    /// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
-    /// letters, digits, '_', '-', ':' and '.', beginning with a letter.
+    /// At most 10, each of 1 to 100 characters without control characters.
     #[must_use]
     pub fn values(mut self, values: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.values = values.into_iter().map(Into::into).collect();
@@ -3858,7 +3855,7 @@ impl RunTags {
 pub struct EnqueueJobRequest {
     /// The job type: 1 to 128 characters. Required.
     pub r#type: String,
-    /// The input: an object. Default (empty): `{}`.
+    /// The input: an object, at most 4,096,000 bytes. Default (empty): `{}`.
     pub variables: Json,
     /// Default: `"<default>"`. A client that has a tenant sends it by default.
     pub tenant_id: String,
@@ -3873,34 +3870,31 @@ pub struct EnqueueJobRequest {
     /// Time until workers get the job. Default: 0.
     pub delay: Duration,
     /// Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
-    /// replaces its input and options, and the wait begins anew. Later, such a call starts a new run.
-    /// Default: 0, no debounce.
+    /// replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
+    /// run that follows it. Default: 0, no debounce.
     pub debounce: Duration,
     /// Default (absent): the defaults of all options.
     pub options: Option<JobOptions>,
     /// Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
-    /// tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
-    /// that an older gateway, which would ignore the field, refuses it.
+    /// tells them apart: 0 to 99. The gateway ignores an added 1000 or 2000. Default: 0.
     pub request_part: i32,
-    /// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
-    /// debounce: the id then has one pending run, whose input, time and options the latest call sets.
+    /// Needs an id. With a debounce, KEEP counts as AFTER.
     pub if_exists: Option<IfExists>,
     /// When workers get the job. A time in the past means now. With `delay`, the later time counts.
     pub at: Option<SystemTime>,
     /// Runs can be found by them. Default (absent): none.
     pub tags: Option<RunTags>,
     /// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-    /// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
+    /// confirmation. 1 to 200 characters. It can have an id, with KEEP or FAIL.
     pub sequence: Option<String>,
-    /// Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
-    /// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+    /// Further calls delay the job until at most so long after the first. Needs a debounce, except that
+    /// AFTER accepts 0.
     pub debounce_max: Option<Duration>,
     /// The runs of a queue share a limit and a suspension, which are set as those of the job type
     /// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
     pub queue: Option<String>,
     /// true: the cluster remembers the request id for 24 hours, together with the type, the id and the
-    /// sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
-    /// and not 1000.
+    /// sequence. It must be one that the caller keeps.
     pub lasting_request: Option<bool>,
     /// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
     /// disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
@@ -3936,7 +3930,7 @@ impl EnqueueJobRequest {
         }
     }
 
-    /// The input: an object. Default (empty): `{}`.
+    /// The input: an object, at most 4,096,000 bytes. Default (empty): `{}`.
     #[must_use]
     pub fn variables(mut self, variables: &impl serde::Serialize) -> Self {
         self.variables = Json::of(variables);
@@ -3981,8 +3975,8 @@ impl EnqueueJobRequest {
     }
 
     /// Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
-    /// replaces its input and options, and the wait begins anew. Later, such a call starts a new run.
-    /// Default: 0, no debounce.
+    /// replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
+    /// run that follows it. Default: 0, no debounce.
     #[must_use]
     pub fn debounce(mut self, debounce: Duration) -> Self {
         self.debounce = debounce;
@@ -3997,16 +3991,14 @@ impl EnqueueJobRequest {
     }
 
     /// Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
-    /// tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
-    /// that an older gateway, which would ignore the field, refuses it.
+    /// tells them apart: 0 to 99. The gateway ignores an added 1000 or 2000. Default: 0.
     #[must_use]
     pub fn request_part(mut self, request_part: i32) -> Self {
         self.request_part = request_part;
         self
     }
 
-    /// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
-    /// debounce: the id then has one pending run, whose input, time and options the latest call sets.
+    /// Needs an id. With a debounce, KEEP counts as AFTER.
     #[must_use]
     pub fn if_exists(mut self, if_exists: IfExists) -> Self {
         self.if_exists = Some(if_exists);
@@ -4028,15 +4020,15 @@ impl EnqueueJobRequest {
     }
 
     /// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-    /// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
+    /// confirmation. 1 to 200 characters. It can have an id, with KEEP or FAIL.
     #[must_use]
     pub fn sequence(mut self, sequence: impl Into<String>) -> Self {
         self.sequence = Some(sequence.into());
         self
     }
 
-    /// Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
-    /// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+    /// Further calls delay the job until at most so long after the first. Needs a debounce, except that
+    /// AFTER accepts 0.
     #[must_use]
     pub fn debounce_max(mut self, debounce_max: Duration) -> Self {
         self.debounce_max = Some(debounce_max);
@@ -4052,8 +4044,7 @@ impl EnqueueJobRequest {
     }
 
     /// true: the cluster remembers the request id for 24 hours, together with the type, the id and the
-    /// sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
-    /// and not 1000.
+    /// sequence. It must be one that the caller keeps.
     #[must_use]
     pub fn lasting_request(mut self, lasting_request: bool) -> Self {
         self.lasting_request = Some(lasting_request);
@@ -4141,7 +4132,8 @@ pub struct GetResultRequest {
     pub process_instance_key: i64,
     /// How long to wait while it runs. More than 50 s count as 50 s. Default: 0.
     pub wait: Duration,
-    /// true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
+    /// false: a failed run is refused with FAILED_PRECONDITION, as a gateway up to 4080aca02 also does if
+    /// the field is absent. Default: true.
     pub accepts_failed: Option<bool>,
     /// true: a response with the state RUNNING has an `explanation`. That takes queries and up to 2 s more,
     /// so set it only for the last call of a wait.
@@ -4166,7 +4158,8 @@ impl GetResultRequest {
         self
     }
 
-    /// true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
+    /// false: a failed run is refused with FAILED_PRECONDITION, as a gateway up to 4080aca02 also does if
+    /// the field is absent. Default: true.
     #[must_use]
     pub fn accepts_failed(mut self, accepts_failed: bool) -> Self {
         self.accepts_failed = Some(accepts_failed);
@@ -4207,7 +4200,8 @@ pub struct GetResultResponse {
     /// How far it has come.
     pub state: ResultState,
     /// Of a completed instance, as an object: what the handler of a job returned, or the variables of
-    /// another instance. Empty in other states.
+    /// another instance. Empty in other states. With the member `millrace:kind`, the handler has returned
+    /// "nothing", or the "value" in the member `value`.
     pub result: Json,
     /// Only in the state INCIDENT.
     pub incident: Option<ResultIncident>,
@@ -5302,7 +5296,7 @@ pub struct Run {
     pub has_incident: bool,
     /// What its handler has reported last.
     pub progress: Option<RunProgress>,
-    /// It can be absent for a run from before feature level 4.
+    /// It can be absent for a run that was stored before 0.5.0.
     pub enqueued_at: Option<SystemTime>,
     /// When a delayed run is offered; outside of lists, also a retrying one.
     pub due_at: Option<SystemTime>,
@@ -5576,7 +5570,7 @@ pub struct ListRunsRequest {
     /// Only runs whose `changed_at` is at least this.
     pub changed_since: Option<SystemTime>,
     /// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
-    /// least one run. An older gateway returns runs without an input.
+    /// least one run.
     pub with_data: Option<bool>,
 }
 
@@ -5615,7 +5609,7 @@ impl ListRunsRequest {
     }
 
     /// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
-    /// least one run. An older gateway returns runs without an input.
+    /// least one run.
     #[must_use]
     pub fn with_data(mut self, with_data: bool) -> Self {
         self.with_data = Some(with_data);
@@ -5827,7 +5821,8 @@ pub struct DeleteRunsResponse {
     pub next_page_token: String,
 }
 
-/// A message for a run.
+/// A message for a run. One that has ended as failed takes it for its retry, and `or_enqueue` then
+/// starts none.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct SendToRunRequest {
@@ -5842,9 +5837,8 @@ pub struct SendToRunRequest {
     /// Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
     /// are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
     pub or_enqueue: Option<EnqueueJobRequest>,
-    /// The name, from a caller with an edition: a run that has ended as failed then takes the message for
-    /// its retry, and `or_enqueue` starts none. From feature level 5. It replaces `name`, so that an older
-    /// gateway refuses the call.
+    /// The same as `name`, and in its place. Gateways up to 4080aca02 let only such a message reach a
+    /// failed run.
     pub name_under_edition: Option<String>,
 }
 
@@ -5883,9 +5877,8 @@ impl SendToRunRequest {
         self
     }
 
-    /// The name, from a caller with an edition: a run that has ended as failed then takes the message for
-    /// its retry, and `or_enqueue` starts none. From feature level 5. It replaces `name`, so that an older
-    /// gateway refuses the call.
+    /// The same as `name`, and in its place. Gateways up to 4080aca02 let only such a message reach a
+    /// failed run.
     #[must_use]
     pub fn name_under_edition(mut self, name_under_edition: impl Into<String>) -> Self {
         self.name_under_edition = Some(name_under_edition.into());
@@ -5951,8 +5944,7 @@ pub struct ScheduleSettings {
     pub missed: ScheduleMissed,
     /// Each run starts up to so much later than its time, but before the next time. Default: 0.
     pub jitter: Duration,
-    /// No time is earlier, also in a backfill. `every` counts from it. This and the following fields need
-    /// feature level 4. Default (absent): none.
+    /// No time is earlier, also in a backfill. `every` counts from it. Default (absent): none.
     pub start_at: Option<SystemTime>,
     /// No time is later. Default (absent): none.
     pub end_at: Option<SystemTime>,
@@ -5965,10 +5957,10 @@ pub struct ScheduleSettings {
     pub pause_on_failure: Option<bool>,
     /// Only with `job_type`: the queue of its runs, as in EnqueueJobRequest.
     pub queue: Option<String>,
-    /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
+    /// Only with `job_type`: the tags of its runs. Default (absent): none.
     pub tags: Option<ScheduleTags>,
     /// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like
-    /// an enqueued one. From feature level 5. Default: the time is dropped.
+    /// an enqueued one. false: the time is dropped. Default (absent): true.
     pub wait_when_suspended: Option<bool>,
 }
 
@@ -6049,8 +6041,7 @@ impl ScheduleSettings {
         self
     }
 
-    /// No time is earlier, also in a backfill. `every` counts from it. This and the following fields need
-    /// feature level 4. Default (absent): none.
+    /// No time is earlier, also in a backfill. `every` counts from it. Default (absent): none.
     #[must_use]
     pub fn start_at(mut self, start_at: SystemTime) -> Self {
         self.start_at = Some(start_at);
@@ -6093,7 +6084,7 @@ impl ScheduleSettings {
         self
     }
 
-    /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
+    /// Only with `job_type`: the tags of its runs. Default (absent): none.
     #[must_use]
     pub fn tags(mut self, tags: ScheduleTags) -> Self {
         self.tags = Some(tags);
@@ -6101,7 +6092,7 @@ impl ScheduleSettings {
     }
 
     /// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like
-    /// an enqueued one. From feature level 5. Default: the time is dropped.
+    /// an enqueued one. false: the time is dropped. Default (absent): true.
     #[must_use]
     pub fn wait_when_suspended(mut self, wait_when_suspended: bool) -> Self {
         self.wait_when_suspended = Some(wait_when_suspended);
@@ -6449,7 +6440,6 @@ pub struct BackfillScheduleRequest {
     /// Its end, included. Times in the future are left out.
     pub to: SystemTime,
     /// `from` stands for its date in UTC, and the span begins with that day in the zone of the schedule.
-    /// Below feature level 4, `from` counts as it is.
     pub from_is_date: Option<bool>,
     /// The same for `to` and the end of its day.
     pub to_is_date: Option<bool>,
@@ -6476,7 +6466,6 @@ impl BackfillScheduleRequest {
     }
 
     /// `from` stands for its date in UTC, and the span begins with that day in the zone of the schedule.
-    /// Below feature level 4, `from` counts as it is.
     #[must_use]
     pub fn from_is_date(mut self, from_is_date: bool) -> Self {
         self.from_is_date = Some(from_is_date);

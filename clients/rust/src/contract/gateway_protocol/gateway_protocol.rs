@@ -121,10 +121,10 @@ pub struct ActivatedJob {
     /// Tags the instance was created with. Since 8.9.
     #[prost(string, repeated, tag="18")]
     pub tags: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// Names this activation; only with `withLease`, and from feature level 2 on. Since 8.10.
+    /// Names this activation; only with `withLease`. Since 8.10.
     #[prost(string, optional, tag="21")]
     pub job_lease_token: ::core::option::Option<::prost::alloc::string::String>,
-    /// Millrace only, for a worker with attempt rules, from feature level 4 on: when the run of this job was
+    /// Millrace only, for a worker with attempt rules: when the run of this job was
     /// enqueued, ms since the epoch. Absent for the job of a deployed process.
     #[prost(int64, optional, tag="1000")]
     pub run_enqueued_at: ::core::option::Option<i64>,
@@ -134,14 +134,13 @@ pub struct ActivatedJob {
     /// With `runEnqueuedAt`: the attempts that the run was given.
     #[prost(int32, optional, tag="1002")]
     pub run_attempts: ::core::option::Option<i32>,
-    /// With `runEnqueuedAt`: whether the run ends as failed after its last attempt. Older gateways send
-    /// neither this nor `runQueue`.
+    /// With `runEnqueuedAt`: whether the run ends as failed after its last attempt.
     #[prost(bool, optional, tag="1003")]
     pub run_fails_when_exhausted: ::core::option::Option<bool>,
     /// With `runEnqueuedAt`: the queue of the run, if it is in one.
     #[prost(string, optional, tag="1004")]
     pub run_queue: ::core::option::Option<::prost::alloc::string::String>,
-    /// With `runEnqueuedAt`: the edition of the program that started the run; 0: none. Older gateways do not send it.
+    /// With `runEnqueuedAt`: the format of the run's input and result, as `edition` of millrace.v1.JobOptions.
     #[prost(int32, optional, tag="1005")]
     pub run_edition: ::core::option::Option<i32>,
 }
@@ -677,7 +676,7 @@ pub struct DeployResourceRequest {
     #[prost(string, tag="2")]
     pub tenant_id: ::prost::alloc::string::String,
     /// Unchanged files keep their versions, unless a binding to the deployment ties them to a changed
-    /// one. This field belongs to Millrace, and has no effect below feature level 3.
+    /// one. This field belongs to Millrace.
     #[prost(bool, optional, tag="1000")]
     pub only_changed: ::core::option::Option<bool>,
 }

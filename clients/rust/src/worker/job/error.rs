@@ -1,6 +1,6 @@
 //! How a handler can fail.
 
-use std::any::{Any, type_name};
+use std::any::Any;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::fmt;
 use std::time::Duration;
@@ -8,9 +8,9 @@ use std::time::Duration;
 use serde::Serialize;
 
 use crate::client::object_text;
-use crate::contract::millrace::v1::latest::{EntryFailure, JournalEntry};
-use crate::contract::worker::millrace::v1::outcome::Kind;
-use crate::contract::worker::millrace::v1::{FailOutcome, ThrowErrorOutcome};
+use crate::contract::millrace::v1::outcome::Kind;
+use crate::contract::millrace::v1::{EntryFailure, JournalEntry};
+use crate::contract::millrace::v1::{FailOutcome, ThrowErrorOutcome};
 use crate::worker::steps::{StepFailed, id_of};
 
 /// The types of the SDK's own errors in a journal, which are the same in all languages.
@@ -48,8 +48,6 @@ pub(super) enum Origin {
     /// The name of an error's type, with its path.
     Type(&'static str),
     Step(Box<StepFailed>),
-    /// An ordinary error of a step, which only the journal makes permanent.
-    Journal,
 }
 
 impl JobError {
@@ -67,7 +65,7 @@ impl JobError {
         }
     }
 
-    /// Another attempt would not help: the broker raises an incident.
+    /// Another attempt would not help, so the job fails for good. In a process, the broker raises an incident.
     pub fn permanent(reason: impl fmt::Display) -> Self {
         Self(Reason::Failure {
             message: reason.to_string(),
@@ -109,14 +107,6 @@ impl JobError {
         Self::failure(format!("the handler panicked: {}", text_of_panic(reason)))
     }
 
-    /// Adds a sentence to the message of a failure.
-    pub(in crate::worker) fn with_note(mut self, note: &str) -> Self {
-        if let Reason::Failure { message, .. } = &mut self.0 {
-            *message = format!("{message}. {note}");
-        }
-        self
-    }
-
     pub(in crate::worker) fn reworded(mut self, text: String) -> Self {
         if let Reason::Failure { message, .. } = &mut self.0 {
             *message = text;
@@ -138,7 +128,7 @@ impl JobError {
         Self(Reason::Failure { message, retries: Some(retries), backoff: Some(pause), trace: String::new(), origin })
     }
 
-    /// Under the edition, no other failure may start an undo.
+    /// No other failure may start an undo.
     pub(in crate::worker) fn starts_undo(&self) -> bool {
         matches!(self.0, Reason::Failure { origin: Origin::Step(_) | Origin::Type(NON_RETRYABLE), .. })
     }
@@ -153,21 +143,10 @@ impl JobError {
         matches!(self.0, Reason::Failure { retries: None, origin: Origin::Type(_), .. })
     }
 
-    /// The failure of this step is in the journal.
-    pub(in crate::worker) fn of_journal(step: &StepFailed, message: String) -> Self {
-        let origin = if step.error_type == NON_RETRYABLE { Origin::Type(NON_RETRYABLE) } else { Origin::Journal };
-        Self(Reason::Failure { message, retries: Some(0), backoff: None, trace: backtrace(), origin })
-    }
-
     /// Whether it was made permanent on purpose, and so says nothing about the service.
     pub(in crate::worker) fn blames_job(&self) -> bool {
         matches!(self.0, Reason::Failure { retries: Some(..=0), origin: Origin::Type(_), .. })
             || self.step_failure().is_some_and(|step| step.error_type == NON_RETRYABLE)
-    }
-
-    /// Whether it is the error of `tokio::time::timeout`.
-    pub(in crate::worker) fn is_elapsed(&self) -> bool {
-        matches!(self.0, Reason::Failure { origin: Origin::Type(path), .. } if path == type_name::<tokio::time::error::Elapsed>())
     }
 
     /// The failure of a handler that has exceeded its time.
@@ -204,7 +183,6 @@ impl JobError {
                 let path = match origin {
                     Origin::Type(path) => path,
                     Origin::Step(_) => "StepFailed",
-                    Origin::Journal => NON_RETRYABLE,
                 };
                 let name = path.split('<').next().and_then(|path| path.rsplit("::").next()).unwrap_or(path);
                 (name, message, String::new(), String::new())
@@ -214,21 +192,23 @@ impl JobError {
         JournalEntry { value, failure: Some(failure), ..entry }
     }
 
-    /// What the handler gets for an entry that has failed. Only the run in which the step failed has the original.
-    pub(in crate::worker) fn of_entry(name: &str, entry: JournalEntry, original: Option<Self>, is_repeatable: bool) -> Self {
+    /// What the handler gets for an entry that has failed.
+    pub(in crate::worker) fn of_entry(name: &str, entry: JournalEntry) -> Self {
         let id = id_of(&entry);
         let EntryFailure { r#type: error_type, message, code } = entry.failure.unwrap_or_default();
         if error_type == BPMN_ERROR {
             return Self(Reason::Bpmn { code, message, variables: entry.value });
         }
-        let (retries, backoff, trace) = match original {
-            Some(Self(Reason::Failure { retries, backoff, trace, .. })) => (retries, backoff, trace),
-            _ => ((!is_repeatable).then_some(0), None, String::new()),
-        };
         let text = format!("'{name}' failed: {message}");
         let code = Some(code).filter(|code| !code.is_empty());
-        let failed = StepFailed { step: name.to_owned(), error_type, message, code, entry: id, is_repeatable };
-        Self(Reason::Failure { message: text, retries, backoff, trace, origin: Origin::Step(Box::new(failed)) })
+        let failed = StepFailed { step: name.to_owned(), error_type, message, code, entry: id };
+        Self(Reason::Failure {
+            message: text,
+            retries: Some(0),
+            backoff: None,
+            trace: String::new(),
+            origin: Origin::Step(Box::new(failed)),
+        })
     }
 
     /// How the job ends. `retries` are those that it had.
@@ -271,7 +251,7 @@ fn shortened(message: String) -> String {
         return message;
     }
     let note = format!("... (cut: it has {} bytes)", message.len());
-    let end = (0..=MESSAGE_MAX - note.len()).rev().find(|end| message.is_char_boundary(*end)).unwrap_or(0);
+    let end = message.floor_char_boundary(MESSAGE_MAX - note.len());
     format!("{}{note}", &message[..end])
 }
 
@@ -309,7 +289,7 @@ mod tests {
         let refused = Kind::ThrowError(ThrowErrorOutcome { code: "REFUSED".to_owned(), ..Default::default() });
         assert_eq!(outcome(JobError::bpmn("REFUSED"), 3), refused);
         assert_eq!(
-            outcome(result_text(&12, false, None, false).unwrap_err(), 3),
+            outcome(result_text(&12, false, false).unwrap_err(), 3),
             fail(0, 0, "expected variables that are a JSON object, such as a struct or a map, but got 12")
         );
     }

@@ -8,9 +8,9 @@ use std::task::{Context, Poll};
 
 use super::names::entry_of;
 use super::replay::{Replay, new_step};
-use super::requests::{Origin, Role, Stage};
+use super::requests::{Origin, Stage};
 use super::uses::Use;
-use crate::contract::millrace::v1::latest::{self as wire, EntryKind};
+use crate::contract::millrace::v1::{self as wire, EntryKind};
 use crate::{Job, JobError};
 
 /// As many as the broker takes.
@@ -21,7 +21,7 @@ const LABEL_MAX: usize = 200;
 /// One call of `all` or `race`.
 #[derive(Default)]
 struct Group {
-    /// The name of a race in a journal of the edition.
+    /// The name of a race. Those of an old journal have none.
     race: Option<String>,
     /// It does not wait for the steps of its losers.
     is_detached: bool,
@@ -160,7 +160,7 @@ impl<T> Job<T> {
     /// Runs futures side by side, and gives their results in order, or the first error. Unlike with `join!`, they may wait for
     /// messages in a loop.
     ///
-    /// After an error the others begin nothing more. Under the [edition](crate::Edition), it returns when their running steps have
+    /// After an error the others begin nothing more. It returns when their running steps have
     /// finished, and their open waits count as abandoned.
     pub fn all<V, Fut>(&self, operands: impl IntoIterator<Item = Fut>) -> impl Future<Output = Result<Vec<V>, JobError>>
     where
@@ -229,9 +229,9 @@ type Operand<'a, V> = Pin<Box<dyn Future<Output = Result<V, JobError>> + Send + 
 
 /// Gives the result of the operand that ends first, which is the same in each replay. Make one with [`Job::race`].
 ///
-/// Under the [edition](crate::Edition), the broker withdraws the sleeps, waits and calls of the losers, so they take no message.
+/// The broker withdraws the sleeps, waits and calls of the losers, so they take no message.
 /// Their steps are dropped, except that those with an undo finish. The race waits for them, unless it is
-/// [detached](Self::detached). Without the edition it is like `select!`.
+/// [detached](Self::detached).
 #[must_use = "a race does nothing before it is awaited"]
 pub struct Race<'a, V> {
     call: Use,
@@ -285,7 +285,7 @@ impl<'a, V: Send + 'a> IntoFuture for Race<'a, V> {
             });
             let mut operands: Vec<_> = operands.collect();
             let result = fork(replay, &group, &mut operands, true).await;
-            if let Some((replay, detach)) = replay.zip(self.detach).filter(|_| group.race.is_some()) {
+            if let Some((replay, detach)) = replay.zip(self.detach) {
                 for (branch, loser) in operands.into_iter().filter_map(|(branch, operand, _)| Some((branch, operand?))) {
                     replay.lock().losers.push(Loser(branch, detach(Box::pin(async { loser.await.map(drop) }))));
                 }
@@ -295,10 +295,10 @@ impl<'a, V: Send + 'a> IntoFuture for Race<'a, V> {
     }
 }
 
-/// The name of a new race in a journal of the edition, and how many entries precede it. Unlike a count of all races, its place
+/// The name of a new race, and how many entries precede it. Unlike a count of all races, its place
 /// stays when the code before it changes.
 fn name_race(replay: Option<&Replay>) -> Result<(Option<String>, usize), String> {
-    let Some(mut run) = replay.map(Replay::lock).filter(|run| run.rules.has_edition) else { return Ok((None, 0)) };
+    let Some(mut run) = replay.map(Replay::lock).filter(|run| run.old.is_none()) else { return Ok((None, 0)) };
     if run.branch.as_ref().and_then(|outer| outer.race(false)).is_some_and(|outer| outer.names.len() >= RACE_DEPTH_MAX) {
         return Err(format!("expected at most {RACE_DEPTH_MAX} races inside one another"));
     }
@@ -315,11 +315,16 @@ async fn run_to_end<V>(replay: Option<Arc<Replay>>, label: String, origin: Origi
     }
     // Any other error may be gone in the next attempt, so it must not decide the race for good.
     let decides = result.as_ref().err().is_none_or(|error| error.step_failure().is_some() || error.bpmn_code().is_some());
-    if let Some(race) = branch.group.race.as_ref().filter(|_| decides && branch.group.end.get().is_none()) {
+    if decides && branch.group.end.get().is_none() {
+        let Some(race) = &branch.group.race else {
+            // An old journal has no entry for the winner.
+            branch.win();
+            return result;
+        };
         let (name, end) = (format!("{race}[{label}]"), entry_of(Default::default()));
         let failure = result.as_ref().err().and_then(|error| error.written_into(end.clone()).failure);
         let stage = Stage::Unsent(Box::new(new_step(wire::JournalEntry { failure, ..end }, 0)));
-        replay.ask(EntryKind::Step, &name, stage, Role::Named, Some(origin)).entry().await;
+        replay.ask(EntryKind::Step, &name, stage, origin).entry().await;
     }
     result
 }

@@ -4,10 +4,10 @@ use std::time::{Duration, SystemTime};
 
 use crate::NewJob;
 use crate::client::{epoch_millis, millis};
-use crate::contract::millrace::v1::latest::{CallEntry, CallTags, call_entry};
+use crate::contract::millrace::v1::{CallEntry, CallTags, call_entry};
 
 /// What [`call_with`](crate::Job::call_with) and [`call_all`](crate::Job::call_all) take beside the attempts, backoff and priority
-/// of their job. Each option needs feature level 4.
+/// of their job.
 #[derive(Debug, Clone, Default)]
 #[must_use]
 pub struct CallOptions {
@@ -22,7 +22,7 @@ impl CallOptions {
     }
 
     /// Whether the job ends after its last attempt, so that the call fails with the type `Failed`. Otherwise it gets an incident,
-    /// and the caller waits. Default: only for `call_all`.
+    /// and the caller waits. Default: the job's [`on_exhausted`](NewJob::on_exhausted).
     pub fn fail_when_exhausted(mut self, fails: bool) -> Self {
         self.call.fail_when_exhausted = Some(fails);
         self
@@ -82,24 +82,19 @@ impl CallOptions {
         if [options.attempts.map(i64::from), options.backoff_from_ms, options.backoff_to_ms].contains(&Some(0)) {
             return Err("expected attempts and a backoff above 0".to_owned());
         }
-        let call = CallEntry {
+        Ok(CallEntry {
+            target: Some(call_entry::Target::JobType(job.r#type)),
+            variables: job.variables,
+            attempts: options.attempts.unwrap_or(0),
+            backoff_from_ms: options.backoff_from_ms.unwrap_or(0),
+            backoff_to_ms: options.backoff_to_ms.unwrap_or(0),
+            priority: options.priority,
             fail_when_exhausted: self.call.fail_when_exhausted.or(options.fail_when_exhausted),
             keep_completed_ms: self.call.keep_completed_ms.or(options.keep_completed_ms),
             keep_failed_ms: self.call.keep_failed_ms.or(options.keep_failed_ms),
             queue: self.call.queue.or(job.queue),
             tags: self.call.tags.or(job.tags.map(|tags| CallTags { values: tags.values })),
             ..self.call
-        };
-        let is_newer = call != CallEntry::default();
-        Ok(CallEntry {
-            newer_job_type: is_newer.then(|| job.r#type.clone()),
-            target: (!is_newer).then_some(call_entry::Target::JobType(job.r#type)),
-            variables: job.variables,
-            attempts: options.attempts.unwrap_or(0),
-            backoff_from_ms: options.backoff_from_ms.unwrap_or(0),
-            backoff_to_ms: options.backoff_to_ms.unwrap_or(0),
-            priority: options.priority,
-            ..call
         })
     }
 }

@@ -8,14 +8,13 @@ use tonic::Code;
 
 use super::call_options::CallOptions;
 use super::options::Step;
-use super::requests::Role;
 use super::uses::{Use, opening};
-use crate::client::object_under;
-use crate::contract::millrace::v1::latest::new_entry::Kind;
-use crate::contract::millrace::v1::latest::{CallEntry, EntryKind, call_entry};
-use crate::run_result::run_result_reader;
+use crate::client::object_text;
+use crate::contract::millrace::v1::new_entry::Kind;
+use crate::contract::millrace::v1::{CallEntry, EntryKind, call_entry};
+use crate::run_result::read_run_result;
 use crate::worker::coded::failure_of;
-use crate::{Edition, Job, JobError, JobRun, NewJob};
+use crate::{Job, JobError, JobRun, NewJob};
 
 /// The result of the step that enqueues, as all languages write it.
 #[derive(Serialize, Deserialize)]
@@ -24,12 +23,13 @@ struct Enqueued {
 }
 
 impl<T> Job<T> {
-    pub(in crate::worker) fn edition(&self) -> Option<Edition> {
-        self.claim.as_ref()?.session.upgrade()?.client.edition
+    pub(super) fn has_old_journal(&self) -> bool {
+        self.signal.replay().get().is_some_and(|replay| replay.lock().old.is_some())
     }
 
     /// Starts a job, and waits for its result. It is canceled when this job ends first. It may have no id, delay, debounce or
-    /// other tenant. The call fails when that job is canceled or throws a BPMN error; its incidents keep this one waiting.
+    /// other tenant. The call fails when that job fails for good, is canceled or throws a BPMN error. Its incidents keep this
+    /// one waiting.
     pub fn call<Out: DeserializeOwned>(&self, name: impl Into<String>, job: NewJob<Out>) -> impl Future<Output = Result<Out, JobError>> {
         self.call_with(name, job, CallOptions::new())
     }
@@ -43,7 +43,7 @@ impl<T> Job<T> {
     ) -> impl Future<Output = Result<Out, JobError>> {
         Use::new(self, name.into()).call(match options.concurrency {
             Some(_) => Err("expected no concurrency for one call. Use call_all".to_owned()),
-            None => options.entry_for(job.under(self.edition()), &self.tenant_id),
+            None => options.entry_for(job.of_old_journal(self.has_old_journal()), &self.tenant_id),
         })
     }
 
@@ -55,18 +55,14 @@ impl<T> Job<T> {
         variables: impl Serialize,
     ) -> impl Future<Output = Result<Out, JobError>> {
         let target = Some(call_entry::Target::ProcessId(process_id.into()));
-        Use::new(self, name.into()).call(object_under(&variables, self.edition()).map(|variables| CallEntry {
-            target,
-            variables,
-            ..Default::default()
-        }))
+        Use::new(self, name.into()).call(object_text(&variables).map(|variables| CallEntry { target, variables, ..Default::default() }))
     }
 
     /// Starts a job that outlives this one, and does not wait for it. It is a step around [`Client::enqueue`](crate::Client::enqueue),
     /// by default in the tenant of this job. A job without an id gets one that is made of the step's, so a repeat within 24 hours
     /// starts no second run. The journal keeps only the key, so `repeated` is false.
     pub fn enqueue<Out>(&self, name: impl Into<String>, job: NewJob<Out>) -> impl Future<Output = Result<JobRun<Out>, JobError>> {
-        let (job, coding) = (job.under(self.edition()).wire(&self.tenant_id), self.coding());
+        let (job, coding) = (job.of_old_journal(self.has_old_journal()).wire(&self.tenant_id), self.coding());
         let claim = self.claim.clone();
         let client = self.claim.as_ref().and_then(|claim| claim.session.upgrade()).map(|session| session.client.clone());
         #[cfg(feature = "testing")]
@@ -106,13 +102,13 @@ impl Use {
     async fn call<V: DeserializeOwned>(mut self, call: Result<CallEntry, String>) -> Result<V, JobError> {
         self.note_polled();
         let call = self.accepted(call.map(|call| opening(Kind::Call(call)))).await;
-        let entry = self.open(EntryKind::Call, call, Role::Named).await;
+        let entry = self.open(EntryKind::Call, call).await;
         if entry.fan_out.is_some() {
             return self.unfit("the journal has it as a call_all. Guard the change with job.patched").await;
         }
         match entry.failure {
-            Some(_) => Err(JobError::of_entry(&self.name, entry, None, false)),
-            None => Ok(self.decoded(&entry.value, run_result_reader(self.edition)).await),
+            Some(_) => Err(JobError::of_entry(&self.name, entry)),
+            None => Ok(self.decoded(&entry.value, read_run_result).await),
         }
     }
 }

@@ -13,7 +13,7 @@ use super::turns::PolledHandler;
 use super::waiting::Idle;
 use crate::api::RunState::{Delayed, Failed, Retrying, Running, Sleeping, Waiting};
 use crate::api::{self, ListRunsRequest, RunFilter};
-use crate::contract::millrace::v1::latest as wire;
+use crate::contract::millrace::v1 as wire;
 use crate::worker::attempt::Contained;
 use crate::{Client, Error, Job, JobError, RunInfo, Signal, StopReason, Task, Worker};
 
@@ -33,7 +33,7 @@ pub struct ReplayReport {
     pub departures: Vec<Departure>,
 }
 
-/// A run that a strict worker would stop, fail or hand back.
+/// A run that a worker would stop, fail or hand back.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Departure {
@@ -46,8 +46,9 @@ pub struct Departure {
 }
 
 impl Worker {
-    /// Replays each open run of the worker's job types by the rules of its journal, or else as a strict worker would, and names those
-    /// that do not fit. Call it with new code before a rollout, and with old code before a rollback. It needs feature level 4, and the permission to read.
+    /// Replays each open run of the worker's job types, and names those that do not fit. For a run with an old journal, it also
+    /// reports what a new run would be refused for. Call it with new code before a rollout, and with old code before a rollback.
+    /// It needs the permission to read.
     ///
     /// No step, undo or interceptor runs, and nothing is written. Code outside of steps does run, up to the last entry of the journal.
     /// A replay that takes more than 30 s counts as a departure. The tasks of processes are not checked.
@@ -103,7 +104,7 @@ async fn problem_of(client: Client, task: Task, run: api::Run, found: wire::GetR
     }
     let (journal, signal) = (Arc::new(Journal::default()), Signal::default());
     journal.lock().take_state(state);
-    let rules = Rules { is_strict: true, is_dry: true, ..Rules::default() };
+    let rules = Rules { is_dry: true, ..Rules::default() };
     let replay = signal.replay().get_or_init(|| Replay::new(journal, client.coding(), rules));
     let decoded = async {
         let variables = replay.coding.decode_job(found.variables, task.names, false).await?;
@@ -164,19 +165,12 @@ impl Drop for Parked<'_> {
 
 impl Run {
     fn dry_problem(&mut self, journal: &Entries, ended: Option<Result<String, JobError>>) -> Option<String> {
-        let error = match ended {
-            Some(result) if self.rules.has_edition => {
-                self.ended_under_edition(journal, result).err().filter(|_| self.execution.has_unread())
-            }
-            ended => ended.and_then(Result::err),
-        };
-        let problem = self.with_legacy(|legacy, run| legacy.dry_problem(run, journal, error.as_ref()));
-        let problem =
-            problem.unwrap_or_else(|| error.map(|error| format!("the handler has failed before the end of its journal: {error}")));
+        let error = ended.and_then(|result| self.ended(journal, result).err()).filter(|_| self.execution.has_unread());
+        let problem = error.map(|error| format!("the handler has failed before the end of its journal: {error}"));
         let lacks_undo = self.undos.missing.first().map(|position| {
             let name = &journal.settled[*position].name;
             format!("the handler does not come to the step '{name}' with an undo. Guard the change with job.patched")
         });
-        self.stopped.take().map(|stop| stop.problem).or(problem).or(lacks_undo)
+        self.stopped.take().map(|stop| stop.problem).or(problem).or(lacks_undo).or_else(|| self.old.as_ref()?.problem_of_new_run())
     }
 }

@@ -3,7 +3,6 @@
 use std::future::{pending, poll_fn};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -11,9 +10,10 @@ use tokio::task::yield_now;
 
 use super::journal::{Entries, Write};
 use super::replay::{Action, Replay, Run, State};
+use super::requests::Request;
 use super::turns::{PolledHandler, Scope};
 use super::waiting::{IDLE_TIME, Idle, NEEDS_MESSAGE, WAS_IDLE};
-use crate::contract::millrace::v1::latest::new_entry::Kind;
+use crate::contract::millrace::v1::new_entry::Kind;
 use crate::worker::attempt::Contained;
 use crate::worker::coded::failure_of;
 use crate::worker::held::Claim;
@@ -25,8 +25,7 @@ type Outcome = Result<String, JobError>;
 
 /// Returns whether the handler of this job is replayed.
 pub(in crate::worker) fn expect_replay(job: &Job<String>) -> bool {
-    let replay = job.claim.as_ref().filter(|claim| claim.journal.get().is_some()).and_then(|claim| Replay::of(Some(claim), &job.signal));
-    replay.map(|replay| replay.lock().with_legacy(|legacy, _| legacy.watch(&job.variables))).is_some()
+    job.claim.as_ref().filter(|claim| claim.journal.get().is_some()).and_then(|claim| Replay::of(Some(claim), &job.signal)).is_some()
 }
 
 /// Runs a handler. Unless it is replayed, it is only polled until its first use.
@@ -56,7 +55,7 @@ impl Drop for Driver<'_> {
     fn drop(&mut self) {
         let _dropped_after_the_lock = self.replay.with(|run, journal| {
             run.state = State::Ended;
-            journal.has_unread = run.with_legacy(|legacy, _| legacy.has_unread(journal)).unwrap_or(run.execution.has_unread());
+            journal.has_unread = run.execution.has_unread();
             // An undo may own a clone of its job, which owns this run.
             std::mem::take(&mut run.undos)
         });
@@ -73,13 +72,12 @@ impl Driver<'_> {
             }
             self.replay.with(|run, journal| run.begin(journal));
         }
-        self.replay.journal.lock().takes_edition |= self.session.takes_edition.load(Relaxed);
         let ended = match polled {
             Poll::Ready(result) => Ok(result),
             Poll::Pending => self.poll_to_end(work).await,
         };
         let result = match ended {
-            Ok(result) if self.replay.lock().state == State::Undoing => return self.undo(result.err()).await,
+            Ok(_) if self.replay.lock().state == State::Undoing => return self.undo().await,
             ended => ended.and_then(|result| result),
         };
         self.replay.lock().end();
@@ -163,7 +161,7 @@ impl Driver<'_> {
         } else if has_lent_slot {
             IDLE_TIME
         } else {
-            self.session.idle_time(self.claim, self.replay)
+            self.session.idle_time(self.claim)
         };
         Idle { since: handler.idle_since, time, is_draining: self.session.demand.is_cancelled() }
     }
@@ -229,24 +227,17 @@ impl Run {
     /// True once, when only a message can wake the job, at the first wait of a name.
     fn explains_wait(&mut self) -> bool {
         let requests = || self.requests.values();
-        let is_due = requests().all(|request| request.needs_message) && requests().any(|request| request.id.2 == 1);
+        let is_due = requests().all(Request::needs_message) && requests().any(|request| request.id.2 == 1);
         is_due && !std::mem::replace(&mut self.has_explained_wait, true)
     }
 
     /// What becomes of the job when its handler has ended so.
     pub(super) fn outcome_of(&mut self, journal: &Entries, result: Outcome) -> Outcome {
         if let Some(label) = self.forgotten.take().filter(|_| result.is_ok()) {
-            let problem = format!("the handler has returned, but it never awaited {label}. Add `.await`");
-            if self.with_legacy(|legacy, _| legacy.refuse(&problem)).is_none() {
-                self.stop(problem, false);
-            }
+            self.stop(format!("the handler has returned, but it never awaited {label}. Add `.await`"), false);
         }
         let is_done = result.is_ok();
-        let result = if self.rules.has_edition {
-            self.ended_under_edition(journal, result)
-        } else {
-            self.with_legacy(|legacy, run| legacy.ended(run, journal, result)).expect("it has no edition")
-        };
+        let result = self.ended(journal, result).map_err(|error| self.rerun_failures(journal, error));
         if let Some(stop) = &self.stopped {
             return Err(JobError::stopped(&stop.problem));
         }

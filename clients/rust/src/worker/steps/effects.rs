@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use crate::Signal;
 use crate::client::object_text;
-use crate::contract::millrace::v1::latest::EnqueueJobRequest;
+use crate::contract::millrace::v1::EnqueueJobRequest;
 use crate::worker::progress::members;
 
 #[derive(Clone, Default)]

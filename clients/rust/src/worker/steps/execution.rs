@@ -1,4 +1,4 @@
-//! One call of a handler over a journal of the edition: docs/reference/steps.md, "Rules of the edition".
+//! One call of a handler over its journal: docs/reference/steps.md, "Rules".
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -13,8 +13,8 @@ use super::requests::{Origin, Request, Stage};
 use super::turns::Awaited;
 use super::waiting::Idle;
 use crate::JobError;
-use crate::contract::millrace::v1::latest::new_entry::Kind;
-use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry};
+use crate::contract::millrace::v1::new_entry::Kind;
+use crate::contract::millrace::v1::{JournalEntry, NewEntry};
 
 const DROPPED: &str = "it has an undo, and was dropped while it ran, so its outcome is lost. Use job.race or job.all, which let it finish";
 const NEEDS_OLD_WAY: &str =
@@ -22,9 +22,9 @@ const NEEDS_OLD_WAY: &str =
 
 #[derive(Default)]
 pub(super) struct Execution {
-    asked: HashSet<EntryId>,
+    pub(super) asked: HashSet<EntryId>,
     /// Settled and open entries that the handler has not asked for. While there is one, nothing new begins.
-    unread: BTreeSet<EntryId>,
+    pub(super) unread: BTreeSet<EntryId>,
     /// How many settled entries were compared with the requests.
     seen: usize,
     /// The answers, by the names of their markers.
@@ -67,7 +67,7 @@ impl Execution {
     }
 
     /// Returns whether the entry was unread.
-    fn take(&mut self, id: &EntryId) -> bool {
+    pub(super) fn take(&mut self, id: &EntryId) -> bool {
         self.asked.insert(id.clone());
         self.unread.remove(id)
     }
@@ -109,8 +109,8 @@ impl Execution {
 
 impl Run {
     /// The handler asks for an entry. One that the journal has is not sent again.
-    pub(super) fn note_asked(&mut self, journal: &Entries, number: u64, id: &EntryId, stage: &mut Stage, origin: Option<&Origin>) {
-        let branch = origin.and_then(|origin| origin.branch.as_ref());
+    pub(super) fn note_asked(&mut self, journal: &Entries, number: u64, id: &EntryId, stage: &mut Stage, origin: &Origin) {
+        let branch = origin.branch.as_ref();
         let (messages, is_restart) = match &stage {
             Stage::Unsent(entry) => (messages_of(&id.1, entry), entry.restart.is_some()),
             _ => (Vec::new(), false),
@@ -133,7 +133,11 @@ impl Run {
         let missed = if is_restart { doubtful.first() } else { messages.iter().find(|message| doubtful.contains(*message)) };
         if let Some(missed) = missed {
             let problem = format!("the message {missed} was awaited beside another operation, so an abandoned wait may take it");
-            self.stop(format!("the worker refused {}: {problem}. Use job.race or job.all for the two", label_of(id.0, &id.1)), false);
+            let problem = format!("{}: {problem}. Use job.race or job.all for the two", label_of(id.0, &id.1));
+            match &mut self.old {
+                Some(old) => old.tolerate(problem),
+                None => self.stop(format!("the worker refused {problem}"), false),
+            }
         } else if is_doubtful {
             doubtful.extend(messages);
         } else if !messages.is_empty() {
@@ -180,8 +184,11 @@ impl Run {
     }
 
     /// Gives the handler what it has asked for. `None` when the journal has nothing more for it.
-    pub(super) fn follow_journal(&mut self, journal: &Entries) -> Option<Action> {
-        self.execution.note_settled(journal);
+    pub(super) fn follow_journal(&mut self, journal: &Entries, idle: &Idle) -> Option<Action> {
+        // An old journal does not name its open sleeps and waits, so it may get entries that nobody is known to have asked for.
+        if self.old.is_none() {
+            self.execution.note_settled(journal);
+        }
         if let Some(action) = self.answer_patches(journal) {
             return Some(action);
         }
@@ -195,7 +202,8 @@ impl Run {
         }) {
             return None;
         }
-        let next = self.first_settled(journal, |_| true)?;
+        self.forget_past_drops();
+        let Some(next) = self.first_settled(journal) else { return self.await_drops(journal, idle) };
         // What follows the last entry may never have run, and need not be in a step.
         let is_last = next.0 + 1 == self.replayed && journal.open.is_empty() && !self.execution.has_unread();
         Some(if self.rules.is_dry && is_last { Action::Finish } else { self.hand_over_settled(journal, next) })
@@ -206,10 +214,13 @@ impl Run {
         if journal.is_writing {
             return Some(Action::Wait(None));
         }
-        if let Some(action) = self.follow_journal(journal) {
+        if let Some(action) = self.follow_journal(journal, idle) {
             return Some(action);
         }
-        if let Some(problem) = self.execution.misfit(journal) {
+        if self.stopped.is_some() {
+            return None;
+        }
+        if let Some(problem) = self.execution.misfit(journal).filter(|_| !self.only_adds_rounds(journal)) {
             // A handler that waits for nothing of ours is busy with its own code, and has the time limits of its task.
             let stuck_at = (!self.requests.is_empty()).then(|| idle.since + idle.time);
             if stuck_at.is_none_or(|at| Instant::now() < at) {
@@ -226,7 +237,7 @@ impl Run {
         }
         // A step may cause the message of a wait, or depend on a patch. Results need not hold it up.
         let has_patch = self.unsent.iter().any(|entry| entry.name.starts_with(PATCH_PREFIX));
-        if has_patch || !journal.takes_edition || self.any(|request| self.may_send(request)) {
+        if has_patch || self.any(|request| self.may_send(request)) {
             let entries = self.take_unsent();
             return Some(Action::Write(self.write(journal, entries)));
         }
@@ -234,7 +245,7 @@ impl Run {
     }
 
     /// What becomes of the job when its handler has ended so, unless the run is stopped.
-    pub(super) fn ended_under_edition(&mut self, journal: &Entries, result: Result<String, JobError>) -> Result<String, JobError> {
+    pub(super) fn ended(&mut self, journal: &Entries, result: Result<String, JobError>) -> Result<String, JobError> {
         if let Some(problem) = self.execution.misfit(journal) {
             let error = result.as_ref().err();
             // An error that may pass uses an attempt.

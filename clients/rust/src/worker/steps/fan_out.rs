@@ -14,11 +14,11 @@ use super::digest::digest_of;
 use super::journal::{PART_BYTES_MAX, WRITE_TIMEOUT, is_refusal};
 use super::names::entry_of;
 use super::replay::Replay;
-use super::requests::Role;
 use super::uses::{Use, decode};
-use crate::client::{READ_OUTCOMES, object_under};
-use crate::contract::millrace::v1::latest::{CallAllEntry, EntryKind, FanOut, JournalEntry, NewEntry, ReadOutcomesRequest};
-use crate::run_result::run_result_reader;
+use crate::client::{READ_OUTCOMES, as_object, object_text};
+use crate::contract::millrace::v1::{CallAllEntry, EntryKind, FanOut, JournalEntry, NewEntry, ReadOutcomesRequest};
+use crate::json::serde_text_of;
+use crate::run_result::read_run_result;
 use crate::worker::health::backoff_after;
 use crate::worker::held::Claim;
 use crate::worker::report::late;
@@ -33,9 +33,9 @@ const CHANGED: &str = "its inputs have changed since the jobs were called, so th
 
 impl<T> Job<T> {
     /// Calls a job for each input, and gives their outcomes in the order of the inputs. It is one entry of the journal, and this job
-    /// wakes once. A job whose attempts are spent gives an error of the type `Failed`. It needs feature level 4.
+    /// wakes once. A job whose attempts are spent gives an error of the type `Failed`.
     ///
-    /// Each replay must pass the same inputs in the same order. Otherwise the run stops with an incident; with a codec, only
+    /// Each replay must pass the same inputs in the same order. Otherwise the run is handed back; with a codec, only
     /// their number is compared.
     pub fn call_all<In: Serialize, Out: DeserializeOwned>(
         &self,
@@ -44,39 +44,49 @@ impl<T> Job<T> {
         inputs: impl IntoIterator<Item = impl Borrow<In>>,
         options: CallOptions,
     ) -> impl Future<Output = Vec<Result<Out, JobError>>> {
-        let edition = Replay::edition(Replay::of(self.claim.as_ref(), &self.signal));
-        let text_of = |input: &In| object_under(input, edition).map(|text| if text.is_empty() { "{}".to_owned() } else { text });
-        let inputs: Result<Vec<_>, _> = inputs.into_iter().map(|input| text_of(input.borrow())).collect();
-        Use::new(self, name.into()).call_all(inputs.and_then(|inputs| {
-            let (concurrency, fails) = (options.concurrency, options.call.fail_when_exhausted.unwrap_or(!job.wants_incident()));
+        let inputs: Vec<_> = inputs.into_iter().collect();
+        let texts_by = |write: &dyn Fn(&In) -> Result<String, String>| -> Result<Vec<String>, String> {
+            inputs.iter().map(|input| write(input.borrow()).map(|text| if text.is_empty() { "{}".to_owned() } else { text })).collect()
+        };
+        // The digests of an old journal are those of durations and bytes in serde's form.
+        let old_inputs = self.has_old_journal().then(|| texts_by(&|input| as_object(serde_text_of(input)?)));
+        let old_digest = old_inputs.and_then(Result::ok).map(|inputs| digest_of(&inputs));
+        let all = texts_by(&object_text).and_then(|inputs| {
+            let concurrency = options.concurrency;
             if options.call.timeout_ms.is_some() || concurrency.is_some_and(|jobs| !(1..=CONCURRENCY_MAX).contains(&jobs)) {
                 return Err(format!("expected call_all without a timeout, and with a concurrency from 1 to {CONCURRENCY_MAX}"));
             }
-            let call = Some(options.fail_when_exhausted(fails).entry_for(job.without_input(), &self.tenant_id)?);
+            let call = Some(options.entry_for(job.without_input(), &self.tenant_id)?);
             // A checksum would tell something of sealed values.
             let digest = if self.coding().is_on() { 0 } else { digest_of(&inputs) };
             Ok(CallAllEntry { call, total: inputs.len() as u32, offset: 0, inputs, concurrency: concurrency.unwrap_or(0), digest })
-        }))
+        });
+        Use::new(self, name.into()).call_all(all, old_digest)
     }
 }
 
 impl Use {
-    async fn call_all<V: DeserializeOwned>(mut self, all: Result<CallAllEntry, String>) -> Vec<Result<V, JobError>> {
+    async fn call_all<V: DeserializeOwned>(
+        mut self,
+        all: Result<CallAllEntry, String>,
+        old_digest: Option<u32>,
+    ) -> Vec<Result<V, JobError>> {
         self.note_polled();
         let all = self.accepted(all).await;
-        let (total, digest, name) = (all.total, all.digest, self.take(EntryKind::Call, Role::Named).await);
-        let asked = name.ask(Box::new(NewEntry { call_all: Some(all), ..Default::default() }), Role::Named);
+        let (total, digest) = (all.total, all.digest);
+        let asked = self.ask(EntryKind::Call, Box::new(NewEntry { call_all: Some(all), ..Default::default() })).await;
         let entry = asked.entry().await;
         if let Some(failure) = entry.failure {
             return self.stop(&failure.message, failure.r#type != "JournalFull").await;
         }
-        if !entry.fan_out.is_some_and(|called| called.total == total && (called.digest == digest || called.digest == 0 || digest == 0)) {
+        let fits = |called: u32| called == digest || called == 0 || digest == 0 || Some(called) == old_digest;
+        if !entry.fan_out.is_some_and(|called| called.total == total && fits(called.digest)) {
             return self.unfit(CHANGED).await;
         }
         let result_of = |JournalEntry { value, failure, .. }| match failure {
             Some(failure) if failure.r#type == "JournalFull" => Err((failure.message, false)),
-            Some(_) => Ok(Err(JobError::of_entry(&self.name, JournalEntry { value, failure, ..entry_of(asked.id.clone()) }, None, false))),
-            None => decode(&self.coding, &value, run_result_reader(self.edition)).map(Ok).map_err(|problem| (problem, true)),
+            Some(_) => Ok(Err(JobError::of_entry(&self.name, JournalEntry { value, failure, ..entry_of(asked.id.clone()) }))),
+            None => decode(&self.coding, &value, read_run_result).map(Ok).map_err(|problem| (problem, true)),
         };
         let (problem, is_unfit) = match asked.outcomes().into_iter().map(result_of).collect() {
             Ok(results) => return results,

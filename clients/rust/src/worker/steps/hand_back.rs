@@ -7,7 +7,7 @@ use tonic::Code;
 use tracing::warn;
 
 use super::journal::is_refusal;
-use crate::contract::millrace::v1::latest::WriteJournalRequest;
+use crate::contract::millrace::v1::WriteJournalRequest;
 use crate::worker::health::backoff_after;
 use crate::worker::held::Claim;
 use crate::worker::session::Session;
@@ -23,7 +23,7 @@ impl Claim {
     pub(in crate::worker) fn needs_incident(&self, error: Option<&JobError>) -> bool {
         let Some(journal) = self.journal.get().map(|journal| journal.lock()) else { return false };
         let Some(error) = error else { return !journal.settled.is_empty() };
-        let may_undo = || journal.has_edition == Some(true) && journal.settled.iter().any(|entry| entry.has_undo());
+        let may_undo = || journal.is_old == Some(false) && journal.settled.iter().any(|entry| entry.has_undo());
         (journal.has_unread && error.may_pass()) || (!error.starts_undo() && may_undo())
     }
 }
@@ -38,11 +38,11 @@ impl Session {
         if error.may_pass() { error } else { self.hand_back(claim, JobError::stopped(&error.to_string())).await }
     }
 
-    /// Leaves a run of the edition to a worker that fits its journal. That ends the attempt; otherwise the error counts.
+    /// Leaves a run to a worker that fits its journal. That ends the attempt; otherwise the error counts.
     pub(super) async fn hand_back(self: &Arc<Self>, claim: &Claim, error: JobError) -> JobError {
         let known = {
             let journal = claim.journal().lock();
-            (journal.has_edition == Some(true)).then_some(journal.settled.len() as u32)
+            journal.is_old.is_some().then_some(journal.settled.len() as u32)
         };
         let Some(known) = known else { return error };
         let (job_key, problem, mut failures) = (claim.key, claim.coding.redact(&error.to_string()), 0);

@@ -16,9 +16,8 @@ use super::fan_out::in_parts;
 use super::names::{EntryId, UNDO, entry_of, id_of};
 use super::replay::{Replay, new_step};
 use super::waiting::AWAITS_NO_STEP;
-use crate::Error;
 use crate::client::Rpc;
-use crate::contract::millrace::v1::latest::{
+use crate::contract::millrace::v1::{
     EntryKind, JournalEntry, JournalState, NewEntry, StepMarks, StepRef, WriteJournalRequest, WriteJournalResponse,
 };
 use crate::worker::health::{backoff_after, concerns_one_call};
@@ -27,14 +26,13 @@ use crate::worker::job::JobError;
 use crate::worker::report::late;
 use crate::worker::session::Session;
 use crate::worker::signal::StopReason;
+use crate::{Error, FORMAT};
 
 pub(in crate::worker) const JOURNAL_HEADER: &str = "millrace:journal";
 /// In an earlier delivery, a step may have run that has no entry.
 pub(in crate::worker) const INTERRUPTED_HEADER: &str = "millrace:interrupted";
 /// The variables of the job have the checkpoint of a step.
 pub(in crate::worker) const CHECKPOINT_HEADER: &str = "millrace:stepCheckpoint";
-/// The edition whose rules for journals this worker knows.
-pub(in crate::worker) const EDITION: u32 = 2027;
 
 /// Longest time for one try of a write.
 pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -46,13 +44,11 @@ const RESUME_TIMEOUT: Duration = Duration::from_secs(600);
 const PARK_DELAY_MAX: Duration = Duration::from_secs(3_600);
 /// Added to twice the time for which a handler was idle.
 const PARK_MARGIN: Duration = Duration::from_millis(100);
-/// After UNIMPLEMENTED, steps are refused for so long without running. Then the broker may have been upgraded.
+/// After UNIMPLEMENTED, steps are refused for so long without running. Then another broker may answer.
 const UNSUPPORTED_FOR: Duration = Duration::from_secs(60);
 
-const NO_JOURNAL: &str = "expected a broker that keeps journals for durable steps, but this one has none. Use a Millrace broker at \
-    feature level 3 or higher ('millrace admin finalize' raises it), or take steps, sleeps, waits and calls out of the handler";
-const NO_EDITION: &str = "expected a broker at feature level 5 for durable steps under the edition. Upgrade the brokers and finalize \
-    ('millrace admin finalize'), or leave the edition out until then";
+const NO_JOURNAL: &str = "expected a broker that keeps journals for durable steps, but this one has none. Use a Millrace broker, \
+    or take steps, sleeps, waits and calls out of the handler";
 
 #[derive(Default)]
 pub(in crate::worker) struct Journal {
@@ -68,15 +64,13 @@ pub(super) struct Entries {
     /// In the order in which they have settled.
     pub(super) settled: Vec<JournalEntry>,
     positions: HashMap<EntryId, usize>,
-    /// The calls that were open at the latest delivery; under the edition, all open entries.
+    /// Those that were open at the latest delivery. An old journal names only its calls.
     pub(super) open: Vec<JournalEntry>,
     /// The steps that have begun in this delivery, and have neither an entry nor lost a race.
     pub(super) unrecorded: HashSet<EntryId>,
     pub(super) is_undoing: bool,
-    /// `None` until the first entry decides it.
-    pub(super) has_edition: Option<bool>,
-    /// The broker is known to take the entries of the edition. Until then none of their steps may run.
-    pub(super) takes_edition: bool,
+    /// Whether it has format 0. `None` until the first entry decides it.
+    pub(super) is_old: Option<bool>,
     /// The last run of the handler has ended before it had asked for all entries.
     pub(super) has_unread: bool,
     pub(super) park_delay: Duration,
@@ -170,11 +164,8 @@ impl Entries {
     pub(super) fn take_state(&mut self, state: JournalState) {
         self.park_delay = self.park_delay.max(Duration::from_millis(state.park_delay_ms.into()));
         self.is_undoing = state.undoing();
-        // Below feature level 5, the header itself is the only sign of an open sleep or wait.
-        let has_entries = !state.settled.is_empty() || state.open.as_ref().is_some_and(|open| !open.entries.is_empty());
-        if state.edition.is_some() || has_entries || state.park_delay_ms == 0 {
-            self.has_edition = Some(state.edition() > 0);
-            self.takes_edition |= state.edition.is_some();
+        if state.edition.is_some() || !state.settled.is_empty() {
+            self.is_old = Some(state.edition() == 0);
         }
         self.open = state.open.unwrap_or_default().entries;
         self.add(state.settled);
@@ -196,7 +187,6 @@ pub(super) struct Write {
     pub(super) entries: Vec<NewEntry>,
     /// A repeat keeps it: what has settled since was not known when the handler was found idle.
     pub(super) known: u32,
-    pub(super) has_edition: bool,
     pub(super) marks: StepMarks,
     /// If it parks the job: how long the handler has been idle.
     pub(super) parks_after: Option<Duration>,
@@ -238,13 +228,13 @@ impl Claim {
     async fn encode_write(&self, write: &mut Write) -> Result<(), JobError> {
         let has_names = self.has_names();
         self.encode_entries(&mut write.entries, has_names).await?;
-        let StepMarks { started, failed, aborted } = &mut write.marks;
-        for marks in [started, failed, aborted].into_iter().filter(|marks| !marks.is_empty()) {
+        let StepMarks { started, failed, .. } = &mut write.marks;
+        for marks in [started, failed].into_iter().filter(|marks| !marks.is_empty()) {
             let mut steps = marks.drain(..).map(|mark| new_step(entry_of((EntryKind::Step, mark.name, mark.occurrence)), 0)).collect();
             self.encode_entries(&mut steps, has_names).await?;
             marks.extend(steps.into_iter().map(|step| StepRef { name: step.name, occurrence: step.occurrence }));
         }
-        write.entries.iter_mut().for_each(|entry| entry.edition = write.has_edition.then_some(EDITION));
+        write.entries.iter_mut().for_each(|entry| entry.edition = Some(FORMAT.into()));
         Ok(())
     }
 }
@@ -296,9 +286,6 @@ impl Session {
             request.marks = Some(write.marks.clone()).filter(|marks| write.entries.is_empty() && *marks != StepMarks::default());
             request.stay_ms = write.stay.filter(|_| request.park && !restarts).map(|stay| stay.as_millis() as u32);
             match self.call_journal(request.clone()).await {
-                Ok(answer) if write.has_edition && answer.edition.is_none() && !answer.parked => {
-                    claim.journal().lock().refusal = Some(NO_EDITION.to_owned());
-                }
                 // The answer to the last part has all that has settled beyond `known`.
                 Ok(answer) if !answer.parked && !write.entries.is_empty() => {
                     request.entries = take_part(&mut write.entries);
@@ -314,10 +301,8 @@ impl Session {
                     }
                     let mut entries = claim.journal().lock();
                     if !request.entries.is_empty() {
-                        entries.has_edition = Some(answer.edition() > 0);
+                        entries.is_old = Some(answer.edition() == 0);
                     }
-                    entries.takes_edition |= answer.edition.is_some();
-                    self.takes_edition.fetch_or(entries.takes_edition, Relaxed);
                     entries.add(answer.settled);
                     let due_in = answer.next_due_in_ms.map(|ms| Duration::from_millis(ms.try_into().unwrap_or(0)));
                     entries.next_due_at = due_in.and_then(|time| Instant::now().checked_add(time));

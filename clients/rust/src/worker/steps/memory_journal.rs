@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use super::journal::Write;
 use super::names::{EntryId, entry_of, id_of, label_of};
-use crate::JobError;
-use crate::contract::millrace::v1::latest::call_entry::Target;
-use crate::contract::millrace::v1::latest::new_entry::Kind;
-use crate::contract::millrace::v1::latest::sleep_entry::End;
-use crate::contract::millrace::v1::latest::{CallEntry, EntryKind, FanOut, JournalEntry, NewEntry, Race};
+use crate::contract::millrace::v1::call_entry::Target;
+use crate::contract::millrace::v1::new_entry::Kind;
+use crate::contract::millrace::v1::sleep_entry::End;
+use crate::contract::millrace::v1::{CallEntry, EntryKind, FanOut, JournalEntry, JournalState, NewEntry, OpenEntries, Race};
+use crate::{FORMAT, JobError};
 
 /// Gets the JSON text of a call's input.
 pub(super) type Answer = Box<dyn FnMut(&str) -> Result<String, JobError> + Send>;
@@ -27,8 +27,7 @@ struct Open {
     due_at: Option<Duration>,
     /// The messages that end it.
     names: Vec<String>,
-    /// Of a receive: how many entries had settled before it.
-    receives_after: Option<usize>,
+    is_receive: bool,
     race: Race,
 }
 
@@ -43,6 +42,8 @@ pub(super) struct MemoryJournal {
     pub(super) answers: HashMap<String, Answer>,
     /// By the number of their fan-out.
     pub(super) outcomes: Vec<Vec<JournalEntry>>,
+    /// For the tests of the reader of old journals.
+    pub(super) is_old: bool,
     open: Vec<Open>,
     /// The races that have a winner.
     decided: Vec<String>,
@@ -55,8 +56,15 @@ impl MemoryJournal {
         self.close_open();
     }
 
-    pub(super) fn open_entries(&self) -> Vec<JournalEntry> {
-        self.open.iter().map(|open| open.entry.clone()).collect()
+    /// What a worker gets with the job.
+    pub(super) fn state(&self) -> JournalState {
+        let open = Some(OpenEntries { entries: self.open.iter().map(|open| open.entry.clone()).collect() });
+        JournalState {
+            settled: self.settled.clone(),
+            open,
+            edition: Some(if self.is_old { 0 } else { FORMAT.into() }),
+            ..Default::default()
+        }
     }
 
     pub(super) fn close_open(&mut self) {
@@ -69,7 +77,6 @@ impl MemoryJournal {
         for new in write.entries {
             let id = id_of_new(&new);
             if !self.settled.iter().chain(self.open.iter().map(|open| &open.entry)).any(|entry| id_of(entry) == id) {
-                self.withdraw(|open| !write.has_edition && open.receives_after.is_some_and(|count| count < known));
                 let race = new.race.clone().unwrap_or_default();
                 let has_lost = id.0 != EntryKind::Step && race.names.iter().any(|name| self.decided.contains(name));
                 let open = if has_lost { Open { entry: entry_of(id), ..Open::default() } } else { self.begin(entry_of(id), new) };
@@ -81,14 +88,11 @@ impl MemoryJournal {
         self.settled[known..].to_vec()
     }
 
-    fn withdraw(&mut self, has_lost: impl Fn(&Open) -> bool) {
-        let lost = JobError::of_type("Lost", "it has lost a race".to_owned());
-        self.settled.extend(self.open.extract_if(.., |open| has_lost(open)).map(|open| lost.written_into(open.entry)));
-    }
-
     fn withdraw_losers(&mut self) {
-        let decided = self.decided.clone();
-        self.withdraw(|open| open.entry.kind() != EntryKind::Step && open.race.names.iter().any(|name| decided.contains(name)));
+        let lost = JobError::of_type("Lost", "it has lost a race".to_owned());
+        let has_lost =
+            |open: &mut Open| open.entry.kind() != EntryKind::Step && open.race.names.iter().any(|name| self.decided.contains(name));
+        self.settled.extend(self.open.extract_if(.., has_lost).map(|open| lost.written_into(open.entry)));
     }
 
     /// Moves the clock until an entry settles. The error says that none ever will.
@@ -106,7 +110,7 @@ impl MemoryJournal {
         let after = |ms: Option<i64>| ms.map(|ms| now + time(ms));
         let due = |entry, due_at| Open { entry, due_at, ..Open::default() };
         if let Some(receive) = new.receive {
-            return Open { names: receive.names, receives_after: Some(self.settled.len()), ..due(entry, after(receive.timeout_ms)) };
+            return Open { names: receive.names, is_receive: true, ..due(entry, after(receive.timeout_ms)) };
         }
         if let Some(all) = new.call_all {
             let call = all.call.unwrap_or_default();
@@ -144,7 +148,7 @@ impl MemoryJournal {
 
     /// `None` if the call does not end: it has no answer, or would get an incident.
     fn answer(&mut self, call: &CallEntry, input: &str, entry: JournalEntry) -> Option<JournalEntry> {
-        let target = call.target.as_ref().map_or(call.newer_job_type(), |(Target::JobType(name) | Target::ProcessId(name))| name);
+        let (Target::JobType(target) | Target::ProcessId(target)) = call.target.as_ref()?;
         match self.answers.get_mut(target)?(input) {
             Ok(value) => Some(JournalEntry { value, ..entry }),
             Err(error) if error.bpmn_code().is_some() => Some(error.written_into(entry)),
@@ -160,9 +164,9 @@ impl MemoryJournal {
             arrivals.chain(open.due_at.map(|at| (at, place, None)))
         });
         let Some((at, place, mail)) = events.min_by_key(|event| event.0).filter(|event| event.0 <= limit) else { return false };
-        let Open { mut entry, receives_after, mut race, .. } = self.open.remove(place);
+        let Open { mut entry, is_receive, mut race, .. } = self.open.remove(place);
         if let Some(Mail { name, data, .. }) = mail.map(|index| self.mailbox.remove(index)) {
-            entry.value = if receives_after.is_some() { format!(r#"{{"name":{},"data":{data}}}"#, serde_json::json!(name)) } else { data };
+            entry.value = if is_receive { format!(r#"{{"name":{},"data":{data}}}"#, serde_json::json!(name)) } else { data };
         }
         self.now = self.now.max(at);
         self.settled.push(entry);

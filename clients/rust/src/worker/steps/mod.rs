@@ -15,10 +15,10 @@ mod execution;
 mod fan_out;
 mod hand_back;
 mod journal;
-mod legacy;
 #[cfg(feature = "testing")]
 mod memory_journal;
 mod names;
+mod old_journal;
 mod options;
 mod read_back;
 mod replay;
@@ -39,10 +39,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::job::{Job, JobError};
-use crate::client::{epoch_millis, object_under};
+use crate::client::{epoch_millis, object_text};
 use crate::coding::Coding;
-use crate::contract::millrace::v1::latest::new_entry::Kind;
-use crate::contract::millrace::v1::latest::{SleepEntry, sleep_entry};
+use crate::contract::millrace::v1::new_entry::Kind;
+use crate::contract::millrace::v1::{SleepEntry, sleep_entry};
 pub use branches::Race;
 pub use call_options::CallOptions;
 pub use check_replay::{Departure, ReplayReport};
@@ -50,13 +50,13 @@ pub(super) use driver::{drive, expect_replay};
 #[cfg(feature = "testing")]
 pub(super) use effects::Effects;
 pub(super) use journal::is_refusal;
-pub(super) use journal::{CHECKPOINT_HEADER, EDITION, INTERRUPTED_HEADER, JOURNAL_HEADER, Journal};
+pub(super) use journal::{CHECKPOINT_HEADER, INTERRUPTED_HEADER, JOURNAL_HEADER, Journal};
 pub(super) use names::id_of;
 pub use names::keyed;
 use names::{DEPRECATED_PATCH, PATCH_PREFIX, RESTART, receive_name};
 pub use options::{Received, Step, StepFailed, Tries, Wait};
 use read_back::read_result;
-pub(super) use replay::{Replay, Rules};
+pub(super) use replay::Replay;
 #[cfg(feature = "testing")]
 pub use test_run::TestRun;
 use undo::UndoWork;
@@ -66,15 +66,13 @@ impl<T> Job<T> {
     /// Runs `code` and keeps its result in the job's journal, so that later runs of the handler get the result without the code.
     /// The code runs at least once: give [`Step::id`] to what it calls. The result is always decoded from its JSON.
     ///
-    /// The name has 1 to 256 characters. In a loop, give it the [key](keyed) of its item. Steps that overlap need different names.
+    /// The name has 1 to 256 characters. A run may use it once, so in a loop give it the [key](keyed) of its item.
     ///
-    /// Under the [edition](crate::Edition) the step has [the job's attempts](Tries), and the handler gets only its
+    /// The step has [the job's attempts](Tries), and the handler gets only its
     /// [final failure](JobError::step_failure). `code` can be called once, so each further try needs a replay of the handler.
-    /// Without the edition, an error that the handler returns acts as the original would, and the next attempt runs the step again.
-    /// If the handler goes on instead, the journal keeps the failure.
     ///
-    /// Misuse, such as a step inside a step or in a spawned task, raises an incident. So does a broker without journals, which
-    /// Millrace has from feature level 3. For a job that a test has made, the code just runs.
+    /// Misuse, such as a step inside a step or in a spawned task, raises an incident. So does a broker without journals, such as
+    /// Zeebe. For a job that a test has made, the code just runs.
     ///
     /// ```
     /// # use std::time::Duration;
@@ -107,8 +105,8 @@ impl<T> Job<T> {
         Use::new(self, name.into()).step(self.id(), self.plan_of(tries, false), code, None)
     }
 
-    /// Like [`step_with`](Self::step_with), with code that takes the step back when the run is canceled or fails for good. It needs
-    /// feature level 4, and is refused in the task of a process.
+    /// Like [`step_with`](Self::step_with), with code that takes the step back when the run is canceled or fails for good. It is
+    /// refused in the task of a process.
     ///
     /// Undos run one at a time, the last step first, with the timeout of their step. Each gets the step's result, and its
     /// idempotency key followed by `:undo`. An error fails the attempt. The handler is dropped by then, so an undo owns what it uses.
@@ -139,7 +137,7 @@ impl<T> Job<T> {
     /// Guards a change of the code while runs are open: `false` where this run had passed the place before the change, and
     /// otherwise `true`. Each replay gets the same answer. The name has 1 to 241 characters.
     ///
-    /// Under the [edition](crate::Edition) a run has one answer for each name, so in a loop pass `&keyed(name, round)`. A worker
+    /// A run has one answer for each name, so in a loop pass `&keyed(name, round)`. A worker
     /// that lacks a patch of the run hands it back.
     pub fn patched(&self, name: &str) -> impl Future<Output = bool> + use<T> {
         Use::new(self, format!("{PATCH_PREFIX}{name}")).patched("true")
@@ -170,10 +168,9 @@ impl<T> Job<T> {
     }
 
     /// Takes the oldest message with one of these names out of the run's mailbox; `None` after the timeout.
-    /// [`Client::send_to_run`](crate::Client::send_to_run) adds messages. It needs feature level 4, and no key in a loop.
+    /// [`Client::send_to_run`](crate::Client::send_to_run) adds messages. It needs no key in a loop.
     ///
-    /// Under the [edition](crate::Edition) it stays open until it loses in [`race`](Self::race). Without it, one that has lost any
-    /// race takes nothing, and fails with the type `Lost` if it is still awaited. Data that does not fit the type stops the run.
+    /// It stays open until it loses in [`race`](Self::race). Data that does not fit the type stops the run.
     pub fn receive<V: DeserializeOwned>(
         &self,
         names: impl IntoIterator<Item = impl Into<String>>,
@@ -184,9 +181,9 @@ impl<T> Job<T> {
     }
 
     /// Begins the run anew with this input, an empty journal and other idempotency keys, so that an endless loop meets no limit.
-    /// Its key, id and mailbox stay. It never returns: write `return job.restart(next).await`. It needs feature level 4.
+    /// Its key, id and mailbox stay. It never returns: write `return job.restart(next).await`.
     pub fn restart<Out>(&self, input: impl Serialize) -> impl Future<Output = Result<Out, JobError>> {
-        Use::new(self, RESTART.to_owned()).restart(object_under(&input, self.edition()))
+        Use::new(self, RESTART.to_owned()).restart(object_text(&input))
     }
 
     /// A job that is only checked has no claim.

@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use ring::digest::{SHA256, digest};
 
-use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry, NewEntry, StepRef};
+use crate::contract::millrace::v1::{EntryKind, JournalEntry, NewEntry, StepRef};
 
 /// Longest name of an entry, in UTF-16 units.
 pub(super) const NAME_MAX: usize = 256;
@@ -32,13 +32,15 @@ pub(super) const BEFORE_KEY: char = '\u{FDD0}';
 /// Kind, name and occurrence.
 pub(in crate::worker) type EntryId = (EntryKind, String, u32);
 
-/// The name of a step, sleep, wait or call for one item of a loop. Each item then finds its own result, in whatever order a replay
-/// comes. The key must not change. Journals and idempotency keys show `name[key]`; pass this text only to the methods of a job.
+/// The name of a step, sleep, wait or call for one item of a loop. Each item then finds its own result. The key must not change,
+/// and nor must the order of a loop that awaits one item after another.
+///
+/// Journals and idempotency keys show `name[key]`; pass this text only to the methods of a job.
 ///
 /// An empty key, a name with `[`, and more than 254 characters together raise an incident.
 ///
 /// ```
-/// # async fn pay(job: millrace::Job<std::collections::HashMap<String, u64>>) -> Result<(), millrace::JobError> {
+/// # async fn pay(job: millrace::Job<std::collections::BTreeMap<String, u64>>) -> Result<(), millrace::JobError> {
 /// for (seller, cents) in &job.variables {
 ///     job.step(millrace::keyed("pay", seller), |_| async { Ok(*cents) }).await?;
 /// }

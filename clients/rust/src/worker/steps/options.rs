@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::names::EntryId;
 use crate::Signal;
 use crate::client::millis;
-use crate::contract::millrace::v1::latest::WaitEntry;
+use crate::contract::millrace::v1::WaitEntry;
 
 /// What the code of a step gets.
 #[derive(Debug, Clone)]
@@ -17,8 +17,7 @@ pub struct Step {
     pub signal: Signal,
 }
 
-/// How often a step is tried before the handler gets its failure. Default: under the [edition](crate::Edition), the attempts and the
-/// backoff of the job; without it, once.
+/// How often a step is tried before the handler gets its failure. Default: the attempts and the backoff of the job.
 #[derive(Debug, Clone, Copy, Default)]
 #[must_use]
 pub struct Tries {
@@ -103,6 +102,4 @@ pub struct StepFailed {
     /// The code of an error from a worker in another language.
     pub code: Option<String>,
     pub(in crate::worker) entry: EntryId,
-    /// It is a step without tries of its own, which the attempts of the job repeat.
-    pub(in crate::worker) is_repeatable: bool,
 }

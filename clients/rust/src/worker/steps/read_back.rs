@@ -9,8 +9,7 @@ use serde::de::DeserializeOwned;
 use serde::ser::{self, Serialize, Serializer};
 use serde_json::{Error, Result};
 
-use crate::Edition;
-use crate::json::text_under;
+use crate::json::{serde_text_of, text_of};
 
 const CHANGED: &str = "its result does not read back from JSON as the same value, as with Some(None), Some(()), an untagged enum whose \
     variants overlap, or a field that is written but not read. Return a type that does";
@@ -20,14 +19,17 @@ pub(super) fn read_result<V: DeserializeOwned>(text: &str) -> Result<V> {
 }
 
 /// A text that cannot be read at all is kept. It is refused when it comes back, and a corrected type finds it without a second run.
-pub(super) fn result_text<V: Serialize + DeserializeOwned>(value: &V, edition: Option<Edition>) -> std::result::Result<String, String> {
-    let text = text_under(value, edition)?;
-    match read_result::<V>(&text).map(|copy| copy.serialize(Shape).ok() == value.serialize(Shape).ok()) {
+pub(super) fn result_text<V: Serialize + DeserializeOwned>(value: &V) -> std::result::Result<String, String> {
+    let reads_back = |text: &str| read_result::<V>(text).ok().map(|copy| copy.serialize(Shape).ok() == value.serialize(Shape).ok());
+    let mut text = text_of(value)?;
+    if reads_back(&text) != Some(true) {
         // An untagged enum does not take the texts of durations and bytes.
-        Ok(false) | Err(_) if edition.is_some() => result_text(value, None),
-        Ok(false) => Err(CHANGED.to_owned()),
-        _ => Ok(if size_of::<V>() == 0 && text == "null" { String::new() } else { text }),
+        text = serde_text_of(value)?;
+        if reads_back(&text) == Some(false) {
+            return Err(CHANGED.to_owned());
+        }
     }
+    Ok(if size_of::<V>() == 0 && text == "null" { String::new() } else { text })
 }
 
 fn hash_of(value: impl Hash) -> u64 {
@@ -168,9 +170,7 @@ mod tests {
 
     use serde::{Deserialize, Serialize};
 
-    fn result_text<V: Serialize + serde::de::DeserializeOwned>(value: &V) -> Result<String, String> {
-        super::result_text(value, Some(crate::Edition::E2027))
-    }
+    use super::result_text;
 
     #[derive(Serialize, Deserialize)]
     #[serde(untagged)]

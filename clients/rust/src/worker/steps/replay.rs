@@ -1,5 +1,5 @@
-//! The step machine: the uses of one run of a handler, and what to do next whenever the handler is idle. This is what all journals
-//! share. The rules of the edition are in `execution`, and the earlier ones in `legacy`.
+//! The step machine: the uses of one run of a handler, and what to do next whenever the handler is idle. `execution` compares them with
+//! the journal.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
@@ -14,15 +14,15 @@ use tokio::time::{Instant, sleep_until};
 use super::branches::{Branch, Loser};
 use super::execution::Execution;
 use super::journal::{Entries, Journal, Write};
-pub(super) use super::legacy::Legacy;
 use super::names::{EntryId, UNDO, UNDOING, mark_of, named, only_step};
+use super::old_journal::OldJournal;
 use super::requests::{Request, Stage};
 use super::turns::{Awaited, Turn};
 use super::undo::{Undos, undo_entry};
 use super::waiting::Idle;
 use crate::coding::Coding;
-use crate::contract::millrace::v1::latest::new_entry::Kind;
-use crate::contract::millrace::v1::latest::{EntryKind, FanOut, JournalEntry, NewEntry, StepEntry, StepMarks};
+use crate::contract::millrace::v1::new_entry::Kind;
+use crate::contract::millrace::v1::{EntryKind, FanOut, JournalEntry, NewEntry, StepEntry, StepMarks};
 use crate::worker::held::Claim;
 use crate::worker::signal::Signal;
 
@@ -33,15 +33,12 @@ const ASK_MAX: Duration = Duration::from_secs(1);
 const STOP_WAIT_MAX: Duration = Duration::from_secs(30);
 
 const NOT_SAVED: &str = "checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step. \
-    Under the edition, that step must run alone: use child jobs for parallel work";
+    That step must run alone: use child jobs for parallel work";
 
-/// How a worker treats the steps of its handlers.
+/// What is fixed for one run of a handler.
 #[derive(Clone, Copy, Default)]
-pub(in crate::worker) struct Rules {
-    /// Of a worker: for the journals that it begins. Of a run: what its journal says.
-    pub(in crate::worker) has_edition: bool,
-    pub(in crate::worker) is_strict: bool,
-    pub(in crate::worker) replays_each_step: bool,
+pub(super) struct Rules {
+    pub(super) replays_each_step: bool,
     /// In an earlier delivery, a step may have run that has no entry.
     pub(super) is_interrupted: bool,
     /// The variables of the handler may have the checkpoint of a step.
@@ -71,25 +68,22 @@ impl fmt::Debug for Replay {
 }
 
 impl Replay {
-    pub(super) fn new(journal: Arc<Journal>, coding: Coding, mut rules: Rules) -> Arc<Self> {
-        rules.has_edition = journal.lock().has_edition.unwrap_or(rules.has_edition);
-        rules.is_strict |= rules.has_edition;
-        let run = Mutex::new(Run { rules, legacy: (!rules.has_edition).then(Box::default), ..Run::default() });
+    pub(super) fn new(journal: Arc<Journal>, coding: Coding, rules: Rules) -> Arc<Self> {
+        let old = (journal.lock().is_old == Some(true)).then(Box::default);
+        let run = Mutex::new(Run { rules, old, ..Run::default() });
         Arc::new(Self { run, journal, coding, woken: AtomicBool::new(false), changed: Notify::new() })
     }
 
     /// That of the attempt with this signal. `None` for a job that a test has made.
     pub(super) fn of<'a>(claim: Option<&Arc<Claim>>, signal: &'a Signal) -> Option<&'a Arc<Self>> {
         let Some(claim) = claim else { return signal.replay().get() };
-        let of_worker = || claim.session.upgrade().map(|session| session.settings.steps).unwrap_or_default();
-        let sees_checkpoint = claim.has_step_checkpoint.load(Ordering::Relaxed);
-        let rules = || Rules { is_interrupted: claim.is_interrupted, sees_checkpoint, ..of_worker() };
+        let rules = || Rules {
+            replays_each_step: claim.session.upgrade().is_some_and(|session| session.settings.replays_each_step),
+            is_interrupted: claim.is_interrupted,
+            sees_checkpoint: claim.has_step_checkpoint.load(Ordering::Relaxed),
+            is_dry: false,
+        };
         Some(signal.replay().get_or_init(|| Self::new(claim.journal().clone(), claim.coding.clone(), rules())))
-    }
-
-    /// That of the journal decides the form of its values, so the inputs of a fan-out keep their digest in any worker.
-    pub(super) fn edition(replay: Option<&Arc<Self>>) -> Option<crate::Edition> {
-        replay?.lock().rules.has_edition.then_some(crate::Edition::E2027)
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, Run> {
@@ -115,21 +109,20 @@ impl Replay {
     }
 
     /// `None` if a checkpoint of the handler is not to be saved, and else whether it ends with the step that runs.
-    pub(in crate::worker) fn admit_checkpoint(&self, variables: &str) -> Option<bool> {
+    pub(in crate::worker) fn admit_checkpoint(&self) -> Option<bool> {
         let mut run = self.lock();
-        let has_edition = run.rules.has_edition;
         if run.counts.is_empty() {
             return Some(false);
         }
-        if run.any(Request::is_running) && (run.is_step_alone || !has_edition) {
+        if run.old.is_some() {
+            return run.admit_old_checkpoint();
+        }
+        if run.any(Request::is_running) && run.is_step_alone {
             run.checkpoints += 1;
-            return Some(has_edition);
+            return Some(true);
         }
-        if run.rules.is_strict {
-            run.warnings.insert(("worker-checkpoint-ignored", NOT_SAVED.to_owned()));
-            return None;
-        }
-        run.with_legacy(|legacy, _| legacy.admit_checkpoint(variables))?.then_some(false)
+        run.warnings.insert(("worker-checkpoint-ignored", NOT_SAVED.to_owned()));
+        None
     }
 }
 
@@ -148,7 +141,7 @@ pub(super) enum State {
 /// Why the handler must not go on.
 pub(super) struct Stop {
     pub(super) problem: String,
-    /// The fault may be this worker's alone. Under the edition, the run is handed back.
+    /// The fault may be this worker's alone. The run is then handed back.
     pub(super) is_unfit: bool,
     at: Instant,
 }
@@ -158,8 +151,8 @@ pub(super) struct Run {
     pub(super) state: State,
     pub(super) rules: Rules,
     pub(super) execution: Execution,
-    /// `None` under the edition.
-    legacy: Option<Box<Legacy>>,
+    /// Only for a journal of format 0.
+    pub(super) old: Option<Box<OldJournal>>,
     pub(super) undos: Undos,
     pub(super) turn: Turn,
     /// The operand of `all` or `race` that is being polled.
@@ -174,7 +167,7 @@ pub(super) struct Run {
     pub(super) requests: BTreeMap<u64, Request>,
     pub(super) last_number: u64,
     /// The result that the handler can take in this turn, and its position in the journal.
-    pub(super) offer: Option<(u64, JournalEntry, Option<usize>)>,
+    pub(super) offer: Option<(u64, JournalEntry, usize)>,
     /// How many entries had settled when this run began.
     pub(super) replayed: usize,
     /// How many settled entries lie behind the handler.
@@ -183,8 +176,6 @@ pub(super) struct Run {
     pub(super) unsent: Vec<NewEntry>,
     /// Steps whose failure ends the attempt, until the broker knows it.
     pub(super) failed: Vec<EntryId>,
-    /// Started steps with an undo that the handler has dropped, until the broker knows it. Only without the edition.
-    pub(super) aborted: Vec<EntryId>,
     /// When the last step began, the handler waited for nothing else.
     is_step_alone: bool,
     /// How many its steps have saved.
@@ -221,21 +212,12 @@ pub(super) fn new_step(entry: JournalEntry, duration_ms: i64) -> NewEntry {
 }
 
 impl Run {
-    /// The only way into `legacy`. Under the edition it does nothing, and returns `None`.
-    pub(super) fn with_legacy<R>(&mut self, work: impl FnOnce(&mut Legacy, &mut Self) -> R) -> Option<R> {
-        let mut legacy = self.legacy.take()?;
-        let result = work(&mut legacy, self);
-        self.legacy = Some(legacy);
-        Some(result)
-    }
-
     /// Takes the journal as the past, before the first poll of a handler that is replayed.
     pub(super) fn begin(&mut self, journal: &Entries) {
         self.replayed = journal.settled.len();
         self.is_past_journal = self.replayed == 0;
-        if self.with_legacy(|legacy, _| legacy.begin(journal)).is_none() {
-            self.execution.begin(journal);
-        }
+        self.execution.begin(journal);
+        self.begin_old(journal);
         if journal.is_undoing || self.rules.is_dry {
             self.undos = Undos::of(journal);
         }
@@ -260,11 +242,16 @@ impl Run {
     }
 
     pub(super) fn advance(&mut self, journal: &mut Entries, idle: &Idle) -> Action {
+        let action = self.next_action(journal, idle);
+        if let Some(old) = &mut self.old {
+            old.note_idle(self.last_number, &action);
+        }
+        action
+    }
+
+    fn next_action(&mut self, journal: &mut Entries, idle: &Idle) -> Action {
         // Its request is not awaited at present. It is offered again when it is.
         self.offer = None;
-        if self.with_legacy(|legacy, run| legacy.must_finish(run, journal)) == Some(true) {
-            return Action::Finish;
-        }
         if self.state != State::Undoing && (journal.is_undoing || journal.position(&only_step(UNDOING)).is_some()) {
             self.end();
             let aborted = self.abort(|request| matches!(request.stage, Stage::Marked | Stage::Running if !request.has_undo));
@@ -275,18 +262,15 @@ impl Run {
             // Nothing comes between a start mark and its step, or the step would count as lost.
             return if journal.is_writing { Action::Wait(None) } else { self.start_marked(journal) };
         }
-        // Another worker has written the first entry meanwhile, by other rules.
-        if journal.has_edition.is_some_and(|has_edition| has_edition != self.rules.has_edition) {
+        // Another worker has written the first entry meanwhile, in the other format.
+        if journal.is_old.is_some_and(|is_old| is_old != self.old.is_some()) {
             self.unsent.clear();
             return Action::GiveBack;
         }
         // Each pass returns an action, or has changed the state.
         loop {
             let action = match self.state {
-                State::Running => match self.with_legacy(|legacy, run| legacy.go_on(run, journal, idle)) {
-                    Some(action) => action,
-                    None => self.go_on(journal, idle),
-                },
+                State::Running => self.go_on(journal, idle),
                 State::Undoing => Some(self.look_for_undos(journal, idle)),
                 State::Ending | State::Ended => Some(self.leave(journal)),
             };
@@ -313,9 +297,9 @@ impl Run {
         self.any(|request| matches!(request.stage, Stage::Unsent(_) | Stage::Open))
     }
 
-    /// Under the edition, a step that the handler does not poll at present neither begins nor keeps the job from being parked.
+    /// A step that the handler does not poll at present neither begins nor keeps the job from being parked.
     pub(super) fn is_polled(&self, request: &Request) -> bool {
-        !self.rules.has_edition || request.polled_in.is_none_or(|turn| turn == self.turn.number)
+        request.polled_in.is_none_or(|turn| turn == self.turn.number)
     }
 
     pub(super) fn may_begin(&self, request: &Request) -> bool {
@@ -333,9 +317,10 @@ impl Run {
     }
 
     /// The position and the number of the awaited request that is first in the journal.
-    pub(super) fn first_settled(&self, journal: &Entries, is_wanted: impl Fn(u64) -> bool) -> Option<(usize, u64)> {
+    pub(super) fn first_settled(&self, journal: &Entries) -> Option<(usize, u64)> {
+        let was_dropped = |number: u64| self.old.as_ref().is_some_and(|old| old.was_dropped(number));
         let awaited =
-            self.requests.iter().filter(|(number, request)| request.awaited.is_some() && !request.has_lost() && is_wanted(**number));
+            self.requests.iter().filter(|(number, request)| request.awaited.is_some() && !request.has_lost() && !was_dropped(**number));
         awaited.filter_map(|(number, request)| Some((journal.position(&request.id)?, *number))).min()
     }
 
@@ -343,18 +328,15 @@ impl Run {
         let entry = &journal.settled[position];
         match entry.fan_out.filter(|_| self.requests[&number].outcomes.is_none()) {
             Some(fan_out) => Action::ReadOutcomes(number, fan_out),
-            None => self.hand_over(number, entry.clone(), Some(position)),
+            None => self.hand_over(number, entry.clone(), position),
         }
     }
 
-    pub(super) fn hand_over(&mut self, number: u64, entry: JournalEntry, position: Option<usize>) -> Action {
-        let mut awaited = None;
-        if let Some(request) = self.requests.get_mut(&number) {
-            awaited = request.awaited.take();
-            if position.is_some() {
-                request.stage = Stage::Ended;
-            }
-        }
+    pub(super) fn hand_over(&mut self, number: u64, entry: JournalEntry, position: usize) -> Action {
+        let awaited = self.requests.get_mut(&number).and_then(|request| {
+            request.stage = Stage::Ended;
+            request.awaited.take()
+        });
         self.offer = Some((number, entry, position));
         Action::Wake(awaited.into_iter().collect())
     }
@@ -371,7 +353,7 @@ impl Run {
 
     /// Begins the steps that are held, after the broker has the start marks of those with an undo. `None`: the run ends instead.
     pub(super) fn begin_steps(&mut self, journal: &mut Entries, idle: &Idle) -> Option<Action> {
-        let is_between_steps = || !self.any(|request| matches!(request.stage, Stage::Running | Stage::Failed(_)));
+        let is_between_steps = || !self.any(Request::is_running);
         let is_replay_due = self.rules.replays_each_step && journal.settled.len() > self.replayed && is_between_steps();
         // Another worker can go on from here, so no step is cut off at the end of the drain.
         if idle.is_draining || self.needs_replay || is_replay_due {
@@ -399,11 +381,10 @@ impl Run {
     fn start_marked(&mut self, journal: &mut Entries) -> Action {
         self.is_past_journal = true;
         self.is_step_alone = self.requests.values().filter(|request| !matches!(request.stage, Stage::Taken | Stage::Aborted)).count() == 1;
-        let has_edition = self.rules.has_edition;
         let marked = self.requests.values_mut().filter(|request| matches!(request.stage, Stage::Marked));
         let awaited = marked.filter_map(|request| {
             request.stage = Stage::Running;
-            journal.unrecorded.extend(has_edition.then(|| request.id.clone()));
+            journal.unrecorded.insert(request.id.clone());
             request.awaited.take()
         });
         Action::Wake(awaited.collect())
@@ -425,8 +406,7 @@ impl Run {
         if journal.is_writing || journal.refusal.is_some() {
             return None;
         }
-        self.with_legacy(|legacy, run| legacy.name_failures(run, journal));
-        if self.unsent.is_empty() && self.failed.is_empty() && self.aborted.is_empty() {
+        if self.unsent.is_empty() && self.failed.is_empty() {
             return None;
         }
         let entries = std::mem::take(&mut self.unsent);
@@ -435,9 +415,9 @@ impl Run {
         Some(write)
     }
 
-    /// Under the edition, a restart waits for the running steps that have an undo.
+    /// A restart waits for the running steps that have an undo.
     pub(super) fn may_send(&self, request: &Request) -> bool {
-        let must_wait = || self.rules.has_edition && self.any(|step| step.has_undo && step.is_running() && self.is_polled(step));
+        let must_wait = || self.any(|step| step.has_undo && step.is_running() && self.is_polled(step));
         matches!(&request.stage, Stage::Unsent(entry) if !(entry.restart.is_some() && must_wait())) && !request.has_lost()
     }
 
@@ -474,9 +454,7 @@ impl Run {
 
     pub(super) fn write(&mut self, journal: &mut Entries, entries: Vec<NewEntry>) -> Write {
         (journal.is_writing, self.wrote_at) = (true, Some(Instant::now()));
-        let (known, has_edition) = (journal.settled.len() as u32, self.rules.has_edition);
-        let marks = StepMarks { aborted: self.aborted.drain(..).map(|id| mark_of(&id)).collect(), ..Default::default() };
-        Write { entries, known, has_edition, marks, parks_after: None, stay: None }
+        Write { entries, known: journal.settled.len() as u32, marks: StepMarks::default(), parks_after: None, stay: None }
     }
 }
 

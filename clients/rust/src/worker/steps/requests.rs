@@ -12,19 +12,8 @@ use super::replay::{Replay, Run, new_step};
 use super::tries::retry_mark_of;
 use super::turns::Awaited;
 use crate::client::millis;
-use crate::contract::millrace::v1::latest::new_entry::Kind;
-use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry, NewEntry};
-
-/// What an entry is to its use.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Role {
-    /// The first one of a step, wait or call, whose name tells it apart.
-    Named,
-    /// That of a sleep or a receive. Its name may repeat, because it has no result that could be mixed up.
-    Counted,
-    /// It continues a use, as a further try or the pause before that does.
-    Sequel,
-}
+use crate::contract::millrace::v1::new_entry::Kind;
+use crate::contract::millrace::v1::{EntryKind, JournalEntry, NewEntry};
 
 /// How far a request has come, unless the journal has its entry.
 pub(super) enum Stage {
@@ -37,8 +26,6 @@ pub(super) enum Stage {
     Aborted,
     /// A step whose result is on its way to the journal.
     Ended,
-    /// Without the edition: a step whose failure goes to the handler first. The journal gets it only if the handler goes on.
-    Failed(JournalEntry),
     /// A sleep, wait or call, until it is sent.
     Unsent(Box<NewEntry>),
     Open,
@@ -61,10 +48,8 @@ pub(super) struct Request {
     pub(super) id: EntryId,
     pub(super) stage: Stage,
     pub(super) has_undo: bool,
-    /// `None` without the edition.
-    pub(super) origin: Option<Origin>,
-    /// It is a wait without a timeout.
-    pub(super) needs_message: bool,
+    pub(super) origin: Origin,
+    pub(super) has_timeout: bool,
     /// Set while the handler awaits its entry.
     pub(super) awaited: Option<Awaited>,
     /// Set while the handler awaits its code.
@@ -80,8 +65,13 @@ impl Request {
         matches!(self.stage, Stage::Running)
     }
 
+    /// Whether it is a wait without a timeout.
+    pub(super) fn needs_message(&self) -> bool {
+        self.id.0 == EntryKind::Wait && !self.has_timeout
+    }
+
     pub(super) fn branch(&self) -> Option<&Arc<Branch>> {
-        self.origin.as_ref()?.branch.as_ref()
+        self.origin.branch.as_ref()
     }
 
     pub(super) fn has_lost(&self) -> bool {
@@ -111,43 +101,39 @@ impl Run {
     }
 }
 
-fn needs_message(entry: &NewEntry) -> bool {
-    matches!(&entry.kind, Some(Kind::Wait(wait)) if wait.timeout_ms.is_none())
-        || entry.receive.as_ref().is_some_and(|receive| receive.timeout_ms.is_none())
+fn has_timeout(entry: &NewEntry) -> bool {
+    match &entry.kind {
+        Some(Kind::Wait(wait)) => wait.timeout_ms.is_some(),
+        Some(Kind::Call(call)) => call.timeout_ms.is_some(),
+        _ => entry.receive.as_ref().is_some_and(|receive| receive.timeout_ms.is_some()),
+    }
 }
 
 impl Replay {
     /// Asks for the next occurrence.
-    pub(super) fn ask(&self, kind: EntryKind, name: &str, mut stage: Stage, role: Role, mut origin: Option<Origin>) -> Asked<'_> {
+    pub(super) fn ask(&self, kind: EntryKind, name: &str, mut stage: Stage, origin: Origin) -> Asked<'_> {
         self.with(|run, journal| {
             run.last_number += 1;
             let (own, number) = (run.take_id(kind, name), run.last_number);
-            let mut needs = false;
-            if let Some(origin) = &mut origin {
-                origin.decides &= !(role == Role::Sequel && kind == EntryKind::Sleep);
-            }
+            let has_timeout = matches!(&stage, Stage::Unsent(entry) if has_timeout(entry));
             if let Stage::Unsent(entry) = &mut stage {
-                needs = needs_message(entry);
-                origin.iter().for_each(|origin| origin.stamp(entry, true));
+                origin.stamp(entry, true);
             }
-            let id = run.with_legacy(|legacy, run| legacy.ask(run, journal, number, &own, &mut stage, role));
-            let id = id.unwrap_or_else(|| {
-                run.note_asked(journal, number, &own, &mut stage, origin.as_ref());
-                own.clone()
-            });
+            let id = run.stored_id(journal, number, own);
+            run.note_asked(journal, number, &id, &mut stage, &origin);
             let request = Request {
                 id: id.clone(),
                 stage,
                 has_undo: false,
                 origin,
-                needs_message: needs,
+                has_timeout,
                 awaited: None,
                 running: None,
                 outcomes: None,
                 polled_in: None,
             };
             run.requests.insert(number, request);
-            Asked { replay: self, number, is_rerun: id != own, id }
+            Asked { replay: self, number, id }
         })
     }
 }
@@ -157,16 +143,14 @@ pub(super) struct Asked<'a> {
     replay: &'a Replay,
     pub(super) number: u64,
     pub(super) id: EntryId,
-    pub(super) is_rerun: bool,
 }
 
 impl Drop for Asked<'_> {
     fn drop(&mut self) {
         let _dropped_after_the_lock = self.replay.with(|run, journal| {
             let request = run.requests.remove(&self.number)?;
-            if run.with_legacy(|legacy, run| legacy.withdraw(run, journal, self.number, &request)).is_none() {
-                run.note_withdrawn(journal, self.number, &request);
-            }
+            run.note_withdrawn(journal, self.number, &request);
+            run.note_old_withdrawal(journal, self.number, &request);
             Some(request)
         });
     }
@@ -180,14 +164,14 @@ impl Asked<'_> {
             let Some(request) = run.requests.get_mut(&self.number) else { return Poll::Pending };
             if let Some((_, entry, position)) = run.offer.take_if(|offer| offer.0 == self.number) {
                 request.stage = Stage::Taken;
-                if let Some(Origin { branch: Some(branch), decides: true, .. }) = &request.origin
+                if let Origin { branch: Some(branch), decides: true, .. } = &request.origin
                     && (entry.kind() != EntryKind::Step || retry_mark_of(&entry) != Some(true))
                 {
                     branch.win();
                 }
-                run.given = run.given.max(position.map_or(run.replayed, |position| position + 1));
+                run.given = run.given.max(position + 1);
                 run.is_past_journal |= run.given >= run.replayed;
-                run.with_legacy(|legacy, _| legacy.note_taken(&entry, position));
+                run.old.iter_mut().for_each(|old| old.note_taken(&entry, position));
                 return Poll::Ready(Some(entry));
             }
             if matches!(request.stage, Stage::Running) {
@@ -240,15 +224,11 @@ impl Asked<'_> {
     pub(super) fn end_step(&self, entry: JournalEntry, took: Duration) {
         let run = &mut *self.replay.lock();
         let is_last = entry.failure.is_none() || retry_mark_of(&entry) != Some(true);
-        let is_withheld = is_last && entry.failure.is_some() && run.with_legacy(|legacy, _| legacy.withhold(&entry)).is_some();
         let Some(request) = run.requests.get_mut(&self.number) else { return };
-        if is_withheld {
-            request.stage = Stage::Failed(entry);
-        } else {
-            let mut entry = new_step(entry, millis(took));
-            request.origin.iter().for_each(|origin| origin.stamp(&mut entry, is_last));
-            request.stage = Stage::Ended;
-            run.unsent.push(entry);
-        }
+        let mut entry = new_step(entry, millis(took));
+        request.origin.stamp(&mut entry, is_last);
+        request.stage = Stage::Ended;
+        run.unsent.push(entry);
+        run.old.iter_mut().for_each(|old| old.is_ordered = true);
     }
 }

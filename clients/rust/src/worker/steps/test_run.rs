@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::check_replay::Parked;
 use super::effects::Effects;
-use super::journal::Write;
+use super::journal::{Journal, Write};
 use super::memory_journal::{Mail, MemoryJournal};
 use super::replay::{Action, Replay, Rules, Run};
 use super::tries::retry_mark;
@@ -20,20 +20,20 @@ use super::undo::Undone;
 use super::waiting::{IDLE_TIME, Idle};
 use crate::client::{epoch_millis, object_text};
 use crate::coding::Coding;
-use crate::contract::millrace::v1::latest::new_entry::Kind;
+use crate::contract::millrace::v1::new_entry::Kind;
 use crate::json::read_object;
-use crate::run_result::run_result_reader;
+use crate::run_result::read_run_result;
 use crate::worker::attempt::Contained;
 use crate::worker::job::result_text;
-use crate::{Edition, Job, JobError, RunInfo, Signal, Task};
+use crate::{Job, JobError, RunInfo, Signal, Task};
 
 /// It ends the test of an endless loop.
 const REPLAYS_MAX: u32 = 1_000;
 /// As for an enqueued job.
 const ATTEMPTS: u32 = 20;
 
-/// Tests a handler with steps, sleeps, waits and calls, without a broker. It is replayed between any two steps, as by a strict
-/// worker, and sleeps and timeouts pass at once.
+/// Tests a handler with steps, sleeps, waits and calls, without a broker. It is replayed between any two steps, and
+/// sleeps and timeouts pass at once.
 ///
 /// ```
 /// # use std::time::Duration;
@@ -50,15 +50,14 @@ const ATTEMPTS: u32 = 20;
 pub struct TestRun<Out> {
     task: Task,
     job: Job<String>,
-    journal: MemoryJournal,
+    pub(super) journal: MemoryJournal,
     effects: Effects,
     is_undoing: bool,
-    edition: Option<Edition>,
     result: PhantomData<fn() -> Out>,
 }
 
 impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
-    /// A run of the handler with this input. It panics if the input is no JSON object, or `MILLRACE_EDITION` is unknown.
+    /// A run of the handler with this input. It panics if the input is no JSON object.
     pub fn new<In, F, Fut>(handler: F, input: &impl Serialize) -> Self
     where
         In: DeserializeOwned + Send + 'static,
@@ -71,14 +70,7 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         let job = Job { run: Some(run), retries: ATTEMPTS as i32, ..Job::default() };
         let effects = Effects::default();
         effects.lock().variables = object_of(input);
-        let edition = crate::environment::edition().unwrap_or_else(|error| panic!("{error}"));
-        Self { task: Task::new("test", handler), job, journal, effects, is_undoing: false, edition, result: PhantomData }
-    }
-
-    /// Follows the rules that this edition has for steps. Call it before the first attempt. Default: `MILLRACE_EDITION`.
-    pub fn edition(&mut self, edition: Edition) -> &mut Self {
-        self.edition = Some(edition);
-        self
+        Self { task: Task::new("test", handler), job, journal, effects, is_undoing: false, result: PhantomData }
     }
 
     /// Keeps a message for the next `wait_for` or `receive` of that name, whatever its key. It panics if the data is no JSON object.
@@ -92,15 +84,15 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         self
     }
 
-    /// Answers the further calls of a job type or process. A failure counts as that of the last attempt, so it reaches the handler only
-    /// with [`OnExhausted::Fail`](crate::OnExhausted::Fail). A call without an answer runs into its timeout.
+    /// Answers the further calls of a job type or process. A failure counts as that of the last attempt, so it does not reach the handler
+    /// with [`OnExhausted::Incident`](crate::OnExhausted::Incident). A call without an answer runs into its timeout.
     pub fn on_call<In: DeserializeOwned, V: Serialize>(
         &mut self,
         target: &str,
         mut answer: impl FnMut(In) -> Result<V, JobError> + Send + 'static,
     ) -> &mut Self {
         let answer =
-            move |input: &str| result_text(&answer(read_object(input).expect("the input of the call fits its answer"))?, true, None, false);
+            move |input: &str| result_text(&answer(read_object(input).expect("the input of the call fits its answer"))?, true, true);
         self.journal.answers.insert(target.to_owned(), Box::new(answer));
         self
     }
@@ -114,7 +106,7 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         for _ in 0..REPLAYS_MAX {
             if let Some(result) = self.replay().await? {
                 (self.job.attempt, self.job.retries) = (Some(self.job.attempt() + 1), (self.job.retries - 1).max(1));
-                return Ok(run_result_reader(None)(&result?)?);
+                return Ok(read_run_result(&result?)?);
             }
         }
         Err(JobError::permanent(format!("expected the handler to end within {REPLAYS_MAX} replays, but it goes on")))
@@ -159,17 +151,12 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
 
     /// Calls the handler once. Returns `None` if it must be replayed.
     async fn replay(&mut self) -> Result<Option<Result<String, JobError>>, JobError> {
-        let (signal, rules) = (
-            Signal::default(),
-            Rules { has_edition: self.edition.is_some(), is_strict: true, replays_each_step: true, ..Rules::default() },
-        );
-        let replay = signal.replay().get_or_init(|| Replay::new(Arc::default(), Coding::default(), rules));
+        let (signal, rules) = (Signal::default(), Rules { replays_each_step: true, ..Rules::default() });
+        let journal = Arc::<Journal>::default();
+        journal.lock().take_state(self.journal.state());
+        let replay = signal.replay().get_or_init(|| Replay::new(journal, Coding::default(), rules));
         replay.with(|run, journal| {
-            journal.add(self.journal.settled.clone());
             (journal.is_undoing, run.effects) = (self.is_undoing, Some(self.effects.clone()));
-            if rules.has_edition {
-                (journal.open, journal.takes_edition) = (self.journal.open_entries(), true);
-            }
             run.begin(journal);
         });
         let variables = self.effects.lock().variables.clone();
@@ -180,9 +167,8 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
             if let Some(result) = handler.until_idle().await {
                 break result;
             }
-            let time = replay.lock().with_legacy(|legacy, run| legacy.idle_time(run, false)).unwrap_or(IDLE_TIME);
             let idle =
-                Idle { since: handler.idle_since, time: if handler.is_at_rest() { Duration::ZERO } else { time }, is_draining: false };
+                Idle { since: handler.idle_since, time: if handler.is_at_rest() { Duration::ZERO } else { IDLE_TIME }, is_draining: false };
             match replay.with(|run, journal| run.advance(journal, &idle)) {
                 Action::Wake(uses) => handler.wake(uses),
                 Action::Write(write) => {
@@ -206,7 +192,7 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         };
         if self.is_undoing {
             drop(handler);
-            return self.run_undos(replay, &signal, result.err()).await;
+            return self.run_undos(replay, &signal).await;
         }
         replay.lock().end();
         let result = replay.with(|run, journal| run.outcome_of(journal, result));
@@ -216,13 +202,8 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         Ok(Some(result))
     }
 
-    async fn run_undos(
-        &mut self,
-        replay: &Replay,
-        signal: &Signal,
-        of_handler: Option<JobError>,
-    ) -> Result<Option<Result<String, JobError>>, JobError> {
-        let (positions, undos): (Vec<_>, Vec<_>) = replay.take_undos(of_handler)?.into_iter().unzip();
+    async fn run_undos(&mut self, replay: &Replay, signal: &Signal) -> Result<Option<Result<String, JobError>>, JobError> {
+        let (positions, undos): (Vec<_>, Vec<_>) = replay.take_undos()?.into_iter().unzip();
         for (index, undo) in undos.into_iter().enumerate() {
             let Undone { entry, error, pause } = replay.run_undo(signal, &positions[index..], undo).await;
             self.write(replay, replay.with(|run, journal| run.write(journal, entry.into_iter().collect())))?;

@@ -14,12 +14,11 @@ use tracing::warn;
 use super::names::{EntryId, entry_of, only_step};
 use super::options::{Step, Tries};
 use super::read_back::{read_result, result_text};
-use super::replay::Replay;
-use super::requests::{Role, Stage};
+use super::requests::{Origin, Stage};
 use super::turns::Scope;
 use super::undo::{Undo, UndoCode};
 use super::uses::{Use, sleep_of};
-use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry};
+use crate::contract::millrace::v1::{EntryKind, JournalEntry};
 use crate::worker::attempt::Unfinished;
 use crate::worker::job::{BPMN_ERROR, Job, JobError, NON_RETRYABLE, text_of_panic};
 use crate::worker::output::{CURRENT_TRY, Try};
@@ -36,7 +35,7 @@ pub(super) fn retry_mark(is_retried: bool) -> &'static str {
     if is_retried { r#"{"retried":true}"# } else { r#"{"retried":false}"# }
 }
 
-/// `None` for a failure of a worker that writes no mark.
+/// `None` for a failure that ends the tries, and for some of an old journal.
 pub(super) fn retry_mark_of(entry: &JournalEntry) -> Option<bool> {
     [true, false].into_iter().find(|is_retried| !ends_tries(entry) && entry.value == retry_mark(*is_retried))
 }
@@ -45,15 +44,11 @@ pub(super) fn ends_tries(entry: &JournalEntry) -> bool {
     entry.failure.as_ref().is_none_or(|failure| [BPMN_ERROR, NON_RETRYABLE].contains(&failure.r#type.as_str()))
 }
 
-fn panic_in(entry: &JournalEntry) -> Option<&String> {
-    entry.failure.as_ref().filter(|failure| failure.r#type == PANIC).map(|failure| &failure.message)
-}
-
 /// How one step, and its undo, is tried.
 #[derive(Clone)]
 pub(super) struct Plan {
     pub(super) own: Tries,
-    /// The attempts of the job, which count only under the edition. So do its backoffs.
+    /// The attempts of the job. They do not count in an old journal, and nor do its backoffs.
     of_job: u32,
     stored_backoff: Option<(Duration, Duration)>,
     task_backoff: Option<Backoff>,
@@ -64,7 +59,7 @@ pub(super) struct Plan {
 impl<T> Job<T> {
     pub(super) fn plan_of(&self, own: Tries, is_once: bool) -> Plan {
         let mut plan = Plan { own, of_job: 1, stored_backoff: None, task_backoff: None, is_once };
-        if own.attempts.is_none() && self.signal.replay().get().is_some_and(|replay| replay.lock().rules.has_edition) {
+        if own.attempts.is_none() && self.signal.replay().get().is_some_and(|replay| replay.lock().old.is_none()) {
             plan.of_job = self.run.as_ref().map_or(self.retries.unsigned_abs(), |run| run.attempts).max(1);
             plan.stored_backoff = self.backoff;
             plan.task_backoff = self.claim.as_ref().and_then(|claim| claim.session.upgrade()?.tasks[claim.task].backoff.clone());
@@ -130,10 +125,9 @@ impl Use {
         if let Some(problem) = plan.own.problem() {
             return self.refuse(problem).await;
         }
-        let replay = self.replay.as_deref();
-        let name = if replay.is_some() { Some(self.take(EntryKind::Step, Role::Named).await) } else { None };
-        let origin = name.as_ref().and_then(|name| name.origin.clone());
-        if self.with_legacy(|legacy, run, journal| legacy.has_unmarked_pause(run, journal, &self.name)) == Some(true) {
+        let taken = if self.replay.is_some() { Some(self.take(EntryKind::Step).await) } else { None };
+        let replay = taken.as_ref().map(|(replay, _)| *replay);
+        if replay.is_some_and(|replay| replay.with(|run, journal| run.has_unmarked_pause(journal, &self.name))) {
             return self.unfit("its last round had more tries than its attempts allow now. Restore them until this run has ended").await;
         }
         let step_id = format!("{job_id}:{}:{}", self.name, replay.map_or(1, |replay| replay.lock().next_id(EntryKind::Step, &self.name).2));
@@ -142,17 +136,18 @@ impl Use {
         let checkpoints = || replay.map(|replay| replay.lock().checkpoints);
         loop {
             count += 1;
-            let asked = replay.map(|replay| {
-                let role = if count == 1 { Role::Named } else { Role::Sequel };
-                let asked = replay.ask(EntryKind::Step, &self.name, Stage::Held, role, origin.clone());
+            let asked = taken.as_ref().map(|(replay, origin)| {
+                let asked = replay.ask(EntryKind::Step, &self.name, Stage::Held, origin.clone());
                 replay.with(|run, journal| {
-                    run.requests.entry(asked.number).and_modify(|request| request.has_undo = has_undo);
+                    if let Some(request) = run.requests.get_mut(&asked.number) {
+                        (request.has_undo, request.has_timeout) = (has_undo, plan.own.timeout.is_some());
+                    }
                     run.undos.note(journal, &asked.id, &mut undo);
                     run.needs_replay |= needs_replay;
                 });
                 asked
             });
-            let is_last = count >= plan.attempts() || asked.as_ref().is_some_and(|asked| asked.is_rerun);
+            let is_next_a_round = || replay.is_some_and(|replay| replay.with(|run, journal| run.is_next_a_round(journal, &self.name)));
             let settled = if let Some(asked) = &asked { asked.next().await } else { None };
             let (entry, original) = match settled {
                 Some(entry) => (entry, None),
@@ -169,8 +164,8 @@ impl Use {
                         Err(error) => Err(error),
                     };
                     // Only another call of the handler has new code, and the variables of a checkpoint.
-                    needs_replay = plan.is_once || (origin.is_some() && checkpoints() != saved);
-                    let mut entry = self.entry_for(id, &result, is_last, origin.is_some()).await;
+                    needs_replay = plan.is_once || checkpoints() != saved;
+                    let mut entry = self.entry_for(id, &result, count >= plan.attempts() || is_next_a_round()).await;
                     entry.has_undo = (has_undo && result.is_ok()).then_some(true);
                     if let Some(replay) = replay {
                         // The next step must not see the checkpoint of this one.
@@ -187,24 +182,29 @@ impl Use {
             if entry.failure.is_none() {
                 return Ok(self.decoded(&entry.value, read_result).await);
             }
-            if !self.is_tried_again(&entry, is_last || origin.is_some()) {
-                return Err(if origin.is_some() {
-                    JobError::of_entry(&self.name, entry, None, false)
-                } else {
-                    self.error_for(entry, original, &plan)
-                });
+            // The journal decides. What the code says counts only for a failure of an old journal that has no mark.
+            let has_more_tries = || self.has_old_journal() && count < plan.attempts() && !is_next_a_round();
+            if !retry_mark_of(&entry).unwrap_or_else(|| !ends_tries(&entry) && has_more_tries()) {
+                if let Some(old) = replay.map(|replay| replay.lock()).as_mut().and_then(|run| run.old.as_mut()) {
+                    old.backoff = original.as_ref().and_then(JobError::backoff);
+                }
+                // The handler of an old journal may have caught the panic.
+                if let Some(failure) = entry.failure.as_ref().filter(|failure| failure.r#type == PANIC && self.has_old_journal()) {
+                    resume_unwind(Box::new(failure.message.clone()));
+                }
+                return Err(JobError::of_entry(&self.name, entry));
             }
             let pause = plan.pause_after(count).max(original.as_ref().and_then(JobError::backoff).unwrap_or_default());
-            if let Some(error) = original.filter(|_| origin.is_some()) {
+            if let Some(error) = original.filter(|_| replay.is_some()) {
                 let problem = self
                     .coding
                     .redact(&format!("step '{}' failed in attempt {count}, and is tried again in {pause:?}: {error}", self.name));
                 warn!(code = "worker-step-retried", r#type = self.about.0, job_key = self.about.1, "{problem}");
             }
-            if replay.is_some() {
-                let role = if retry_mark_of(&entry).is_some() { Role::Sequel } else { Role::Counted };
-                let name = self.hold(EntryKind::Sleep, origin.clone()).await;
-                name.open(sleep_of(pause), role).await;
+            if let Some((replay, origin)) = &taken {
+                let origin = Origin { decides: false, ..origin.clone() };
+                let paused = replay.ask(EntryKind::Sleep, &self.name, Stage::Unsent(sleep_of(pause)), origin).entry().await;
+                self.unless_refused(paused).await;
             }
         }
     }
@@ -217,8 +217,7 @@ impl Use {
         Fut: Future<Output = Result<V, JobError>>,
     {
         let scope = Scope::Step(self.signal.identity());
-        let edition = Replay::edition(self.replay.as_ref());
-        let mut work = pin!(async { code(step).await.map(|value| result_text(&value, edition)) });
+        let mut work = pin!(async { code(step).await.map(|value| result_text(&value)) });
         let result = poll_fn(|context| {
             let polled = catch_unwind(AssertUnwindSafe(|| scope.enter(|| work.as_mut().poll(context))));
             polled.unwrap_or_else(|reason| Poll::Ready(Err(JobError::of_type(PANIC, text_of_panic(&*reason).to_owned()))))
@@ -226,13 +225,13 @@ impl Use {
         result.await
     }
 
-    async fn entry_for(&self, id: EntryId, result: &Result<String, JobError>, is_last: bool, retries_panic: bool) -> JournalEntry {
+    async fn entry_for(&self, id: EntryId, result: &Result<String, JobError>, is_last: bool) -> JournalEntry {
         let mut entry = match result {
             Ok(value) => return JournalEntry { value: value.clone(), ..entry_of(id) },
             Err(error) => error.written_into(entry_of(id)),
         };
         if !ends_tries(&entry) {
-            entry.value = retry_mark(!is_last && (retries_panic || panic_in(&entry).is_none())).to_owned();
+            entry.value = retry_mark(!is_last).to_owned();
         }
         // A codec takes sealed values out of the message, and the first run must get what a replay does.
         if let Some(mut failure) = entry.failure.clone().filter(|_| self.coding.is_on()) {
@@ -242,22 +241,5 @@ impl Use {
             }
         }
         entry
-    }
-
-    /// The journal decides. What the code says today counts only where it cannot.
-    fn is_tried_again(&self, entry: &JournalEntry, is_last: bool) -> bool {
-        let is_next_a_round = || self.with_legacy(|legacy, run, journal| legacy.is_next_a_round(run, journal, &self.name)) == Some(true);
-        let is_final = || is_last || ends_tries(entry) || is_next_a_round();
-        retry_mark_of(entry).unwrap_or_else(|| !is_final())
-    }
-
-    /// Without the edition. A panic stays one, so that a handler that catches it does so in each run.
-    fn error_for(&self, entry: JournalEntry, original: Option<JobError>, plan: &Plan) -> JobError {
-        if let Some(text) = panic_in(&entry) {
-            self.with_legacy(|legacy, _, _| legacy.note_panic(&entry, text));
-            resume_unwind(Box::new(text.clone()));
-        }
-        let is_repeatable = plan.attempts() == 1 && !ends_tries(&entry);
-        JobError::of_entry(&self.name, entry, original, is_repeatable)
     }
 }

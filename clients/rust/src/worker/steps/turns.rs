@@ -4,9 +4,8 @@
 //! driver polls the handler whenever it has something for them. So once the waker is gone, parking can cut nothing off, and
 //! the idle time is skipped. A waker that is still there proves nothing, so no job fails because of it.
 
-use std::any::Any;
 use std::cell::Cell;
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
@@ -130,22 +129,17 @@ impl<'a> PolledHandler<'a> {
             }
             self.idle_since = Instant::now();
             is_in_doubt = is_woken && self.needs_further_poll();
-            if !self.replay.is_woken() {
-                self.replay.lock().with_legacy(|legacy, _| legacy.end_moment());
-            }
             // The runtime defers the wakes of a handler that yields.
             yield_now().await;
         }
-        self.replay.lock().with_legacy(|legacy, _| legacy.end_moment());
         None
     }
 
     /// A poll in which the handler has gone on also shows what it is done with: a step that it has set aside, or a channel that
     /// keeps the waker. The next one shows only what it awaits.
     fn needs_further_poll(&self) -> bool {
-        let (is_at_rest, mut run) = (self.is_at_rest(), self.replay.lock());
-        run.with_legacy(|legacy, _| legacy.is_unordered()) == Some(true)
-            || !(is_at_rest || run.has_lazy_branches() || run.any(Request::is_running))
+        let (is_at_rest, run) = (self.is_at_rest(), self.replay.lock());
+        run.old.as_ref().is_some_and(|old| old.expects_drop()) || !(is_at_rest || run.has_lazy_branches() || run.any(Request::is_running))
     }
 
     /// Whether it is certain that only an entry of the journal can let the handler go on.
@@ -163,7 +157,7 @@ impl<'a> PolledHandler<'a> {
         let context = &mut Context::from_waker(&waker);
         if self.result.is_none() {
             let polled = catch_unwind(AssertUnwindSafe(|| self.scope.enter(|| Pin::new(&mut self.work).poll(context))));
-            if let Poll::Ready(result) = polled.unwrap_or_else(|reason| Poll::Ready(Err(self.failure_for(reason)))) {
+            if let Poll::Ready(result) = polled.unwrap_or_else(|reason| Poll::Ready(Err(JobError::panicked(&*reason)))) {
                 self.result = Some(result);
             }
         }
@@ -171,11 +165,5 @@ impl<'a> PolledHandler<'a> {
         let mut goes_on = |loser: &mut Loser| catch_unwind(AssertUnwindSafe(|| self.scope.enter(|| loser.poll(self.replay, context))));
         self.losers.retain_mut(|loser| goes_on(loser).unwrap_or(false));
         self.result.take_if(|_| self.losers.is_empty()).map_or(Poll::Pending, Poll::Ready)
-    }
-
-    /// Under the edition a panic is an error like any other.
-    fn failure_for(&self, reason: Box<dyn Any + Send>) -> JobError {
-        let is_error = self.replay.with(|run, journal| run.with_legacy(|legacy, run| legacy.reruns_panic(run, journal, &*reason)));
-        if is_error.unwrap_or(true) { JobError::panicked(&*reason) } else { resume_unwind(reason) }
     }
 }

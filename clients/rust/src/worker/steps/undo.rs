@@ -15,7 +15,7 @@ use super::replay::{Action, Replay, Run, new_step};
 use super::tries::{Plan, ends_tries, retry_mark, retry_mark_of, run_limited};
 use super::waiting::Idle;
 use crate::client::millis;
-use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry, UndoEntry};
+use crate::contract::millrace::v1::{JournalEntry, NewEntry, UndoEntry};
 use crate::{JobError, Signal};
 
 /// In the message of a failed undo.
@@ -69,7 +69,7 @@ impl Run {
         if self.stopped.is_some() {
             return Action::Finish;
         }
-        let action = self.with_legacy(|legacy, run| legacy.follow_to_undos(run, journal)).unwrap_or_else(|| self.follow_journal(journal));
+        let action = self.follow_journal(journal, idle);
         let stuck_at = idle.since + idle.time;
         let goes_on = !self.undos.missing.is_empty() && self.stopped.is_none() && Instant::now() < stuck_at;
         action.unwrap_or(if goes_on { Action::Wait(Some(stuck_at)) } else { Action::Finish })
@@ -87,15 +87,11 @@ pub(super) struct Undone {
 
 impl Replay {
     /// The undos that the replay has found, with their positions, the last first. It fails if one is missing.
-    pub(super) fn take_undos(&self, of_handler: Option<JobError>) -> Result<Vec<(usize, Undo)>, JobError> {
+    pub(super) fn take_undos(&self) -> Result<Vec<(usize, Undo)>, JobError> {
         let Undos { missing, noted } = std::mem::take(&mut self.lock().undos);
         let Some(position) = missing.first() else { return Ok(noted.into_iter().rev().collect()) };
         let (name, mut run) = (self.step_at(*position).name, self.lock());
-        if let Some(error) = of_handler.filter(|error| error.may_pass() && !run.rules.has_edition) {
-            return Err(error);
-        }
-        let cause = run.stopped.take().map(|stop| stop.problem).or(run.with_legacy(|legacy, _| legacy.take_refusal()).flatten());
-        let cause = cause.unwrap_or_else(|| "the replay has not come to it with an undo".to_owned());
+        let cause = run.stopped.take().map_or_else(|| "the replay has not come to it with an undo".to_owned(), |stop| stop.problem);
         let cure = "Deploy code that has it. If the run has an incident, retry it, or cancel it again to end it without undo";
         let problem = format!("the worker cannot undo the step '{name}': {cause}. {cure}");
         run.stop(problem.clone(), true);
@@ -103,7 +99,7 @@ impl Replay {
     }
 
     /// Tries the first of these undos, which are those that are left. The journal counts the tries of a step that has its own
-    /// attempts. Any other undo uses those of the job, which also follow those tries without the edition.
+    /// attempts. Any other undo uses those of the job.
     pub(super) async fn run_undo(&self, signal: &Signal, left: &[usize], undo: Undo) -> Undone {
         let (Undo { code, step_id, plan }, step, began_at) = (undo, self.step_at(left[0]), Instant::now());
         let undone = run_limited(signal, format!("{step_id}:undo"), plan.own.timeout, |argument| code(&step.value, argument)).await;
@@ -111,23 +107,18 @@ impl Replay {
         let Err(error) = undone.map_err(JobError::into_failure) else {
             return Undone { entry: Some(new_step(entry_of(sequel_of(&step.name, "undo", left[0])), took)), error: None, pause: None };
         };
-        let (has_edition, length, count) = self.with(|run, journal| {
+        let (length, count) = self.with(|_, journal| {
             let failures = journal.settled.iter().rev().take_while(|entry| entry.failure.is_some() && retry_mark_of(entry) == Some(true));
-            (run.rules.has_edition, journal.settled.len(), failures.count() as u32 + 1)
+            (journal.settled.len(), failures.count() as u32 + 1)
         });
         let (failed, is_retried) = (error.written_into(entry_of(sequel_of(&step.name, "undo failed", length))), count < plan.attempts());
-        let is_counted = plan.own.attempts.is_some() && (is_retried || has_edition) && !ends_tries(&failed);
+        let is_counted = plan.own.attempts.is_some() && !ends_tries(&failed);
         let pause = (is_counted && is_retried).then(|| plan.pause_after(count).max(error.backoff().unwrap_or_default()));
-        let error = if has_edition {
-            let mut names: Vec<_> =
-                left.iter().take(NAMED_UNDOS_MAX).map(|position| format!("'{}'", self.step_at(*position).name)).collect();
-            names.extend((left.len() > NAMED_UNDOS_MAX).then(|| format!("{} more", left.len() - NAMED_UNDOS_MAX)));
-            let cure = format!("Fix the cause and retry the run. Canceling it now ends it without the undo of {}", names.join(", "));
-            let message = format!("The undo of '{}' failed: {}. {cure}", step.name, error.to_string().trim_end_matches('.'));
-            if is_counted { JobError::permanent(message) } else { error.reworded(message) }
-        } else {
-            error.with_note(&format!("The undo of the step '{}' has failed", step.name))
-        };
+        let mut names: Vec<_> = left.iter().take(NAMED_UNDOS_MAX).map(|position| format!("'{}'", self.step_at(*position).name)).collect();
+        names.extend((left.len() > NAMED_UNDOS_MAX).then(|| format!("{} more", left.len() - NAMED_UNDOS_MAX)));
+        let cure = format!("Fix the cause and retry the run. Canceling it now ends it without the undo of {}", names.join(", "));
+        let message = format!("The undo of '{}' failed: {}. {cure}", step.name, error.to_string().trim_end_matches('.'));
+        let error = if is_counted { JobError::permanent(message) } else { error.reworded(message) };
         let entry = is_counted.then(|| new_step(JournalEntry { value: retry_mark(is_retried).to_owned(), ..failed }, took));
         Undone { entry, error: Some(error), pause }
     }
@@ -139,8 +130,8 @@ impl Replay {
 
 impl Driver<'_> {
     /// Runs the undos, the last first. After them the broker ends the run, and the worker drops this future.
-    pub(super) async fn undo(&self, of_handler: Option<JobError>) -> Result<String, JobError> {
-        let (positions, undos): (Vec<_>, Vec<_>) = match self.replay.take_undos(of_handler) {
+    pub(super) async fn undo(&self) -> Result<String, JobError> {
+        let (positions, undos): (Vec<_>, Vec<_>) = match self.replay.take_undos() {
             Ok(undos) => undos.into_iter().unzip(),
             Err(error) => return Err(self.unless_handed_back(error).await),
         };

@@ -11,20 +11,20 @@ use serde_json::value::RawValue;
 use tracing::warn;
 
 use super::journal::Entries;
-use super::names::{BEFORE_KEY, NAME_MAX, PATCH_PREFIX, entry_of, split};
+use super::names::{BEFORE_KEY, NAME_MAX, PATCH_PREFIX, split};
 use super::options::Received;
-use super::replay::{Legacy, Replay, Run, State};
-use super::requests::{Asked, Origin, Request, Role, Stage};
+use super::replay::{Replay, Run, State};
+use super::requests::{Asked, Origin, Request, Stage};
 use super::turns::Scope;
 use crate::client::millis;
 use crate::coding::Coding;
-use crate::contract::millrace::v1::latest::new_entry::Kind;
-use crate::contract::millrace::v1::latest::{
-    EntryKind, JournalEntry, NewEntry, ReceiveEntry, RestartEntry, SleepEntry, WaitEntry, sleep_entry,
-};
+use crate::contract::millrace::v1::new_entry::Kind;
+use crate::contract::millrace::v1::{EntryKind, JournalEntry, NewEntry, ReceiveEntry, RestartEntry, SleepEntry, WaitEntry, sleep_entry};
 use crate::json::read_object;
 use crate::worker::job::{Job, JobError};
 use crate::worker::signal::Signal;
+
+const REPEATED: &str = "the run has used this name before. Give each use its own name or key, such as keyed(name, id)";
 
 /// One call of a durable method of a job. It counts from its first poll.
 pub(super) struct Use {
@@ -35,7 +35,6 @@ pub(super) struct Use {
     /// `None` for a job that a test has made.
     pub(super) replay: Option<Arc<Replay>>,
     pub(super) coding: Coding,
-    pub(super) edition: Option<crate::Edition>,
     pub(super) about: (String, i64),
     /// The turn in which it was made, until its first poll.
     unpolled_since: Option<u64>,
@@ -50,38 +49,6 @@ impl Drop for Use {
                 run.forgotten.get_or_insert_with(|| format!("'{}'", self.name));
             }
         }
-    }
-}
-
-/// A use that was admitted. Without the edition, it keeps others of its kind and name from beginning.
-pub(super) struct Name<'a> {
-    of: &'a Use,
-    replay: &'a Replay,
-    kind: EntryKind,
-    /// `None` without the edition.
-    pub(super) origin: Option<Origin>,
-    /// A wait that is dropped stays open in the broker, and would take the message of the next one.
-    stays_taken: bool,
-}
-
-impl Drop for Name<'_> {
-    fn drop(&mut self) {
-        if !self.stays_taken {
-            self.replay.lock().with_legacy(|legacy, _| legacy.free_name(self.kind, &self.of.name));
-        }
-    }
-}
-
-impl<'a> Name<'a> {
-    pub(super) fn ask(&self, opening: Box<NewEntry>, role: Role) -> Asked<'a> {
-        self.replay.ask(self.kind, &self.of.name, Stage::Unsent(opening), role, self.origin.clone())
-    }
-
-    pub(super) async fn open(mut self, opening: Box<NewEntry>, role: Role) -> JournalEntry {
-        self.stays_taken = self.kind == EntryKind::Wait;
-        let entry = self.ask(opening, role).entry().await;
-        self.stays_taken = false;
-        self.of.unless_refused(entry, self.origin.is_some()).await
     }
 }
 
@@ -107,7 +74,7 @@ impl Use {
         let unpolled_since = replay.as_ref().map(|replay| replay.lock().turn.number);
         let (bare_name, name) = (name.split_once(BEFORE_KEY).map(|(bare, _)| bare.to_owned()), name.replace(BEFORE_KEY, ""));
         let about = (job.job_type.clone(), job.key);
-        Self { name, bare_name, signal: job.signal.clone(), replay, coding: job.coding(), edition: job.edition(), about, unpolled_since }
+        Self { name, bare_name, signal: job.signal.clone(), replay, coding: job.coding(), about, unpolled_since }
     }
 
     pub(super) fn note_polled(&mut self) {
@@ -119,14 +86,14 @@ impl Use {
         self
     }
 
-    pub(super) fn with_legacy<R>(&self, work: impl FnOnce(&mut Legacy, &mut Run, &Entries) -> R) -> Option<R> {
-        self.replay.as_ref()?.with(|run, journal| run.with_legacy(|legacy, run| work(legacy, run, journal)))
+    pub(super) fn has_old_journal(&self) -> bool {
+        self.replay.as_ref().is_some_and(|replay| replay.lock().old.is_some())
     }
 
     pub(super) async fn sleep(mut self, sleep: Box<NewEntry>) {
         self.note_polled();
         if self.replay.is_some() {
-            self.open(EntryKind::Sleep, sleep, Role::Counted).await;
+            self.open(EntryKind::Sleep, sleep).await;
         }
     }
 
@@ -135,11 +102,11 @@ impl Use {
         if wait.message_name.is_empty() {
             wait.message_name = self.bare_name.clone().unwrap_or_default();
         }
-        let entry = self.open(EntryKind::Wait, opening(Kind::Wait(wait)), Role::Named).await;
+        let entry = self.open(EntryKind::Wait, opening(Kind::Wait(wait))).await;
         if entry.value.is_empty() { None } else { Some(self.decoded(&entry.value, read_object).await) }
     }
 
-    /// It does not take its name: one that has lost a race gets no message.
+    /// Its name may repeat.
     pub(super) async fn receive<V: DeserializeOwned>(
         mut self,
         names: Vec<String>,
@@ -149,10 +116,10 @@ impl Use {
         let receive = Some(ReceiveEntry { names, timeout_ms: timeout.map(millis) });
         let stage = Stage::Unsent(Box::new(NewEntry { receive, ..Default::default() }));
         let (replay, origin) = self.enter().await;
-        let entry = replay.ask(EntryKind::Wait, &self.name, stage, Role::Counted, origin.clone()).entry().await;
-        let entry = self.unless_refused(entry, origin.is_some()).await;
+        let entry = replay.ask(EntryKind::Wait, &self.name, stage, origin).entry().await;
+        let entry = self.unless_refused(entry).await;
         if entry.failure.is_some() {
-            return Err(JobError::of_entry(&self.name, entry, None, false));
+            return Err(JobError::of_entry(&self.name, entry));
         }
         if entry.value.is_empty() {
             return Ok(None);
@@ -167,11 +134,11 @@ impl Use {
     pub(super) async fn restart<V>(mut self, variables: Result<String, String>) -> V {
         self.note_polled();
         let restart = Some(RestartEntry { variables: self.accepted(variables).await });
-        self.open(EntryKind::Call, Box::new(NewEntry { restart, ..Default::default() }), Role::Named).await;
+        self.open(EntryKind::Call, Box::new(NewEntry { restart, ..Default::default() })).await;
         self.refuse("expected the journal to end at a restart, but it has a call of that name. Rename the call").await
     }
 
-    /// Only a true answer is written. A false one stays false, because the entries that show it stay.
+    /// `value` is that of the marker of a true answer.
     pub(super) async fn patched(mut self, value: &'static str) -> bool {
         self.note_polled();
         if self.name == PATCH_PREFIX {
@@ -181,33 +148,28 @@ impl Use {
             return true;
         }
         let replay = self.admit().await;
-        match self.with_legacy(|legacy, run, journal| legacy.skips_patch(run, journal, &self.name)) {
-            Some(true) => false,
-            Some(false) => {
-                let asked = replay.ask(EntryKind::Step, &self.name, Stage::Held, Role::Sequel, None);
-                if asked.next().await.is_none() {
-                    asked.end_step(JournalEntry { value: value.to_owned(), ..entry_of(asked.id.clone()) }, Duration::ZERO);
-                    asked.entry().await;
-                }
-                true
-            }
-            None => {
-                let answer =
-                    |run: &mut Run, journal: &Entries, waker: &_| run.execution.patch(journal, &self.name, value, run.turn.awaited(waker));
-                poll_fn(|context| replay.with(|run, journal| answer(run, journal, context.waker())).map_or(Poll::Pending, Poll::Ready))
-                    .await
-            }
+        if self.has_old_journal() {
+            return replay.old_patch(&self.name, value).await;
         }
+        let answer = |run: &mut Run, journal: &Entries, waker: &_| run.execution.patch(journal, &self.name, value, run.turn.awaited(waker));
+        poll_fn(|context| replay.with(|run, journal| answer(run, journal, context.waker())).map_or(Poll::Pending, Poll::Ready)).await
     }
 
-    pub(super) async fn open(&self, kind: EntryKind, opening: Box<NewEntry>, role: Role) -> JournalEntry {
-        self.take(kind, role).await.open(opening, role).await
+    pub(super) async fn ask(&self, kind: EntryKind, opening: Box<NewEntry>) -> Asked<'_> {
+        let (replay, origin) = self.take(kind).await;
+        replay.ask(kind, &self.name, Stage::Unsent(opening), origin)
     }
 
-    async fn unless_refused(&self, entry: JournalEntry, has_edition: bool) -> JournalEntry {
+    pub(super) async fn open(&self, kind: EntryKind, opening: Box<NewEntry>) -> JournalEntry {
+        let entry = self.ask(kind, opening).await.entry().await;
+        self.unless_refused(entry).await
+    }
+
+    pub(super) async fn unless_refused(&self, entry: JournalEntry) -> JournalEntry {
         match &entry.failure {
             Some(failure) if failure.r#type == "JournalFull" => self.stop(&failure.message, false).await,
-            Some(failure) if failure.r#type == "Lost" && has_edition => {
+            // In an old journal the broker infers that a receive has lost, and the handler gets that failure.
+            Some(failure) if failure.r#type == "Lost" && !self.has_old_journal() => {
                 self.unfit("it has lost a race that the handler does not have. Guard the change with job.patched").await
             }
             _ => entry,
@@ -234,32 +196,25 @@ impl Use {
         self.refuse(problem).await
     }
 
-    /// Admits a step, sleep, wait or call. It has an origin only under the edition.
-    async fn enter(&self) -> (&Replay, Option<Origin>) {
+    /// Admits a step, sleep, wait or call.
+    async fn enter(&self) -> (&Replay, Origin) {
         let replay = self.admit().await;
         let origin = {
             let run = replay.lock();
-            let decides = || run.branch.as_ref().map_or(Ok(false), |branch| branch.admit());
-            run.rules.has_edition.then(|| decides().map(|decides| Origin { began_after: run.given, branch: run.branch.clone(), decides }))
+            let decides = run.branch.as_ref().map_or(Ok(false), |branch| branch.admit());
+            decides.map(|decides| Origin { began_after: run.given, branch: run.branch.clone(), decides })
         };
-        (replay, self.accepted(origin.transpose().map_err(str::to_owned)).await)
+        (replay, self.accepted(origin.map_err(str::to_owned)).await)
     }
 
-    pub(super) async fn take(&self, kind: EntryKind, role: Role) -> Name<'_> {
+    /// Also checks the name. That of a sleep may repeat, because it has no result that could be mixed up.
+    pub(super) async fn take(&self, kind: EntryKind) -> (&Replay, Origin) {
         let (replay, origin) = self.enter().await;
-        if origin.is_some() && role == Role::Named && replay.lock().next_id(kind, &self.name).2 > 1 {
-            return self.refuse("the run has used this name before. Give each use its own name or key, such as keyed(name, id)").await;
-        }
-        self.hold(kind, origin).await
-    }
-
-    pub(super) async fn hold(&self, kind: EntryKind, origin: Option<Origin>) -> Name<'_> {
-        let replay = self.replay.as_deref().expect("it was admitted");
-        if self.with_legacy(|legacy, _, _| legacy.take_name(kind, &self.name)) == Some(false) {
-            let cure = "Give those that overlap different names or keys, and pin a wait that may lose a race in a loop";
-            return self.refuse(format!("another one of that name has not ended. {cure}")).await;
-        }
-        Name { of: self, replay, kind, origin, stays_taken: false }
+        let is_refused = {
+            let mut run = replay.lock();
+            kind != EntryKind::Sleep && run.next_id(kind, &self.name).2 > 1 && !run.tolerates_repeat(kind, &self.name, REPEATED)
+        };
+        if is_refused { self.refuse(REPEATED).await } else { (replay, origin) }
     }
 
     pub(super) async fn decoded<V: DeserializeOwned>(&self, text: &str, read: fn(&str) -> serde_json::Result<V>) -> V {
@@ -296,12 +251,10 @@ impl Use {
         let Some(replay) = &self.replay else { panic!("{refusal}") };
         let has_ended = {
             let mut run = replay.lock();
-            if run.with_legacy(|legacy, _| legacy.refuse(&refusal)).is_none() {
-                run.stop(refusal.clone(), false);
-                if Scope::current() != Scope::Handler(self.signal.identity()) {
-                    // The step that awaits this would never end.
-                    run.abort(Request::is_running);
-                }
+            run.stop(refusal.clone(), false);
+            if Scope::current() != Scope::Handler(self.signal.identity()) {
+                // The step that awaits this would never end.
+                run.abort(Request::is_running);
             }
             run.state == State::Ended
         };

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::replay::Replay;
 use crate::worker::held::Claim;
 use crate::worker::seats::{LEND_AFTER, STAY_PARTS};
 use crate::worker::session::Session;
@@ -48,17 +47,15 @@ impl Session {
         task.timeout.is_some() || task.is_intercepted
     }
 
-    /// The idle time of a handler that may await something else, while it has its slot. Under the edition it is parked before
+    /// The idle time of a handler that may await something else, while it has its slot. It is parked before
     /// the timeout of its task.
-    pub(super) fn idle_time(&self, claim: &Claim, replay: &Replay) -> Duration {
-        let has_room = !self.is_timed(claim) && self.room_for(claim).is_some() && self.lock().seats.has_free(claim.task);
-        let time = replay.lock().with_legacy(|legacy, run| legacy.idle_time(run, has_room));
-        time.unwrap_or_else(|| self.tasks[claim.task].timeout.map_or(IDLE_TIME, |timeout| IDLE_TIME.min(timeout / 2)))
+    pub(super) fn idle_time(&self, claim: &Claim) -> Duration {
+        self.tasks[claim.task].timeout.map_or(IDLE_TIME, |timeout| IDLE_TIME.min(timeout / 2))
     }
 
-    /// Returns whether the slot of an idle handler now serves other jobs. Without strict steps, `max` also limits what handlers await.
+    /// Returns whether the slot of an idle handler now serves other jobs.
     pub(super) fn lend_while_idle(self: &Arc<Self>, claim: &Claim, idle: &Idle) -> bool {
-        let is_due = self.settings.steps.is_strict && idle.since.elapsed() >= LEND_AFTER && !self.is_timed(claim);
+        let is_due = idle.since.elapsed() >= LEND_AFTER && !self.is_timed(claim);
         let lends = is_due && self.room_for(claim).is_some_and(|room| room >= IDLE_TIME) && self.lock().begin_stay(claim);
         if lends {
             self.lend(claim);
@@ -68,9 +65,7 @@ impl Session {
 
     /// How long the broker may hold a write that parks a job with so many settled entries.
     pub(super) fn begin_stay(&self, claim: &Claim, settled: u32) -> Option<Duration> {
-        let rules = self.settings.steps;
-        let may_stay = rules.is_strict || (claim.has_backoff && !self.is_timed(claim));
-        if settled < STAY_ENTRIES_MIN || !may_stay || rules.replays_each_step {
+        if settled < STAY_ENTRIES_MIN || self.settings.replays_each_step {
             return None;
         }
         self.room_for(claim).map(|room| room.min(STAY_MAX)).filter(|_| self.lock().begin_stay(claim))

@@ -13,8 +13,8 @@ use tonic::Code;
 use tonic::transport::Channel;
 
 use super::Requests;
-use crate::contract::worker::millrace::v1::job_session_client::JobSessionClient;
-use crate::contract::worker::millrace::v1::{ExchangeWorkRequest, WorkResponse};
+use crate::contract::millrace::v1::job_session_client::JobSessionClient;
+use crate::contract::millrace::v1::{ExchangeWorkRequest, WorkResponse};
 use crate::random::random_id;
 use crate::worker::sources::Source;
 use crate::{Client, Error};

@@ -1,7 +1,7 @@
 //! Begins and ends the subscriptions of a job stream. Each has one request under way at a time.
 
 use super::{Request, SUBSCRIPTIONS_MAX};
-use crate::contract::worker::millrace::v1::{AttemptRules, DeliveryAck, PoolMembership, Subscribe, Unsubscribe};
+use crate::contract::millrace::v1::{AttemptRules, DeliveryAck, PoolMembership, Subscribe, Unsubscribe};
 use crate::worker::credits::{Credits, Route, Slot};
 use crate::worker::session::{Session, State};
 
@@ -30,7 +30,7 @@ impl Session {
             lease_ms: self.lease(task).as_millis() as i64,
             // A lone type has nothing to share, but a pool activates jobs in the commit of its outcomes.
             pool: (has_neighbours || !limited).then(|| PoolMembership { limited, ..Default::default() }),
-            attempts: Some(AttemptRules { lost_leases_max: self.max_lost_leases(task), edition: Some(crate::worker::steps::EDITION) }),
+            attempts: Some(AttemptRules { lost_leases_max: self.max_lost_leases(task), edition: Some(crate::FORMAT.into()) }),
             ..Default::default()
         }
     }

@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use tokio_stream::StreamExt;
 
 use super::*;
-use crate::contract::worker::millrace::v1::{CompleteOutcome, GiveBackOutcome};
+use crate::contract::millrace::v1::{CompleteOutcome, GiveBackOutcome};
 use crate::{Client, Job, Task, Worker};
 
 /// A client that makes no call, and the port that it has as its address.

@@ -54,7 +54,7 @@ pub struct GetTopologyResponse {
     /// The archive of each partition. Empty if no broker has one.
     #[prost(message, repeated, tag="20")]
     pub archive: ::prost::alloc::vec::Vec<ArchiveHealth>,
-    /// The feature level in force. 0 from releases without levels.
+    /// The feature level in force.
     #[prost(int32, tag="11")]
     pub feature_level: i32,
     /// The software of all brokers and gateways.
@@ -561,7 +561,7 @@ pub struct SaveCheckpointRequest {
     #[prost(string, tag="3")]
     pub variables: ::prost::alloc::string::String,
     /// They belong to the durable step that runs, and get their earlier values back when a step ends for
-    /// good. From feature level 5.
+    /// good.
     #[prost(bool, optional, tag="4")]
     pub in_step: ::core::option::Option<bool>,
 }
@@ -610,11 +610,11 @@ pub struct WriteJournalRequest {
     /// the call meanwhile, and the lease goes on. It answers when an entry settles, or else parks the job.
     #[prost(uint32, optional, tag="7")]
     pub stay_ms: ::core::option::Option<u32>,
-    /// Applied after the entries. Ignored below feature level 5.
+    /// Applied after the entries.
     #[prost(message, optional, tag="8")]
     pub marks: ::core::option::Option<StepMarks>,
     /// Why the handler cannot account for the journal. The answer is `parked`, and the job is offered again
-    /// after a growing pause, which uses no attempt. Cut after 10,000 characters. From feature level 5.
+    /// after a growing pause, which uses no attempt. Cut after 10,000 characters.
     #[prost(string, optional, tag="9")]
     pub hand_back: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -653,7 +653,7 @@ pub struct WriteJournalResponse {
     /// Time until the next open sleep or time-out is due, ms. Absent if there is none.
     #[prost(int64, optional, tag="3")]
     pub next_due_in_ms: ::core::option::Option<i64>,
-    /// The edition of the journal, if it has one.
+    /// The format of the journal, unless that is 0.
     #[prost(uint32, optional, tag="4")]
     pub edition: ::core::option::Option<u32>,
 }
@@ -666,14 +666,14 @@ pub struct JournalState {
     /// How long the handler must have been idle before the worker parks the job, ms. Default: 0.
     #[prost(uint32, tag="2")]
     pub park_delay_ms: u32,
-    /// The open calls; under an edition, all open entries. From feature level 4, as is the following field.
+    /// The open entries; in a journal of format 0, only the calls.
     #[prost(message, optional, tag="3")]
     pub open: ::core::option::Option<OpenEntries>,
     /// true: the run was canceled or has failed for good. Its handler must begin nothing, and the worker
     /// undoes the steps with `has_undo`.
     #[prost(bool, optional, tag="4")]
     pub undoing: ::core::option::Option<bool>,
-    /// The edition whose rules the journal keeps; 0: none. Absent if it has no entry, and below feature level 5.
+    /// The format of the journal: 2027 or 0. Absent if it has no entry.
     #[prost(uint32, optional, tag="5")]
     pub edition: ::core::option::Option<u32>,
 }
@@ -747,7 +747,7 @@ pub struct NewEntry {
     /// Counts the uses of this kind and name by the handler, from 1.
     #[prost(uint32, tag="2")]
     pub occurrence: u32,
-    /// An entry of the kind WAIT. From feature level 4, as are the following fields.
+    /// An entry of the kind WAIT.
     #[prost(message, optional, tag="7")]
     pub receive: ::core::option::Option<ReceiveEntry>,
     /// An entry of the kind CALL.
@@ -759,8 +759,8 @@ pub struct NewEntry {
     /// It announces or ends the undoing of steps.
     #[prost(message, optional, tag="10")]
     pub undo: ::core::option::Option<UndoEntry>,
-    /// The edition whose rules the worker follows. That of the first entry stays with the journal. From
-    /// feature level 5, as are the following fields, which count only under an edition.
+    /// The format that the worker writes, 2027. That of the first entry stays with the journal. The following
+    /// fields have no effect in a journal of format 0. Default: 0.
     #[prost(uint32, optional, tag="11")]
     pub edition: ::core::option::Option<u32>,
     /// Default: it is in no race.
@@ -870,17 +870,17 @@ pub struct CallEntry {
     /// Of a job: higher ones are served first. Default: 0.
     #[prost(int32, tag="7")]
     pub priority: i32,
-    /// Of a job: after its last attempt it ends, and the entry fails with the type `Failed`. From feature level 4.
+    /// Of a job: after its last attempt it ends, and the entry fails with the type `Failed`. false or
+    /// absent: it stays open with an incident.
     #[prost(bool, optional, tag="8")]
     pub fail_when_exhausted: ::core::option::Option<bool>,
-    /// In place of `target`, for a job with a field of feature level 4. An older gateway, which would ignore
-    /// that field, then finds no target and refuses the call.
+    /// The same as `job_type`. SDKs up to 4080aca02 send it in place of `target`.
     #[prost(string, optional, tag="9")]
     pub newer_job_type: ::core::option::Option<::prost::alloc::string::String>,
-    /// Of a job: its queue, as in EnqueueJobRequest. From feature level 4.
+    /// Of a job: its queue, as in EnqueueJobRequest.
     #[prost(string, optional, tag="10")]
     pub queue: ::core::option::Option<::prost::alloc::string::String>,
-    /// Of a job: time until workers get it, ms. From feature level 4, as are the following fields.
+    /// Of a job: time until workers get it, ms.
     #[prost(int64, optional, tag="11")]
     pub delay_ms: ::core::option::Option<i64>,
     /// Of a job: when workers get it, ms since the epoch. With `delay_ms`, the later time counts.
@@ -923,7 +923,7 @@ pub struct CallTags {
     pub values: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// Takes the oldest message with one of these names out of the mailbox of a run. The value of the entry is
-/// `{"name":NAME,"data":OBJECT}`, or empty after the time-out. Without an edition, if another entry settles first
+/// `{"name":NAME,"data":OBJECT}`, or empty after the time-out. In a journal of format 0, if another entry settles first
 /// and the handler then adds one, the receive has lost a race: it fails with the type `Lost`, and has taken nothing.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReceiveEntry {
@@ -3491,10 +3491,9 @@ pub enum StreamedMethod {
     V1EnqueueJobs = 11,
     /// millrace.v1.Journal/WriteJournal.
     WriteJournal = 20,
-    /// millrace.v1.Progress/ReportProgress. After UNIMPLEMENTED, call the method by itself: the gateway may be older.
+    /// millrace.v1.Progress/ReportProgress.
     ReportProgress = 21,
-    /// millrace.v1.Runs/GetRun. After UNIMPLEMENTED, call the method by itself: the gateway may be older, or the
-    /// answer has more than 512 KiB.
+    /// millrace.v1.Runs/GetRun. After UNIMPLEMENTED, call the method by itself: the answer has more than 512 KiB.
     GetRun = 30,
 }
 impl StreamedMethod {
@@ -4190,7 +4189,7 @@ pub struct FoundFleetResponse {
     /// The list afterwards.
     #[prost(message, optional, tag="1")]
     pub list: ::core::option::Option<ClusterList>,
-    /// What a foreign cluster cannot do, in sentences for the operator. Absent without a risk, and from earlier releases.
+    /// What a foreign cluster cannot do, in sentences for the operator. Absent without a risk.
     #[prost(string, optional, tag="2")]
     pub warning: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -4210,7 +4209,7 @@ pub struct AddClusterResponse {
     /// The id of the cluster.
     #[prost(int32, tag="2")]
     pub cluster_id: i32,
-    /// What a foreign cluster cannot do, in sentences for the operator. Absent without a risk, and from earlier releases.
+    /// What a foreign cluster cannot do, in sentences for the operator. Absent without a risk.
     #[prost(string, optional, tag="3")]
     pub warning: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -4220,7 +4219,7 @@ pub struct SetClusterWeightRequest {
     /// The cluster.
     #[prost(int32, tag="1")]
     pub cluster_id: i32,
-    /// From 0 to 1,000,000. With 0 it still gets the creates whose ids name it, and below feature level 3 all whose ids it owns.
+    /// From 0 to 1,000,000. With 0 it still gets the creates whose ids name it.
     #[prost(int32, tag="2")]
     pub weight: i32,
 }
@@ -4230,7 +4229,7 @@ pub struct SetClusterWeightResponse {
     /// The list afterwards.
     #[prost(message, optional, tag="1")]
     pub list: ::core::option::Option<ClusterList>,
-    /// What a cluster with the weight 0 still gets, in sentences for the operator. Absent without a risk, and from earlier releases.
+    /// What a cluster with the weight 0 still gets, in sentences for the operator. Absent without a risk.
     #[prost(string, optional, tag="2")]
     pub warning: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -4292,7 +4291,7 @@ pub struct DeclareClusterLostResponse {
     /// The list afterwards.
     #[prost(message, optional, tag="1")]
     pub list: ::core::option::Option<ClusterList>,
-    /// What the change can lose or repeat, in sentences for the operator. Absent without a risk, and from earlier releases.
+    /// What the change can lose or repeat, in sentences for the operator. Absent without a risk.
     #[prost(string, optional, tag="2")]
     pub warning: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -4313,7 +4312,7 @@ pub struct ForceHomeResponse {
     /// The list afterwards.
     #[prost(message, optional, tag="1")]
     pub list: ::core::option::Option<ClusterList>,
-    /// What the change can lose or repeat, in sentences for the operator. Absent without a risk, and from earlier releases.
+    /// What the change can lose or repeat, in sentences for the operator. Absent without a risk.
     #[prost(string, optional, tag="2")]
     pub warning: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -4456,7 +4455,7 @@ pub struct Subscribe {
     /// Default: the subscription has only credits of its own.
     #[prost(message, optional, tag="9")]
     pub pool: ::core::option::Option<PoolMembership>,
-    /// Asks for fenced attempts. A server ignores it below feature level 3. Default: jobs come without
+    /// Asks for fenced attempts. Default: jobs come without
     /// a token, and may lose their lease any number of times.
     #[prost(message, optional, tag="10")]
     pub attempts: ::core::option::Option<AttemptRules>,
@@ -4472,7 +4471,7 @@ pub struct AttemptRules {
     /// A job whose lease ends this often in a row without an outcome gets an incident. 0: never.
     #[prost(uint32, tag="1")]
     pub lost_leases_max: u32,
-    /// The latest edition whose journals the worker can serve. It gets none of a later one. Default: none.
+    /// The latest format of journals that the worker can serve, 2027. It gets none of a later one. Default: 0.
     #[prost(uint32, optional, tag="2")]
     pub edition: ::core::option::Option<u32>,
 }
@@ -4642,7 +4641,7 @@ pub struct FailOutcome {
     #[prost(string, tag="4")]
     pub variables: ::prost::alloc::string::String,
     /// Where the handler failed, as its language prints it, with the causes. The web page shows it.
-    /// It is cut after 10,000 characters, and dropped below feature level 2. Default: none.
+    /// It is cut after 10,000 characters. Default: none.
     #[prost(string, optional, tag="5")]
     pub stack_trace: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -4867,7 +4866,7 @@ pub struct ExchangeWorkRequest {
 /// How a job is tried.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct JobOptions {
-    /// Attempts before an incident, at least 1. Default (absent): 20.
+    /// How often the job is tried, at least 1. Default (absent): 20.
     #[prost(int32, optional, tag="1")]
     pub attempts: ::core::option::Option<i32>,
     /// The wait after the first failure, ms. It doubles with each further one. Default (absent): 1 s, or
@@ -4880,8 +4879,8 @@ pub struct JobOptions {
     /// Jobs of a type with a higher number are activated first. Default: 0.
     #[prost(int32, tag="4")]
     pub priority: i32,
-    /// true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
-    /// are the following fields.
+    /// true: after its last attempt the run ends as failed. false, or absent on the wire: it stays open with
+    /// an incident.
     #[prost(bool, optional, tag="5")]
     pub fail_when_exhausted: ::core::option::Option<bool>,
     /// How long the history keeps the run after it has completed, ms. Default (absent), and at most: the
@@ -4891,17 +4890,16 @@ pub struct JobOptions {
     /// The same after it has ended as failed.
     #[prost(int64, optional, tag="7")]
     pub keep_failed_ms: ::core::option::Option<i64>,
-    /// The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
-    /// runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type fills
-    /// it. Below feature level 5 there is no such limit, and it has no effect. Default (absent): none.
+    /// The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
+    /// value has the member `millrace:kind`, and the limit of failed runs never drops the run. 0, or absent
+    /// on the wire: none of that holds.
     #[prost(int32, optional, tag="8")]
     pub edition: ::core::option::Option<i32>,
 }
 /// The tags of a run.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RunTags {
-    /// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
-    /// letters, digits, '_', '-', ':' and '.', beginning with a letter.
+    /// At most 10, each of 1 to 100 characters without control characters.
     #[prost(string, repeated, tag="1")]
     pub values: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
@@ -4911,7 +4909,7 @@ pub struct EnqueueJobRequest {
     /// The job type: 1 to 128 characters. Required.
     #[prost(string, tag="1")]
     pub r#type: ::prost::alloc::string::String,
-    /// The input: JSON text of an object. Default (empty): `{}`.
+    /// The input: JSON text of an object, at most 4,096,000 bytes. Default (empty): `{}`.
     #[prost(string, tag="2")]
     pub variables: ::prost::alloc::string::String,
     /// Default: "<default>".
@@ -4931,20 +4929,18 @@ pub struct EnqueueJobRequest {
     #[prost(int64, tag="7")]
     pub delay_ms: i64,
     /// Needs an id. The job waits at least so long, ms. While it waits, a call with its id and a debounce
-    /// replaces its input and options, and the wait begins anew. Later, such a call starts a new run.
-    /// Default: 0, no debounce.
+    /// replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
+    /// run that follows it. Default: 0, no debounce.
     #[prost(int64, tag="8")]
     pub debounce_ms: i64,
     /// Default (absent): the defaults of all options.
     #[prost(message, optional, tag="9")]
     pub options: ::core::option::Option<JobOptions>,
     /// Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
-    /// tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
-    /// that an older gateway, which would ignore the field, refuses it.
+    /// tells them apart: 0 to 99. The gateway ignores an added 1000 or 2000. Default: 0.
     #[prost(int32, tag="10")]
     pub request_part: i32,
-    /// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a debounce:
-    /// the id then has one pending run, whose input, time and options the latest call sets.
+    /// Needs an id. With a debounce, KEEP counts as AFTER.
     #[prost(enumeration="IfExists", optional, tag="11")]
     pub if_exists: ::core::option::Option<i32>,
     /// When workers get the job, ms since the epoch. A time in the past means now. With `delay_ms`, the later
@@ -4955,11 +4951,11 @@ pub struct EnqueueJobRequest {
     #[prost(message, optional, tag="13")]
     pub tags: ::core::option::Option<RunTags>,
     /// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-    /// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
+    /// confirmation. 1 to 200 characters. It can have an id, with KEEP or FAIL.
     #[prost(string, optional, tag="14")]
     pub sequence: ::core::option::Option<::prost::alloc::string::String>,
-    /// Further calls delay the job until at most so long after the first, ms. Needs a debounce, except that 0
-    /// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+    /// Further calls delay the job until at most so long after the first, ms. Needs a debounce, except that
+    /// AFTER accepts 0.
     #[prost(int64, optional, tag="15")]
     pub debounce_max_ms: ::core::option::Option<i64>,
     /// The runs of a queue share a limit and a suspension, which are set as those of the job type
@@ -4967,7 +4963,7 @@ pub struct EnqueueJobRequest {
     #[prost(string, optional, tag="16")]
     pub queue: ::core::option::Option<::prost::alloc::string::String>,
     /// true: the cluster remembers the request id for 24 hours, together with the type, the id and the sequence.
-    /// It must be one that the caller keeps. From feature level 5: add 2000 to the request part, and not 1000.
+    /// It must be one that the caller keeps.
     #[prost(bool, optional, tag="17")]
     pub lasting_request: ::core::option::Option<bool>,
     /// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or disk
@@ -5038,7 +5034,8 @@ pub struct GetResultRequest {
     /// How long to wait while it runs, ms. More than 50 s count as 50 s. Default: 0.
     #[prost(int64, tag="2")]
     pub wait_ms: i64,
-    /// true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
+    /// false: a failed run is refused with FAILED_PRECONDITION, as a gateway up to 4080aca02 also does if the
+    /// field is absent.
     #[prost(bool, optional, tag="3")]
     pub accepts_failed: ::core::option::Option<bool>,
     /// true: a response with the state RUNNING has an `explanation`. That takes queries and up to 2 s more, so
@@ -5056,7 +5053,8 @@ pub struct GetResultResponse {
     #[prost(enumeration="ResultState", tag="2")]
     pub state: i32,
     /// Of a completed instance, as JSON text of an object: what the handler of a job returned, or the
-    /// variables of another instance. Empty in other states.
+    /// variables of another instance. Empty in other states. With the member `millrace:kind`, the handler has
+    /// returned "nothing", or the "value" in the member `value`.
     #[prost(string, tag="3")]
     pub result: ::prost::alloc::string::String,
     /// Only in the state INCIDENT.
@@ -5101,7 +5099,8 @@ pub enum IfExists {
     Replace = 2,
     /// It is refused with ALREADY_EXISTS.
     Fail = 3,
-    /// Its run starts when that one has ended. If a run already waits for that, it gets the new input.
+    /// Its run starts when that one has ended. If a run already waits for that, it gets the input, the time
+    /// and the options of this call.
     After = 4,
 }
 impl IfExists {
@@ -5144,7 +5143,7 @@ pub enum ResultState {
     Canceled = 3,
     /// It, or an instance that it has called, has an open incident.
     Incident = 4,
-    /// A run has ended as failed. Only for a request with `accepts_failed`.
+    /// A run has ended as failed.
     Failed = 5,
 }
 impl ResultState {
@@ -5845,7 +5844,7 @@ pub struct Run {
     /// What its handler has reported last.
     #[prost(message, optional, tag="13")]
     pub progress: ::core::option::Option<RunProgress>,
-    /// It can be absent for a run from before feature level 4.
+    /// It can be absent for a run that was stored before 0.5.0.
     #[prost(int64, optional, tag="14")]
     pub enqueued_at_ms: ::core::option::Option<i64>,
     /// When a delayed run is offered; outside of lists, also a retrying one.
@@ -6030,7 +6029,7 @@ pub struct ListRunsRequest {
     #[prost(int64, optional, tag="4")]
     pub changed_since_ms: ::core::option::Option<i64>,
     /// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has
-    /// at least one run. An older gateway returns runs without an input.
+    /// at least one run.
     #[prost(bool, optional, tag="5")]
     pub with_data: ::core::option::Option<bool>,
 }
@@ -6157,7 +6156,7 @@ pub struct DeleteRunsResponse {
     #[prost(string, tag="3")]
     pub next_page_token: ::prost::alloc::string::String,
 }
-/// A message for a run.
+/// A message for a run. One that has ended as failed takes it for its retry, and `or_enqueue` then starts none.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SendToRunRequest {
     /// Required.
@@ -6176,9 +6175,7 @@ pub struct SendToRunRequest {
     /// are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
     #[prost(message, optional, tag="5")]
     pub or_enqueue: ::core::option::Option<EnqueueJobRequest>,
-    /// The name, from a caller with an edition: a run that has ended as failed then takes the message for
-    /// its retry, and `or_enqueue` starts none. From feature level 5. It replaces `name`, so that an older
-    /// gateway refuses the call.
+    /// The same as `name`, and in its place. Gateways up to 4080aca02 let only such a message reach a failed run.
     #[prost(string, optional, tag="6")]
     pub name_under_edition: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -6414,8 +6411,7 @@ pub struct ScheduleSettings {
     /// Each run starts up to so much later than its time, but before the next time. Default: 0.
     #[prost(int64, tag="10")]
     pub jitter_ms: i64,
-    /// No time is earlier, also in a backfill. `every_ms` counts from it. This and the following fields
-    /// need feature level 4. Default (absent): none.
+    /// No time is earlier, also in a backfill. `every_ms` counts from it. Default (absent): none.
     #[prost(int64, optional, tag="11")]
     pub start_at_ms: ::core::option::Option<i64>,
     /// No time is later. Default (absent): none.
@@ -6434,11 +6430,11 @@ pub struct ScheduleSettings {
     /// Only with `job_type`: the queue of its runs, as in EnqueueJobRequest.
     #[prost(string, optional, tag="16")]
     pub queue: ::core::option::Option<::prost::alloc::string::String>,
-    /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
+    /// Only with `job_type`: the tags of its runs. Default (absent): none.
     #[prost(message, optional, tag="17")]
     pub tags: ::core::option::Option<ScheduleTags>,
     /// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like an enqueued
-    /// one. From feature level 5. Default: the time is dropped.
+    /// one. false: the time is dropped. Default (absent): true.
     #[prost(bool, optional, tag="18")]
     pub wait_when_suspended: ::core::option::Option<bool>,
 }
@@ -6683,7 +6679,7 @@ pub struct BackfillScheduleRequest {
     #[prost(int64, tag="4")]
     pub to_ms: i64,
     /// `from_ms` stands for its date in UTC, and the span begins with that day in the zone of the
-    /// schedule. Below feature level 4, `from_ms` counts as it is.
+    /// schedule.
     #[prost(bool, optional, tag="5")]
     pub from_is_date: ::core::option::Option<bool>,
     /// The same for `to_ms` and the end of its day.
@@ -6717,7 +6713,7 @@ pub struct RemoveScheduleResponse {
     #[prost(bool, tag="1")]
     pub removed: bool,
 }
-/// What happens at a time while the run before has not ended. From feature level 4 on, a run with an
+/// What happens at a time while the run before has not ended. A run with an
 /// incident holds no time up, and a time that comes during a backfill waits for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]

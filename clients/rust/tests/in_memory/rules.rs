@@ -1,4 +1,4 @@
-//! The rules of the edition that have a form of their own in Rust. The shared cases of transitions have the others.
+//! The rules of steps that have a form of their own in Rust. The shared cases of transitions have the others.
 
 use std::future::pending;
 use std::sync::Mutex;
@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::time::Duration;
 
 use millrace::testing::TestRun;
-use millrace::{Edition, Job, JobError, Tries, Wait, keyed};
+use millrace::{Job, JobError, Tries, Wait, keyed};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::{sleep, timeout};
@@ -20,9 +20,7 @@ where
     Out: Serialize + DeserializeOwned,
     Fut: Future<Output = Result<Out, JobError>> + Send + 'static,
 {
-    let mut run = TestRun::new(handler, &Count { n: 0 });
-    run.edition(Edition::E2027);
-    run
+    TestRun::new(handler, &Count { n: 0 })
 }
 
 async fn problem_of(mut run: TestRun<()>) -> String {
@@ -156,7 +154,7 @@ async fn forms_that_would_need_a_guess_are_refused_with_their_cure() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_new_calls_also_serve_a_journal_without_the_edition() {
+async fn a_receive_may_have_more_names_than_fit_into_that_of_its_entry() {
     let handler = |job: Job<Count>| async move {
         job.deprecated_patch("fee").await;
         let names = (0..100).map(|index| format!("message-{index}"));

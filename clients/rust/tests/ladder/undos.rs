@@ -1,12 +1,12 @@
-//! "Rules for all journals" of docs/reference/steps.md, in journals without the edition.
+//! What undoes the steps of a run, and what must not.
 
 use std::future::pending;
 use std::time::Duration;
 
 use millrace::api::{CancelRunRequest, RunRef};
-use millrace::{Client, Job, JobError, NewJob, OnExhausted, ResultError, Tries, Worker};
+use millrace::{Client, Job, JobError, NewJob, ResultError, Tries, Worker};
 use serde_json::{Value, json};
-use tokio::{join, select};
+use tokio::join;
 
 use super::{Case, MOMENT, Outcome, Trace};
 use crate::common::{WAIT_MAX, start, until};
@@ -25,7 +25,7 @@ pub async fn run(client: &Client) {
         Err(down())
     };
     join!(undoes_nothing(client, "unwritable", unwritable), undoes_nothing(client, "bad-release", bad_release), cancellation(client));
-    dropped_step(client).await;
+    losing_step(client).await;
 }
 
 fn down() -> JobError {
@@ -49,7 +49,7 @@ where
     let trace = Trace::default();
     let shared = trace.clone();
     start(Worker::new(client.clone()).handle(job_type, move |job| handler(job, shared.clone())));
-    let run = client.enqueue(NewJob::of(job_type).attempts(2).backoff(MOMENT, MOMENT).on_exhausted(OnExhausted::Fail)).await.unwrap();
+    let run = client.enqueue(NewJob::of(job_type).attempts(2).backoff(MOMENT, MOMENT)).await.unwrap();
     assert!(matches!(client.result_of(&run, WAIT_MAX).await, Err(ResultError::Incident { .. })), "{job_type}");
     assert_eq!(trace.all(), ["hold"]);
 }
@@ -71,27 +71,24 @@ async fn cancellation(client: &Client) {
     assert!(matches!(client.result::<Value>(case.key, WAIT_MAX).await, Err(ResultError::Canceled)));
 }
 
-/// The outcome of a step that the handler has dropped is not lost, so the undo ends without an incident.
-async fn dropped_step(client: &Client) {
-    let case = Case::start(client, "drops", |job, trace| async move {
+/// A step that loses a race finishes, so the undo has its outcome, and ends without an incident.
+async fn losing_step(client: &Client) {
+    let case = Case::start(client, "loses", |job, trace| async move {
         let book = |_| async {
-            trace.add("book");
-            pending::<Result<(), JobError>>().await
-        };
-        let other = |_| async {
             until(|| !trace.all().is_empty()).await;
             Ok(())
         };
-        select! {
-            booked = job.step_with_undo("book", Tries::new(1), book, |(), _| async { Ok(()) }) => booked?,
-            won = job.step("other", other) => won?,
-        }
+        let own = trace.clone();
+        let booked = job.step_with_undo("book", Tries::new(1), book, |(), _| async move { own.ran("unbook").await });
+        job.race().operation("book", booked).operation("other", job.step("other", |_| trace.ran("other"))).await?;
         job.step("next", |_| trace.ran("next")).await?;
         job.sleep("rest", Duration::from_secs(3_600)).await;
         Ok(json!({}))
     });
     let case = case.await;
-    until(|| case.trace.all().len() == 2).await;
+    case.parked().await;
     client.api().cancel_run(CancelRunRequest::new(RunRef::new().key(case.key))).await.unwrap();
     assert!(matches!(client.result::<Value>(case.key, WAIT_MAX).await, Err(ResultError::Canceled)));
+    until(|| case.trace.all().len() == 3).await;
+    assert_eq!(case.trace.all(), ["other", "next", "unbook"]);
 }
