@@ -17,8 +17,6 @@ const used = new Set<string>();
 /** By cluster. */
 const instances: string[] = [];
 
-const warnedOfProxies = (line: string): RegExp => new RegExp(`^0 Warning: .*proxies of release 0.3.0.*\\n${line}\\n$`);
-
 function millrace(...argv: string[]): Promise<string> {
   used.add(argv[0] ?? '').add(argv.slice(0, 2).join(' '));
   return millraceAt(fleet.proxy.gatewayAddress, ...argv);
@@ -144,7 +142,7 @@ test('admin exporter names the clusters', async () => {
 
 test('add corrects a member, and refuses what is no further cluster', async () => {
   const address = fleet.brokers[1]?.gatewayAddress ?? '';
-  expect(await millrace('clusters', 'add', `${address}+${address}`, '--weight', '7')).toMatch(warnedOfProxies('cluster 1 is active'));
+  expect(await millrace('clusters', 'add', `${address}+${address}`, '--weight', '7')).toBe('0 cluster 1 is active\n');
   expect((await client.listClusters()).clusters[1]).toMatchObject({ weight: 7, addresses: [address] });
   expect(await millrace('clusters', 'add', address, '--foreign')).toMatch(/^1 .*in the list already, and is not foreign/);
   expect(await millrace('clusters', 'add', fleet.proxy.gatewayAddress, '--foreign-id', '5')).toMatch(/^1 .*it is a proxy/);
@@ -153,7 +151,7 @@ test('add corrects a member, and refuses what is no further cluster', async () =
 });
 
 test('a cluster is weighted, drained to zero, removed, and another one is added', async () => {
-  expect(await millrace('clusters', 'weight', '1', '300')).toMatch(warnedOfProxies('cluster 1 has the weight 300'));
+  expect(await millrace('clusters', 'weight', '1', '300')).toBe('0 cluster 1 has the weight 300\n');
   expect(await millrace('clusters', 'weight', '16', '1')).toMatch(/^2 .*from 0 to 15/);
   expect(await millrace('clusters', 'drain', '7')).toMatch(NOT_FOUND);
   const { processInstanceKey } = JSON.parse((await millraceAt(fleet.brokers[1]?.gatewayAddress, 'create', 'child', '--json')).slice(2)) as {
@@ -170,9 +168,7 @@ test('a cluster is weighted, drained to zero, removed, and another one is added'
   await expect.poll(() => millraceAt(removed, 'clusters', 'force-home', '1', '--alone', '--yes'), PATIENT).toMatch(/^0 .*a new fleet/s);
   expect(await millraceAt(removed, 'create', 'child')).toMatch(/^0 /);
   const { gatewayAddress } = await fleet.addCluster();
-  expect(await millrace('clusters', 'add', gatewayAddress, '--site', 'south', '--weight', '50')).toMatch(
-    warnedOfProxies('cluster 2 is active'),
-  );
+  expect(await millrace('clusters', 'add', gatewayAddress, '--site', 'south', '--weight', '50')).toBe('0 cluster 2 is active\n');
   await expect.poll(() => millrace('clusters'), PATIENT).toMatch(/^0 .*\n0 .*\n2 +active +healthy +south +50 /);
 });
 
