@@ -93,8 +93,8 @@ async def test_generated_calls_send_the_defaults() -> None:
     caller = Client()._caller
     job = await caller.request(api._CALL_ENQUEUE_JOB, type="a")
     assert (job.options.fail_when_exhausted, job.options.edition) == (True, 2027)
-    for settings, has_options in ({"job_type": "a"}, True), ({"process_id": "a"}, False):
-        given = api.ScheduleSettings(**settings)
+    of_job, of_process = api.ScheduleSettings(job_type="a"), api.ScheduleSettings(process_id="a")
+    for given, has_options in (of_job, True), (of_process, False):
         schedule = await caller.request(api._CALL_SET_SCHEDULE, id="a", settings=given)
         assert schedule.settings.HasField("job_options") is has_options
         assert schedule.settings.job_options.fail_when_exhausted is has_options

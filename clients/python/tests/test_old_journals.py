@@ -1,6 +1,7 @@
 """Journals of format 0 go on with the same results and keys, or stop and name the edit."""
 
 import asyncio
+import functools
 import json
 import os
 from datetime import timedelta
@@ -99,7 +100,8 @@ class OldRun:
 
         worker = Worker(self.client, max_jobs=1)
         worker.task(self.type)(write)
-        self.run = await self.client.enqueue(self.type, **{"attempts": 3} | options)
+        options.setdefault("attempts", 3)
+        self.run = await self.client.enqueue(self.type, **options)
         async with worker:
             await until(lambda: worker.metrics().types[self.type].given_back)
 
@@ -365,8 +367,8 @@ async def test_an_undo_that_reads_a_loop_variable_is_refused(old: OldRun) -> Non
 
     async def handler(job: Job[Any]) -> None:
         for seat in "ab":
-            late = lambda: released.append(seat)  # noqa: B023, E731 - the habit under test
-            undo = (lambda seat=seat: released.append(seat)) if is_bound else late
+            bound = functools.partial(released.append, seat)
+            undo = bound if is_bound else lambda: released.append(seat)  # noqa: B023 - under test
             await job.step("hold", old.effect, undo=undo)
         raise NonRetryableError("sold out")
 

@@ -193,7 +193,7 @@ async def test_parking_waits_for_a_branch_that_is_busy(broker: TestBroker) -> No
             await job.step("ask", lambda: publish("reply", job.id, {"n": 1}, time_to_live=DAY))
 
         reply = job.wait_for("reply", correlation_key=job.id, timeout=DAY)
-        return (await job.all(reply, ask()))[0]
+        return dict((await job.all(reply, ask()))[0])
 
     assert await run(broker, handler) == {"n": 1}
 
