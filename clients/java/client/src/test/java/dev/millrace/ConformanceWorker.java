@@ -1,5 +1,6 @@
 package dev.millrace;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -127,9 +128,18 @@ public final class ConformanceWorker {
         CompletableFuture.delayedExecutor(wish.ms, TimeUnit.MILLISECONDS));
   }
 
+  private static MillraceClient connect() {
+    var client = MillraceClient.builder().address(setting("ADDRESS"));
+    var folder = Objects.toString(setting("KEYS"), "");
+    if (!folder.isEmpty()) {
+      var keys = SubjectKeyStore.folder(Path.of(folder));
+      client.codec(VariableCodec.create().encrypt(keys, "customer", "secret").sealTexts());
+    }
+    return client.build();
+  }
+
   public static void main(String[] arguments) {
-    var client = MillraceClient.builder().address(setting("ADDRESS")).build();
-    var builder = Worker.builder(client);
+    var builder = Worker.builder(connect());
     for (var type : Objects.toString(setting("IDLE_TYPES"), "").split(",")) {
       if (!type.isEmpty()) {
         builder.handle(type, ConformanceWorker::handle);
