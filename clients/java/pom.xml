@@ -42,8 +42,6 @@
     <slf4j.version>2.0.20</slf4j.version>
     <junit.version>6.1.3</junit.version>
     <spring-boot.version>3.5.16</spring-boot.version>
-    <legacy.version>0.1.0</legacy.version>
-    <legacy.path>${project.build.directory}/legacy/${project.build.finalName}</legacy.path>
   </properties>
 
   <dependencyManagement>
@@ -138,45 +136,22 @@
         </plugin>
       </plugins>
     </pluginManagement>
-    <!-- Older projects ask for the legacy version, so `mvn install` also installs each module as that. Gradle follows no relocation to a version. -->
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <version>3.2.0</version>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
         <executions>
           <execution>
-            <id>legacy-version</id>
-            <phase>verify</phase>
             <goals>
-              <goal>run</goal>
+              <goal>enforce</goal>
             </goals>
             <configuration>
-              <target>
-                <copy file="${project.basedir}/pom.xml" tofile="${legacy.path}.pom" overwrite="true" />
-                <replace file="${legacy.path}.pom" token="&gt;${project.version}&lt;" value="&gt;${legacy.version}&lt;" />
-                <copy todir="${project.build.directory}/legacy" overwrite="true">
-                  <fileset dir="${project.build.directory}" includes="${project.build.finalName}.jar" />
-                </copy>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-install-plugin</artifactId>
-        <version>3.2.0</version>
-        <executions>
-          <execution>
-            <id>legacy-version</id>
-            <phase>install</phase>
-            <goals>
-              <goal>install-file</goal>
-            </goals>
-            <configuration>
-              <file>${legacy.path}.${project.packaging}</file>
-              <pomFile>${legacy.path}.pom</pomFile>
+              <rules>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                </requireMavenVersion>
+              </rules>
             </configuration>
           </execution>
         </executions>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The programs that lint.sh and api.sh run. This is no module of the client. -->
+<!-- The program that lint.sh runs. This is no module of the client. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
@@ -16,7 +16,7 @@
         <dependency>
           <groupId>net.sourceforge.pmd</groupId>
           <artifactId>pmd-cli</artifactId>
-          <version>7.27.0</version>
+          <version>7.30.0</version>
           <exclusions>
             <exclusion>
               <groupId>net.sourceforge.pmd</groupId>
@@ -31,17 +31,7 @@
         <dependency>
           <groupId>net.sourceforge.pmd</groupId>
           <artifactId>pmd-java</artifactId>
-          <version>7.27.0</version>
-        </dependency>
-      </dependencies>
-    </profile>
-    <profile>
-      <id>japicmp</id>
-      <dependencies>
-        <dependency>
-          <groupId>com.github.siom79.japicmp</groupId>
-          <artifactId>japicmp</artifactId>
-          <version>1.1.0</version>
+          <version>7.30.0</version>
         </dependency>
       </dependencies>
     </profile>

@@ -72,7 +72,9 @@ function reading(field: Field): string {
   const raw = `wire.get${wireAccessor(field)}${field.isList ? 'List' : ''}()`;
   const value = converting(field, raw, javaValue(field.type).fromWire);
   const isPresent = field.hasPresence ? `wire.has${accessor(field)}()` : `${raw} != 0`;
-  return `${own(field)} = ${isOptional(field) ? `${isPresent} ? ${value} : null` : value};`;
+  // Absent means false or 0 on the wire. Left out, it would get its default when the message is sent back.
+  const hasDefault = field.defaultsToTrue || field.defaultNumber !== undefined;
+  return `${own(field)} = ${isOptional(field) && !hasDefault ? `${isPresent} ? ${value} : null` : value};`;
 }
 
 function getter({ isSent }: Message, field: Field): string[] {
@@ -133,7 +135,11 @@ function toWire(message: Message): string[] {
     const statement = set(converting(field, own(field), (value) => javaValue(field.type).toWire(value, calls)));
     if (field.isRequired) return [`ApiCalls.require(${own(field)}, "${memberName(field.name)} of ${name}");`, statement];
     if (field.defaultNumber) return [set(`${own(field)} == null ? ${field.defaultNumber} : ${own(field)}`)];
-    if (field.isSentEmpty) return [set(`(${own(field)} == null ? new ${storedType(field)}() : ${own(field)}).toWire(calls).build()`)];
+    if (field.defaultsToTrue) return [set(`${own(field)} == null || ${own(field)}`)];
+    const orEmpty = set(`(${own(field)} == null ? new ${storedType(field)}() : ${own(field)}).toWire(calls).build()`);
+    if (field.isSentEmpty) return [orEmpty];
+    const sibling = fields.find((other) => other.name === field.sentEmptyWith);
+    if (sibling) return block(`if (${own(field)} != null || ${own(sibling)} != null && !${own(sibling)}.isEmpty())`, [orEmpty]);
     return block(`if (${own(field)} != null)`, [statement]);
   };
   return block(`${wireClass(message.wire)}.Builder toWire(ApiCalls ${tenant ? 'outer' : 'calls'})`, [

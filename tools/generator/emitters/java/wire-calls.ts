@@ -15,7 +15,7 @@ export function wireCallsClass(calls: readonly Call[]): string[] {
 
 function methods(call: Call): string[][] {
   const { request, requestId, batch, wait, selection } = call;
-  const check = selection ? [`calls.checkList(request.emptyList(), ${selection.isLenient});`] : [];
+  const check = selection ? ['ApiCalls.checkList(request.emptyList());'] : [];
   const pages = call.pages ?? call.bulk;
   const name = memberName(call.name);
   const response = wireClass(call.response.wire);

@@ -13,7 +13,6 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
-import org.slf4j.LoggerFactory;
 
 /**
  * What the generated package {@code dev.millrace.api} needs of a client. It is not for
@@ -55,18 +54,13 @@ public final class ApiCalls {
   }
 
   /** Keeps an empty list from widening a bulk call. {@code name} is null if there is none. */
-  public void checkList(String name, boolean isLenient) {
-    if (name == null) {
-      return;
+  public static void checkList(String name) {
+    if (name != null) {
+      throw invalid(
+          "at least one value in "
+              + name
+              + ", but it is empty, which matches every run. Skip the call, or leave the condition out");
     }
-    var problem =
-        "at least one value in "
-            + name
-            + ", but it is empty, which matches every run. Skip the call, or leave the condition out";
-    if (!isLenient || client.edition != Edition.NONE) {
-      throw invalid(problem);
-    }
-    LoggerFactory.getLogger(MillraceClient.class).warn("expected {}", problem);
   }
 
   public <Q, A> A send(MethodDescriptor<Q, A> method, Q request) {

@@ -52,10 +52,9 @@ final class CallAll<O> {
 
   CallOutcome<O> outcomeOf(Journal journal, String name, JournalEntry written) {
     var entry = journal.revealed(written.toBuilder().setKind(EntryKind.ENTRY_KIND_CALL).build());
-    var edition = journal.session.options.edition;
     return entry.hasFailure()
-        ? new CallOutcome<>(null, Entries.errorOf(json, name, entry))
-        : new CallOutcome<>(Entries.<O>valueOf(json, entry, job.resultType, edition), null);
+        ? new CallOutcome<>(null, Entries.errorOf(json, name, entry, null))
+        : new CallOutcome<>(Entries.<O>valueOf(journal, entry, job.resultType), null);
   }
 
   List<NewEntry.Builder> parts(int digest) {

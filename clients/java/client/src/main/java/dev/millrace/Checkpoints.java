@@ -16,7 +16,7 @@ final class Checkpoints {
   /** Longest time to write one checkpoint. */
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  /** Calls for one checkpoint, at most: an interrupt, a new token or an old broker costs one. */
+  /** Calls for one checkpoint, at most: an interrupt or a new token costs one. */
   private static final int CALLS_MAX = 4;
 
   private final Session session;
@@ -26,9 +26,6 @@ final class Checkpoints {
 
   /** The JSON text of each variable that was saved and that the job type fetches. */
   private volatile Map<String, String> saved = Map.of();
-
-  /** The broker gives tokens, but has no {@code SaveCheckpoint}. */
-  private boolean isUnimplemented;
 
   Checkpoints(Session session, Held job) {
     this.session = session;
@@ -85,8 +82,8 @@ final class Checkpoints {
     }
   }
 
-  private boolean isFenced(ActivatedJob wire) {
-    return !isUnimplemented && !wire.getJobLeaseToken().isEmpty();
+  private static boolean isFenced(ActivatedJob wire) {
+    return !wire.getJobLeaseToken().isEmpty();
   }
 
   private void call(ActivatedJob wire, String variables, Duration limit) {
@@ -111,10 +108,6 @@ final class Checkpoints {
   }
 
   private boolean isWorthAnotherCall(ActivatedJob wire, MillraceException problem) {
-    if (isFenced(wire) && problem.code() == ErrorCode.UNIMPLEMENTED) {
-      isUnimplemented = true;
-      return true;
-    }
     if (isFenced(wire) && problem.code() == ErrorCode.NOT_FOUND) {
       session.locked(() -> job.notFound(wire));
       return job.lost == null;

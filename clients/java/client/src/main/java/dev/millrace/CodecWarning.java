@@ -3,7 +3,7 @@ package dev.millrace;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 
-/** What the codec cannot protect, and must not refuse because released programs do it. */
+/** What the codec cannot protect, and does not refuse. */
 enum CodecWarning {
   PLAIN_NAME(
       "the broker stores an id, key, tag, code or name in plain, and it seems to have a sealed"
@@ -17,9 +17,6 @@ enum CodecWarning {
   UNCLEAR_SUBJECT(
       "the result of a step in a job for several subjects is sealed for the first: "
           + "return its subject variable with it"),
-  SEALED_NAME(
-      "the name of a step is sealed: upgrade all workers of its job type, because one "
-          + "of release 0.4.0 would run the step again"),
   ENVELOPE_AS_DATA(
       "variables that are encoded already are sent as data: open them with the codec first");
 

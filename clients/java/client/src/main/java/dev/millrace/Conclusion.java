@@ -3,7 +3,7 @@ package dev.millrace;
 import dev.millrace.Execution.End;
 import java.util.Map;
 
-/** Ends an execution of the edition after its handler, and decides its outcome. */
+/** Ends an execution after its handler, and decides its outcome. */
 final class Conclusion {
   /** Causes can form a cycle. */
   private static final int CAUSES_MAX = 16;
@@ -40,6 +40,10 @@ final class Conclusion {
     if (execution.isPaused()) {
       journal.session.locked(() -> journal.job.abort(Lost.CLOSING));
     } else if (thrown instanceof StepFailed failed) {
+      var ofAttempt = execution.old == null ? null : execution.old.attemptFailure(failed);
+      if (ofAttempt != null) {
+        throw ofAttempt;
+      }
       var text = "the step or call '%s' failed: %s";
       throw JobFailure.ofStep(failed, text.formatted(failed.getStep(), failed.getMessage()));
     }
@@ -54,6 +58,8 @@ final class Conclusion {
       // A cancellation may still come, and needs the results of the steps with an undo.
       execution.drop(step -> !step.hasUndo);
       execution.outgoing.entries.removeIf(entry -> entry.getName().startsWith(EntryNames.PATCH));
+    } else if (execution.old != null) {
+      execution.old.markReruns(thrown, execution.outgoing);
     }
     // A manual retry depends on what began after the failure that ends the run.
     var cause = thrown instanceof BpmnError ? null : thrown;

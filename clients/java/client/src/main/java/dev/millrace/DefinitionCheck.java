@@ -31,7 +31,7 @@ final class DefinitionCheck {
   }
 
   static List<Difference> differences(JobOptions defined, ActivatedJob job) {
-    // The job of a process lacks the field, and so does any job of an older broker.
+    // The job of a process lacks the field.
     if (defined == null || !job.hasRunFailsWhenExhausted()) {
       return List.of();
     }

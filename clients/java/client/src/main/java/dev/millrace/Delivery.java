@@ -5,19 +5,22 @@ import dev.millrace.contract.gateway.ActivatedJob;
 import dev.millrace.contract.v1.JournalState;
 import java.util.Base64;
 
-/** What a worker must know of the journal of a job before its handler makes a step. */
-record Delivery(Edition edition, boolean hasEntries, boolean isUndoing) {
-  static Delivery of(ActivatedJob wire, Session session) {
-    var own = session.options.journalEdition();
+/**
+ * What a worker must know of the journal of a job before its handler makes a step.
+ *
+ * @param isOld the journal has format 0
+ */
+record Delivery(boolean isOld, boolean hasEntries, boolean isUndoing) {
+  static Delivery of(ActivatedJob wire, Json json) {
     if (!wire.getCustomHeaders().contains(Journal.HEADER)) {
-      return new Delivery(own, false, false);
+      return new Delivery(false, false, false);
     }
     try {
-      var state = stateOf(wire, session.client.json);
-      return new Delivery(editionOf(wire, state, own), hasEntries(state), state.getUndoing());
+      var state = stateOf(wire, json);
+      return new Delivery(isOld(state), hasEntries(state), state.getUndoing());
     } catch (IllegalArgumentException e) {
       // The first step reports it.
-      return new Delivery(own, true, false);
+      return new Delivery(false, true, false);
     }
   }
 
@@ -34,13 +37,8 @@ record Delivery(Edition edition, boolean hasEntries, boolean isUndoing) {
     return state.getSettledCount() + state.getOpen().getEntriesCount() > 0;
   }
 
-  /** A journal without an entry gets the edition of the worker. */
-  static Edition editionOf(ActivatedJob wire, JournalState state, Edition own) {
-    if (state.hasEdition()) {
-      return state.getEdition() == 0 ? Edition.NONE : Edition.E2027;
-    }
-    // Below feature level 5, the header itself is the only sign of an open sleep or wait.
-    var hasOpen = wire.getCustomHeaders().contains(Journal.HEADER) && state.getParkDelayMs() == 0;
-    return hasEntries(state) || hasOpen ? Edition.NONE : own;
+  /** The broker states format 0 only if no settled entry shows it. */
+  static boolean isOld(JournalState state) {
+    return state.hasEdition() ? state.getEdition() == 0 : hasEntries(state);
   }
 }

@@ -50,7 +50,7 @@ final class Driver {
     }
     execution.takeNews();
     if (!marked.isEmpty()) {
-      if (!isBroken && !journal.isRunOver() && !journal.hasOtherRules && !journal.job.isParked) {
+      if (!isBroken && !journal.isRunOver() && !journal.hasOtherFormat && !journal.job.isParked) {
         // Another worker may have finished one meanwhile.
         marked.stream().filter(step -> journal.get(step.id) == null).forEach(execution::start);
       }
@@ -97,7 +97,7 @@ final class Driver {
     fresh.removeIf(request -> !request.isStep());
     if (fresh.isEmpty()) {
       writeOrWait();
-    } else if (outgoing.holdsSteps || !outgoing.isEditionConfirmed()) {
+    } else if (outgoing.holdsSteps) {
       write(false);
     } else {
       startSteps(fresh);

@@ -47,8 +47,6 @@ final class DryReplays {
   static ReplayReport check(MillraceClient client, String type, JobHandler handler)
       throws InterruptedException {
     var options = new WorkerOptions();
-    options.strictSteps = true;
-    options.edition = client.edition;
     options.isDry = true;
     var task =
         new Task(

@@ -29,9 +29,6 @@ final class Enqueuer {
   /** Jobs that can share a request id. */
   private static final int PARTS_MAX = 100;
 
-  /** Added to the part, so that a gateway refuses the options that it would ignore. */
-  private static final int NEWER_PART = 1_000;
-
   /** Calls for an item that the broker cannot take at the moment, at most. */
   private static final int ROUNDS_MAX = 5;
 
@@ -80,7 +77,7 @@ final class Enqueuer {
   }
 
   EnqueueJobRequest.Builder requestOf(NewJob<?> job) {
-    return requestOf(client.edition.fill(job), client.json, client.tenant(null));
+    return requestOf(Defaults.fill(job), client.json, client.tenant(null));
   }
 
   private static EnqueueJobRequest.Builder requestOf(NewJob<?> job, Json json, String usualTenant) {
@@ -89,8 +86,7 @@ final class Enqueuer {
     return job.request
         .clone()
         .setTenantId(tenant)
-        .setVariables(ofTenant.writeForCall(job.input, true, job.keys()))
-        .setRequestPart(job.isNewer() ? NEWER_PART : 0);
+        .setVariables(ofTenant.writeForCall(job.input, true, job.keys()));
   }
 
   private static <O> JobRun<O> runOf(NewJob<O> job, EnqueueJobResponse answer) {
@@ -105,7 +101,7 @@ final class Enqueuer {
       var item = requestOf(job);
       items.add(
           item.setRequestId(id + items.size() / PARTS_MAX)
-              .setRequestPart(item.getRequestPart() + items.size() % PARTS_MAX)
+              .setRequestPart(items.size() % PARTS_MAX)
               .build());
     }
     var results = new ArrayList<Enqueued<O>>(Collections.nCopies(jobs.size(), null));
@@ -200,10 +196,7 @@ final class Enqueuer {
         return Void.class.equals(type)
             ? null
             : RunResults.read(
-                answer.getResult(),
-                type,
-                client.edition,
-                (text, as) -> client.read(text, as, "GetResult"));
+                answer.getResult(), type, (text, as) -> client.read(text, as, "GetResult"));
       }
       if (answer.getState() != ResultState.RESULT_STATE_RUNNING) {
         throw new NoResult(answer);

@@ -26,9 +26,6 @@ final class Entries {
   static final String BPMN_ERROR = "BpmnError";
   static final String NON_RETRYABLE = "NonRetryable";
 
-  /** The type of the failure of a step that the handler has interrupted. */
-  static final String INTERRUPTED = "InterruptedException";
-
   /** The value of the marker of a patch that a worker need not know. */
   static final String DEPRECATED_PATCH = "\"deprecated\"";
 
@@ -75,7 +72,9 @@ final class Entries {
   }
 
   static boolean isRetried(JournalEntry entry) {
-    return entry.hasFailure() && retryMark(true).equals(entry.getValue());
+    return entry.hasFailure()
+        && !endsTries(entry.getFailure())
+        && retryMark(true).equals(entry.getValue());
   }
 
   static NewEntry.Builder sleep(Duration time) {
@@ -127,9 +126,12 @@ final class Entries {
     return NewEntry.newBuilder().setUndo(UndoEntry.newBuilder().setFinished(isFinished));
   }
 
-  static NewEntry.Builder call(Json json, NewJob<?> job, Duration timeout) {
-    return NewEntry.newBuilder()
-        .setCall(target(job, timeout).setVariables(json.encodeCall(job.input, job.keys())));
+  static NewEntry.Builder call(Json json, NewJob<?> job, Duration timeout, boolean failsByDefault) {
+    var call = target(job, timeout).setVariables(json.encodeCall(job.input, job.keys()));
+    if (!call.hasFailWhenExhausted()) {
+      call.setFailWhenExhausted(failsByDefault);
+    }
+    return NewEntry.newBuilder().setCall(call);
   }
 
   /** The job and the options of a call, without its input. */
@@ -144,14 +146,9 @@ final class Entries {
     if (options.hasAttempts() && options.getAttempts() < 1) {
       throw new IllegalArgumentException("expected at least 1 attempt");
     }
-    var call = newerOptions(job);
+    var call = optionalFields(job).setJobType(wire.getType());
     if (timeout != null) {
       call.setTimeoutMs(Math.max(1, timeout.toMillis()));
-    }
-    if (call.build().equals(CallEntry.getDefaultInstance())) {
-      call.setJobType(wire.getType());
-    } else {
-      call.setNewerJobType(wire.getType());
     }
     return call.setAttempts(options.getAttempts())
         .setBackoffFromMs(options.getBackoffFromMs())
@@ -159,8 +156,7 @@ final class Entries {
         .setPriority(options.getPriority());
   }
 
-  /** Those of feature level 4. */
-  private static CallEntry.Builder newerOptions(NewJob<?> job) {
+  private static CallEntry.Builder optionalFields(NewJob<?> job) {
     var wire = job.request;
     var options = wire.getOptions();
     var call = CallEntry.newBuilder();
@@ -228,27 +224,28 @@ final class Entries {
   }
 
   /** The value of an entry; null if it has none. */
-  static <T> T valueOf(Json json, JournalEntry entry, Type type, Edition edition) {
+  static <T> T valueOf(Journal journal, JournalEntry entry, Type type) {
+    var json = journal.json;
     var isNothing = entry.getValue().isEmpty() && entry.getKind() != EntryKind.ENTRY_KIND_CALL;
     if (isNothing || Void.class.equals(type)) {
       return null;
     }
-    return entry.getKind() == EntryKind.ENTRY_KIND_STEP
-        ? json.decode(entry.getValue(), type)
-        : RunResults.read(entry.getValue(), Types.of(type), edition, json::decode);
+    if (entry.getKind() == EntryKind.ENTRY_KIND_STEP) {
+      return json.decode(entry.getValue(), type);
+    }
+    return journal.isOld
+        ? RunResults.readVariables(entry.getValue(), Types.of(type), json::decode)
+        : RunResults.read(entry.getValue(), Types.of(type), json::decode);
   }
 
-  static RuntimeException errorOf(Json json, String name, JournalEntry entry) {
-    return errorOf(json, name, entry.getFailure(), entry.getValue(), StepFailed.Origin.ofBroker());
-  }
-
-  /** What the handler gets for a failure. */
-  static RuntimeException errorOf(
-      Json json, String name, EntryFailure failure, String value, StepFailed.Origin origin) {
+  /** What the handler gets for a failure. The cause may be null. */
+  static RuntimeException errorOf(Json json, String name, JournalEntry entry, Exception cause) {
+    var failure = entry.getFailure();
+    var value = entry.getValue();
     if (BPMN_ERROR.equals(failure.getType())) {
       Object variables = value.isEmpty() ? null : json.decode(value, Map.class);
       return new BpmnError(failure.getCode(), failure.getMessage(), variables);
     }
-    return new StepFailed(name, failure, origin);
+    return new StepFailed(name, failure, cause);
   }
 }

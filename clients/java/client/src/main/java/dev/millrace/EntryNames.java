@@ -21,6 +21,7 @@ final class EntryNames {
   static final Entries.Id UNDOING = step("millrace:undoing", 1);
   static final Entries.Id UNDONE = step("millrace:undone", 1);
 
+  private static final String RERUN = "millrace:rerun";
   private static final int LENGTH_MAX = 256;
 
   /** No handler counts so far, and the checks of all SDKs skip such entries. */
@@ -94,21 +95,9 @@ final class EntryNames {
     }
   }
 
-  static String baseOf(String name) {
-    var at = name.endsWith("]") ? name.indexOf('[') : -1;
-    return at < 0 ? name : name.substring(0, at);
-  }
-
-  /** With its brackets. Empty if the name has none. */
-  static String keyOf(String name) {
-    return name.substring(baseOf(name).length());
-  }
-
-  /**
-   * Says that the failure at this position has ended an attempt. A step would renew the attempts.
-   */
+  /** In an old journal, says that the step which failed at this position runs again. */
   static Entries.Id rerunMark(int position) {
-    return new Entries.Id(EntryKind.ENTRY_KIND_SLEEP, "millrace:rerun", position + 1);
+    return new Entries.Id(EntryKind.ENTRY_KIND_SLEEP, RERUN, position + 1);
   }
 
   static Entries.Id rerun(String name, int position) {
@@ -130,14 +119,17 @@ final class EntryNames {
     return step(fitting, NOTE_OCCURRENCE + step.occurrence());
   }
 
-  /** Holds the Java class of the failures of this type. */
+  /** In an old journal, holds the Java class of the failures of this type. */
   static Entries.Id causeNote(String type) {
     return step(suffixed(type, " (class)"), NOTE_OCCURRENCE + 1);
   }
 
   /** Whether no handler asks for this entry. */
   static boolean isOptional(Entries.Id id) {
-    return id.occurrence() >= NOTE_OCCURRENCE || UNDO.equals(id) || UNDOING.equals(id);
+    return id.occurrence() >= NOTE_OCCURRENCE
+        || UNDO.equals(id)
+        || UNDOING.equals(id)
+        || RERUN.equals(id.name());
   }
 
   private static Entries.Id step(String name, int occurrence) {

@@ -43,11 +43,6 @@ record Environment(Map<String, String> variables) {
     return List.of((host == null ? "127.0.0.1" : host) + (port == null ? "" : ":" + port));
   }
 
-  Edition edition() {
-    var year = first("MILLRACE_EDITION");
-    return year == null ? Edition.NONE : Edition.of("MILLRACE_EDITION", year);
-  }
-
   String tenantId() {
     return first(
         "MILLRACE_TENANT_ID",

@@ -15,9 +15,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * One call of a handler over a journal of the edition: what its strands wait for, and how it ends.
- * "Rules of the edition" in docs/reference/steps.md has the rules. Callers hold the lock of the
- * journal.
+ * One call of a handler over its journal: what its strands wait for, and how it ends. See "Rules"
+ * in docs/reference/steps.md. Callers hold the lock of the journal.
  */
 final class Execution {
   /** Why nothing begins any more. Running steps and writes are still awaited. */
@@ -41,6 +40,9 @@ final class Execution {
   final Outgoing outgoing;
   final Driver driver;
   final UnreadEntries unread = new UnreadEntries();
+
+  /** Null unless the journal has format 0. */
+  final OldJournal old;
 
   /** Requests whose entries have not settled. */
   final Map<Entries.Id, Request> waiting = new HashMap<>();
@@ -87,8 +89,9 @@ final class Execution {
   /** The variables of the handler may have the checkpoint of a step. */
   private boolean seesCheckpoint;
 
-  Execution(Journal journal, StepMachine.Handler handler) {
+  Execution(Journal journal, Operations.Handler handler) {
     this.journal = journal;
+    old = journal.isOld ? new OldJournal(journal, unread) : null;
     strands = new Strands(journal, handler.thread());
     outgoing = new Outgoing(journal, handler.beforePark());
     driver = new Driver(this);
@@ -141,6 +144,9 @@ final class Execution {
   /** Waits for the turn of its entry, and meanwhile runs its step if that is due. */
   JournalEntry await(Request request) throws InterruptedException {
     check(request.strand);
+    if (old != null) {
+      old.noteOperation();
+    }
     var isOpen = unread.take(request.id);
     var settled = journal.get(request.id);
     if (settled == null) {
@@ -197,7 +203,8 @@ final class Execution {
   void start(Request step) {
     isCaughtUp = true;
     running.add(step);
-    journal.job.loneStep.set(waiting.size() == 1 ? step : null);
+    // In an old journal, a checkpoint outlasts its step.
+    journal.job.loneStep.set(old == null && waiting.size() == 1 ? step : null);
     journal.job.unrecorded.add(step.id);
     step.isDue = true;
     step.strand.signal.signal();
@@ -269,7 +276,9 @@ final class Execution {
     for (var request : begun) {
       var settled = journal.get(request.id);
       var isWithdrawn = settled != null && "Lost".equals(settled.entry().getFailure().getType());
-      if (!request.strand.isLive() && !isWithdrawn) {
+      // The broker infers which waits of an old journal have lost.
+      var isInferred = old != null && request.strand.hasLostRace();
+      if (!request.strand.isLive() && !isWithdrawn && !isInferred) {
         abandoned.addAll(request.messages);
       }
     }
@@ -297,7 +306,7 @@ final class Execution {
     for (var entries = journal.entries(); seen < entries.size(); seen++) {
       var settled = entries.get(seen);
       var request = waiting.remove(Entries.Id.of(settled.entry()));
-      isAtStake |= settled.entry().getHasUndo();
+      isAtStake |= old == null && settled.entry().getHasUndo();
       if (request == null) {
         unread.add(settled.entry());
       } else {
@@ -306,7 +315,7 @@ final class Execution {
         ready.put(settled.position(), request);
       }
     }
-    if (journal.hasOtherRules || undoing == null && journal.isRunOver()) {
+    if (journal.hasOtherFormat || undoing == null && journal.isRunOver()) {
       abort(step -> !step.hasUndo);
       endWith(End.GIVEN_BACK, null);
     }
@@ -326,6 +335,9 @@ final class Execution {
     }
     ready.pollFirstEntry();
     given = Math.max(given, first.getKey() + 1);
+    if (old != null) {
+      old.pass(first.getKey());
+    }
     isCaughtUp |= isLast;
     strands.give(first.getValue().strand);
     return true;

@@ -59,8 +59,7 @@ final class Futures {
     return thrown instanceof Exception exception ? exception : new ExecutionException(thrown);
   }
 
-  /** The job is null for the future of a step. */
-  static Object resultOf(Object returned, Job job) throws Exception {
+  private static Object resultOf(Object returned, Job job) throws Exception {
     var result = returned;
     for (var depth = 0; depth < NESTED_MAX; depth++) {
       if (result instanceof CompletionStage<?> stage) {
@@ -113,7 +112,7 @@ final class Futures {
       return future.get();
     } catch (InterruptedException e) {
       // To cancel a stage does not interrupt its work, but hides when that has stopped.
-      if (returned instanceof CompletionStage && job != null && job.isWatched.get()) {
+      if (returned instanceof CompletionStage && job.isWatched.get()) {
         awaitStop(future);
       }
       cancel(returned);

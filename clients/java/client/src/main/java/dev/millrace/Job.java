@@ -125,7 +125,7 @@ public final class Job {
 
   /**
    * The number of this attempt, from 1, over all workers. It rises with each failure and each lost
-   * lease. Only Millrace counts, from feature level 3; elsewhere it is 1.
+   * lease. Only Millrace counts; elsewhere it is 1.
    */
   public int attempt() {
     return attemptOf(wire, json);
@@ -178,10 +178,7 @@ public final class Job {
     return variables(type.getType());
   }
 
-  /**
-   * The run of an enqueued, scheduled or called job. Empty for a task of a process, and below
-   * feature level 4.
-   */
+  /** The run of an enqueued, scheduled or called job. Empty for a task of a process. */
   public Optional<RunInfo> run() {
     return wire.hasRunEnqueuedAt()
         ? Optional.of(
@@ -280,7 +277,8 @@ public final class Job {
   /**
    * Saves a checkpoint: variables local to the element, which the next attempt of the job finds
    * among its own. It returns when the broker has them, after 10 s at most. For a job that a test
-   * has made, it does nothing. With strict steps, none is saved between two steps.
+   * has made, it does nothing. After its first step, sleep, wait or call, a handler can save one
+   * only inside a step that runs alone.
    *
    * @return false if they were not written. That is logged as {@code worker-progress-failed}, and
    *     does not fail the job
@@ -340,14 +338,14 @@ public final class Job {
     try {
       return new Job(this, (itemKey == null ? "" : itemKey + "/") + EntryNames.keyText(key));
     } catch (JobFailure e) {
-      throw run != null && run.hasRulesOfEdition() ? JobFailure.stopped(e) : e;
+      throw run == null ? e : JobFailure.stopped(e);
     }
   }
 
   /**
    * Guards a change of the code: false where this run had passed this place before the change, and
-   * otherwise true. Under the edition a run has one answer for each name and {@linkplain #withKey
-   * key}, and a worker that lacks a patch of the run hands it back.
+   * otherwise true. A run has one answer for each name and {@linkplain #withKey key}, and a worker
+   * that lacks a patch of the run hands it back.
    */
   public boolean patched(String name) throws InterruptedException {
     return steps().patched(name, itemKey, false);
@@ -363,7 +361,7 @@ public final class Job {
 
   /**
    * Runs code in this thread, unless an earlier run of the handler has. Returns its result as the
-   * broker has confirmed it, read from JSON. Steps need Millrace at feature level 3.
+   * broker has confirmed it, read from JSON. Steps need a Millrace broker.
    *
    * @param name finds the result in later runs; 1 to 256 characters
    * @throws StepFailed if the code throws anything but a {@link BpmnError}
@@ -383,7 +381,7 @@ public final class Job {
   /**
    * A step that is undone if its run is {@linkplain Runs#cancel cancelled} or {@linkplain
    * NewJob#failWhenExhausted fails for good}, the last one first. It needs an enqueued, scheduled
-   * or called job, and feature level 4.
+   * or called job.
    *
    * @param undo null for none
    */
@@ -484,11 +482,9 @@ public final class Job {
   /**
    * Takes the oldest message with one of these names from the mailbox of this run; see {@link
    * Runs#send}. Returns nothing after the timeout. It may repeat without a key, and takes nothing
-   * if it loses a race. It needs feature level 4.
+   * if it loses a race.
    *
    * @param timeout null for none
-   * @throws StepFailed of the type {@code Lost} if another branch goes on first, without the
-   *     edition
    */
   public Optional<ReceivedMessage> receive(List<String> names, Duration timeout)
       throws InterruptedException {
@@ -497,7 +493,7 @@ public final class Job {
 
   /**
    * Begins this run anew with this input and an empty journal. Its key, id and mailbox stay. It
-   * never returns, so write {@code return job.restart(next)}. It needs feature level 4.
+   * never returns, so write {@code return job.restart(next)}.
    */
   public <T> T restart(Object input) throws InterruptedException {
     throw steps().restart(input);
@@ -512,7 +508,7 @@ public final class Job {
    */
   public <O> JobRun<O> enqueue(String name, NewJob<O> job) throws InterruptedException {
     var steps = steps();
-    var filled = run.edition().fill(job);
+    var filled = run.hasOldJournal() ? Defaults.fillOld(job) : Defaults.fill(job);
     Step.Code<Object> code = step -> Map.of("key", Long.toString(run.enqueueOnce(filled, step)));
     var made =
         steps.step(new StepCall<>(name, itemKey, Map.class, StepOptions.DEFAULTS, code, null));
@@ -533,7 +529,7 @@ public final class Job {
   /**
    * A call that is cancelled after a time, and then fails with the type {@code TimeoutError}.
    *
-   * @param timeout null for none; any other needs feature level 4
+   * @param timeout null for none
    */
   public <O> O call(String name, NewJob<O> job, Duration timeout) throws InterruptedException {
     return steps()
@@ -542,7 +538,7 @@ public final class Job {
             name,
             itemKey,
             job.resultType,
-            () -> Entries.call(json, run.edition().fill(job), timeout));
+            () -> Entries.call(json, job, timeout, !run.hasOldJournal()));
   }
 
   /** Calls the latest version of a process, whose result is its variables. */
@@ -566,7 +562,7 @@ public final class Job {
   /**
    * Calls a job for each input, 100 at a time, and returns their outcomes in order when all have
    * ended. A job that uses up its attempts has an error. The inputs must be the same in each
-   * replay. It needs feature level 4.
+   * replay.
    */
   public <I, O> List<CallOutcome<O>> callAll(
       String name, JobDefinition<I, O> job, List<? extends I> inputs) throws InterruptedException {
@@ -608,8 +604,8 @@ public final class Job {
   /**
    * Runs branches as {@link #all} does. The first one that ends gives the result or the exception,
    * and the others are interrupted. Branches get their results in the order of the journal, so each
-   * replay has the same winner. Under the edition, the sleeps, waits and calls of the losers are
-   * withdrawn, and their steps with an undo finish; see {@link Operand}.
+   * replay has the same winner. The sleeps, waits and calls of the losers are withdrawn, and their
+   * steps with an undo finish; see {@link Operand}.
    */
   public <T> T race(List<Callable<? extends T>> branches) throws Exception {
     return steps().race(branches);
@@ -625,7 +621,7 @@ public final class Job {
     return run != null && run.isParked(attempt);
   }
 
-  private StepMachine steps() throws InterruptedException {
+  private Operations steps() throws InterruptedException {
     if (attempt == null) {
       throw JobFailure.permanent(
           "expected a step in the handler of a worker, not in an interceptor. In tests, use MemoryBroker or MillraceBroker");

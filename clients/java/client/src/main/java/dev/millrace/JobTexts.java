@@ -125,13 +125,10 @@ final class JobTexts {
       failure.setMessage(seal(failure.getMessage(), SealedTexts.MESSAGE_BYTES_MAX));
     }
     var name = entry.getName();
-    // An earlier worker would not find an alias, and run the step again. So it takes the option.
-    var isSecret = subjects.codec.sealsTexts && subjects.secrets.areIn(name);
-    if (!isSecret && !aliases.containsKey(name)) {
+    if (!subjects.secrets.areIn(name) && !aliases.containsKey(name)) {
       subjects.secrets.keys.check(false, name);
       return entry;
     }
-    CodecWarning.SEALED_NAME.logOnce();
     var value = step.getValue();
     var texts = new SealedTexts(subjects.codec, subjectOf(value));
     var envelope = texts.seal(name, SealedTexts.MESSAGE_BYTES_MAX);

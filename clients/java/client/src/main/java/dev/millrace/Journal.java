@@ -29,7 +29,7 @@ final class Journal {
   static final String CHECKPOINT_HEADER = "millrace:stepCheckpoint";
   static final String MISSING =
       "expected a broker with a journal for durable steps, but this one has none. "
-          + "Use Millrace at feature level 3 (millrace admin finalize)";
+          + "Use a Millrace broker";
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
@@ -47,11 +47,8 @@ final class Journal {
   final Held job;
   final Json json;
 
-  /** The job was enqueued, scheduled or called. */
-  final boolean isOfRun;
-
-  /** Whose rules it keeps. */
-  final Edition edition;
+  /** It has format 0; see {@link OldJournal}. */
+  final boolean isOld;
 
   /** In an earlier delivery, a step may have run that has no entry. */
   final boolean isInterrupted;
@@ -59,15 +56,14 @@ final class Journal {
   /** The job has come with the checkpoint of a step, or a step has saved one since. */
   boolean hasStepCheckpoint;
 
-  /** Another worker has written the first entry meanwhile, by other rules. */
-  boolean hasOtherRules;
+  /** Another worker has written the first entry meanwhile, in format 0. */
+  boolean hasOtherFormat;
 
-  /** The calls that were open at the latest delivery; under an edition, all such entries. */
+  /** The entries that were open at the latest delivery. An old journal lists only its calls. */
   List<Entries.Id> open = List.of();
 
   boolean isUndoing;
   boolean isWriting;
-  long parkDelayMs;
 
   private final Map<Entries.Id, Settled> settled = new HashMap<>();
   private final List<Settled> inOrder = new ArrayList<>();
@@ -77,13 +73,12 @@ final class Journal {
   /** Null without a codec. */
   private final JobTexts texts;
 
-  Journal(Session session, Held job, Json json, Edition edition) {
-    this.edition = edition;
+  Journal(Session session, Held job, Json json, boolean isOld) {
+    this.isOld = isOld;
     this.isInterrupted = job.wire.getCustomHeaders().contains("\"" + INTERRUPTED_HEADER + "\":");
     this.hasStepCheckpoint = job.wire.getCustomHeaders().contains("\"" + CHECKPOINT_HEADER + "\":");
     this.json = json;
     this.texts = json.texts();
-    this.isOfRun = Outcomes.hasStoredBackoff(job.wire);
     this.session = session;
     this.job = job;
   }
@@ -124,7 +119,7 @@ final class Journal {
       return;
     }
     var state = Delivery.stateOf(wire, session.client.json);
-    hasOtherRules |= Delivery.editionOf(wire, state, edition) != edition;
+    hasOtherFormat |= Delivery.isOld(state) != isOld;
     addAll(state.getSettledList());
     if (texts != null && wire.getCustomHeaders().contains(HEADER)) {
       texts.continueJournal();
@@ -132,7 +127,6 @@ final class Journal {
     open =
         state.getOpen().getEntriesList().stream().map(this::revealed).map(Entries.Id::of).toList();
     isUndoing = state.getUndoing();
-    parkDelayMs = state.getParkDelayMs();
     decodedToken = wire.getJobLeaseToken();
   }
 
@@ -221,8 +215,7 @@ final class Journal {
         part.clearEntries();
         size = 0;
       }
-      part.addEntries(
-          edition == Edition.NONE ? entry : entry.toBuilder().setEdition(Edition.YEAR).build());
+      part.addEntries(isOld ? entry : entry.toBuilder().setEdition(Defaults.FORMAT).build());
       size += entry.getSerializedSize();
     }
     if (request.hasMarks()) {
@@ -314,7 +307,7 @@ final class Journal {
     return null;
   }
 
-  WriteJournalResponse send(WriteJournalRequest.Builder request, ActivatedJob wire) {
+  private WriteJournalResponse send(WriteJournalRequest.Builder request, ActivatedJob wire) {
     var sent = request.hasHandBack() ? job.last(wire) : wire;
     request.setJobKey(wire.getKey()).setLeaseToken(sent.getJobLeaseToken());
     return session.client.callOnce(

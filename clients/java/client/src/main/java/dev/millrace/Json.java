@@ -102,13 +102,13 @@ final class Json {
   }
 
   /** Writes the result of a run. It is not merged with variables, so any value can get a name. */
-  String encodeRunResult(Object result, Edition edition) {
+  String encodeRunResult(Object result, boolean recordsKind) {
     if (result == null) {
-      return edition == Edition.NONE ? "" : RunResults.stored("null", edition);
+      return recordsKind ? RunResults.stored("null", true) : "";
     }
     var binaries = coding == null ? null : new Binaries();
     var text = writeAny(result, binaries, false);
-    var object = RunResults.stored(text, edition);
+    var object = RunResults.stored(text, recordsKind);
     return coding == null ? object : coding.encode(object, binaries);
   }
 

@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The limits of job types, which the cluster enforces for all workers. Only Millrace has them, from
- * feature level 2. {@link MillraceClient#limits()} returns it.
+ * The limits of job types, which the cluster enforces for all workers. Only Millrace has them.
+ * {@link MillraceClient#limits()} returns it.
  */
 public final class Limits {
   private static final Duration PERIOD_MAX = Duration.ofDays(1);

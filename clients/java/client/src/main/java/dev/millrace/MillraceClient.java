@@ -38,7 +38,6 @@ public final class MillraceClient implements AutoCloseable {
   final Connection streams;
 
   final Json json;
-  final Edition edition;
   private final String tenantId;
 
   /** The tenants of a worker that names none. */
@@ -56,7 +55,6 @@ public final class MillraceClient implements AutoCloseable {
     addresses = String.join(",", parsed.stream().map(Address::toString).toList());
     timeout = builder.timeout == null ? environment.timeout() : builder.timeout;
     tenantId = builder.tenantId == null ? environment.tenantId() : builder.tenantId;
-    edition = builder.edition == null ? environment.edition() : builder.edition;
     workerTenantIds = environment.workerTenantIds(tenantId);
     commands =
         Connection.to(parsed, authentication, builder.tls, environment, builder.interceptors);
@@ -86,7 +84,6 @@ public final class MillraceClient implements AutoCloseable {
     private Authentication authentication;
     private SslContext tls;
     private String tenantId;
-    private Edition edition;
     private Duration timeout;
     private JsonMapping mapping;
     private VariableCodec codec;
@@ -116,13 +113,12 @@ public final class MillraceClient implements AutoCloseable {
     }
 
     /**
-     * With 2027, {@link NewJob#failWhenExhausted} is true by default, and the workers and outboxes
-     * of this client have the edition. Default: {@code MILLRACE_EDITION}, else none.
+     * Does nothing.
      *
-     * @throws IllegalArgumentException for another year
+     * @throws IllegalArgumentException unless the year is 2027
      */
     public Builder edition(int year) {
-      edition = Edition.of("the edition", year);
+      Defaults.checkEdition(year);
       return this;
     }
 
@@ -360,7 +356,7 @@ public final class MillraceClient implements AutoCloseable {
    * Completes a job of a definition with what its handler could return, such as a list or a number.
    */
   public <O> void completeJob(JobDefinition<?, O> definition, long jobKey, O result) {
-    var text = Json.forCall(() -> json.encodeRunResult(result, edition));
+    var text = Json.forCall(() -> json.encodeRunResult(result, true));
     wire().completeJob(CompleteJobRequest.newBuilder().setJobKey(jobKey).setVariables(text));
   }
 
@@ -457,10 +453,10 @@ public final class MillraceClient implements AutoCloseable {
   }
 
   /**
-   * Replays the open runs of a job type against a handler, and names those that a strict worker
-   * would stop or hand back. Run it with the old code too, to check a rollback. No step runs and
-   * nothing is written, but code outside of steps does run. Each run gets 30 s. It needs feature
-   * level 4, and the permission to read.
+   * Replays the open runs of a job type against a handler, and names those that a worker would
+   * refuse or hand back, and those whose handler a worker would refuse in a new run. Run it with
+   * the old code too, to check a rollback. No step runs and nothing is written, but code outside of
+   * steps does run. Each run gets 30 s. It needs the permission to read.
    */
   public ReplayReport checkReplay(String type, JobHandler handler) throws InterruptedException {
     return DryReplays.check(this, type, handler);

@@ -124,7 +124,7 @@ public final class MillraceException extends RuntimeException {
   /**
    * Which of several causes of the code it is, such as {@code RATE_LIMITED} or {@code
    * DEFINITION_NOT_FOUND}. Later versions may add more. It is empty if the code says all, and for
-   * most refusals of Zeebe and of older brokers.
+   * most refusals of Zeebe.
    */
   public String getTypedReason() {
     return refusal().reason();

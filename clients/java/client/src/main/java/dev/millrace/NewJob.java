@@ -94,8 +94,7 @@ public final class NewJob<O> {
 
   /**
    * Whether the run ends as failed after its last attempt: its steps are undone, and its caller
-   * gets a {@link StepFailed}. Default: true under the caller's edition, else false, an incident.
-   * It needs feature level 4, as do the following options.
+   * gets a {@link StepFailed}. Default: true. With false, it stays open with an incident.
    */
   public NewJob<O> failWhenExhausted(boolean fails) {
     request.getOptionsBuilder().setFailWhenExhausted(fails);
@@ -165,19 +164,6 @@ public final class NewJob<O> {
             Stream.of(request.getId(), request.getSequence()),
             request.getTags().getValuesList().stream())
         .toArray(String[]::new);
-  }
-
-  /** Whether it has an option of feature level 4. */
-  boolean isNewer() {
-    var options = request.getOptions();
-    return request.hasAtMs()
-        || request.hasTags()
-        || request.hasIfExists()
-        || request.hasSequence()
-        || request.hasDebounceMaxMs()
-        || request.hasQueue()
-        || options.getFailWhenExhausted()
-        || options.hasKeepCompletedMs();
   }
 
   String tenantOr(String usual) {

@@ -158,7 +158,10 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
             .addAllTenantIds(session.options.tenants)
             .addAllFetchVariables(session.client.json.fetched(task.options().variables))
             .setLeaseMs(task.lease().toMillis());
-    subscribe.getAttemptsBuilder().setLostLeasesMax(task.maxLostLeases()).setEdition(Edition.YEAR);
+    subscribe
+        .getAttemptsBuilder()
+        .setLostLeasesMax(task.maxLostLeases())
+        .setEdition(Defaults.FORMAT);
     var isLimited = session.credits.isLimited(share.task);
     // A lone type has nothing to share, but a pool activates jobs in the commit of its outcomes.
     if (shares.size() > 1 || !isLimited) {

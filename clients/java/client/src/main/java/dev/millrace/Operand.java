@@ -4,8 +4,8 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 
 /**
- * A branch of {@link Job#race} that says what it is. Under the edition, a branch that waits for a
- * message must be one. Any other branch is a function whose label is its index.
+ * A branch of {@link Job#race} that says what it is. A branch that waits for a message must be one.
+ * Any other branch is a function whose label is its index.
  *
  * <pre>{@code
  * job.race(List.of(

@@ -12,7 +12,7 @@ import java.util.concurrent.Callable;
 import org.slf4j.MDC;
 
 /**
- * One call of {@link Job#all} or {@link Job#race} under the edition.
+ * One call of {@link Job#all} or {@link Job#race}.
  *
  * @param <T> the type of their results
  */
@@ -77,7 +77,9 @@ final class Operands<T> {
     try {
       for (var code : codes) {
         var index = strands.size();
-        var strand = new Strand(parent, race, formOf(code), journal.lock.newCondition());
+        var strand =
+            new Strand(
+                parent, isRecorded() ? race : null, formOf(code), journal.lock.newCondition());
         strand.start = () -> work(strand, index);
         strands.add(strand);
       }
@@ -90,6 +92,11 @@ final class Operands<T> {
       throw Futures.rethrown(thrown);
     }
     return results;
+  }
+
+  /** An old journal knows no races: the order of its entries alone decides them. */
+  private boolean isRecorded() {
+    return !journal.isOld;
   }
 
   private Strand.Form formOf(Callable<?> code) {
@@ -135,7 +142,7 @@ final class Operands<T> {
     // Any other error may be gone in the next attempt, so it must not decide the race for good.
     var mayWin = failure == null || failure instanceof StepFailed || failure instanceof BpmnError;
     var wins = race != null && (isDecided || mayWin);
-    if (wins && !isDecided) {
+    if (wins && !isDecided && isRecorded()) {
       execution.await(endOf(strand, index, failure));
     }
     results.set(race == null ? index : 0, result);

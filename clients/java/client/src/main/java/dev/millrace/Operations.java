@@ -12,13 +12,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The calls of one execution of a handler under the edition. Only the strand whose turn it is gets
- * past {@link #enter}, so it reads and writes values without the lock of the journal.
+ * The calls of one execution of a handler. Only the strand whose turn it is gets past {@link
+ * #enter}, so it reads and writes values without the lock of the journal. Each key may be null.
  */
-final class Operations implements StepMachine {
+final class Operations {
   private static final String NESTED =
       "Expected no step, sleep, wait, call or patch inside a step. Move it to the handler";
   private static final String OWN_THREAD =
@@ -34,6 +35,9 @@ final class Operations implements StepMachine {
   private final Handler handler;
   private final Execution execution;
 
+  /** Null unless the journal has format 0. */
+  private final OldJournal old;
+
   /** How often each kind and name was used. */
   private final Map<Entries.Id, Integer> counts = new HashMap<>();
 
@@ -43,6 +47,13 @@ final class Operations implements StepMachine {
   private final Map<Throwable, Entries.Id> failures = new IdentityHashMap<>();
 
   private volatile boolean hasReturned;
+
+  /**
+   * The call of the handler.
+   *
+   * @param warn adds a warning to the log of the job
+   */
+  record Handler(Thread thread, String jobId, Consumer<String> warn, Runnable beforePark) {}
 
   /** Work that holds the lock of the journal. */
   private interface Locked<T> {
@@ -54,36 +65,54 @@ final class Operations implements StepMachine {
     this.handler = handler;
     json = journal.json;
     execution = new Execution(journal, handler);
+    old = execution.old;
   }
 
-  @Override
-  public <T> T step(StepCall<T> call) throws InterruptedException {
+  <T> T step(StepCall<T> call) throws InterruptedException {
     var label = "the step '" + call.name() + "'";
     var strand = operation(label);
     var first = unique(label, EntryKind.ENTRY_KIND_STEP, call.name(), call.key());
-    var tries = new Tries<>(journal, call, handler.jobId() + ":" + first.name() + ":1");
-    var beganAfter = execution.given();
-    var entry = tryOnce(new Request(strand, first, beganAfter), tries);
-    // The journal says whether another try follows, so other attempts do not change the past.
-    while (Entries.isRetried(entry)) {
-      pause(
-          new Request(strand, next(EntryKind.ENTRY_KIND_SLEEP, first.name()), beganAfter),
-          entry,
-          tries);
-      entry = tryOnce(new Request(strand, Entries.Id.of(entry).plus(1), beganAfter), tries);
+    var name = first.name();
+    if (old != null && locked(() -> old.isUnmarkedTry(first, nextPause(name)))) {
+      throw refuse(JobFailure.refused(first.label(), OldJournal.FEWER_ATTEMPTS), true);
     }
-    if (entry.hasFailure()) {
-      var error = errorOf(call.name(), entry);
+    var tries = new Tries<>(journal, call, handler.jobId() + ":" + name + ":" + first.occurrence());
+    var beganAfter = execution.given();
+    var entry = tryOnce(strand, first, beganAfter, tries);
+    while (isRetried(entry, name, tries)) {
+      pause(new Request(strand, next(EntryKind.ENTRY_KIND_SLEEP, name), beganAfter), entry, tries);
+      entry = tryOnce(strand, next(EntryKind.ENTRY_KIND_STEP, name), beganAfter, tries);
+    }
+    var last = entry;
+    if (last.hasFailure()) {
+      var failure = last.getFailure();
+      var error =
+          errorOf(call.name(), last, old == null ? null : locked(() -> old.causeOf(failure)));
       if (tries.thrown != null) {
         error.setStackTrace(tries.thrown.getStackTrace());
       }
+      if (old != null) {
+        journal.locked(() -> old.noteFailure(error, name, last, tries.thrown));
+      }
       throw error;
     }
-    var last = entry;
     return valueOf(call.name(), last, locked(() -> StepResults.typeOf(journal, last, call.type())));
   }
 
-  private JournalEntry tryOnce(Request request, Tries<?> tries) throws InterruptedException {
+  /** The journal says whether another try follows, so other attempts do not change the past. */
+  private boolean isRetried(JournalEntry entry, String name, Tries<?> tries)
+      throws InterruptedException {
+    return old == null
+        ? Entries.isRetried(entry)
+        : locked(
+            () -> old.isRetried(entry, nextPause(name), tries.count < tries.call.options().tries));
+  }
+
+  private JournalEntry tryOnce(Strand strand, Entries.Id id, int beganAfter, Tries<?> tries)
+      throws InterruptedException {
+    var request =
+        new Request(strand, old == null ? id : locked(() -> old.latestOf(id)), beganAfter);
+    tries.count++;
     request.code = () -> tries.run(request.id);
     request.hasUndo = tries.call.undo() != null;
     if (isNew(request.id) && journal.session.options.transactions.current().isPresent()) {
@@ -100,25 +129,21 @@ final class Operations implements StepMachine {
 
   private void pause(Request sleep, JournalEntry failed, Tries<?> tries)
       throws InterruptedException {
-    var time = checked(sleep.id.label(), () -> tries.pauseAfter(failed.getOccurrence()));
+    var time = checked(sleep.id.label(), () -> tries.pauseAfter(tries.count));
     if (tries.thrown != null) {
       var text = "step '%s' failed in attempt %d, and is tried again in %d ms: %s";
       tell(
           "worker-step-retried",
           text.formatted(
-              failed.getName(),
-              failed.getOccurrence(),
-              time.toMillis(),
-              failed.getFailure().getMessage()));
+              failed.getName(), tries.count, time.toMillis(), failed.getFailure().getMessage()));
     }
     sleep.decides = false;
     sleep.parts = List.of(Entries.sleep(time));
     locked(() -> execution.await(sleep));
   }
 
-  @Override
-  public <T> T await(
-      EntryKind kind, String name, String key, Type type, Supplier<NewEntry.Builder> make)
+  /** A sleep, a wait or a call. */
+  <T> T await(EntryKind kind, String name, String key, Type type, Supplier<NewEntry.Builder> make)
       throws InterruptedException {
     var label = new Entries.Id(kind, name, 0).label();
     var strand = operation(label);
@@ -129,8 +154,7 @@ final class Operations implements StepMachine {
     return valueOf(name, open(strand, id, () -> List.of(make.get())), type);
   }
 
-  @Override
-  public Optional<ReceivedMessage> receive(List<String> names, Duration timeout)
+  Optional<ReceivedMessage> receive(List<String> names, Duration timeout)
       throws InterruptedException {
     var label = "a receive";
     var strand = operation(label);
@@ -138,15 +162,14 @@ final class Operations implements StepMachine {
     var id = next(EntryKind.ENTRY_KIND_WAIT, checked(label, () -> EntryNames.receive(sorted)));
     var entry = open(strand, id, () -> List.of(Entries.receive(sorted, timeout)));
     if (entry.hasFailure()) {
-      throw errorOf(id.name(), entry);
+      throw errorOf(id.name(), entry, null);
     }
     return Optional.of(entry.getValue())
         .filter(value -> !value.isEmpty())
         .map(value -> new ReceivedMessage(json, value));
   }
 
-  @Override
-  public <O> List<CallOutcome<O>> callAll(String name, String key, CallAll<O> call)
+  <O> List<CallOutcome<O>> callAll(String name, String key, CallAll<O> call)
       throws InterruptedException {
     var label = "the call '" + name + "'";
     var strand = operation(label);
@@ -154,7 +177,7 @@ final class Operations implements StepMachine {
     int digest = checked(label, call::digest);
     var entry = open(strand, id, () -> call.parts(digest));
     if (entry.hasFailure()) {
-      throw errorOf(name, entry);
+      throw errorOf(name, entry, null);
     }
     if (!call.fits(entry, digest)) {
       throw refuse(JobFailure.refused(label, CallAll.CHANGED), true);
@@ -173,34 +196,39 @@ final class Operations implements StepMachine {
     return outcomes;
   }
 
-  @Override
-  public RunEnded restart(Object input) throws InterruptedException {
+  /** Returns or throws what unwinds the handler. */
+  RunEnded restart(Object input) throws InterruptedException {
     var id = new Entries.Id(EntryKind.ENTRY_KIND_CALL, EntryNames.RESTART, 1);
     open(operation("a restart"), id, () -> List.of(Entries.restart(json, input)));
     return execution.unwinding();
   }
 
-  @Override
-  public boolean patched(String name, String key, boolean isDeprecated)
-      throws InterruptedException {
+  boolean patched(String name, String key, boolean isDeprecated) throws InterruptedException {
     var label = "the patch '" + name + "'";
-    enter(label);
+    var strand = enter(label);
+    var ownKey = old == null ? key : null;
     var whole =
-        checked(label, () -> EntryNames.of(EntryNames.PATCH + EntryNames.of(name, key), null));
+        checked(label, () -> EntryNames.of(EntryNames.PATCH + EntryNames.of(name, ownKey), null));
+    if (old != null) {
+      var id = next(EntryKind.ENTRY_KIND_STEP, whole);
+      if (!locked(() -> old.takesPatch(id))) {
+        return isDeprecated;
+      }
+      open(strand, id, () -> List.of(Entries.patch(isDeprecated)));
+      return true;
+    }
     var marker = new Entries.Id(EntryKind.ENTRY_KIND_STEP, whole, 1);
     return locked(
         () -> patches.computeIfAbsent(marker, id -> execution.takesPatch(id, isDeprecated)));
   }
 
-  @Override
-  public <T> List<T> all(List<Callable<? extends T>> branches) throws Exception {
+  <T> List<T> all(List<Callable<? extends T>> branches) throws Exception {
     var strand = fork("job.all");
     return checked("job.all", () -> new Operands<T>(execution, strand, branches, null).checked())
         .run();
   }
 
-  @Override
-  public <T> T race(List<Callable<? extends T>> branches) throws Exception {
+  <T> T race(List<Callable<? extends T>> branches) throws Exception {
     var strand = fork("job.race");
     // Unlike a count of all races, its place stays when the code before it changes.
     var place = "millrace:race:" + execution.given();
@@ -220,7 +248,7 @@ final class Operations implements StepMachine {
       request.messages = Entries.messagesOf(id, request.parts.get(0));
     }
     if (!request.messages.isEmpty() && strand.isUndeclared()) {
-      throw refuse(JobFailure.refused(id.label(), UNDECLARED), false);
+      refuseUnlessOld(id.label(), UNDECLARED);
     }
     var missed =
         execution.abandoned.stream()
@@ -229,7 +257,7 @@ final class Operations implements StepMachine {
     if (missed.isPresent()) {
       var problem =
           "An abandoned wait may take the message %s. Let that wait end, or lose in job.race, before its job.all fails";
-      throw refuse(JobFailure.refused(id.label(), problem.formatted(missed.get())), false);
+      refuseUnlessOld(id.label(), problem.formatted(missed.get()));
     }
     var entry = locked(() -> execution.await(request));
     if ("JournalFull".equals(entry.getFailure().getType())) {
@@ -254,8 +282,15 @@ final class Operations implements StepMachine {
   private void refuseInSingle(String label, Strand strand, boolean isMoreThanOne) {
     if (strand.form == Strand.Form.SINGLE && isMoreThanOne) {
       var problem = "Operand.single makes one step, sleep, wait or call. Use Operand.function";
+      refuseUnlessOld(label, problem);
+    }
+  }
+
+  private void refuseUnlessOld(String label, String problem) {
+    if (old == null) {
       throw refuse(JobFailure.refused(label, problem), false);
     }
+    journal.locked(() -> old.tolerate(label, problem));
   }
 
   /** Returns the strand of this thread, if that may go on. */
@@ -281,12 +316,18 @@ final class Operations implements StepMachine {
     return base.plus(counts.merge(base, 1, Integer::sum));
   }
 
+  /** The sleep that would follow a failed try of this step. */
+  private Entries.Id nextPause(String step) {
+    var base = new Entries.Id(EntryKind.ENTRY_KIND_SLEEP, step, 0);
+    return base.plus(counts.getOrDefault(base, 0) + 1);
+  }
+
   private Entries.Id unique(String label, EntryKind kind, String name, String key) {
     var id = next(kind, checked(label, () -> EntryNames.of(name, key)));
     if (id.occurrence() > 1) {
       var problem =
           "The run has used this name before. Give each use its own name, or use job.withKey(id)";
-      throw refuse(JobFailure.refused(id.label(), problem), false);
+      refuseUnlessOld(id.label(), problem);
     }
     return id;
   }
@@ -297,13 +338,13 @@ final class Operations implements StepMachine {
 
   private <T> T valueOf(String name, JournalEntry entry, Type type) {
     if (entry.hasFailure()) {
-      throw errorOf(name, entry);
+      throw errorOf(name, entry, null);
     }
-    return read(name, () -> Entries.<T>valueOf(json, entry, type, journal.session.options.edition));
+    return read(name, () -> Entries.<T>valueOf(journal, entry, type));
   }
 
-  private RuntimeException errorOf(String name, JournalEntry entry) {
-    var error = read(name, () -> Entries.errorOf(json, name, entry));
+  private RuntimeException errorOf(String name, JournalEntry entry, Exception cause) {
+    var error = read(name, () -> Entries.errorOf(json, name, entry, cause));
     failures.put(error, Entries.Id.of(entry));
     return error;
   }
@@ -356,17 +397,20 @@ final class Operations implements StepMachine {
     handler.warn().accept(message + " code=" + code);
   }
 
-  /** One of a running step is that step's own position. */
-  @Override
-  public Optional<Boolean> answerCheckpoint(Object variables) {
+  /** Whether a checkpoint is to be saved. One of a running step is that step's own position. */
+  boolean admitsCheckpoint() {
     journal.lock.lock();
     try {
       if (journal.job.loneStep.get() != null) {
         journal.hasStepCheckpoint = true;
-        return Optional.empty();
+        return true;
       }
-      if (counts.isEmpty()) {
-        return Optional.empty();
+      if (counts.isEmpty() || old != null && !execution.running.isEmpty()) {
+        return true;
+      }
+      if (old != null && execution.undoing == null) {
+        execution.endWith(End.UNFIT, JobFailure.refused("a checkpoint", OldJournal.CHECKPOINT));
+        return false;
       }
     } finally {
       journal.lock.unlock();
@@ -377,29 +421,29 @@ final class Operations implements StepMachine {
       tell(
           CHECKPOINT_CODE,
           "checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step. "
-              + "Under the edition, that step must run alone: use child jobs for parallel work");
+              + "That step must run alone: use child jobs for parallel work");
     }
-    return Optional.of(false);
+    return false;
   }
 
-  @Override
-  public void finish(Throwable thrown) throws Exception {
+  /** The handler has thrown this, or returned if it is null. Throws any other outcome. */
+  void finish(Throwable thrown) throws Exception {
     hasReturned = thrown == null;
     new Conclusion(execution, failures).finish(thrown);
   }
 
-  @Override
-  public void stop() {
+  /** Interrupts the steps, and drops their results. */
+  void stop() {
     journal.locked(execution::stop);
   }
 
-  @Override
-  public boolean isCaughtUp() {
+  /** Whether the handler has got to what no earlier call of it has done. */
+  boolean isCaughtUp() {
     return execution.isCaughtUp;
   }
 
-  @Override
-  public boolean isPaused() {
+  /** Whether the worker unwinds the present thread, and a later call may go on from the journal. */
+  boolean isPaused() {
     journal.lock.lock();
     try {
       var strand = execution.strands.current();
@@ -409,18 +453,17 @@ final class Operations implements StepMachine {
     }
   }
 
-  @Override
-  public boolean isGivenBack() {
+  boolean isGivenBack() {
     return execution.end == End.GIVEN_BACK;
   }
 
-  @Override
-  public Exception refusal() {
-    return execution.refusal;
+  /** Why the worker has refused this run, or would refuse a new one. Null if neither. */
+  Exception problem() {
+    return execution.refusal == null && old != null ? old.refusalOfNewRun() : execution.refusal;
   }
 
-  @Override
-  public boolean isCodeAtFault(Throwable failure) {
+  /** Whether a last failure says nothing against the run, which must then not end or be undone. */
+  boolean isCodeAtFault(Throwable failure) {
     return execution.isAtStake && (hasReturned || !JobFailure.isPermanent(failure));
   }
 }

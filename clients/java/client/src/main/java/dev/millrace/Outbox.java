@@ -61,7 +61,7 @@ public final class Outbox {
         "job",
         job.request.getType(),
         job.input,
-        OutboxOptions.of(client.edition.fill(job), job.tenantOr(client.tenant(null))));
+        OutboxOptions.of(Defaults.fill(job), job.tenantOr(client.tenant(null))));
   }
 
   /**
@@ -74,7 +74,7 @@ public final class Outbox {
         "instance",
         instance.processId,
         instance.variables,
-        OutboxOptions.of(instance, client.tenant(instance.tenantId), client.edition));
+        OutboxOptions.of(instance, client.tenant(instance.tenantId)));
   }
 
   /** Publishes a message. Its time to live is at least 10 minutes, and by default 24 hours. */

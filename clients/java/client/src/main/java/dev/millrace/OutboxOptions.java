@@ -60,13 +60,13 @@ final class OutboxOptions {
         .json();
   }
 
-  static String of(NewInstance instance, String tenantId, Edition edition) {
+  static String of(NewInstance instance, String tenantId) {
     expect(
         instance.processDefinitionKey == 0
             && instance.tags.isEmpty()
             && instance.requestId.isEmpty(),
         "an instance by its process id, without tags and requestId, which the relay sets");
-    if (edition != Edition.NONE && instance.businessId != null) {
+    if (instance.businessId != null) {
       checkLength("a businessId", instance.businessId, ID_LENGTH_MAX);
     }
     return new OutboxOptions(tenantId)
@@ -83,7 +83,7 @@ final class OutboxOptions {
         .json();
   }
 
-  /** See {@link Edition#fill(NewJob)}. */
+  /** See {@link Defaults#fill(NewJob)}. */
   private static boolean isLatestWinning(EnqueueJobRequest.Builder job) {
     return job.getIfExists() == IfExists.IF_EXISTS_AFTER
         && job.hasDebounceMaxMs()
@@ -97,11 +97,8 @@ final class OutboxOptions {
         "a job without a debounce, because the broker does not keep its id");
     expect(!options.hasAttempts() || options.getAttempts() >= 1, "at least 1 attempt");
     expect(options.getBackoffFromMs() <= options.getBackoffToMs(), "a backoff that rises");
-    // Without it, the transaction commits and the row fails, as released.
-    if (options.hasEdition()) {
-      checkLength("a job type", job.getType(), JOB_TYPE_LENGTH_MAX);
-      checkLength("an id", job.getId(), ID_LENGTH_MAX);
-    }
+    checkLength("a job type", job.getType(), JOB_TYPE_LENGTH_MAX);
+    checkLength("an id", job.getId(), ID_LENGTH_MAX);
     if (job.hasQueue()) {
       checkName("queue", job.getQueue(), QUEUE_LENGTH_MAX);
     }

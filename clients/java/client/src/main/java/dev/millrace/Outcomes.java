@@ -53,14 +53,15 @@ final class Outcomes {
     return outcome.setJobKey(job.getKey()).build();
   }
 
-  static Verdict completed(Json json, ActivatedJob job, Object result, Edition edition) {
+  static Verdict completed(Json json, ActivatedJob job, Object result) {
     var isRun = "job".equals(job.getElementId()) && job.getBpmnProcessId().startsWith("job.");
-    // The caller of a run without the edition may have a released SDK, which knows no record.
-    var ofResult = job.hasRunEdition() && job.getRunEdition() == 0 ? Edition.NONE : edition;
+    // The caller of a run of format 0 expects no record of the result's kind.
+    var recordsKind = !job.hasRunEdition() || job.getRunEdition() != 0;
     try {
       var complete =
           CompleteOutcome.newBuilder()
-              .setVariables(isRun ? json.encodeRunResult(result, ofResult) : json.encode(result));
+              .setVariables(
+                  isRun ? json.encodeRunResult(result, recordsKind) : json.encode(result));
       return new Verdict(Outcome.newBuilder().setComplete(complete), null);
     } catch (IllegalArgumentException e) {
       return permanent(e);

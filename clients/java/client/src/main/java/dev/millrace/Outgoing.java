@@ -13,10 +13,6 @@ final class Outgoing {
   private static final long POLL_MIN_MS = 10;
   private static final long POLL_MAX_MS = 1_000;
 
-  private static final String NO_EDITION =
-      "expected a broker at feature level 5 for durable steps under the edition. Upgrade the "
-          + "brokers and finalize (millrace admin finalize), or leave the edition out until then";
-
   final List<NewEntry> entries = new ArrayList<>();
   final StepMarks.Builder marks = StepMarks.newBuilder();
 
@@ -45,11 +41,6 @@ final class Outgoing {
     return marks.getStartedCount() + marks.getFailedCount() > 0;
   }
 
-  /** Whether the broker is known to take the entries of the edition. A level never falls. */
-  boolean isEditionConfirmed() {
-    return journal.size() + journal.open.size() > 0 || journal.session.keepsEdition;
-  }
-
   /**
    * Sends all with this request, and takes in the answer. Returns null if the job is lost.
    *
@@ -66,11 +57,6 @@ final class Outgoing {
     var answer = send(request);
     if (answer == null) {
       return null;
-    }
-    if (answer.hasEdition()) {
-      journal.session.keepsEdition = true;
-    } else if (!answer.getParked()) {
-      throw JobFailure.stopped(NO_EDITION);
     }
     journal.addAll(answer.getSettledList());
     var dueMs = answer.hasNextDueInMs() ? answer.getNextDueInMs() : POLL_MAX_MS;

@@ -25,9 +25,8 @@ final class Output {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final String NO_OUTPUT =
-      "expected a Millrace broker at feature level 5 for emit. Upgrade the brokers, and run "
-          + "'millrace admin finalize'";
-  private static final ThreadLocal<Try> CURRENT = new ThreadLocal<>();
+      "expected a Millrace broker for emit, but this one keeps no output";
+  private static final ScopedValue<Try> CURRENT = ScopedValue.newInstance();
 
   /** One try of a step. All its tries have the same id. */
   private static final class Try {
@@ -69,16 +68,11 @@ final class Output {
 
   /** Runs the code of a step, so that what this thread emits meanwhile belongs to that. */
   static <T> T asTry(String id, Callable<T> code) throws Exception {
-    CURRENT.set(new Try(id));
-    try {
-      return code.call();
-    } finally {
-      CURRENT.remove();
-    }
+    return ScopedValue.where(CURRENT, new Try(id)).call(code::call);
   }
 
   static boolean isInStep() {
-    return CURRENT.get() != null;
+    return CURRENT.isBound();
   }
 
   /** Throws for what the broker would refuse. */
@@ -137,7 +131,7 @@ final class Output {
       highest++;
       ofAttempt = highest;
     }
-    var current = CURRENT.get();
+    var current = isInStep() ? CURRENT.get() : null;
     if (current != null && current.repetition < 0) {
       current.repetition = Math.max(ofAttempt, ofStep.getOrDefault(current.id, -1) + 1);
       ofStep.put(current.id, current.repetition);

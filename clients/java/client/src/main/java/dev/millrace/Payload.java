@@ -59,8 +59,8 @@ public final class Payload {
       return (T) given;
     }
     if (isVariables) {
-      return RunResults.read(
-          text, type, Edition.NONE, (plain, as) -> json.readAnswer(plain, as, "", true));
+      return RunResults.readVariables(
+          text, type, (plain, as) -> json.readAnswer(plain, as, "", true));
     }
     return text.isEmpty() ? null : json.readAnswer(text, type, "", false);
   }

@@ -12,7 +12,7 @@ record Refusal(String reason, Duration retryAfter) {
   private static final Refusal NONE = new Refusal("", Duration.ZERO);
   private static final String MESSAGE_TOO_LARGE = "MESSAGE_TOO_LARGE";
 
-  // The texts of Zeebe, of older brokers and of gRPC, which have no typed reason.
+  // The texts of Zeebe and of gRPC, which have no typed reason.
   private static final Pattern TOO_LARGE =
       Pattern.compile(
           "larger than max|exceeds maximum|message (size|length)|refused for its size",

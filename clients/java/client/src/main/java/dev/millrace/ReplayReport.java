@@ -10,7 +10,7 @@ import java.util.List;
  */
 public record ReplayReport(int checked, List<Departure> departures) {
   /**
-   * A run that would stop.
+   * A run that would stop, or that shows why a new run would.
    *
    * @param key its key
    * @param id its id; empty if it has none

@@ -31,14 +31,7 @@ final class Run {
     private volatile Object finishedWith = UNFINISHED;
 
     /** Null until the handler makes a step. */
-    private volatile StepMachine steps;
-
-    /** Null under the edition. */
-    private final LegacyRules legacy;
-
-    private Attempt(Edition rules) {
-      legacy = rules == Edition.NONE ? new LegacyRules() : null;
-    }
+    private volatile Operations steps;
   }
 
   private static final Object UNFINISHED = new Object();
@@ -121,7 +114,7 @@ final class Run {
   /** Returns null if the handler was told to stop, because it then decides nothing. */
   private Verdict verdict() {
     DefinitionCheck.warn(session, task, job.wire);
-    delivery = Delivery.of(job.wire, session);
+    delivery = Delivery.of(job.wire, session.client.json);
     Job delivered;
     try {
       var variables = job.wire.getVariables();
@@ -155,7 +148,7 @@ final class Run {
   private Verdict returned(Object result) {
     return isHandedOver()
         ? Outcomes.later(handedOverFor)
-        : Outcomes.completed(json, job.wire, result, session.options.edition);
+        : Outcomes.completed(json, job.wire, result);
   }
 
   /** It counts for the present attempt. Interceptors have none. */
@@ -209,10 +202,7 @@ final class Run {
   private Object handle(Attempt attempt, Job fresh) throws Exception {
     Object result;
     try {
-      result =
-          attempt.legacy == null
-              ? task.handler().handle(fresh)
-              : attempt.legacy.call(task.handler(), fresh);
+      result = task.handler().handle(fresh);
     } catch (Exception | Error e) { // NOPMD - It is thrown again.
       finishSteps(attempt, fresh, e);
       throw e;
@@ -222,9 +212,8 @@ final class Run {
   }
 
   private void finishSteps(Attempt attempt, Job fresh, Throwable thrown) throws Exception {
-    // A handler must account for a journal of the edition, even if it has no steps any more.
-    var mustAccount = attempt.legacy == null && isReplay();
-    if (attempt.steps != null || session.options.isDry || delivery.isUndoing() || mustAccount) {
+    // A handler must account for its journal, even if it has no steps any more.
+    if (attempt.steps != null || session.options.isDry || delivery.isUndoing() || isReplay()) {
       steps(attempt, fresh).finish(thrown);
     }
   }
@@ -233,7 +222,7 @@ final class Run {
   Optional<String> check() {
     var verdict = verdictSafely();
     var problem =
-        latest == null ? verdict.failure() : latest.steps == null ? null : latest.steps.refusal();
+        latest == null ? verdict.failure() : latest.steps == null ? null : latest.steps.problem();
     return Optional.ofNullable(problem).map(JobFailure::textOf);
   }
 
@@ -244,7 +233,7 @@ final class Run {
   }
 
   /** The steps of an attempt, which begin with the first one. */
-  StepMachine steps(Attempt attempt, Job caller) throws InterruptedException {
+  Operations steps(Attempt attempt, Job caller) throws InterruptedException {
     if (attempt.steps != null) {
       return attempt.steps;
     }
@@ -258,21 +247,16 @@ final class Run {
         throw stopped(null);
       }
       if (journal == null) {
-        journal = new Journal(session, job, json, delivery.edition());
+        journal = new Journal(session, job, json, delivery.isOld());
       }
       if (attempt.steps == null) {
         var handler =
-            new StepMachine.Handler(
+            new Operations.Handler(
                 attempt.thread,
                 id,
-                caller.wireVariables(),
                 text -> sendLine(attempt, LogLevel.LOG_LEVEL_WARN, text),
-                text -> sendLine(attempt, LogLevel.LOG_LEVEL_INFO, text),
                 this::flushReports);
-        attempt.steps =
-            attempt.legacy == null
-                ? new Operations(journal, handler)
-                : attempt.legacy.machine(journal, handler);
+        attempt.steps = new Operations(journal, handler);
       }
       return attempt.steps;
     } finally {
@@ -319,13 +303,8 @@ final class Run {
     return delivery != null && delivery.hasEntries();
   }
 
-  boolean hasRulesOfEdition() {
-    return delivery.edition() != Edition.NONE;
-  }
-
-  /** That of the worker, which its journal may lack. */
-  Edition edition() {
-    return session.options.edition;
+  boolean hasOldJournal() {
+    return delivery.isOld();
   }
 
   long enqueueOnce(NewJob<?> child, Step step) {
@@ -357,7 +336,7 @@ final class Run {
         throw stopped(null);
       }
       stopSteps(latest);
-      latest = new Attempt(delivery.edition());
+      latest = new Attempt();
       handedOverFor = Duration.ZERO;
       return latest;
     } finally {
@@ -606,11 +585,8 @@ final class Run {
   /** Saves a checkpoint, unless a later attempt has begun. */
   boolean progress(Attempt attempt, Object variables) {
     var steps = attempt == null || !attempt.isRunning ? null : attempt.steps;
-    var answer = steps == null ? Optional.<Boolean>empty() : steps.answerCheckpoint(variables);
-    return answer.orElseGet(
-        () ->
-            session.options.isDry
-                || checkpoints.write(
-                    json, variables, () -> attempt == null || attempt.equals(latest)));
+    return (steps == null || steps.admitsCheckpoint())
+        && (session.options.isDry
+            || checkpoints.write(json, variables, () -> attempt == null || attempt.equals(latest)));
   }
 }

@@ -18,22 +18,33 @@ final class RunResults {
 
   private RunResults() {}
 
-  /** The object for the JSON text of any result. */
-  static String stored(String result, Edition edition) {
+  /**
+   * The object for the JSON text of any result. Only a run of format 0 does not record its kind.
+   */
+  static String stored(String result, boolean recordsKind) {
     if (result.startsWith("{")) {
       return result;
     }
-    if (edition == Edition.NONE) {
+    if (!recordsKind) {
       return JsonMembers.text(Map.of(VALUE, result));
     }
     var kind = "null".equals(result) ? NOTHING : ONE_VALUE + ",\"" + VALUE + "\":" + result;
     return "{\"" + KIND + "\":" + kind + "}";
   }
 
-  /** Undoes that with {@code reader}. Without the edition or the record, the type decides. */
+  /** Undoes that with {@code reader}. Without the record, the type decides. */
+  static <T> T read(String stored, Type type, BiFunction<String, Type, Object> reader) {
+    return read(stored, type, reader, true);
+  }
+
+  /** For variables that may be a result. They stay an object unless the type is a single value. */
+  static <T> T readVariables(String stored, Type type, BiFunction<String, Type, Object> reader) {
+    return read(stored, type, reader, false);
+  }
+
   @SuppressWarnings("unchecked")
-  static <T> T read(
-      String stored, Type type, Edition edition, BiFunction<String, Type, Object> reader) {
+  private static <T> T read(
+      String stored, Type type, BiFunction<String, Type, Object> reader, boolean followsKind) {
     if (!Types.isValue(type) && !stored.contains(KIND)) {
       return (T) reader.apply(stored, type);
     }
@@ -45,7 +56,7 @@ final class RunResults {
       members.remove(KIND);
       text = JsonMembers.text(members);
     }
-    if (Types.isValue(type) || isRecorded && edition != Edition.NONE) {
+    if (Types.isValue(type) || isRecorded && followsKind) {
       if (members.isEmpty()) {
         return null;
       }

@@ -5,7 +5,7 @@ import dev.millrace.contract.v1.RetryRunRequest;
 import dev.millrace.contract.v1.RunRef;
 import dev.millrace.contract.v1.SendToRunRequest;
 
-/** Sends messages to runs, and cancels and retries them. It needs Millrace at feature level 4. */
+/** Sends messages to runs, and cancels and retries them. It needs a Millrace broker. */
 public final class Runs {
   private final MillraceClient client;
 
@@ -15,8 +15,8 @@ public final class Runs {
 
   /**
    * Adds a message to the mailbox of a run, where it stays until {@link Job#receive} takes it.
-   * Retries of the call add no second one. Under the edition, a run that has ended as failed takes
-   * the message for its retry.
+   * Retries of the call add no second one. A run that has ended as failed takes the message for its
+   * retry.
    *
    * @param data what Jackson writes as an object, or null
    * @return the key of the run
@@ -66,13 +66,10 @@ public final class Runs {
   }
 
   private SendToRunRequest.Builder message(RunAddress run, String name, Object data) {
-    var request =
-        SendToRunRequest.newBuilder()
-            .setRef(refOf(run))
-            .setData(client.write(data, name, run.wire.getId()));
-    return client.edition == Edition.NONE
-        ? request.setName(name)
-        : request.setNameUnderEdition(name);
+    return SendToRunRequest.newBuilder()
+        .setRef(refOf(run))
+        .setData(client.write(data, name, run.wire.getId()))
+        .setNameUnderEdition(name);
   }
 
   private RunRef refOf(RunAddress run) {

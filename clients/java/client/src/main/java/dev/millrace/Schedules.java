@@ -32,22 +32,12 @@ public final class Schedules {
     request.setSettings(
         schedule.settings.clone().setVariables(client.write(schedule.variables, schedule.id)));
     if (!schedule.settings.getJobType().isEmpty()) {
-      var options = client.edition.fill(schedule.settings.getJobOptions());
-      request.getSettingsBuilder().setJobOptions(options);
-      if (client.edition != Edition.NONE) {
-        request.getSettingsBuilder().setWaitWhenSuspended(true);
-      }
+      request
+          .getSettingsBuilder()
+          .setJobOptions(Defaults.fill(schedule.settings.getJobOptions()))
+          .setWaitWhenSuspended(true);
     }
-    var answer = client.wire().setSchedule(request);
-    if (request.getSettings().getWaitWhenSuspended()
-        && !answer.getSchedule().getSettings().getWaitWhenSuspended()) {
-      throw new MillraceException(
-          ErrorCode.UNIMPLEMENTED,
-          "SetSchedule",
-          "expected a gateway that knows the edition, but it has set the schedule without that. Pause it, and upgrade",
-          null);
-    }
-    return answer.getChanged();
+    return client.wire().setSchedule(request).getChanged();
   }
 
   /** Returns a schedule with its next time and its last run. */

@@ -79,9 +79,6 @@ final class Session {
 
   private boolean isTurnAwaited;
 
-  /** The broker is known to keep journals of the edition. */
-  volatile boolean keepsEdition;
-
   private volatile long noJournalUntil = System.nanoTime();
 
   Session(

@@ -59,7 +59,7 @@ final class Slots {
   }
 
   /** It needs no lock. */
-  boolean hasFree(int task) {
+  private boolean hasFree(int task) {
     return running.get() < session.options.max
         && runningOfTask.get(task) < session.credits.maxOf(task);
   }

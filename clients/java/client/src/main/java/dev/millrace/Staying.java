@@ -40,7 +40,7 @@ final class Staying {
     }
   }
 
-  static long limitMs(Session session, Held job) {
+  private static long limitMs(Session session, Held job) {
     var options = session.tasks.get(job.task).options();
     var isShorter = options.timeout != null && options.timeout.compareTo(options.maxLifetime) < 0;
     return (isShorter ? options.timeout : options.maxLifetime).toMillis();

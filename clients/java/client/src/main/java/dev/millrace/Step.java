@@ -1,7 +1,5 @@
 package dev.millrace;
 
-import java.io.Serializable;
-
 /**
  * What the code of a durable step gets. Its thread is interrupted when it has to stop.
  *
@@ -20,24 +18,22 @@ public record Step(String id) {
   }
 
   /**
-   * The code of a step without a result. In a journal without the edition, a future that a lambda
-   * or method reference ends with is awaited. Under the edition, call {@code join()} on it. It is
-   * {@code Serializable} only so that the worker can find its code.
+   * The code of a step without a result. It must wait for its own work: call {@code join()} on a
+   * future.
    */
   @FunctionalInterface
-  public interface Action extends Serializable {
+  public interface Action {
     /** Does the work. */
     void run(Step step) throws Exception;
   }
 
   /**
-   * Takes back a finished step. It runs at least once, and a future at its end is awaited as for an
-   * {@link Action}.
+   * Takes back a finished step. It runs at least once, and must wait for its own work.
    *
    * @param <T> the type of the step's result
    */
   @FunctionalInterface
-  public interface Undo<T> extends Serializable {
+  public interface Undo<T> {
     /** Does the work. It has an idempotency key of its own. What it throws fails the attempt. */
     void run(Step step, T result) throws Exception;
   }

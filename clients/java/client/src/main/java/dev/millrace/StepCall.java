@@ -10,20 +10,6 @@ import java.lang.reflect.Type;
  */
 record StepCall<T>(
     String name, String key, Type type, StepOptions options, Step.Code<T> code, Step.Undo<T> undo) {
-  /** Code without a result, as a step or as an undo. */
-  record OfAction(Step.Action action) implements Step.Code<Void>, Step.Undo<Void> {
-    @Override
-    public Void run(Step step) throws Exception {
-      action.run(step);
-      return null;
-    }
-
-    @Override
-    public void run(Step step, Void nothing) throws Exception {
-      action.run(step);
-    }
-  }
-
   static StepCall<Void> ofAction(
       String name, String key, StepOptions options, Step.Action action, Step.Action undo) {
     return new StepCall<>(
@@ -31,7 +17,10 @@ record StepCall<T>(
         key,
         Void.class,
         options,
-        new OfAction(action),
-        undo == null ? null : new OfAction(undo));
+        step -> {
+          action.run(step);
+          return null;
+        },
+        undo == null ? null : (step, _) -> undo.run(step));
   }
 }

@@ -34,10 +34,7 @@ public final class StepOptions {
     this.timeout = timeout;
   }
 
-  /**
-   * Those of a step without options: under the edition the attempts and the backoff of its job, and
-   * else one try. It has no timeout.
-   */
+  /** Those of a step without options: the attempts and the backoff of its job, and no timeout. */
   public static StepOptions defaults() {
     return DEFAULTS;
   }

@@ -22,9 +22,7 @@ final class StepTimeout {
 
   private StepTimeout() {}
 
-  /** {@code onEnd} runs before the code is interrupted. */
-  static Object call(Executor threads, Duration timeout, Callable<?> code, Runnable onEnd)
-      throws Exception {
+  static Object call(Executor threads, Duration timeout, Callable<?> code) throws Exception {
     var context = MDC.getCopyOfContextMap();
     var task = new FutureTask<Object>(() -> Threads.withLogContext(context, code));
     threads.execute(task);
@@ -36,7 +34,6 @@ final class StepTimeout {
     } catch (ExecutionException e) {
       throw Futures.rethrown(e.getCause()); // NOPMD - It only carries its cause.
     } finally {
-      onEnd.run();
       task.cancel(true);
     }
   }

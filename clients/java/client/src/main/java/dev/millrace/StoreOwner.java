@@ -53,7 +53,7 @@ record StoreOwner(Cluster cluster, String tenantId) {
       this.connection = connection;
     }
 
-    /** Empty with Zeebe, with an earlier release, and without an answer. */
+    /** Empty with Zeebe, and without an answer. */
     private String identity() {
       lock.lock();
       try {

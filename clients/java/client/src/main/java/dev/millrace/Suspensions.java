@@ -5,7 +5,7 @@ import dev.millrace.api.MillraceApi;
 /**
  * Suspends and resumes process instances, processes and job types. Timers, messages, signals and
  * the outcomes of running jobs are kept until the resume. Those who see a suspension see its
- * reason, of at most 1,000 characters. Only Millrace can suspend, from feature level 2. {@link
+ * reason, of at most 1,000 characters. Only Millrace can suspend. {@link
  * MillraceClient#suspensions()} returns it.
  */
 public final class Suspensions {

@@ -20,7 +20,7 @@ record Task(
   private static final Metadata.Key<String> LOST_LEASES_MAX =
       Metadata.Key.of("millrace-lost-leases-max", Metadata.ASCII_STRING_MARSHALLER);
 
-  private static final Metadata.Key<String> JOURNAL_EDITION =
+  private static final Metadata.Key<String> JOURNAL_FORMAT =
       Metadata.Key.of("millrace-journal-edition", Metadata.ASCII_STRING_MARSHALLER);
 
   /** Wraps a handler in the interceptors. */
@@ -34,11 +34,11 @@ record Task(
     return chain;
   }
 
-  /** Asks for lease tokens and journals of the edition in a poll or a push stream. */
+  /** Asks for lease tokens and journals in a poll or a push stream. */
   ClientInterceptor attemptRules() {
     var headers = new Metadata();
     headers.put(LOST_LEASES_MAX, Integer.toString(maxLostLeases));
-    headers.put(JOURNAL_EDITION, Integer.toString(Edition.YEAR));
+    headers.put(JOURNAL_FORMAT, Integer.toString(Defaults.FORMAT));
     return MetadataUtils.newAttachHeadersInterceptor(headers);
   }
 }

@@ -14,9 +14,6 @@ final class Threads implements Executor {
   /** The wait after the system had no thread to give, in ms. */
   private static final long NO_THREAD_WAIT_MS = 100;
 
-  /** Set while the present thread may create one for the worker. */
-  static final ThreadLocal<Boolean> IS_STARTING = new ThreadLocal<>();
-
   private final ExecutorService pool;
   private final ScheduledExecutorService timer;
 
@@ -31,15 +28,12 @@ final class Threads implements Executor {
    */
   @Override
   public void execute(Runnable task) {
-    IS_STARTING.set(true);
     try {
       pool.execute(task);
     } catch (OutOfMemoryError | RejectedExecutionException e) {
       if (!pool.isShutdown()) {
         timer.schedule(() -> execute(task), NO_THREAD_WAIT_MS, TimeUnit.MILLISECONDS);
       }
-    } finally {
-      IS_STARTING.remove();
     }
   }
 

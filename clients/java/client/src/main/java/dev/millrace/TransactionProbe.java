@@ -1,7 +1,6 @@
 package dev.millrace;
 
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Tells a worker about the transactions of the application. One that is open around a step can be
@@ -9,9 +8,6 @@ import java.util.concurrent.CompletableFuture;
  */
 @FunctionalInterface
 public interface TransactionProbe {
-  /**
-   * Nothing unless this thread is in a transaction that may write. The future completes at its end:
-   * true for a commit.
-   */
-  Optional<CompletableFuture<Boolean>> current();
+  /** Any value if this thread is in a transaction that may write, and otherwise nothing. */
+  Optional<?> current();
 }

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * Runs the code of one step under the edition, without the lock of the journal.
+ * Runs the code of one step, without the lock of the journal.
  *
  * @param <T> the type of its result
  */
@@ -25,6 +25,9 @@ final class Tries<T> {
       Pattern.compile("\"millrace:backoff\":\"(\\d{1,18})-(\\d{1,18})\"");
 
   final StepCall<T> call;
+
+  /** The number of the latest try, from 1. */
+  int count;
 
   /** What the latest try has thrown in this execution, or null. */
   Throwable thrown;
@@ -41,7 +44,7 @@ final class Tries<T> {
   private int attempts() {
     var wire = journal.job.wire;
     var ofJob = wire.hasRunEnqueuedAt() ? wire.getRunAttempts() : wire.getRetries();
-    return call.options().hasOwnTries ? call.options().tries : ofJob;
+    return call.options().hasOwnTries || journal.isOld ? call.options().tries : ofJob;
   }
 
   /** A step that has the attempts of its job also has its backoff, unless it names one. */
@@ -81,7 +84,7 @@ final class Tries<T> {
     }
     var durationMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganAt);
     var entries = new ArrayList<NewEntry>();
-    var step = thrown == null ? success(id, value, entries) : failure(id);
+    var step = thrown == null ? success(id, value, entries) : failure();
     entries.add(id.named(NewEntry.newBuilder().setStep(step.setDurationMs(durationMs))));
     return entries;
   }
@@ -98,11 +101,11 @@ final class Tries<T> {
     return call.undo() == null ? step : step.setHasUndo(true);
   }
 
-  private StepEntry.Builder failure(Entries.Id id) {
+  private StepEntry.Builder failure() {
     if (JobFailure.lacksCodec(thrown)) {
       throw JobFailure.stopped(thrown);
     }
-    return Entries.failure(journal.json, thrown, id.occurrence() >= attempts());
+    return Entries.failure(journal.json, thrown, count >= attempts());
   }
 
   /** Returns what the undo has thrown, or null. */
@@ -111,7 +114,7 @@ final class Tries<T> {
       return JobFailure.stopped(IN_TRANSACTION);
     }
     try {
-      T result = Entries.valueOf(journal.json, entry, type, Edition.NONE);
+      T result = Entries.valueOf(journal, entry, type);
       limited(
           () -> {
             call.undo().run(new Step(idempotencyKey + ":undo"), result);
@@ -127,8 +130,6 @@ final class Tries<T> {
 
   private Object limited(Callable<?> code) throws Exception {
     var timeout = call.options().timeout;
-    return timeout == null
-        ? code.call()
-        : StepTimeout.call(journal.session.threads, timeout, code, () -> {});
+    return timeout == null ? code.call() : StepTimeout.call(journal.session.threads, timeout, code);
   }
 }

@@ -36,7 +36,11 @@ final class UnreadEntries {
     return unread.contains(id);
   }
 
-  /** The handler asks for an entry. Returns whether that was unread. */
+  boolean isAsked(Entries.Id id) {
+    return asked.contains(id);
+  }
+
+  /** The handler asks for an entry, or need not. Returns whether that was unread. */
   boolean take(Entries.Id id) {
     asked.add(id);
     return unread.remove(id);

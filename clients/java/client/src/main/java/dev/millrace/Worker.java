@@ -99,17 +99,15 @@ public final class Worker implements AutoCloseable {
 
     private Builder(MillraceClient client) {
       this.client = client;
-      options.edition = client.edition;
     }
 
     /**
-     * With 2027, steps are strict, and {@link NewJob#failWhenExhausted} is true by default for the
-     * jobs that handlers call or enqueue. Default: that of the client.
+     * Does nothing.
      *
-     * @throws IllegalArgumentException for another year
+     * @throws IllegalArgumentException unless the year is 2027
      */
     public Builder edition(int year) {
-      options.edition = Edition.of("the edition", year);
+      Defaults.checkEdition(year);
       return this;
     }
 
@@ -189,13 +187,15 @@ public final class Worker implements AutoCloseable {
     }
 
     /**
-     * Whether a run stops with an incident, before the effect, where its replay cannot be known to
-     * be right: at a name that repeats without {@link Job#withKey}, or new code without {@link
-     * Job#patched}. Default: true under the edition, else false, which warns once. With false, new
-     * journals do not get the rules of the edition.
+     * Does nothing.
+     *
+     * @throws IllegalArgumentException for false
      */
     public Builder strictSteps(boolean isStrict) {
-      options.strictSteps = isStrict;
+      if (!isStrict) {
+        throw new IllegalArgumentException(
+            "expected strict steps, because a worker always checks its replays. Remove the option, and run client.checkReplay to find what a handler must change");
+      }
       return this;
     }
 

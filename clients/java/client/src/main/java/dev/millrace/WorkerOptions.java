@@ -16,11 +16,6 @@ final class WorkerOptions {
   Duration backlogPoll = Duration.ofSeconds(30);
   Duration drainTimeout = Duration.ofSeconds(10);
   boolean sendsLogs = true;
-  Edition edition = Edition.NONE;
-
-  /** Null leaves it to the edition. */
-  Boolean strictSteps;
-
   boolean replaysEachStep;
 
   /** Handlers are only compared with their journals: nothing runs or is written. */
@@ -33,15 +28,6 @@ final class WorkerOptions {
   Source source = Source.AUTO;
   String name = hostName() + "-" + ProcessHandle.current().pid();
   List<String> tenants = List.of();
-
-  boolean hasStrictSteps() {
-    return strictSteps == null ? edition != Edition.NONE : strictSteps;
-  }
-
-  /** That of the journals whose first entry this worker writes. */
-  Edition journalEdition() {
-    return hasStrictSteps() ? edition : Edition.NONE;
-  }
 
   private static String hostName() {
     try {

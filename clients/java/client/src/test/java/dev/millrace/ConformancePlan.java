@@ -21,7 +21,6 @@ import java.util.concurrent.Executors;
 /** The variables of a job of the conformance tests that has a plan of durable steps. */
 record ConformancePlan(List<Action> plan, String planFile) {
   private static final int RETRIES = 3;
-  private static final boolean HAS_EDITION = System.getenv("MILLRACE_EDITION") != null;
   private static final Json JSON = new Json(Json.defaultMapper());
 
   /** Made at the first request, since most scenarios have none. */
@@ -109,7 +108,7 @@ record ConformancePlan(List<Action> plan, String planFile) {
               .orElse(null);
       case "restart" -> job.restart(action.variables);
       case "all", "ctxAll", "ctxRace" -> fork(job, action);
-      case "race" -> HAS_EDITION ? raceInThreads(job, action) : fork(job, action);
+      case "race" -> raceInThreads(job, action);
       case "throw" -> throw new IllegalStateException(action.name);
       case "attempt" -> job.attempt();
       default -> {

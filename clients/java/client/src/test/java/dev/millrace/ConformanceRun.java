@@ -8,7 +8,7 @@ record ConformanceRun(String call, String address, long key, long ms) {
 
   /** Makes the call, and says how it has ended. */
   String report() {
-    try (var client = MillraceClient.builder().address(address).edition(2027).build()) {
+    try (var client = MillraceClient.builder().address(address).build()) {
       return send(client);
     } catch (NoResult e) {
       return switch (e.getState()) {

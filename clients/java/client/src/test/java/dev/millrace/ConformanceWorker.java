@@ -145,9 +145,6 @@ public final class ConformanceWorker {
         builder.handle(type, ConformanceWorker::handle);
       }
     }
-    if ("strict".equals(setting("STEPS"))) {
-      builder.strictSteps(true);
-    }
     builder
         .max(Integer.parseInt(setting("MAX")))
         .lease(Duration.ofMillis(Long.parseLong(setting("LEASE_MS"))))

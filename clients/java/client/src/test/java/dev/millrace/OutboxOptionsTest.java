@@ -9,15 +9,13 @@ import org.junit.jupiter.api.Test;
 /** A row has the options that {@code enqueue} allows. */
 class OutboxOptionsTest {
   @Test
-  void theEditionRefusesOverlongNames() {
+  void refusesOverlongNames() {
     var id = "a".repeat(257);
     for (var job : List.of(NewJob.of("m".repeat(129), null), NewJob.of("mail", null).id(id))) {
-      OutboxOptions.of(job, "");
-      assertThrows(MillraceException.class, () -> OutboxOptions.of(Edition.E2027.fill(job), ""));
+      assertThrows(MillraceException.class, () -> OutboxOptions.of(Defaults.fill(job), ""));
     }
     var instance = NewInstance.of("order").businessId(id);
-    OutboxOptions.of(instance, "", Edition.NONE);
-    assertThrows(MillraceException.class, () -> OutboxOptions.of(instance, "", Edition.E2027));
+    assertThrows(MillraceException.class, () -> OutboxOptions.of(instance, ""));
   }
 
   @Test

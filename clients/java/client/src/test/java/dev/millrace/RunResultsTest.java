@@ -37,23 +37,24 @@ class RunResultsTest {
       assertEquals(
           List.of(recorded, value == null ? "" : plain, result, plain, plain),
           List.of(
-              json.encodeRunResult(value, Edition.E2027),
-              json.encodeRunResult(value, Edition.NONE),
-              mapper.writeValueAsString(read(recorded, Object.class, Edition.E2027)),
-              mapper.writeValueAsString(read(recorded, Object.class, Edition.NONE)),
-              mapper.writeValueAsString(read(plain, Object.class, Edition.E2027))));
+              json.encodeRunResult(value, true),
+              json.encodeRunResult(value, false),
+              mapper.writeValueAsString(read(recorded, Object.class)),
+              mapper.writeValueAsString(
+                  RunResults.readVariables(recorded, Object.class, json::read)),
+              mapper.writeValueAsString(read(plain, Object.class))));
     }
   }
 
   @Test
   void hasItsDeclaredType() {
-    assertNull(read(json.encodeRunResult(null, Edition.E2027), User.class, Edition.E2027));
-    var empty = json.encodeRunResult(Map.of(), Edition.E2027);
-    assertEquals(new User(0), read(empty, User.class, Edition.E2027));
-    var amount = json.encodeRunResult(new BigDecimal("19.90"), Edition.E2027);
-    for (var edition : Edition.values()) {
-      assertEquals(new BigDecimal("19.90"), read(amount, BigDecimal.class, edition));
-    }
+    assertNull(read(json.encodeRunResult(null, true), User.class));
+    var empty = json.encodeRunResult(Map.of(), true);
+    assertEquals(new User(0), read(empty, User.class));
+    var amount = json.encodeRunResult(new BigDecimal("19.90"), true);
+    assertEquals(new BigDecimal("19.90"), read(amount, BigDecimal.class));
+    Object variables = RunResults.readVariables(amount, BigDecimal.class, json::read);
+    assertEquals(new BigDecimal("19.90"), variables);
   }
 
   @Test
@@ -75,15 +76,15 @@ class RunResultsTest {
   }
 
   @Test
-  void hasNoRecordForACallerWithoutTheEdition() {
+  void hasNoRecordInARunOfFormat0() {
     var job = ActivatedJob.newBuilder().setElementId("job").setBpmnProcessId("job.a");
-    for (var year : List.of(0, Edition.YEAR)) {
-      var verdict = Outcomes.completed(json, job.setRunEdition(year).build(), 5, Edition.E2027);
+    for (var year : List.of(0, Defaults.FORMAT)) {
+      var verdict = Outcomes.completed(json, job.setRunEdition(year).build(), 5);
       assertEquals(year != 0, verdict.outcome().getComplete().getVariables().contains("kind"));
     }
   }
 
-  private Object read(String stored, Class<?> type, Edition edition) {
-    return RunResults.read(stored, type, edition, json::read);
+  private Object read(String stored, Class<?> type) {
+    return RunResults.read(stored, type, json::read);
   }
 }

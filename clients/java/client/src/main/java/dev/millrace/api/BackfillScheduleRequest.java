@@ -50,10 +50,7 @@ public final class BackfillScheduleRequest {
     return this;
   }
 
-  /**
-   * {@code from} stands for its date in UTC, and the span begins with that day in the zone of the schedule.
-   * Below feature level 4, {@code from} counts as it is.
-   */
+  /** {@code from} stands for its date in UTC, and the span begins with that day in the zone of the schedule. */
   public BackfillScheduleRequest fromIsDate(boolean value) {
     this.fromIsDate = value;
     return this;

@@ -41,7 +41,7 @@ public final class DeployResourceRequest {
 
   /**
    * Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
-   * This field belongs to Millrace, and has no effect below feature level 3.
+   * This field belongs to Millrace.
    */
   public DeployResourceRequest onlyChanged(boolean value) {
     this.onlyChanged = value;

@@ -39,7 +39,7 @@ public final class EnqueueJobRequest {
     return this;
   }
 
-  /** The input: an object. Default (empty): <code>{}</code>. */
+  /** The input: an object, at most 4,096,000 bytes. Default (empty): <code>{}</code>. */
   public EnqueueJobRequest variables(Object value) {
     this.variables = Payload.of(value);
     return this;
@@ -83,8 +83,8 @@ public final class EnqueueJobRequest {
 
   /**
    * Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
-   * replaces its input and options, and the wait begins anew. Later, such a call starts a new run.
-   * Default: 0, no debounce.
+   * replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
+   * run that follows it. Default: 0, no debounce.
    */
   public EnqueueJobRequest debounce(Duration value) {
     this.debounce = value;
@@ -106,18 +106,14 @@ public final class EnqueueJobRequest {
 
   /**
    * Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
-   * tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
-   * that an older gateway, which would ignore the field, refuses it.
+   * tells them apart: 0 to 99. The gateway ignores an added 1000 or 2000. Default: 0.
    */
   public EnqueueJobRequest requestPart(int value) {
     this.requestPart = value;
     return this;
   }
 
-  /**
-   * Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
-   * debounce: the id then has one pending run, whose input, time and options the latest call sets.
-   */
+  /** Needs an id. With a debounce, KEEP counts as AFTER. */
   public EnqueueJobRequest ifExists(IfExists value) {
     this.ifExists = value;
     return this;
@@ -144,7 +140,7 @@ public final class EnqueueJobRequest {
 
   /**
    * Runs of a tenant with the same value, of any type, run one at a time in the order of their
-   * confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
+   * confirmation. 1 to 200 characters. It can have an id, with KEEP or FAIL.
    */
   public EnqueueJobRequest sequence(String value) {
     this.sequence = value;
@@ -152,8 +148,8 @@ public final class EnqueueJobRequest {
   }
 
   /**
-   * Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
-   * with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+   * Further calls delay the job until at most so long after the first. Needs a debounce, except that
+   * AFTER accepts 0.
    */
   public EnqueueJobRequest debounceMax(Duration value) {
     this.debounceMax = value;
@@ -171,8 +167,7 @@ public final class EnqueueJobRequest {
 
   /**
    * true: the cluster remembers the request id for 24 hours, together with the type, the id and the
-   * sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
-   * and not 1000.
+   * sequence. It must be one that the caller keeps.
    */
   public EnqueueJobRequest lastingRequest(boolean value) {
     this.lastingRequest = value;
@@ -218,9 +213,7 @@ public final class EnqueueJobRequest {
     if (this.debounce != null) {
       wire.setDebounceMs(this.debounce.toMillis());
     }
-    if (this.options != null) {
-      wire.setOptions(this.options.toWire(calls).build());
-    }
+    wire.setOptions((this.options == null ? new JobOptions() : this.options).toWire(calls).build());
     if (this.requestPart != null) {
       wire.setRequestPart(this.requestPart);
     }

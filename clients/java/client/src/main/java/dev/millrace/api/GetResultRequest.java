@@ -30,7 +30,10 @@ public final class GetResultRequest {
     return this;
   }
 
-  /** true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION. */
+  /**
+   * false: a failed run is refused with FAILED_PRECONDITION, as a gateway up to 4080aca02 also does if
+   * the field is absent. Default: true.
+   */
   public GetResultRequest acceptsFailed(boolean value) {
     this.acceptsFailed = value;
     return this;
@@ -52,9 +55,7 @@ public final class GetResultRequest {
     if (this.waitTime != null) {
       wire.setWaitMs(this.waitTime.toMillis());
     }
-    if (this.acceptsFailed != null) {
-      wire.setAcceptsFailed(this.acceptsFailed);
-    }
+    wire.setAcceptsFailed(this.acceptsFailed == null || this.acceptsFailed);
     if (this.explain != null) {
       wire.setExplain(this.explain);
     }

@@ -39,7 +39,8 @@ public final class GetResultResponse {
 
   /**
    * Of a completed instance, as an object: what the handler of a job returned, or the variables of
-   * another instance. Empty in other states.
+   * another instance. Empty in other states. With the member {@code millrace:kind}, the handler has returned
+   * "nothing", or the "value" in the member {@code value}.
    */
   public Payload result() {
     return this.result;

@@ -13,7 +13,10 @@ public enum IfExists {
   REPLACE,
   /** It is refused with ALREADY_EXISTS. */
   FAIL,
-  /** Its run starts when that one has ended. If a run already waits for that, it gets the new input. */
+  /**
+   * Its run starts when that one has ended. If a run already waits for that, it gets the input, the time
+   * and the options of this call.
+   */
   AFTER,
   /** A value of a newer broker. It cannot be sent. */
   UNRECOGNIZED;

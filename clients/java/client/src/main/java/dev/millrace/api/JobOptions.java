@@ -28,18 +28,18 @@ public final class JobOptions {
     this.backoffFrom = wire.hasBackoffFromMs() ? Duration.ofMillis(wire.getBackoffFromMs()) : null;
     this.backoffTo = wire.hasBackoffToMs() ? Duration.ofMillis(wire.getBackoffToMs()) : null;
     this.priority = wire.getPriority();
-    this.failWhenExhausted = wire.hasFailWhenExhausted() ? wire.getFailWhenExhausted() : null;
+    this.failWhenExhausted = wire.getFailWhenExhausted();
     this.keepCompleted = wire.hasKeepCompletedMs() ? Duration.ofMillis(wire.getKeepCompletedMs()) : null;
     this.keepFailed = wire.hasKeepFailedMs() ? Duration.ofMillis(wire.getKeepFailedMs()) : null;
-    this.edition = wire.hasEdition() ? wire.getEdition() : null;
+    this.edition = wire.getEdition();
   }
 
-  /** Attempts before an incident, at least 1. Default (absent): 20. */
+  /** How often the job is tried, at least 1. Default (absent): 20. */
   public Optional<Integer> attempts() {
     return Optional.ofNullable(this.attempts);
   }
 
-  /** Attempts before an incident, at least 1. Default (absent): 20. */
+  /** How often the job is tried, at least 1. Default (absent): 20. */
   public JobOptions attempts(int value) {
     this.attempts = value;
     return this;
@@ -85,16 +85,16 @@ public final class JobOptions {
   }
 
   /**
-   * true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
-   * are the following fields.
+   * true: after its last attempt the run ends as failed. false, or absent on the wire: it stays open
+   * with an incident. Default: true.
    */
   public Optional<Boolean> failWhenExhausted() {
     return Optional.ofNullable(this.failWhenExhausted);
   }
 
   /**
-   * true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
-   * are the following fields.
+   * true: after its last attempt the run ends as failed. false, or absent on the wire: it stays open
+   * with an incident. Default: true.
    */
   public JobOptions failWhenExhausted(boolean value) {
     this.failWhenExhausted = value;
@@ -130,20 +130,18 @@ public final class JobOptions {
   }
 
   /**
-   * The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
-   * runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
-   * fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
-   * none.
+   * The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
+   * value has the member {@code millrace:kind}, and the limit of failed runs never drops the run. 0, or absent
+   * on the wire: none of that holds. Default: 2027.
    */
   public Optional<Integer> edition() {
     return Optional.ofNullable(this.edition);
   }
 
   /**
-   * The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
-   * runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
-   * fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
-   * none.
+   * The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
+   * value has the member {@code millrace:kind}, and the limit of failed runs never drops the run. 0, or absent
+   * on the wire: none of that holds. Default: 2027.
    */
   public JobOptions edition(int value) {
     this.edition = value;
@@ -164,18 +162,14 @@ public final class JobOptions {
     if (this.priority != null) {
       wire.setPriority(this.priority);
     }
-    if (this.failWhenExhausted != null) {
-      wire.setFailWhenExhausted(this.failWhenExhausted);
-    }
+    wire.setFailWhenExhausted(this.failWhenExhausted == null || this.failWhenExhausted);
     if (this.keepCompleted != null) {
       wire.setKeepCompletedMs(this.keepCompleted.toMillis());
     }
     if (this.keepFailed != null) {
       wire.setKeepFailedMs(this.keepFailed.toMillis());
     }
-    if (this.edition != null) {
-      wire.setEdition(this.edition);
-    }
+    wire.setEdition(this.edition == null ? 2027 : this.edition);
     return wire;
   }
 

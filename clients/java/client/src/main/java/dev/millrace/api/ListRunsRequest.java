@@ -50,7 +50,7 @@ public final class ListRunsRequest {
 
   /**
    * true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
-   * least one run. An older gateway returns runs without an input.
+   * least one run.
    */
   public ListRunsRequest withData(boolean value) {
     this.withData = value;

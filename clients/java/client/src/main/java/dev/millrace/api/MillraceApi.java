@@ -1205,9 +1205,10 @@ public final class MillraceApi {
    * Enqueues a job. The first job of a type deploys its process, which needs no permission to deploy.
    *
    * <p>Errors: INVALID_ARGUMENT for a type or an option that is not valid; FAILED_PRECONDITION when a
-   * deployed process has the id of the generated one, at the limit of types or ids, and below feature
-   * level 3. A request id binds a job without an id to one partition. If every try has ended with the
-   * reason NOT_WRITTEN, the next one may have a new request id, and so reach another partition.
+   * deployed process has the id of the generated one, at the limit of types or ids, and when the type
+   * fills the limit of failed runs. A request id binds a job without an id to one partition. If every
+   * try has ended with the reason NOT_WRITTEN, the next one may have a new request id, and so reach
+   * another partition.
    *
    * @throws MillraceException if the call fails
    */
@@ -1219,9 +1220,10 @@ public final class MillraceApi {
    * Enqueues a job. The first job of a type deploys its process, which needs no permission to deploy.
    *
    * <p>Errors: INVALID_ARGUMENT for a type or an option that is not valid; FAILED_PRECONDITION when a
-   * deployed process has the id of the generated one, at the limit of types or ids, and below feature
-   * level 3. A request id binds a job without an id to one partition. If every try has ended with the
-   * reason NOT_WRITTEN, the next one may have a new request id, and so reach another partition.
+   * deployed process has the id of the generated one, at the limit of types or ids, and when the type
+   * fills the limit of failed runs. A request id binds a job without an id to one partition. If every
+   * try has ended with the reason NOT_WRITTEN, the next one may have a new request id, and so reach
+   * another partition.
    *
    * @throws MillraceException if the call fails
    */
@@ -1261,8 +1263,7 @@ public final class MillraceApi {
    * operate its process; that of another instance, the permission to read.
    *
    * <p>Errors: NOT_FOUND when the history has no such instance; UNIMPLEMENTED when the broker keeps no
-   * history; FAILED_PRECONDITION when the history has missed the end, and for a running instance below
-   * feature level 3.
+   * history; FAILED_PRECONDITION when the history has missed the end.
    *
    * @throws MillraceException if the call fails
    */
@@ -1276,8 +1277,7 @@ public final class MillraceApi {
    * operate its process; that of another instance, the permission to read.
    *
    * <p>Errors: NOT_FOUND when the history has no such instance; UNIMPLEMENTED when the broker keeps no
-   * history; FAILED_PRECONDITION when the history has missed the end, and for a running instance below
-   * feature level 3.
+   * history; FAILED_PRECONDITION when the history has missed the end.
    *
    * @throws MillraceException if the call fails
    */
@@ -1397,8 +1397,7 @@ public final class MillraceApi {
   }
 
   /**
-   * Adds output to the run or process instance of a job. A repeated call adds nothing. From feature
-   * level 5.
+   * Adds output to the run or process instance of a job. A repeated call adds nothing.
    *
    * <p>Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
    * INVALID_ARGUMENT without a lease token, or past a limit.
@@ -1410,8 +1409,7 @@ public final class MillraceApi {
   }
 
   /**
-   * Adds output to the run or process instance of a job. A repeated call adds nothing. From feature
-   * level 5.
+   * Adds output to the run or process instance of a job. A repeated call adds nothing.
    *
    * <p>Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
    * INVALID_ARGUMENT without a lease token, or past a limit.
@@ -1777,8 +1775,7 @@ public final class MillraceApi {
   }
 
   /**
-   * Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
-   * own so that an older gateway refuses it.
+   * Does RetryRun with a new input, or only from given states.
    *
    * <p>Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
    * run is waiting, running, sleeping or being undone.
@@ -1790,8 +1787,7 @@ public final class MillraceApi {
   }
 
   /**
-   * Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
-   * own so that an older gateway refuses it.
+   * Does RetryRun with a new input, or only from given states.
    *
    * <p>Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
    * run is waiting, running, sleeping or being undone.
@@ -1806,7 +1802,7 @@ public final class MillraceApi {
 
   /**
    * Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
-   * stays taken as long as it would have. From feature level 5.
+   * stays taken as long as it would have.
    *
    * <p>Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
    *
@@ -1818,7 +1814,7 @@ public final class MillraceApi {
 
   /**
    * Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
-   * stays taken as long as it would have. From feature level 5.
+   * stays taken as long as it would have.
    *
    * <p>Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
    *
@@ -2025,7 +2021,7 @@ public final class MillraceApi {
 
   /**
    * Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
-   * next page. From feature level 5.
+   * next page.
    *
    * <p>Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
    *
@@ -2037,7 +2033,7 @@ public final class MillraceApi {
 
   /**
    * Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
-   * next page. From feature level 5.
+   * next page.
    *
    * <p>Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
    *
@@ -4019,7 +4015,7 @@ public final class MillraceApi {
   /**
    * Streams the output, the state and the progress of a run, and ends with the run. Each output comes
    * once and in order. Of states and progress the present ones come, so a short one can be left out. A
-   * key may also be that of a process instance. It needs the permission to read. From feature level 5.
+   * key may also be that of a process instance. It needs the permission to read.
    *
    * <p>Errors: NOT_FOUND; OUT_OF_RANGE when output behind {@code after} is not kept any more.
    *
@@ -4038,7 +4034,7 @@ public final class MillraceApi {
   /**
    * Streams the output, the state and the progress of a run, and ends with the run. Each output comes
    * once and in order. Of states and progress the present ones come, so a short one can be left out. A
-   * key may also be that of a process instance. It needs the permission to read. From feature level 5.
+   * key may also be that of a process instance. It needs the permission to read.
    *
    * <p>Errors: NOT_FOUND; OUT_OF_RANGE when output behind {@code after} is not kept any more.
    *
@@ -4054,7 +4050,7 @@ public final class MillraceApi {
 
   /**
    * Streams the matching runs that have not ended, and then each one whose state, attempt or progress
-   * changes. A short state can be left out. It needs the permission to read. From feature level 5.
+   * changes. A short state can be left out. It needs the permission to read.
    *
    * <p>It reconnects, and continues where it was. Close the stream if you do not read it to its end.
    *
@@ -4070,7 +4066,7 @@ public final class MillraceApi {
 
   /**
    * Streams the matching runs that have not ended, and then each one whose state, attempt or progress
-   * changes. A short state can be left out. It needs the permission to read. From feature level 5.
+   * changes. A short state can be left out. It needs the permission to read.
    *
    * <p>It reconnects, and continues where it was. Close the stream if you do not read it to its end.
    *
@@ -4084,7 +4080,7 @@ public final class MillraceApi {
 
   /**
    * Streams the matching runs that have not ended, and then each one whose state, attempt or progress
-   * changes. A short state can be left out. It needs the permission to read. From feature level 5.
+   * changes. A short state can be left out. It needs the permission to read.
    *
    * <p>It reconnects, and continues where it was. Close the stream if you do not read it to its end.
    *

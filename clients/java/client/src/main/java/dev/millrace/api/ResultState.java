@@ -15,7 +15,7 @@ public enum ResultState {
   CANCELED,
   /** It, or an instance that it has called, has an open incident. */
   INCIDENT,
-  /** A run has ended as failed. Only for a request with {@code acceptsFailed}. */
+  /** A run has ended as failed. */
   FAILED,
   /** A value of a newer broker. It cannot be sent. */
   UNRECOGNIZED;

@@ -130,7 +130,7 @@ public final class Run {
     return Optional.ofNullable(this.progress);
   }
 
-  /** It can be absent for a run from before feature level 4. */
+  /** It can be absent for a run that was stored before 0.5.0. */
   public Optional<Instant> enqueuedAt() {
     return Optional.ofNullable(this.enqueuedAt);
   }

@@ -13,19 +13,13 @@ public final class RunTags {
   /** Makes one in which nothing is set. */
   public RunTags() {}
 
-  /**
-   * At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
-   * letters, digits, '_', '-', ':' and '.', beginning with a letter.
-   */
+  /** At most 10, each of 1 to 100 characters without control characters. */
   public RunTags values(Collection<String> values) {
     this.values = List.copyOf(values);
     return this;
   }
 
-  /**
-   * At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
-   * letters, digits, '_', '-', ':' and '.', beginning with a letter.
-   */
+  /** At most 10, each of 1 to 100 characters without control characters. */
   public RunTags values(String... values) {
     this.values = List.of(values);
     return this;

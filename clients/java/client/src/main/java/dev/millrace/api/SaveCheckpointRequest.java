@@ -44,7 +44,7 @@ public final class SaveCheckpointRequest {
 
   /**
    * They belong to the durable step that runs, and get their earlier values back when a step ends for
-   * good. From feature level 5.
+   * good.
    */
   public SaveCheckpointRequest inStep(boolean value) {
     this.inStep = value;

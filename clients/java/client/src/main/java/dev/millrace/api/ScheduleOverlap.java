@@ -4,8 +4,8 @@ package dev.millrace.api;
 import dev.millrace.ApiCalls;
 
 /**
- * What happens at a time while the run before has not ended. From feature level 4 on, a run with an
- * incident holds no time up, and a time that comes during a backfill waits for it.
+ * What happens at a time while the run before has not ended. A run with an incident holds no time up,
+ * and a time that comes during a backfill waits for it.
  */
 public enum ScheduleOverlap {
   /** The same as SKIP. */

@@ -183,18 +183,12 @@ public final class ScheduleSettings {
     return this;
   }
 
-  /**
-   * No time is earlier, also in a backfill. {@code every} counts from it. This and the following fields need
-   * feature level 4. Default (absent): none.
-   */
+  /** No time is earlier, also in a backfill. {@code every} counts from it. Default (absent): none. */
   public Optional<Instant> startAt() {
     return Optional.ofNullable(this.startAt);
   }
 
-  /**
-   * No time is earlier, also in a backfill. {@code every} counts from it. This and the following fields need
-   * feature level 4. Default (absent): none.
-   */
+  /** No time is earlier, also in a backfill. {@code every} counts from it. Default (absent): none. */
   public ScheduleSettings startAt(Instant value) {
     this.startAt = value;
     return this;
@@ -261,18 +255,18 @@ public final class ScheduleSettings {
     return this;
   }
 
-  /** Only with {@code jobType}: the tags of its runs. From feature level 5. Default (absent): none. */
+  /** Only with {@code jobType}: the tags of its runs. Default (absent): none. */
   public Optional<ScheduleTags> tags() {
     return Optional.ofNullable(this.tags);
   }
 
-  /** Only with {@code jobType}: the tags of its runs. From feature level 5. Default (absent): none. */
+  /** Only with {@code jobType}: the tags of its runs. Default (absent): none. */
   public ScheduleSettings tags(ScheduleTags value) {
     this.tags = value;
     return this;
   }
 
-  /** Only with {@code jobType}: the tags of its runs. From feature level 5. Default (absent): none. */
+  /** Only with {@code jobType}: the tags of its runs. Default (absent): none. */
   public ScheduleSettings tags(Consumer<ScheduleTags> settings) {
     this.tags = new ScheduleTags();
     settings.accept(this.tags);
@@ -281,7 +275,7 @@ public final class ScheduleSettings {
 
   /**
    * Only with {@code jobType}. true: while that type or its queue is suspended, a run starts and waits like
-   * an enqueued one. From feature level 5. Default: the time is dropped.
+   * an enqueued one. false: the time is dropped. Default (absent): true.
    */
   public Optional<Boolean> waitWhenSuspended() {
     return Optional.ofNullable(this.waitWhenSuspended);
@@ -289,7 +283,7 @@ public final class ScheduleSettings {
 
   /**
    * Only with {@code jobType}. true: while that type or its queue is suspended, a run starts and waits like
-   * an enqueued one. From feature level 5. Default: the time is dropped.
+   * an enqueued one. false: the time is dropped. Default (absent): true.
    */
   public ScheduleSettings waitWhenSuspended(boolean value) {
     this.waitWhenSuspended = value;
@@ -301,8 +295,8 @@ public final class ScheduleSettings {
     if (this.jobType != null) {
       wire.setJobType(this.jobType);
     }
-    if (this.jobOptions != null) {
-      wire.setJobOptions(this.jobOptions.toWire(calls).build());
+    if (this.jobOptions != null || this.jobType != null && !this.jobType.isEmpty()) {
+      wire.setJobOptions((this.jobOptions == null ? new JobOptions() : this.jobOptions).toWire(calls).build());
     }
     if (this.processId != null) {
       wire.setProcessId(this.processId);

@@ -6,7 +6,10 @@ import dev.millrace.Payload;
 import java.util.Arrays;
 import java.util.function.Consumer;
 
-/** A message for a run. */
+/**
+ * A message for a run. One that has ended as failed takes it for its retry, and {@code orEnqueue} then
+ * starts none.
+ */
 public final class SendToRunRequest {
   private RunRef ref;
   private String name;
@@ -69,9 +72,8 @@ public final class SendToRunRequest {
   }
 
   /**
-   * The name, from a caller with an edition: a run that has ended as failed then takes the message for
-   * its retry, and {@code orEnqueue} starts none. From feature level 5. It replaces {@code name}, so that an older
-   * gateway refuses the call.
+   * The same as {@code name}, and in its place. Gateways up to 4080aca02 let only such a message reach a
+   * failed run.
    */
   public SendToRunRequest nameUnderEdition(String value) {
     this.nameUnderEdition = value;

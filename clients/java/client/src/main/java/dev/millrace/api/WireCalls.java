@@ -666,7 +666,7 @@ public final class WireCalls {
   }
 
   public dev.millrace.contract.v1.CancelRunsResponse cancelRuns(CancelRunsRequest request) {
-    calls.checkList(request.emptyList(), true);
+    ApiCalls.checkList(request.emptyList());
     return cancelRuns(request.toWire(calls));
   }
 
@@ -676,7 +676,7 @@ public final class WireCalls {
   }
 
   public Stream<dev.millrace.contract.v1.CancelRunsResponse> cancelRunsPages(CancelRunsRequest request) {
-    calls.checkList(request.emptyList(), true);
+    ApiCalls.checkList(request.emptyList());
     var wire = request.toWire(calls);
     return ApiCalls.pages(
         wire.getPageToken(),
@@ -685,7 +685,7 @@ public final class WireCalls {
   }
 
   public dev.millrace.contract.v1.RetryRunsResponse retryRuns(RetryRunsRequest request) {
-    calls.checkList(request.emptyList(), true);
+    ApiCalls.checkList(request.emptyList());
     return retryRuns(request.toWire(calls));
   }
 
@@ -695,7 +695,7 @@ public final class WireCalls {
   }
 
   public Stream<dev.millrace.contract.v1.RetryRunsResponse> retryRunsPages(RetryRunsRequest request) {
-    calls.checkList(request.emptyList(), true);
+    ApiCalls.checkList(request.emptyList());
     var wire = request.toWire(calls);
     return ApiCalls.pages(
         wire.getPageToken(),
@@ -704,7 +704,7 @@ public final class WireCalls {
   }
 
   public dev.millrace.contract.v1.DeleteRunsResponse deleteRuns(DeleteRunsRequest request) {
-    calls.checkList(request.emptyList(), false);
+    ApiCalls.checkList(request.emptyList());
     return deleteRuns(request.toWire(calls));
   }
 
@@ -714,7 +714,7 @@ public final class WireCalls {
   }
 
   public Stream<dev.millrace.contract.v1.DeleteRunsResponse> deleteRunsPages(DeleteRunsRequest request) {
-    calls.checkList(request.emptyList(), false);
+    ApiCalls.checkList(request.emptyList());
     var wire = request.toWire(calls);
     return ApiCalls.pages(
         wire.getPageToken(),

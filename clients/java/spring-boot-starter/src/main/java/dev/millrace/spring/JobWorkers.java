@@ -31,7 +31,6 @@ import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -86,12 +85,8 @@ public final class JobWorkers
             .maxLostLeases(settings.maxLostLeases())
             .drainTimeout(settings.drainTimeout())
             .replayEachStep(settings.replayEachStep())
+            .strictSteps(settings.strictSteps())
             .source(settings.source());
-    // Only a false that is written overrides the edition.
-    if (settings.strictSteps()
-        || beans.getBean(Environment.class).containsProperty("millrace.worker.strict-steps")) {
-      builder.strictSteps(settings.strictSteps());
-    }
     if (ClassUtils.isPresent(
         "org.springframework.transaction.support.TransactionSynchronization",
         beans.getBeanClassLoader())) {

@@ -4,7 +4,6 @@ import dev.millrace.Source;
 import java.time.Duration;
 import java.util.List;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
@@ -16,7 +15,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param timeout longest time for one attempt of a command
  * @param deploy files to deploy when the application starts, such as classpath*:*.bpmn
  * @param worker settings of the worker
- * @param edition 2027 for the recommended defaults of the client and the worker
+ * @param edition does nothing; only 2027 is accepted
  */
 @ConfigurationProperties("millrace")
 public record MillraceProperties(
@@ -26,16 +25,6 @@ public record MillraceProperties(
     @DefaultValue List<String> deploy,
     @DefaultValue Worker worker,
     Integer edition) {
-  /** Makes the settings. */
-  @ConstructorBinding
-  public MillraceProperties {}
-
-  /** Settings without an edition. */
-  public MillraceProperties(
-      List<String> address, String tenantId, Duration timeout, List<String> deploy, Worker worker) {
-    this(address, tenantId, timeout, deploy, worker, null);
-  }
-
   /**
    * Settings of the worker.
    *
@@ -46,7 +35,7 @@ public record MillraceProperties(
    * @param source how jobs come from the broker
    * @param maxLostLeases leases of a job that may end in a row without an outcome before it gets an
    *     incident; 0 for no limit
-   * @param strictSteps whether a run stops where its replay cannot be known to be right
+   * @param strictSteps does nothing; only true is accepted
    * @param replayEachStep for tests: whether handlers are replayed after every step
    */
   public record Worker(
@@ -56,26 +45,6 @@ public record MillraceProperties(
       @DefaultValue("10s") Duration drainTimeout,
       @DefaultValue("auto") Source source,
       @DefaultValue("5") int maxLostLeases,
-      @DefaultValue("false") boolean strictSteps,
-      @DefaultValue("false") boolean replayEachStep) {
-    /** Makes the settings. */
-    @ConstructorBinding
-    public Worker {}
-
-    /** Settings with the defaults for steps. */
-    public Worker(
-        boolean enabled,
-        int max,
-        Duration lease,
-        Duration drainTimeout,
-        Source source,
-        int maxLostLeases) {
-      this(enabled, max, lease, drainTimeout, source, maxLostLeases, false, false);
-    }
-
-    /** Settings with the default of {@code maxLostLeases}. */
-    public Worker(boolean enabled, int max, Duration lease, Duration drainTimeout, Source source) {
-      this(enabled, max, lease, drainTimeout, source, 5);
-    }
-  }
+      @DefaultValue("true") boolean strictSteps,
+      @DefaultValue("false") boolean replayEachStep) {}
 }

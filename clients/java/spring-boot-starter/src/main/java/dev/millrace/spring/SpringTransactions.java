@@ -2,8 +2,6 @@ package dev.millrace.spring;
 
 import dev.millrace.TransactionProbe;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -12,20 +10,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class SpringTransactions implements TransactionProbe {
   @Override
-  public Optional<CompletableFuture<Boolean>> current() {
-    if (!TransactionSynchronizationManager.isActualTransactionActive()
-        || !TransactionSynchronizationManager.isSynchronizationActive()
-        || TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-      return Optional.empty();
-    }
-    var isCommitted = new CompletableFuture<Boolean>();
-    TransactionSynchronizationManager.registerSynchronization(
-        new TransactionSynchronization() {
-          @Override
-          public void afterCompletion(int status) {
-            isCommitted.complete(status == STATUS_COMMITTED);
-          }
-        });
-    return Optional.of(isCommitted);
+  public Optional<Boolean> current() {
+    var mayWrite =
+        TransactionSynchronizationManager.isActualTransactionActive()
+            && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+    return mayWrite ? Optional.of(true) : Optional.empty();
   }
 }

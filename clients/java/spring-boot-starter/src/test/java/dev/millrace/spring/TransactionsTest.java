@@ -10,7 +10,6 @@ import dev.millrace.NoResult;
 import dev.millrace.testing.MillraceBroker;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -56,52 +55,31 @@ class TransactionsTest {
   static class Ledger {
     @JobWorker("book")
     @Transactional
-    void book(Job job, Map<String, Boolean> wishes) throws InterruptedException {
+    void book(Job job) throws InterruptedException {
       job.step("debit", step -> SEEN.add("debit"));
-      if (wishes.containsKey("sleep")) {
-        job.sleep("clearing", Duration.ofDays(1));
-      }
-      if (wishes.containsKey("fail")) {
-        throw new IllegalStateException("it is busy");
-      }
     }
   }
 
-  private static ApplicationContextRunner application(boolean isStrict) {
-    return new ApplicationContextRunner()
+  @Test
+  void aRunStopsBeforeTheEffect() {
+    var client = BROKER.client();
+    new ApplicationContextRunner()
         .withConfiguration(AutoConfigurations.of(MillraceAutoConfiguration.class))
         .withUserConfiguration(Manager.class, Ledger.class)
+        // The last two do nothing, and must be accepted.
         .withPropertyValues(
-            "millrace.address=" + BROKER.address(), "millrace.worker.strict-steps=" + isStrict);
-  }
-
-  private static void book(String wish) {
-    BROKER
-        .client()
-        .result(
-            BROKER.client().enqueue(NewJob.of("book", Map.of(wish, true))), Duration.ofSeconds(50));
-  }
-
-  private static void assertStops(String wish) {
-    var message = assertThrows(NoResult.class, () -> book(wish)).getMessage();
-    assertTrue(message.contains("'debit'") && message.contains("@Transactional"), message);
-  }
-
-  @Test
-  void aRunStopsOnlyIfItsStepIsRolledBack() {
-    application(false)
+            "millrace.address=" + BROKER.address(),
+            "millrace.edition=2027",
+            "millrace.worker.strict-steps=true")
         .run(
             context -> {
-              book("complete");
-              assertEquals(List.of("debit", "commit"), SEEN);
-              assertStops("sleep");
-              assertStops("fail");
+              var run = client.enqueue(NewJob.of("book", null));
+              var message =
+                  assertThrows(NoResult.class, () -> client.result(run, Duration.ofSeconds(50)))
+                      .getMessage();
+              assertTrue(
+                  message.contains("'debit'") && message.contains("@Transactional"), message);
             });
-  }
-
-  @Test
-  void strictStepsStopBeforeTheEffect() {
-    application(true).run(context -> assertStops("complete"));
     assertEquals(List.of("rollback"), SEEN);
   }
 }

@@ -44,7 +44,7 @@ public final class MemoryBroker implements AutoCloseable {
             .timeout(MemoryRuns.IDLE_TIMEOUT.multipliedBy(2))
             .build();
     try {
-      var builder = Worker.builder(client).strictSteps(true).replayEachStep(true);
+      var builder = Worker.builder(client).replayEachStep(true);
       handlers.accept(builder);
       worker = builder.source(Source.POLL).start();
     } catch (RuntimeException e) {
@@ -56,8 +56,7 @@ public final class MemoryBroker implements AutoCloseable {
   }
 
   /**
-   * Starts a worker with these handlers. Unless they say otherwise, it has strict steps, and
-   * replays after every step.
+   * Starts a worker with these handlers. Unless they say otherwise, it replays after every step.
    */
   public static MemoryBroker start(Consumer<Worker.Builder> handlers) {
     return start(MillraceClient.builder(), handlers);

@@ -104,9 +104,9 @@ final class MemoryCalls {
             .setBackoffFromMs(call.getBackoffFromMs())
             .setBackoffToMs(call.getBackoffToMs())
             .setFailWhenExhausted(call.getFailWhenExhausted());
-    // Only one of the three targets is set.
+    // Only one of the two targets is set.
     return EnqueueJobRequest.newBuilder()
-        .setType(call.getJobType() + call.getNewerJobType() + call.getProcessId())
+        .setType(call.getJobType() + call.getProcessId())
         .setVariables(input)
         .setOptions(options)
         .setDelayMs(call.getDelayMs())

@@ -10,14 +10,12 @@ import dev.millrace.contract.v1.SendToRunRequest;
 import dev.millrace.contract.v1.WriteJournalRequest;
 import dev.millrace.contract.v1.WriteJournalResponse;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
@@ -32,9 +30,6 @@ final class MemoryJournal {
 
   private record Open(NewEntry entry, long dueMs) {}
 
-  /** The first result that has come while a receive was open, and its {@link System#nanoTime}. */
-  private record Overtaker(int position, long at) {}
-
   final MemoryCalls calls;
   private final MemoryRuns runs;
   private final List<SendToRunRequest> mailbox;
@@ -45,13 +40,9 @@ final class MemoryJournal {
   private final Set<JournalEntry> ids = new HashSet<>();
 
   private final Map<JournalEntry, Open> open = new LinkedHashMap<>();
-  private final Map<JournalEntry, Overtaker> overtaken = new HashMap<>();
   private final Set<String> decidedRaces = new HashSet<>();
   private boolean hasProgress;
   private boolean hasUndos;
-
-  /** The last entry is a failed try, so the sleep that follows is no result. */
-  private boolean isRetrying;
 
   MemoryJournal(MemoryRuns runs, List<SendToRunRequest> mailbox, Runnable onSettled) {
     this.runs = runs;
@@ -72,16 +63,10 @@ final class MemoryJournal {
 
   Optional<String> header() {
     var whole = state.clone();
-    open.keySet().stream()
-        .filter(id -> hasEdition() || id.getKind() == EntryKind.ENTRY_KIND_CALL)
-        .forEach(id -> whole.getOpenBuilder().addEntries(id));
+    whole.getOpenBuilder().addAllEntries(open.keySet());
     return ids.isEmpty()
         ? Optional.empty()
         : Optional.of(Base64.getEncoder().encodeToString(whole.build().toByteArray()));
-  }
-
-  private boolean hasEdition() {
-    return state.getEdition() != 0;
   }
 
   WriteJournalResponse.Builder write(WriteJournalRequest request) {
@@ -92,12 +77,10 @@ final class MemoryJournal {
           && !ids.contains(id)
           && (!entry.hasCallAll() || calls.addPart(id, entry.getCallAll()))) {
         add(id, entry);
-        loseRaces(entry, known);
       }
     }
-    deliver(request.getPark() && known == state.getSettledCount());
+    deliver();
     settleDue();
-    state.setParkDelayMs(Math.max(state.getParkDelayMs(), request.getResumeWithParkDelayMs()));
     var news = state.getSettledList().subList(known, state.getSettledCount());
     return WriteJournalResponse.newBuilder()
         .setEdition(state.getEdition())
@@ -190,40 +173,19 @@ final class MemoryJournal {
         && wait.getCorrelationKey().equals(message.getCorrelationKey());
   }
 
-  /**
-   * Gives a message to a receive that nothing has overtaken, or to any if the handler knows all
-   * results and still waits.
-   */
-  void deliver(boolean isIdle) {
+  /** Gives at most one message to a receive. */
+  void deliver() {
     for (var id : openIds(one -> one.entry().hasReceive())) {
       var names = open.get(id).entry().getReceive().getNamesList();
       var message =
           mailbox.stream().filter(one -> names.contains(one.getName())).findFirst().orElse(null);
-      if (message != null && (isIdle || !overtaken.containsKey(id))) {
+      if (message != null) {
         mailbox.remove(message);
         var value = MemoryRun.objectOf("").put("name", message.getName());
         settle(id, valued(value.set("data", MemoryRun.objectOf(message.getData())).toString()));
         return;
       }
     }
-  }
-
-  private void loseRaces(NewEntry begun, int known) {
-    var beganAt =
-        System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(begun.getStep().getDurationMs());
-    Map.copyOf(overtaken)
-        .forEach(
-            (id, first) -> {
-              if (first.position() < known
-                  && first.at() - beganAt <= 0
-                  && !begun.getName().startsWith(INTERNAL)) {
-                settle(
-                    id,
-                    failed(
-                        "Lost",
-                        "Another branch went on while this receive waited. It has taken no message"));
-              }
-            });
   }
 
   private boolean hasLostRace(NewEntry entry) {
@@ -245,18 +207,6 @@ final class MemoryJournal {
     if (opened == null) {
       return;
     }
-    overtaken.remove(id);
-    var isRetried = end.hasFailure() && "{\"retried\":true}".equals(end.getValue());
-    if (!hasEdition()
-        && !isRetried
-        && !isRetrying
-        && !id.getName().startsWith(INTERNAL)
-        && !"Lost".equals(end.getFailure().getType())) {
-      var first = new Overtaker(state.getSettledCount(), System.nanoTime());
-      openIds(one -> one.entry().hasReceive())
-          .forEach(receive -> overtaken.putIfAbsent(receive, first));
-    }
-    isRetrying = isRetried;
     state.addSettled(id.toBuilder().mergeFrom(end));
     withdrawLosers(opened.entry());
     onSettled.run();

@@ -207,7 +207,7 @@ final class MemoryRun {
 
   void send(SendToRunRequest message) {
     mailbox.add(message);
-    journal.deliver(phase == Phase.PARKED);
+    journal.deliver();
   }
 
   void save(String checkpoint, boolean inStep) {

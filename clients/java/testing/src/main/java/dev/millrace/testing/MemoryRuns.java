@@ -165,7 +165,7 @@ final class MemoryRuns {
   SendToRunResponse send(SendToRunRequest request) {
     awaitIdle();
     var newest = all.stream().filter(run -> run.matches(request.getRef())).reduce((a, b) -> b);
-    if (request.hasNameUnderEdition() && newest.filter(MemoryRun::hasFailed).isPresent()) {
+    if (newest.filter(MemoryRun::hasFailed).isPresent()) {
       // No run is retried here, so nobody reads the message.
       return SendToRunResponse.newBuilder().setKey(newest.get().key).build();
     }

@@ -107,11 +107,11 @@ public final class MillraceBroker implements BeforeAllCallback, AfterAllCallback
   }
 
   /**
-   * A worker with strict steps that replays its handlers after every step, so that a test finds
-   * what a replay would get wrong.
+   * A worker that replays its handlers after every step, so that a test finds what a replay would
+   * get wrong.
    */
   public Worker.Builder worker() {
-    return Worker.builder(client).strictSteps(true).replayEachStep(true);
+    return Worker.builder(client).replayEachStep(true);
   }
 
   /**

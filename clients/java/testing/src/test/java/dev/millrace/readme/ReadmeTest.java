@@ -181,7 +181,7 @@ class ReadmeTest {
   @Test
   void following() {
     var client = BROKER.client();
-    var worker = Worker.builder(client).edition(2027).handle("answer", this::answer).start();
+    var worker = Worker.builder(client).handle("answer", this::answer).start();
     var text = follow(client, client.enqueue(NewJob.of("answer", Map.of())).key());
     worker.close();
     assertEquals("Hello, Ada", text);

@@ -22,8 +22,7 @@ public class Shop {
   }
 
   public static void main(String[] arguments) {
-    var client =
-        MillraceClient.builder().edition(2027).build(); // MILLRACE_ADDRESS, or 127.0.0.1:26500
+    var client = MillraceClient.create(); // MILLRACE_ADDRESS, or 127.0.0.1:26500
     client.deploy(Path.of("order.bpmn"));
 
     var worker =

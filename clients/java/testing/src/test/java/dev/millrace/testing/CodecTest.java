@@ -17,6 +17,7 @@ import dev.millrace.NewJob;
 import dev.millrace.NoResult;
 import dev.millrace.ObjectStore;
 import dev.millrace.StepFailed;
+import dev.millrace.StepOptions;
 import dev.millrace.SubjectKeyStore;
 import dev.millrace.VariableCodec;
 import dev.millrace.Worker;
@@ -175,6 +176,7 @@ class CodecTest {
             job.step(
                 "refuse",
                 String.class,
+                StepOptions.once(),
                 step -> {
                   throw new IOException(claim.iban());
                 }));

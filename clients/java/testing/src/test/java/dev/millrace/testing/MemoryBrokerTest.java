@@ -12,6 +12,7 @@ import dev.millrace.Message;
 import dev.millrace.MillraceClient;
 import dev.millrace.NewJob;
 import dev.millrace.NoResult;
+import dev.millrace.Operand;
 import dev.millrace.RunAddress;
 import dev.millrace.StepOptions;
 import dev.millrace.Worker;
@@ -67,7 +68,7 @@ class MemoryBrokerTest {
     var winner =
         job.<Object>race(
             List.of(
-                () -> job.receive(List.of("note"), null),
+                Operand.single(() -> job.receive(List.of("note"), null)),
                 () -> {
                   job.sleep("limit", DAY);
                   return "limit";
@@ -86,7 +87,8 @@ class MemoryBrokerTest {
   private Object hold(Job job) throws InterruptedException {
     job.step("hold", StepOptions.once(), step -> seen.add("hold"), step -> seen.add("release"));
     job.sleep("long", DAY);
-    throw new IllegalStateException("attempt " + job.attempt());
+    var text = "attempt " + job.attempt();
+    throw job.retries() > 1 ? new IllegalStateException(text) : JobFailure.permanent(text);
   }
 
   private void tell(MillraceClient client, Consumer<Duration> advance) {

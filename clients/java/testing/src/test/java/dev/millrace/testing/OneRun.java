@@ -16,8 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
@@ -27,7 +25,6 @@ final class OneRun implements AfterEachCallback {
 
   final String type = "type-" + UUID.randomUUID();
   final List<Object> seen = new CopyOnWriteArrayList<>();
-  final ExecutorService pool = Executors.newSingleThreadExecutor();
   JobRun<Object> run;
   Worker worker;
 
@@ -48,11 +45,7 @@ final class OneRun implements AfterEachCallback {
     }
   }
 
-  void strict(JobHandler handler) {
-    deploy(Worker.builder(broker.client()).strictSteps(true), handler);
-  }
-
-  void lenient(JobHandler handler) {
+  void deploy(JobHandler handler) {
     deploy(Worker.builder(broker.client()), handler);
   }
 
@@ -77,6 +70,19 @@ final class OneRun implements AfterEachCallback {
     assertTrue(message.contains(part), message);
   }
 
+  /** Lets days pass until the worker has handed the run back, and checks why. */
+  void awaitHandBack(String part) {
+    Conditions.until(
+        () -> {
+          broker.advance(DAY);
+          var late =
+              assertThrows(
+                  MillraceException.class,
+                  () -> broker.client().result(run, Duration.ofMillis(50)));
+          return late.getMessage().contains(part);
+        });
+  }
+
   void assertEffects(Object... effects) {
     result();
     assertEquals(List.of(effects), seen);
@@ -87,6 +93,5 @@ final class OneRun implements AfterEachCallback {
     if (worker != null) {
       worker.close();
     }
-    pool.shutdownNow();
   }
 }

@@ -4,6 +4,7 @@ import static dev.millrace.testing.Conditions.until;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -351,7 +352,7 @@ class OperationTest {
         var run = enqueue("steps");
         stepping.await();
         BROKER.advance(DAY);
-        assertEquals(Map.of(), client.result(run, WAIT));
+        assertNull(client.result(run, WAIT));
       }
       assertEquals(Set.of(), workers.wantedTypes());
     }

@@ -89,7 +89,7 @@ class OutputTest {
 
   @Test
   void outputThatIsRefusedLaterRaisesAnIncident() {
-    one.strict(
+    one.deploy(
         job -> {
           job.emit("😀".repeat(100), null);
           job.emit("huge", Map.of("n", BigInteger.TWO.pow(70)));
@@ -100,7 +100,7 @@ class OutputTest {
 
   @Test
   void replayRepeatsNothing() throws InterruptedException, IOException {
-    one.strict(
+    one.deploy(
         job -> {
           job.emit("begin", null);
           job.step(

@@ -1,6 +1,7 @@
 package dev.millrace.testing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,6 +14,7 @@ import dev.millrace.MillraceClient;
 import dev.millrace.NewJob;
 import dev.millrace.NewSchedule;
 import dev.millrace.NoResult;
+import dev.millrace.Operand;
 import dev.millrace.ReplayReport;
 import dev.millrace.RunAddress;
 import dev.millrace.Step;
@@ -21,6 +23,7 @@ import dev.millrace.StepOptions;
 import dev.millrace.SubjectKeyStore;
 import dev.millrace.VariableCodec;
 import dev.millrace.Worker;
+import dev.millrace.api.ScheduleSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,6 +31,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -60,7 +64,7 @@ class RunsTest {
   @Test
   void checkReplayNamesTheRunsThatWouldStop() throws InterruptedException {
     JobHandler patched = job -> order(job, job.patched("fee"));
-    one.strict(job -> order(job, false));
+    one.deploy(job -> order(job, false));
     BROKER.awaitSleeping(one.run);
     assertEquals(new ReplayReport(1, List.of()), BROKER.client().checkReplay(one.type, patched));
     for (var handler :
@@ -73,17 +77,16 @@ class RunsTest {
       assertEquals("id", departure.id());
       assertTrue(departure.problem().contains("the sleep 'pause'"), departure.problem());
     }
-    one.strict(job -> order(job, true));
-    one.assertNoResult("job.patched");
-    one.strict(patched);
-    BROKER.client().runs().retry(one.address());
+    one.deploy(job -> order(job, true));
+    one.awaitHandBack("job.patched");
+    one.deploy(patched);
     one.assertEffects("ship");
   }
 
   @Test
-  void checkReplayFindsBothDirectionsOfARolloutUnderTheEdition() throws InterruptedException {
+  void checkReplayFindsBothDirectionsOfARollout() throws InterruptedException {
     JobHandler patched = job -> order(job, job.patched("fee"));
-    one.deploy(Worker.builder(BROKER.client()).edition(2027), patched);
+    one.deploy(patched);
     BROKER.awaitSleeping(one.run);
     assertEquals(new ReplayReport(1, List.of()), BROKER.client().checkReplay(one.type, patched));
     JobHandler longer = job -> note(job, "new") == null ? patched.handle(job) : null;
@@ -91,8 +94,6 @@ class RunsTest {
       var departure = BROKER.client().checkReplay(one.type, handler).departures().get(0);
       assertTrue(departure.problem().contains("the patch 'fee'"), departure.problem());
     }
-    // It has no edition, and follows the journal.
-    one.lenient(patched);
     one.assertEffects("fee", "ship");
   }
 
@@ -102,17 +103,17 @@ class RunsTest {
         BROKER
             .client()
             .enqueue(NewJob.of(one.type, Map.of("value", "a")).id("id").failWhenExhausted(true));
-    one.lenient(job -> order(job, false));
+    one.deploy(job -> order(job, false));
     BROKER.awaitSleeping(one.run);
-    one.lenient(job -> job.variables(Count.class));
-    one.assertNoResult("incident");
+    one.deploy(job -> job.variables(Count.class));
+    one.awaitHandBack("The handler has failed");
   }
 
   @Test
-  void stepsWithNewNamesDoNotRenewTheAttemptsOfAStepThatFails() {
-    one.lenient(
+  void aStepHasTheAttemptsOfItsJob() {
+    one.deploy(
         job -> {
-          job.step("quote " + job.attempt(), step -> {});
+          job.step("quote", step -> {});
           job.step(
               "charge",
               step -> {
@@ -134,7 +135,7 @@ class RunsTest {
             throw new IOException("it is down");
           }
         };
-    one.lenient(
+    one.deploy(
         job -> {
           job.step("hold", StepOptions.attempts(5), step -> {}, release);
           job.step(
@@ -152,13 +153,13 @@ class RunsTest {
   }
 
   @Test
-  void aStepThatARaceHasInterruptedIsNotLost() {
+  void aStepWithAnUndoFinishesAfterItHasLostARace() {
     Step.Action book =
         step -> {
           seen.add("book");
-          Thread.sleep(OneRun.DAY.toMillis());
+          Conditions.until(() -> seen.contains("next"));
         };
-    one.lenient(
+    one.deploy(
         job -> {
           Callable<Object> booking =
               () -> {
@@ -177,7 +178,7 @@ class RunsTest {
     Conditions.until(() -> seen.size() == 2);
     BROKER.client().runs().cancel(one.address());
     one.assertNoResult("cancelled");
-    assertEquals(List.of("book", "next"), seen);
+    assertEquals(List.of("book", "next", "unbook"), seen);
   }
 
   @Test
@@ -188,34 +189,32 @@ class RunsTest {
           seen.add("book");
           isOver.await();
         };
-    one.lenient(
+    one.deploy(
         job -> {
           Callable<Object> booking =
               () -> {
                 job.step("book", StepOptions.once(), book, step -> seen.add("unbook"));
                 return null;
               };
-          try {
-            return job.race(List.of(booking, () -> job.receive(List.of("never"), null)));
-          } finally {
-            isOver.countDown();
-          }
+          return job.race(
+              List.of(booking, Operand.single(() -> job.receive(List.of("never"), null))));
         });
     Conditions.until(() -> !seen.isEmpty());
     BROKER.client().runs().cancel(one.address());
+    isOver.countDown();
     one.assertNoResult("cancelled");
     assertEquals(List.of("book", "unbook"), seen);
   }
 
   @Test
-  void theEditionOfTheCallerDecides() {
+  void runsFailForGoodUnlessTheyAskForAnIncident() {
     var bad = NewJob.of("bad-" + one.type, null);
     JobHandler decline =
         job -> {
           throw JobFailure.permanent("declined");
         };
     one.deploy(
-        Worker.builder(BROKER.client()).edition(2027).handle("bad-" + one.type, decline),
+        Worker.builder(BROKER.client()).handle("bad-" + one.type, decline),
         job -> {
           try {
             return job.call("child", bad);
@@ -224,60 +223,72 @@ class RunsTest {
           }
         });
     one.assertEffects("Failed");
-    try (var client = MillraceClient.builder().address(BROKER.address()).edition(2027).build()) {
+    try (var client = MillraceClient.builder().address(BROKER.address()).build()) {
       client.schedules().set(NewSchedule.ofJob(one.type, bad).every(OneRun.DAY));
       var settings = client.schedules().get(one.type).getSettings();
       assertTrue(settings.getJobOptions().getFailWhenExhausted());
       client.schedules().remove(one.type);
-      var runs =
-          List.of(
-              client.enqueue(bad),
-              BROKER.client().enqueue(bad),
-              client.enqueue(bad.failWhenExhausted(false)));
+      var runs = List.of(client.enqueue(bad), client.enqueue(bad.failWhenExhausted(false)));
       var incidents =
           runs.stream()
               .map(run -> assertThrows(NoResult.class, () -> client.result(run, OneRun.DAY)))
               .map(end -> end.getIncidentKey() != 0);
-      assertEquals(List.of(false, true, true), incidents.toList());
+      assertEquals(List.of(false, true), incidents.toList());
       var failed = runs.get(0).key();
       assertEquals(failed, client.runs().send(RunAddress.of(failed), "note", null));
     }
-    assertThrows(IllegalArgumentException.class, () -> MillraceClient.builder().edition(2030));
   }
 
   @Test
-  void nothingStaysNothingUnderTheEdition() {
+  void generatedCallsSendTheSameDefaults() {
+    one.deploy(
+        BROKER
+            .worker()
+            .handle(
+                "bad-" + one.type,
+                job -> {
+                  throw JobFailure.permanent("declined");
+                }),
+        job -> null);
+    var client = BROKER.client();
+    var api = client.api();
+    var incidents =
+        Stream.of(
+                api.enqueueJob(it -> it.type("bad-" + one.type)),
+                api.enqueueJob(
+                    it -> it.type("bad-" + one.type).options(own -> own.failWhenExhausted(false))))
+            .map(
+                run ->
+                    assertThrows(
+                        NoResult.class,
+                        () -> client.result(run.processInstanceKey(), Map.class, OneRun.DAY)))
+            .map(end -> end.getIncidentKey() != 0);
+    assertEquals(List.of(false, true), incidents.toList());
+    var daily = new ScheduleSettings().jobType(one.type).cron("0 0 * * *");
+    var made = api.setSchedule(it -> it.id(one.type).settings(daily));
+    var options =
+        api.getSchedule(it -> it.id(one.type)).schedule().settings().jobOptions().orElseThrow();
+    assertTrue(made.changed() && options.failWhenExhausted().orElseThrow());
+    api.setSchedule(
+        it -> it.id(one.type).settings(daily.jobOptions(own -> own.failWhenExhausted(false))));
+    var stored = api.getSchedule(it -> it.id(one.type)).schedule().settings();
+    assertFalse(api.setSchedule(it -> it.id(one.type).settings(stored)).changed());
+    client.schedules().remove(one.type);
+  }
+
+  @Test
+  void nothingStaysNothing() {
     var find = "find-" + one.type;
     one.deploy(
-        Worker.builder(BROKER.client()).edition(2027).handle(find, job -> null),
+        Worker.builder(BROKER.client()).handle(find, job -> null),
         job -> job.call("find", NewJob.of(find, null)));
-    assertEquals(Map.of(), one.result());
-    try (var client = MillraceClient.builder().address(BROKER.address()).edition(2027).build()) {
-      var key = client.enqueue(NewJob.of(one.type, null)).key();
-      assertNull(client.result(key, Count.class, OneRun.DAY));
-      assertEquals(Map.of(), BROKER.client().result(key, Map.class, OneRun.DAY));
-    }
-  }
-
-  @Test
-  void theEditionMakesStepsStrictUnlessTheyAreTurnedOff() {
-    JobHandler twice =
-        job -> {
-          note(job, "same");
-          return note(job, "same");
-        };
-    one.deploy(Worker.builder(BROKER.client()).edition(2027), twice);
-    one.assertNoResult("same");
-    one.deploy(Worker.builder(BROKER.client()).strictSteps(false).edition(2027), twice);
-    // The first journal keeps its rules.
-    seen.clear();
-    one.run = BROKER.client().enqueue(NewJob.of(one.type, null));
-    one.assertEffects("same", "same");
+    assertNull(one.result());
+    assertNull(BROKER.client().result(one.run.key(), Count.class, OneRun.DAY));
   }
 
   @Test
   void messagesOutliveARestart() {
-    one.strict(
+    one.deploy(
         job -> {
           var sum = job.<Count>variables(Count.class).value();
           var message = job.receive(List.of("end", "add"), null).orElseThrow();
@@ -295,7 +306,7 @@ class RunsTest {
 
   @Test
   void aCancellationUndoesTheLastStepFirst() throws InterruptedException {
-    one.strict(
+    one.deploy(
         job -> {
           job.step(
               "hold",
@@ -357,7 +368,7 @@ class RunsTest {
               .failWhenExhausted(true);
       one.run = client.runs().sendOrEnqueue(run, "add", Map.of("customerId", 17, "value", 5));
       one.deploy(
-          Worker.builder(client).strictSteps(true).handle(child, (job, count) -> count),
+          Worker.builder(client).handle(child, (job, count) -> count),
           job -> {
             job.step(
                 "hold",
@@ -395,7 +406,7 @@ class RunsTest {
           hold.handle(job);
           return order(job, false);
         };
-    one.strict(whole);
+    one.deploy(whole);
     BROKER.awaitSleeping(one.run);
     assertEquals(List.of(), BROKER.client().checkReplay(one.type, whole).departures());
     for (var changed : List.<JobHandler>of(hold, job -> order(job, false))) {
@@ -407,12 +418,18 @@ class RunsTest {
   }
 
   @Test
-  void aPatchCanBeRemovedBeforeItsStepHasEnded() {
-    one.strict(
+  void aRunWaitsForAWorkerThatHasItsPatch() {
+    one.deploy(
         job -> {
           if (job.attempt() == 1 && job.patched("fee")) {
             throw new IOException("it is down");
           }
+          return note(job, "fee");
+        });
+    one.awaitHandBack("job.deprecatePatch");
+    one.deploy(
+        job -> {
+          job.deprecatePatch("fee");
           return note(job, "fee");
         });
     one.assertEffects("fee");

@@ -20,9 +20,7 @@ import dev.millrace.StepOptions;
 import dev.millrace.Worker;
 import dev.millrace.contract.v1.EnqueueJobsRequest;
 import dev.millrace.contract.v1.LogLine;
-import dev.millrace.contract.v1.Outcome;
 import dev.millrace.contract.v1.ReportProgressRequest;
-import dev.millrace.contract.v1.WorkRequest;
 import dev.millrace.contract.v1.WriteJournalRequest;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -41,7 +39,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
@@ -139,12 +136,6 @@ class StepsTest {
     worker.close();
   }
 
-  private static <T> FutureTask<T> inThread(Callable<T> code) {
-    var task = new FutureTask<>(code);
-    new Thread(task).start();
-    return task;
-  }
-
   @Test
   void enqueuesTypedJobsOnce() {
     var twice = JobDefinition.of(type, Count.class, Count.class);
@@ -188,22 +179,16 @@ class StepsTest {
                   "second",
                   step -> {
                     seen.add(step.id().replace(job.id(), "id"));
-                    if (job.attempt() == 1) {
+                    if (seen.size() == 2) {
                       throw new IOException("it is down");
                     }
                   });
               return new Count(job.attempt());
             });
-    until(() -> settled("failed") == 1);
+    until(() -> settled("given-back") == 1);
     BROKER.advance(MOMENT);
-    assertEquals(Map.of("value", 2), CLIENT.result(run, WAIT));
+    assertEquals(Map.of("value", 1), CLIENT.result(run, WAIT));
     assertEquals(List.of("first", "id:second:1", "id:second:1"), seen);
-    var waits =
-        sent(WorkRequest.class).stream()
-            .flatMap(one -> one.getOutcomes().getOutcomesList().stream())
-            .filter(Outcome::hasFail)
-            .map(one -> one.getFail().getBackoffMs());
-    assertEquals(List.of(0L), waits.toList());
   }
 
   @Test
@@ -213,11 +198,12 @@ class StepsTest {
             job -> {
               seen.add(job.step("value", Object.class, step -> new Count(1)));
               for (var index = 0; index < 2; index++) {
-                job.step("loop", step -> seen.add("loop"));
+                job.withKey(index).step("loop", step -> seen.add("loop"));
               }
               try {
                 job.step(
                     "charge",
+                    StepOptions.once(),
                     step -> {
                       seen.add("charge");
                       throw new IOException("no money");
@@ -351,29 +337,6 @@ class StepsTest {
   }
 
   @Test
-  void wakesAJobThatWasParkedBeforeItsOwnThreadMadeAStep() throws InterruptedException {
-    var parked = new CountDownLatch(1);
-    var run =
-        start(
-            job -> {
-              var other =
-                  inThread(
-                      () -> {
-                        parked.await();
-                        return job.step("late", Boolean.class, step -> seen.add("late"));
-                      });
-              job.sleep("pause", DAY);
-              return Map.of("late", other.get());
-            });
-    until(() -> settled("given-back") == 1);
-    parked.countDown();
-    until(() -> !seen.isEmpty());
-    BROKER.advance(DAY);
-    assertEquals(Map.of("late", true), CLIENT.result(run, WAIT));
-    assertEquals(List.of("late"), seen);
-  }
-
-  @Test
   void callsJobs() {
     var child = JobDefinition.of(type + "-child", Count.class, Count.class);
     worker =
@@ -381,7 +344,8 @@ class StepsTest {
             .max(2)
             .handle(child, (job, count) -> new Count(count.value() + 1))
             .handle(
-                type, job -> job.call("next", child.job(job.call("next", child.job(new Count(1))))))
+                type,
+                job -> job.call("next", child.job(job.call("first", child.job(new Count(1))))))
             .start();
     assertEquals(Map.of("value", 3), CLIENT.result(CLIENT.enqueue(NewJob.of(type, null)), WAIT));
   }
@@ -415,7 +379,7 @@ class StepsTest {
         job ->
             job.step("outer", Count.class, outer -> job.step("inner", Count.class, inner -> null)));
     assertIncident(
-        "at a time",
+        "has used this name before",
         job ->
             job.all(
                 List.of(
@@ -425,23 +389,6 @@ class StepsTest {
         "JSON", job -> job.step("future", Object.class, step -> new CompletableFuture<>()));
     assertIncident(
         "journal", job -> job.step("large", String.class, step -> "x".repeat(2_200_000)));
-    assertIncident(
-        "wait for 'forgotten'",
-        job -> {
-          var begun = new CountDownLatch(1);
-          inThread(
-              () ->
-                  job.step(
-                      "forgotten",
-                      Boolean.class,
-                      step -> {
-                        begun.countDown();
-                        new CountDownLatch(1).await();
-                        return true;
-                      }));
-          begun.await();
-          return null;
-        });
   }
 
   @Test

@@ -1,12 +1,9 @@
 package dev.millrace.testing;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import dev.millrace.Job;
 import dev.millrace.MillraceClient;
 import dev.millrace.NewJob;
 import dev.millrace.Worker;
-import dev.millrace.contract.v1.ReportProgressRequest;
 import dev.millrace.contract.v1.WriteJournalRequest;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -16,15 +13,13 @@ import io.grpc.ForwardingClientCall;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What becomes of the slot of a handler that waits, and what its job's log says. */
+/** What becomes of the slot of a handler that waits. */
 @Timeout(60)
 class WaitingTest {
   @RegisterExtension static final MillraceBroker BROKER = MillraceBroker.start();
@@ -46,8 +41,6 @@ class WaitingTest {
           if (request instanceof WriteJournalRequest write && write.hasStayMs()) {
             BROKER.client().enqueue(NewJob.of(second, null));
             begun.join();
-          } else if (request instanceof ReportProgressRequest report) {
-            one.seen.add(report.getLines(0).getMessage().replaceFirst(".* code=", ""));
           }
           super.sendMessage(request);
         }
@@ -108,27 +101,5 @@ class WaitingTest {
   @Test
   void aHandlerThatGetsNoSlotEndsAsIfParked() throws InterruptedException {
     besideStay(() -> !one.seen.isEmpty(), "parked", List.of(1, true));
-  }
-
-  @Test
-  void eachJobThatNeedsAMessageSaysSo() throws InterruptedException {
-    try (var client = tapped()) {
-      one.deploy(
-          Worker.builder(client).max(1),
-          job -> {
-            // Only the first job makes the pool create its thread.
-            var asking = one.pool.submit(() -> ended.get(1, TimeUnit.DAYS));
-            try {
-              return job.waitFor("paid", one.type, null, Map.class);
-            } finally {
-              asking.cancel(true);
-            }
-          });
-      until(() -> one.seen.size() == 1);
-      client.enqueue(NewJob.of(one.type, null));
-      until(() -> one.seen.size() == 2);
-      assertEquals(List.of("worker-park-unsure", "worker-parked-for-message"), one.seen);
-      one.worker.close();
-    }
   }
 }

@@ -1,0 +1,217 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.EntryFailure;
+import dev.millrace.contract.v1.JournalEntry;
+import java.lang.reflect.Constructor;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Reads a journal of format 0 for one execution; see "Old journals" in docs/reference/steps.md. In
+ * that format names may repeat, each call of a patch has its own entry, a race has none, and the
+ * job's next attempt repeats a failed step. Callers hold the lock of the journal.
+ */
+final class OldJournal {
+  static final String CHECKPOINT =
+      "It is outside of a step, and the run may depend on it. Remove this job.progress, and let its loop "
+          + "begin at the first item: finished steps return at once";
+  static final String FEWER_ATTEMPTS =
+      "Its last round had more tries than its attempts allow. Restore them until this run has ended";
+
+  /** The last try of a step. {@code original} is what its code threw, or null in a replay. */
+  private record Failure(String name, int position, Throwable original) {}
+
+  private final Journal journal;
+  private final UnreadEntries unread;
+
+  /** The failures of steps by the error that the handler got. */
+  private final Map<Throwable, Failure> failures = new IdentityHashMap<>();
+
+  /** Those after which the handler has made no operation. */
+  private final List<Failure> latestFailures = new ArrayList<>();
+
+  /** How many of the settled entries lie behind the handler. */
+  private int passed;
+
+  /** After a patch has answered false, the handler runs code that no new run reaches. */
+  private boolean hasTakenOldWay;
+
+  private JobFailure refusalOfNewRun;
+
+  OldJournal(Journal journal, UnreadEntries unread) {
+    this.journal = journal;
+    this.unread = unread;
+  }
+
+  /** The handler does something that only this format allows. */
+  void tolerate(String label, String problem) {
+    if (refusalOfNewRun == null && !hasTakenOldWay) {
+      refusalOfNewRun =
+          JobFailure.stopped(
+              "this run continues, but the worker would refuse %s in a new one. %s"
+                  .formatted(label, problem));
+    }
+  }
+
+  /** Null if there is none. */
+  JobFailure refusalOfNewRun() {
+    return refusalOfNewRun;
+  }
+
+  /** The handler gets the entry at this position. Earlier ones may belong to removed steps. */
+  void pass(int position) {
+    var entries = journal.entries();
+    for (; passed < entries.size() && entries.get(passed).position() <= position; passed++) {
+      unread.take(Entries.Id.of(entries.get(passed).entry()));
+    }
+  }
+
+  /** A false answer has no entry. It shows in the entries with which the run went on. */
+  boolean takesPatch(Entries.Id marker) {
+    var takes = journal.get(marker) != null || unread.isEmpty() && !hasUnaskedEntryAhead();
+    hasTakenOldWay |= !takes;
+    return takes;
+  }
+
+  /** This includes the markers of deprecated patches, which a handler need not ask for. */
+  private boolean hasUnaskedEntryAhead() {
+    var entries = journal.entries();
+    return entries.subList(passed, entries.size()).stream()
+        .map(settled -> Entries.Id.of(settled.entry()))
+        .anyMatch(id -> !EntryNames.isOptional(id) && !unread.isAsked(id));
+  }
+
+  /** The entry that counts for a try: its own, or the rerun after its last marked failure. */
+  Entries.Id latestOf(Entries.Id step) {
+    var latest = step;
+    while (hasFailed(latest)) {
+      var failedAt = positionOf(latest);
+      var markAt = positionOf(EntryNames.rerunMark(failedAt));
+      var rerun = EntryNames.rerun(step.name(), failedAt);
+      // Steps to undo may lie behind the failure, and a new step would never return.
+      if (markAt < 0 || journal.isUndoing && journal.get(rerun) == null) {
+        break;
+      }
+      // The handler may not need its cleanup this time.
+      journal.entries().stream()
+          .filter(settled -> settled.position() >= failedAt && settled.position() < markAt)
+          .forEach(settled -> unread.take(Entries.Id.of(settled.entry())));
+      latest = rerun;
+    }
+    return latest;
+  }
+
+  void noteFailure(Throwable error, String name, JournalEntry entry, Throwable original) {
+    if (!Entries.endsTries(entry.getFailure())) {
+      var failure = new Failure(name, positionOf(Entries.Id.of(entry)), original);
+      failures.put(error, failure);
+      latestFailures.add(failure);
+    }
+  }
+
+  void noteOperation() {
+    latestFailures.clear();
+  }
+
+  /**
+   * The handler has thrown this: marks the steps that run again. If it has gone on after a failure,
+   * it may have compensated for that, so the job fails for good and only a manual retry follows.
+   */
+  void markReruns(Throwable thrown, Outgoing outgoing) {
+    if (thrown instanceof BpmnError || JobFailure.isPermanent(thrown)) {
+      return;
+    }
+    var own = failures.get(thrown);
+    for (var failure :
+        own == null || latestFailures.contains(own) ? latestFailures : List.of(own)) {
+      var position = failure.position();
+      outgoing.entries.add(EntryNames.rerunMark(position).named(Entries.sleep(Duration.ZERO)));
+      outgoing.marks.addFailed(EntryNames.rerun(failure.name(), position).mark());
+    }
+  }
+
+  /** What this failure ends the attempt with. Null if it makes the job fail for good. */
+  Exception attemptFailure(StepFailed thrown) {
+    var failure = failures.get(thrown);
+    if (!latestFailures.contains(failure)) {
+      return null;
+    }
+    return failure.original() instanceof Exception original ? original : thrown;
+  }
+
+  /**
+   * Whether another try follows. Release 0.4.0 did not record that, so the step's own attempts
+   * decide.
+   *
+   * @param pause the sleep that would precede the next try
+   */
+  boolean isRetried(JournalEntry entry, Entries.Id pause, boolean hasAttemptsLeft) {
+    if (!isUnmarkedFailure(entry)) {
+      return Entries.isRetried(entry);
+    }
+    var next = Entries.Id.of(entry).plus(1);
+    return hasAttemptsLeft && (journal.get(next) == null || followsPause(next, pause));
+  }
+
+  /** Whether the entry that a new round would get is a further try of the round before. */
+  boolean isUnmarkedTry(Entries.Id step, Entries.Id pause) {
+    var before = journal.get(step.plus(-1));
+    return before != null && isUnmarkedFailure(before.entry()) && followsPause(step, pause);
+  }
+
+  private static boolean isUnmarkedFailure(JournalEntry entry) {
+    return entry.hasFailure()
+        && entry.getValue().isEmpty()
+        && !Entries.endsTries(entry.getFailure());
+  }
+
+  private boolean followsPause(Entries.Id step, Entries.Id pause) {
+    var pausedAt = positionOf(pause);
+    return positionOf(step.plus(-1)) < pausedAt
+        && (journal.get(step) == null || pausedAt < positionOf(step));
+  }
+
+  /**
+   * If the handler has read the cause of a failure, a note names its class, so that {@code
+   * instanceof} decides as it did at first. Null without a note, or if the class is gone.
+   */
+  Exception causeOf(EntryFailure failure) {
+    var name = journal.note(EntryNames.causeNote(failure.getType()));
+    if (name == null) {
+      return null;
+    }
+    try {
+      var loader = Thread.currentThread().getContextClassLoader();
+      var constructor =
+          constructorOf(Class.forName(name, false, loader).asSubclass(Exception.class));
+      constructor.trySetAccessible();
+      return constructor.getParameterCount() == 0
+          ? constructor.newInstance()
+          : constructor.newInstance(failure.getMessage().replace(name + ": ", ""));
+    } catch (ReflectiveOperationException | ClassCastException e) {
+      return null;
+    }
+  }
+
+  private static <T> Constructor<T> constructorOf(Class<T> type) throws NoSuchMethodException {
+    try {
+      return type.getDeclaredConstructor(String.class);
+    } catch (NoSuchMethodException e) {
+      return type.getDeclaredConstructor();
+    }
+  }
+
+  private boolean hasFailed(Entries.Id id) {
+    var settled = journal.get(id);
+    return settled != null && settled.entry().hasFailure();
+  }
+
+  /** -1 unless it has settled. */
+  private int positionOf(Entries.Id id) {
+    var settled = journal.get(id);
+    return settled == null ? -1 : settled.position();
+  }
+}
