@@ -27,7 +27,7 @@ export async function recordCluster(folder: string, file: URL): Promise<void> {
   const cluster = await startCluster(asProcesses({ program: programIn(folder) }), CLUSTER);
   const options = { address: cluster.broker(0).gatewayAddress, env: {} };
   const client = createClient({ ...options, deadline: WAIT_MS_MAX });
-  await until(async () => (await client.clusterState()).featureLevel > 0, WAIT_MS_MAX, 'a feature level');
+  await until(async () => (await client.clusterState()).featureLevel !== undefined, WAIT_MS_MAX, 'a feature level');
   await deployModels(client);
   const waiting = await beginStories(client, 'cluster');
   await client.close();
