@@ -26,7 +26,7 @@ function projectsOf(tier: Tier): TestProjectInlineConfiguration[] {
   const paths = (isIsolated: boolean): string[] =>
     files.filter((file) => file.tier === tier && file.isIsolated === isIsolated).map(({ path }) => path);
   const options = tier === 'seeds' ? { execArgv: simulatorOptions, setupFiles: [FILE_CPU] } : {};
-  // Node 20 parses extra certificates at each start, which triples its time. Only the long tests install from a registry.
+  // Node parses extra certificates at each start, which takes time. Only the long tests install from a registry.
   const env = tier === 'long' ? {} : { NODE_EXTRA_CA_CERTS: '' };
   return [
     { extends: true, test: { name: tier, include: paths(false), env, ...sharedProcess, ...options } },

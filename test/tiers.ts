@@ -55,8 +55,6 @@ const RULES: readonly (readonly [Tier, readonly RegExp[]])[] = [
 const SIGNS_OF_ISOLATION = [
   // It replaces modules, which needs Vitest's module runner.
   /\bvi\.(mock|doMock|resetModules)\(/,
-  // It declares a resource with `using`, which only that runner compiles for Node 20.
-  /^\s*(await )?using \w+ =/m,
   // It imports other test files, whose tests would be left out if they had run in the process before.
   /\bimport[ (]'[^']+\.test\.ts'/,
   // It measures or changes its process.

@@ -225,7 +225,6 @@ function environment(scenario: string, address: string, settings: FilledSettings
   const [host = '', port = ''] = address.split(':');
   return {
     MILLRACE_CONFORMANCE_ADDRESS: address,
-    MILLRACE_EDITION: '2027',
     MILLRACE_CONFORMANCE_SCENARIO: scenario,
     MILLRACE_CONFORMANCE_TYPE: JOB_TYPE,
     MILLRACE_CONFORMANCE_IDLE_TYPES: idleTypes.join(','),

@@ -44,7 +44,6 @@ export class WorkerProcess {
       MILLRACE_CONFORMANCE_LEASE_MS: String(LEASE_MS),
       MILLRACE_CONFORMANCE_POLL_MS: '10000',
       MILLRACE_CONFORMANCE_TIMEOUT_MS: String(timeoutMs ?? ''),
-      MILLRACE_EDITION: settings.type ? undefined : '2027',
       ...Object.fromEntries(Object.entries(env).flatMap(([name, value]) => (value ? [[`MILLRACE_CONFORMANCE_${name}`, value]] : []))),
     };
   }

@@ -110,7 +110,7 @@ Changelog = "${repository.sources}/CHANGELOG.md"
 Issues = "${repository.issues}"
 `;
   replaceIn(join(copy, 'pyproject.toml'), /$/, urls);
-  await execute(['python3', '-m', 'pip', 'install', '--no-compile', '--target', tools, 'hatchling==1.27.0'], stage);
+  await execute(['python3', '-m', 'pip', 'install', '--no-compile', '--target', tools, 'hatchling==1.33.0'], stage);
   await execute(['python3', '-m', 'hatchling', 'build', '--directory', out], copy, { PYTHONPATH: tools });
 }
 
