@@ -16,7 +16,7 @@
         <dependency>
           <groupId>net.sourceforge.pmd</groupId>
           <artifactId>pmd-cli</artifactId>
-          <version>7.30.0</version>
+          <version>7.27.0</version>
           <exclusions>
             <exclusion>
               <groupId>net.sourceforge.pmd</groupId>
@@ -31,7 +31,7 @@
         <dependency>
           <groupId>net.sourceforge.pmd</groupId>
           <artifactId>pmd-java</artifactId>
-          <version>7.30.0</version>
+          <version>7.27.0</version>
         </dependency>
       </dependencies>
     </profile>
