@@ -1,6 +1,7 @@
 /** The program of a seed: a worker or a pipeline with its interceptors, written as a user would. */
 import { concatMap, type Observable } from 'rxjs';
 import * as sdk from '../../../workers/src/index.ts';
+import { memoryStore } from '../../../workers/src/interceptors/idempotency.ts';
 import { outcomeOfError, outcomeOfValue } from '../../../workers/src/job/outcome.ts';
 import { drainPipelines } from '../../../workers/src/lifecycle/pipelines.ts';
 import * as rx from '../../../workers/src/rx/index.ts';
@@ -39,7 +40,7 @@ function traceApi(checker: Checker): sdk.TraceApi<undefined> {
 }
 
 function interceptorsOf({ plan, timing, checker }: Surroundings): sdk.AnyInterceptor[] {
-  const store = sdk.memoryStore();
+  const store = memoryStore();
   const observer: sdk.Interceptor = async (job, ctx, next) => {
     const end = await next(ctx);
     if (end.kind === 'fail') checker.sawFailure('an own interceptor', job.key);

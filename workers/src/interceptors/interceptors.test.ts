@@ -406,7 +406,6 @@ describe('demand limits', () => {
       window: 10,
       openFor: '10s',
       onChange: (state) => states.push(state),
-      timing: undefined,
     });
     const { timing, gateway, running } = runJobs(breaker, () => {
       calls += 1;
