@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"millrace.dev/clients/go/codec"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/worker"
 )
@@ -106,7 +107,17 @@ func number(name string) int {
 }
 
 func main() {
-	client, err := millrace.New(millrace.Options{Addresses: []string{os.Getenv("MILLRACE_CONFORMANCE_ADDRESS")}})
+	connection := millrace.Options{Addresses: []string{os.Getenv("MILLRACE_CONFORMANCE_ADDRESS")}}
+	if folder := os.Getenv("MILLRACE_CONFORMANCE_KEYS"); folder != "" {
+		values, err := codec.New(codec.Options{
+			Encrypt: &codec.Encrypt{Keys: codec.FolderKeys{Path: folder}, Variables: []string{"secret"}, Subject: "customer"},
+		})
+		if err != nil {
+			log.Fatal(err)
+		}
+		connection.Codec = values.WithSealedTexts()
+	}
+	client, err := millrace.New(connection)
 	if err != nil {
 		log.Fatal(err)
 	}
