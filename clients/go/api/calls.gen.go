@@ -586,9 +586,10 @@ func (client Client) ResetClock(ctx context.Context, request ResetClockRequest) 
 // EnqueueJob enqueues a job. The first job of a type deploys its process, which needs no permission to deploy.
 //
 // Errors: INVALID_ARGUMENT for a type or an option that is not valid; FAILED_PRECONDITION when a
-// deployed process has the id of the generated one, at the limit of types or ids, and below feature
-// level 3. A request id binds a job without an id to one partition. If every try has ended with the
-// reason NOT_WRITTEN, the next one may have a new request id, and so reach another partition.
+// deployed process has the id of the generated one, at the limit of types or ids, and when the type
+// fills the limit of failed runs. A request id binds a job without an id to one partition. If every
+// try has ended with the reason NOT_WRITTEN, the next one may have a new request id, and so reach
+// another partition.
 func (client Client) EnqueueJob(ctx context.Context, request EnqueueJobRequest) (EnqueueJobResponse, error) {
 	c := client.converter(ctx)
 	w, answer := request.toWire(c), &millracepb.EnqueueJobResponse{}
@@ -623,8 +624,7 @@ func (client Client) EnqueueJobs(ctx context.Context, request EnqueueJobsRequest
 // operate its process; that of another instance, the permission to read.
 //
 // Errors: NOT_FOUND when the history has no such instance; UNIMPLEMENTED when the broker keeps no
-// history; FAILED_PRECONDITION when the history has missed the end, and for a running instance below
-// feature level 3.
+// history; FAILED_PRECONDITION when the history has missed the end.
 func (client Client) GetResult(ctx context.Context, request GetResultRequest) (GetResultResponse, error) {
 	c := client.converter(ctx)
 	w, answer := request.toWire(c), &millracepb.GetResultResponse{}
@@ -683,8 +683,7 @@ func (client Client) ReportProgress(ctx context.Context, request ReportProgressR
 	return reportProgressResponseFrom(c, answer), nil
 }
 
-// EmitOutput adds output to the run or process instance of a job. A repeated call adds nothing. From feature
-// level 5.
+// EmitOutput adds output to the run or process instance of a job. A repeated call adds nothing.
 //
 // Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
 // INVALID_ARGUMENT without a lease token, or past a limit.
@@ -837,8 +836,7 @@ func (client Client) RetryRun(ctx context.Context, request RetryRunRequest) (Ret
 	return retryRunResponseFrom(c, answer), nil
 }
 
-// RetryRunWith does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
-// own so that an older gateway refuses it.
+// RetryRunWith does RetryRun with a new input, or only from given states.
 //
 // Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
 // run is waiting, running, sleeping or being undone.
@@ -852,7 +850,7 @@ func (client Client) RetryRunWith(ctx context.Context, request RetryRunWithReque
 }
 
 // DeleteRun deletes a run that has ended, with its data, its former keys and all that it has called. Its id
-// stays taken as long as it would have. From feature level 5.
+// stays taken as long as it would have.
 //
 // Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
 func (client Client) DeleteRun(ctx context.Context, request DeleteRunRequest) (DeleteRunResponse, error) {
@@ -899,7 +897,7 @@ func (client Client) CountRuns(ctx context.Context, request CountRunsRequest) (C
 // Errors: INVALID_ARGUMENT for a filter without a condition.
 func (client Client) CancelRuns(ctx context.Context, request CancelRunsRequest) (CancelRunsResponse, error) {
 	c := client.converter(ctx)
-	c.checkLists(request.Filter, true)
+	c.checkLists(request.Filter)
 	w, answer := request.toWire(c), &millracepb.CancelRunsResponse{}
 	if err := c.call("/millrace.v1.Runs/CancelRuns", w, answer, 0); err != nil {
 		return CancelRunsResponse{}, err
@@ -922,7 +920,7 @@ func (client Client) CancelRunsAll(ctx context.Context, request CancelRunsReques
 // RetryRuns retries one page of the runs that match, the oldest first. Repeat it until there is no next page.
 func (client Client) RetryRuns(ctx context.Context, request RetryRunsRequest) (RetryRunsResponse, error) {
 	c := client.converter(ctx)
-	c.checkLists(request.Filter, true)
+	c.checkLists(request.Filter)
 	w, answer := request.toWire(c), &millracepb.RetryRunsResponse{}
 	if err := c.call("/millrace.v1.Runs/RetryRuns", w, answer, 0); err != nil {
 		return RetryRunsResponse{}, err
@@ -943,12 +941,12 @@ func (client Client) RetryRunsAll(ctx context.Context, request RetryRunsRequest)
 }
 
 // DeleteRuns deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
-// next page. From feature level 5.
+// next page.
 //
 // Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
 func (client Client) DeleteRuns(ctx context.Context, request DeleteRunsRequest) (DeleteRunsResponse, error) {
 	c := client.converter(ctx)
-	c.checkLists(request.Filter, false)
+	c.checkLists(request.Filter)
 	w, answer := request.toWire(c), &millracepb.DeleteRunsResponse{}
 	if err := c.call("/millrace.v1.Runs/DeleteRuns", w, answer, 0); err != nil {
 		return DeleteRunsResponse{}, err
@@ -1737,7 +1735,7 @@ func (client Client) ListJobDeliveries(ctx context.Context, request ListJobDeliv
 
 // FollowRun streams the output, the state and the progress of a run, and ends with the run. Each output comes
 // once and in order. Of states and progress the present ones come, so a short one can be left out. A
-// key may also be that of a process instance. It needs the permission to read. From feature level 5.
+// key may also be that of a process instance. It needs the permission to read.
 //
 // Errors: NOT_FOUND; OUT_OF_RANGE when output behind After is not kept any more.
 //
@@ -1750,7 +1748,7 @@ func (client Client) FollowRun(ctx context.Context, request FollowRunRequest) it
 }
 
 // WatchRuns streams the matching runs that have not ended, and then each one whose state, attempt or progress
-// changes. A short state can be left out. It needs the permission to read. From feature level 5.
+// changes. A short state can be left out. It needs the permission to read.
 //
 // It reconnects, and continues where it was. An error ends it.
 func (client Client) WatchRuns(ctx context.Context, request WatchRunsRequest) iter.Seq2[RunChange, error] {

@@ -48,20 +48,42 @@ func equal(t *testing.T, got, want any) {
 }
 
 func TestAnEmptyListDoesNotWidenABulkCall(t *testing.T) {
-	for edition, isRefused := range map[string]bool{"": false, "2027": true} {
-		t.Setenv("MILLRACE_EDITION", edition)
-		client, wide := answering(t, func(_, _ any) error { return nil }), api.RunFilter{Types: []string{"mail"}, Tags: []string{}}
-		_, ofCancel := client.CancelRunsAll(t.Context(), api.CancelRunsRequest{Filter: wide})
-		_, ofRetry := client.RetryRuns(t.Context(), api.RetryRunsRequest{Filter: api.RunFilter{States: []api.RunState{}}})
-		_, ofDelete := client.DeleteRunsAll(t.Context(), api.DeleteRunsRequest{Filter: wide})
-		_, ofType := client.DeleteRuns(t.Context(), api.DeleteRunsRequest{Filter: api.RunFilter{Types: wide.Types}})
-		_, ofCount := client.CountRuns(t.Context(), api.CountRunsRequest{Filter: wide})
-		var refused []bool
-		for _, err := range []error{ofCancel, ofRetry, ofDelete, ofType, ofCount} {
-			refused = append(refused, errors.Is(err, millrace.InvalidArgument))
-		}
-		equal(t, refused, []bool{isRefused, isRefused, true, false, false})
+	client, wide := answering(t, func(_, _ any) error { return nil }), api.RunFilter{Types: []string{"mail"}, Tags: []string{}}
+	_, ofCancel := client.CancelRunsAll(t.Context(), api.CancelRunsRequest{Filter: wide})
+	_, ofRetry := client.RetryRuns(t.Context(), api.RetryRunsRequest{Filter: api.RunFilter{States: []api.RunState{}}})
+	_, ofDelete := client.DeleteRunsAll(t.Context(), api.DeleteRunsRequest{Filter: wide})
+	_, ofType := client.DeleteRuns(t.Context(), api.DeleteRunsRequest{Filter: api.RunFilter{Types: wide.Types}})
+	_, ofCount := client.CountRuns(t.Context(), api.CountRunsRequest{Filter: wide})
+	var refused []bool
+	for _, err := range []error{ofCancel, ofRetry, ofDelete, ofType, ofCount} {
+		refused = append(refused, errors.Is(err, millrace.InvalidArgument))
 	}
+	equal(t, refused, []bool{true, true, true, false, false})
+}
+
+func TestAJobFailsAfterItsLastAttemptByDefault(t *testing.T) {
+	var sent *millracepb.JobOptions
+	client := answering(t, func(request, _ any) error {
+		switch request := request.(type) {
+		case *millracepb.EnqueueJobRequest:
+			sent = request.Options
+		case *millracepb.SetScheduleRequest:
+			sent = request.Settings.JobOptions
+		}
+		return nil
+	})
+	expect := func(want *millracepb.JobOptions) func(any, error) {
+		return func(_ any, err error) {
+			t.Helper()
+			equal(t, []any{proto.Equal(sent, want), err}, []any{true, nil})
+		}
+	}
+	fails := &millracepb.JobOptions{FailWhenExhausted: new(true), Edition: new(int32(2027))}
+	expect(fails)(client.EnqueueJob(t.Context(), api.EnqueueJobRequest{Type: "mail"}))
+	expect(fails)(client.SetSchedule(t.Context(), api.SetScheduleRequest{Settings: api.ScheduleSettings{JobType: "mail"}}))
+	expect(nil)(client.SetSchedule(t.Context(), api.SetScheduleRequest{Settings: api.ScheduleSettings{ProcessID: "order"}}))
+	incident := api.EnqueueJobRequest{Type: "mail", Options: &api.JobOptions{FailWhenExhausted: new(false)}}
+	expect(&millracepb.JobOptions{FailWhenExhausted: new(false), Edition: fails.Edition})(client.EnqueueJob(t.Context(), incident))
 }
 
 func TestEachCallTakesEmptyMessages(t *testing.T) {

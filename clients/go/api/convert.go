@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"math"
 	"reflect"
 	"strconv"
@@ -47,19 +46,14 @@ func (c converter) refuse(err error) {
 }
 
 // checkLists keeps an empty list from widening a bulk call. A nil one cannot be told from one that was left out.
-func (c converter) checkLists(filter any, isLenient bool) {
+func (c converter) checkLists(filter any) {
 	fields := reflect.ValueOf(filter)
 	for index := range fields.NumField() {
 		if list := fields.Field(index); list.Kind() != reflect.Slice || list.IsNil() || list.Len() > 0 {
 			continue
 		}
-		problem := fmt.Errorf("expected at least one value in %s, but it is empty, which matches every run. "+
-			"Skip the call, or leave the condition out", fields.Type().Field(index).Name)
-		if isLenient && c.Edition() == 0 {
-			slog.WarnContext(c.ctx, problem.Error())
-		} else {
-			c.refuse(problem)
-		}
+		c.refuse(fmt.Errorf("expected at least one value in %s, but it is empty, which matches every run. "+
+			"Skip the call, or leave the condition out", fields.Type().Field(index).Name))
 	}
 }
 
@@ -76,6 +70,13 @@ func (c converter) json(value any) string {
 	text, err := variables.EncodeValue(value)
 	c.refuse(err)
 	return text
+}
+
+func valueOr[T any](given *T, fallback T) T {
+	if given == nil {
+		return fallback
+	}
+	return *given
 }
 
 func rawJSON(text string) json.RawMessage { return append(json.RawMessage(nil), text...) }

@@ -161,7 +161,8 @@ const (
 	// It is refused with ALREADY_EXISTS.
 	IfExistsFail IfExists = "fail"
 
-	// Its run starts when that one has ended. If a run already waits for that, it gets the new input.
+	// Its run starts when that one has ended. If a run already waits for that, it gets the input, the time
+	// and the options of this call.
 	IfExistsAfter IfExists = "after"
 )
 
@@ -181,7 +182,7 @@ const (
 	// It, or an instance that it has called, has an open incident.
 	ResultStateIncident ResultState = "incident"
 
-	// A run has ended as failed. Only for a request with AcceptsFailed.
+	// A run has ended as failed.
 	ResultStateFailed ResultState = "failed"
 )
 
@@ -228,8 +229,8 @@ const (
 	RunStateCanceled RunState = "canceled"
 )
 
-// ScheduleOverlap: what happens at a time while the run before has not ended. From feature level 4 on, a run with an
-// incident holds no time up, and a time that comes during a backfill waits for it.
+// ScheduleOverlap: what happens at a time while the run before has not ended. A run with an incident holds no time up,
+// and a time that comes during a backfill waits for it.
 type ScheduleOverlap string
 
 const (
@@ -845,7 +846,7 @@ type DeployResourceRequest struct {
 	TenantID string
 
 	// Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
-	// This field belongs to Millrace, and has no effect below feature level 3.
+	// This field belongs to Millrace.
 	OnlyChanged *bool
 }
 
@@ -1410,7 +1411,7 @@ type SaveCheckpointRequest struct {
 	Variables any
 
 	// They belong to the durable step that runs, and get their earlier values back when a step ends for
-	// good. From feature level 5.
+	// good.
 	InStep *bool
 }
 
@@ -2245,7 +2246,7 @@ type ResetClockResponse struct {
 type JobOptions struct {
 	_ extensible
 
-	// Attempts before an incident, at least 1. Default (absent): 20.
+	// How often the job is tried, at least 1. Default (absent): 20.
 	Attempts *int32
 
 	// The wait after the first failure. It doubles with each further one. Default (absent): 1 s, or
@@ -2258,8 +2259,8 @@ type JobOptions struct {
 	// Jobs of a type with a higher number are activated first. Default: 0.
 	Priority int32
 
-	// true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
-	// are the following fields.
+	// true: after its last attempt the run ends as failed. false, or absent on the wire: it stays open
+	// with an incident. Default: true.
 	FailWhenExhausted *bool
 
 	// How long the history keeps the run after it has completed. Default (absent), and at most: the
@@ -2269,10 +2270,9 @@ type JobOptions struct {
 	// The same after it has ended as failed.
 	KeepFailed *time.Duration
 
-	// The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
-	// runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type
-	// fills it. Below feature level 5 there is no such limit, and it has no effect. Default (absent):
-	// none.
+	// The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
+	// value has the member millrace:kind, and the limit of failed runs never drops the run. 0, or absent
+	// on the wire: none of that holds. Default: 2027.
 	Edition *int32
 }
 
@@ -2280,8 +2280,7 @@ type JobOptions struct {
 type RunTags struct {
 	_ extensible
 
-	// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
-	// letters, digits, '_', '-', ':' and '.', beginning with a letter.
+	// At most 10, each of 1 to 100 characters without control characters.
 	Values []string
 }
 
@@ -2292,7 +2291,7 @@ type EnqueueJobRequest struct {
 	// The job type: 1 to 128 characters. Required.
 	Type string
 
-	// The input: an object. Default (empty): {}.
+	// The input: an object, at most 4,096,000 bytes. Default (empty): {}.
 	Variables any
 
 	// Default: "<default>". A client that has a tenant sends it by default.
@@ -2313,20 +2312,18 @@ type EnqueueJobRequest struct {
 	Delay time.Duration
 
 	// Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
-	// replaces its input and options, and the wait begins anew. Later, such a call starts a new run.
-	// Default: 0, no debounce.
+	// replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
+	// run that follows it. Default: 0, no debounce.
 	Debounce time.Duration
 
 	// Default (absent): the defaults of all options.
 	Options *JobOptions
 
 	// Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
-	// tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
-	// that an older gateway, which would ignore the field, refuses it.
+	// tells them apart: 0 to 99. The gateway ignores an added 1000 or 2000. Default: 0.
 	RequestPart int32
 
-	// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
-	// debounce: the id then has one pending run, whose input, time and options the latest call sets.
+	// Needs an id. With a debounce, KEEP counts as AFTER.
 	IfExists IfExists
 
 	// When workers get the job. A time in the past means now. With Delay, the later time counts.
@@ -2336,11 +2333,11 @@ type EnqueueJobRequest struct {
 	Tags *RunTags
 
 	// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-	// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
+	// confirmation. 1 to 200 characters. It can have an id, with KEEP or FAIL.
 	Sequence *string
 
-	// Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
-	// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+	// Further calls delay the job until at most so long after the first. Needs a debounce, except that
+	// AFTER accepts 0.
 	DebounceMax *time.Duration
 
 	// The runs of a queue share a limit and a suspension, which are set as those of the job type
@@ -2348,8 +2345,7 @@ type EnqueueJobRequest struct {
 	Queue *string
 
 	// true: the cluster remembers the request id for 24 hours, together with the type, the id and the
-	// sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
-	// and not 1000.
+	// sequence. It must be one that the caller keeps.
 	LastingRequest *bool
 
 	// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
@@ -2427,7 +2423,8 @@ type GetResultRequest struct {
 	// How long to wait while it runs. More than 50 s count as 50 s. Default: 0.
 	Wait time.Duration
 
-	// true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
+	// false: a failed run is refused with FAILED_PRECONDITION, as a gateway up to 4080aca02 also does if
+	// the field is absent. Default: true.
 	AcceptsFailed *bool
 
 	// true: a response with the state RUNNING has an Explanation. That takes queries and up to 2 s more,
@@ -2466,7 +2463,8 @@ type GetResultResponse struct {
 	State ResultState
 
 	// Of a completed instance, as an object: what the handler of a job returned, or the variables of
-	// another instance. Empty in other states.
+	// another instance. Empty in other states. With the member millrace:kind, the handler has returned
+	// "nothing", or the "value" in the member Value.
 	Result Variables
 
 	// Only in the state INCIDENT.
@@ -3125,7 +3123,7 @@ type Run struct {
 	// What its handler has reported last.
 	Progress *RunProgress
 
-	// It can be absent for a run from before feature level 4.
+	// It can be absent for a run that was stored before 0.5.0.
 	EnqueuedAt time.Time
 
 	// When a delayed run is offered; outside of lists, also a retrying one.
@@ -3285,7 +3283,7 @@ type ListRunsRequest struct {
 	ChangedSince time.Time
 
 	// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
-	// least one run. An older gateway returns runs without an input.
+	// least one run.
 	WithData *bool
 }
 
@@ -3423,7 +3421,8 @@ type DeleteRunsResponse struct {
 	NextPageToken string
 }
 
-// SendToRunRequest is a message for a run.
+// SendToRunRequest is a message for a run. One that has ended as failed takes it for its retry, and OrEnqueue then
+// starts none.
 type SendToRunRequest struct {
 	_ extensible
 
@@ -3443,9 +3442,8 @@ type SendToRunRequest struct {
 	// are those of Ref; its RequestID, RequestPart, IfExists and debounce are ignored.
 	OrEnqueue *EnqueueJobRequest
 
-	// The name, from a caller with an edition: a run that has ended as failed then takes the message for
-	// its retry, and OrEnqueue starts none. From feature level 5. It replaces Name, so that an older
-	// gateway refuses the call.
+	// The same as Name, and in its place. Gateways up to 4080aca02 let only such a message reach a
+	// failed run.
 	NameUnderEdition *string
 }
 
@@ -3504,8 +3502,7 @@ type ScheduleSettings struct {
 	// Each run starts up to so much later than its time, but before the next time. Default: 0.
 	Jitter time.Duration
 
-	// No time is earlier, also in a backfill. Every counts from it. This and the following fields need
-	// feature level 4. Default (absent): none.
+	// No time is earlier, also in a backfill. Every counts from it. Default (absent): none.
 	StartAt time.Time
 
 	// No time is later. Default (absent): none.
@@ -3524,11 +3521,11 @@ type ScheduleSettings struct {
 	// Only with JobType: the queue of its runs, as in EnqueueJobRequest.
 	Queue *string
 
-	// Only with JobType: the tags of its runs. From feature level 5. Default (absent): none.
+	// Only with JobType: the tags of its runs. Default (absent): none.
 	Tags *ScheduleTags
 
 	// Only with JobType. true: while that type or its queue is suspended, a run starts and waits like
-	// an enqueued one. From feature level 5. Default: the time is dropped.
+	// an enqueued one. false: the time is dropped. Default (absent): true.
 	WaitWhenSuspended *bool
 }
 
@@ -3790,7 +3787,6 @@ type BackfillScheduleRequest struct {
 	To time.Time
 
 	// From stands for its date in UTC, and the span begins with that day in the zone of the schedule.
-	// Below feature level 4, From counts as it is.
 	FromIsDate *bool
 
 	// The same for To and the end of its day.

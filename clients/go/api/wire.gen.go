@@ -955,18 +955,14 @@ func (m JobOptions) toWire(c converter) *millracepb.JobOptions {
 		w.BackoffToMs = Ptr(milliseconds[int64](c, *m.BackoffTo))
 	}
 	w.Priority = m.Priority
-	if m.FailWhenExhausted != nil {
-		w.FailWhenExhausted = Ptr(*m.FailWhenExhausted)
-	}
+	w.FailWhenExhausted = Ptr(valueOr(m.FailWhenExhausted, true))
 	if m.KeepCompleted != nil {
 		w.KeepCompletedMs = Ptr(milliseconds[int64](c, *m.KeepCompleted))
 	}
 	if m.KeepFailed != nil {
 		w.KeepFailedMs = Ptr(milliseconds[int64](c, *m.KeepFailed))
 	}
-	if m.Edition != nil {
-		w.Edition = Ptr(*m.Edition)
-	}
+	w.Edition = Ptr(valueOr(m.Edition, 2027))
 	return w
 }
 
@@ -987,9 +983,7 @@ func (m EnqueueJobRequest) toWire(c converter) *millracepb.EnqueueJobRequest {
 	}
 	w.DelayMs = milliseconds[int64](c, m.Delay)
 	w.DebounceMs = milliseconds[int64](c, m.Debounce)
-	if m.Options != nil {
-		w.Options = m.Options.toWire(c)
-	}
+	w.Options = valueOr(m.Options, JobOptions{}).toWire(c)
 	w.RequestPart = m.RequestPart
 	if m.IfExists != "" {
 		w.IfExists = Ptr(ifExistsNames.toWire(c, m.IfExists))
@@ -1040,9 +1034,7 @@ func (m GetResultRequest) toWire(c converter) *millracepb.GetResultRequest {
 	w := &millracepb.GetResultRequest{}
 	w.ProcessInstanceKey = m.ProcessInstanceKey
 	w.WaitMs = milliseconds[int64](c, m.Wait)
-	if m.AcceptsFailed != nil {
-		w.AcceptsFailed = Ptr(*m.AcceptsFailed)
-	}
+	w.AcceptsFailed = Ptr(valueOr(m.AcceptsFailed, true))
 	if m.Explain != nil {
 		w.Explain = Ptr(*m.Explain)
 	}
@@ -1367,8 +1359,8 @@ func (m ScheduleTags) toWire(c converter) *millracepb.ScheduleTags {
 func (m ScheduleSettings) toWire(c converter) *millracepb.ScheduleSettings {
 	w := &millracepb.ScheduleSettings{}
 	w.JobType = m.JobType
-	if m.JobOptions != nil {
-		w.JobOptions = m.JobOptions.toWire(c)
+	if m.JobOptions != nil || m.JobType != "" {
+		w.JobOptions = valueOr(m.JobOptions, JobOptions{}).toWire(c)
 	}
 	w.ProcessId = m.ProcessID
 	w.Cron = m.Cron

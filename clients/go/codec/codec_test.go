@@ -1,5 +1,3 @@
-//go:build go1.25
-
 package codec
 
 import (
@@ -17,8 +15,6 @@ import (
 	"sync"
 	"testing"
 	"time"
-
-	"millrace.dev/clients/go/internal/variables"
 )
 
 const iban = "DE02120300000000202051"
@@ -218,15 +214,5 @@ func TestRedactsTheVectors(t *testing.T) {
 		if got := job.Redact(one.Text); got != one.Redacted {
 			t.Errorf("%s: got %s", one.Text, got)
 		}
-	}
-}
-
-func TestAStepKeepsTheNameThatEarlierWorkersKnow(t *testing.T) {
-	c, _ := withVectors(t)
-	job := c.Open().(variables.JobSession)
-	must(job.DecodeJob(t.Context(), must(c.Encode(t.Context(), map[string]any{"customerId": 17, "iban": iban})), nil))
-	step := variables.Entry{Name: "pay-" + iban}
-	if got := must(job.HideStep(t.Context(), step)); got != step {
-		t.Errorf("expected the step as it is, but got %+v", got)
 	}
 }

@@ -59,8 +59,7 @@ func (s *session) HideOpen(ctx context.Context, name string, isSleep bool) (vari
 
 func (s *session) HideStep(ctx context.Context, step variables.Entry) (variables.Entry, error) {
 	step.Message = s.SealText(step.Message, variables.MessageBytesMax)
-	// An earlier worker would not find the alias, and run the step again. So it takes the option.
-	if s.alias(step.Name) == step.Name && (!s.codec.sealsTexts || !s.hasSecret(step.Name)) {
+	if s.alias(step.Name) == step.Name && !s.hasSecret(step.Name) {
 		return step, s.checkKeys(false, step.Name)
 	}
 	subject, err := s.subjectOfStep(nil)
@@ -73,7 +72,6 @@ func (s *session) HideStep(ctx context.Context, step variables.Entry) (variables
 	if err != nil {
 		return step, err
 	}
-	s.warnOnce(sealedNameWarning)
 	shown := s.Redact(step.Name)
 	if len(shown) > shownBytesMax {
 		shown = secretMark

@@ -42,6 +42,9 @@ var innerJob = millrace.JobDefinition[claim, claim]{Type: "inner"}
 func handleClaim(ctx context.Context, job *worker.Job, input claim, runs *atomic.Int32) (result verdict, err error) {
 	seen := &result.Sealed
 	seen.Input = input
+	if err := job.Progress(claim{Saved: &claim{IBAN: iban}}); err != nil {
+		return result, err
+	}
 	if seen.Found, err = worker.Step(ctx, "look-up", func(context.Context, string) (string, error) { runs.Add(1); return iban, nil }); err != nil {
 		return result, err
 	}
@@ -53,10 +56,7 @@ func handleClaim(ctx context.Context, job *worker.Job, input claim, runs *atomic
 		return result, err
 	}
 	seen.Why = refusal.Variables.(map[string]any)["why"].(string)
-	if seen.Called, err = worker.Call(ctx, "call", innerJob, claim{CustomerID: 17, IBAN: iban}); err != nil || input.Saved != nil {
-		return result, err
-	}
-	if err := job.Progress(claim{Saved: &claim{IBAN: iban}}); err != nil {
+	if seen.Called, err = worker.Call(ctx, "call", innerJob, claim{CustomerID: 17, IBAN: iban}); err != nil || input.Failed != nil {
 		return result, err
 	}
 	return result, &worker.Failure{Err: errors.New("again"), Backoff: time.Nanosecond, Variables: claim{Failed: &claim{IBAN: iban}}}
@@ -135,7 +135,7 @@ func TestNoCodecGivesNoEnvelopeAndNoTextHasAnOpenedValue(t *testing.T) {
 	coded.Handle("tell", worker.Typed(func(ctx context.Context, job *worker.Job, input claim) (any, error) {
 		job.Report(1, 2, "at "+input.IBAN[:18])
 		job.Logger().Info("paying " + input.IBAN)
-		_, _ = worker.Step(ctx, "refuse", func(context.Context, string) (any, error) { return nil, errors.New(input.IBAN) })
+		_, _ = worker.Step(ctx, "refuse", func(context.Context, string) (any, error) { return nil, errors.New(input.IBAN) }, worker.StepAttempts(1))
 		_, _ = worker.Step(ctx, "go-on", func(context.Context, string) (int, error) { return 1, nil })
 		return nil, worker.Permanent(errors.New("bad " + input.IBAN))
 	}))
@@ -186,7 +186,7 @@ func TestNamesCallsAndTextsStaySealed(t *testing.T) {
 			paid <- true
 			return map[string]int{"customerId": 19}, nil
 		})
-		_, refusal := worker.Step(ctx, "ask", func(context.Context, string) (any, error) { return nil, errors.New("Lovelace") })
+		_, refusal := worker.Step(ctx, "ask", func(context.Context, string) (any, error) { return nil, errors.New("Lovelace") }, worker.StepAttempts(1))
 		_ = worker.Sleep(ctx, "Lovelace-sleep", time.Millisecond)
 		_, _, _ = worker.WaitFor[any](ctx, "Lovelace-wait", worker.Wait{Message: "paid", CorrelationKey: "17"})
 		_, _, _ = worker.WaitFor[any](ctx, "sent", worker.Wait{CorrelationKey: "17"})
@@ -246,7 +246,7 @@ func expectRefusedKeys(t *testing.T, client *millrace.Client, c *Codec) {
 
 // expectSealedMailAndChildren passes a sealed value through a message, a fan-out, a restart, an undo and an enqueued job.
 func expectSealedMailAndChildren(t *testing.T, broker *millracetest.Broker, client *millrace.Client) {
-	w, seen := worker.New(client, worker.Options{StrictSteps: true}), make(chan string, 10)
+	w, seen := worker.New(client, worker.Options{}), make(chan string, 10)
 	worker.HandleJob(w, innerJob, func(_ context.Context, _ *worker.Job, input claim) (claim, error) {
 		seen <- input.IBAN
 		return input, nil
@@ -275,7 +275,7 @@ func expectSealedMailAndChildren(t *testing.T, broker *millracetest.Broker, clie
 		OrEnqueue: &millrace.EnqueueRequest{Variables: claim{CustomerID: 17}, Options: millrace.JobOptions{OnExhausted: millrace.ExhaustedFail}},
 	})
 	check(err)
-	if err := client.Result(t.Context(), key, nil); !errors.Is(err, millrace.FailedPrecondition) {
+	if err := client.Result(t.Context(), key, nil); !strings.Contains(fmt.Sprint(err), "it has failed") {
 		t.Fatalf("expected a run that has failed for good, but got %v", err)
 	}
 	for range 3 {
@@ -301,7 +301,7 @@ func expectReadableDepartures(t *testing.T, broker *millracetest.Broker, client 
 	serve(t, w)
 	run := must(client.Enqueue(t.Context(), millrace.EnqueueRequest{Type: "rest", Variables: claim{CustomerID: 17, IBAN: iban}}))
 	broker.AwaitSleeping(run.Key)
-	for name, want := range map[string]string{"nap": "{1 []}", "doze": `went on with the sleep "nap[<sealed>]"`} {
+	for name, want := range map[string]string{"nap": "{1 []}", "doze": `has the sleep "nap[<sealed>]"`} {
 		got := fmt.Sprint(must(worker.CheckReplay(t.Context(), client, "rest", sleeping(name))))
 		if !strings.Contains(got, want) || strings.Contains(got, iban) {
 			t.Errorf("expected a report with %q and no sealed value, but got %s", want, got)
@@ -311,25 +311,23 @@ func expectReadableDepartures(t *testing.T, broker *millracetest.Broker, client 
 
 // A start mark with another name than its entry would stay, and raise an incident after the undo.
 func expectSealedMarksAndRaces(t *testing.T, broker *millracetest.Broker, client *millrace.Client) {
-	for _, edition := range []int{0, 2027} {
-		w, jobType, undone := worker.New(client, worker.Options{Edition: edition}), fmt.Sprint("book-", edition), make(chan string, 2)
-		w.Handle(jobType, func(ctx context.Context, _ *worker.Job) (any, error) {
-			_, err := worker.Race(ctx, func(ctx context.Context) error { return worker.Sleep(ctx, "Lovelace-late", time.Hour) }, func(ctx context.Context) error {
-				_, err := worker.Step(ctx, "Lovelace-book", func(context.Context, string) (string, error) { return iban, nil },
-					worker.StepUndo(func(_ context.Context, _, result string) error { undone <- result; return nil }))
-				return err
-			})
-			if err != nil {
-				return nil, err
-			}
-			return nil, worker.Sleep(ctx, "Lovelace-stay", time.Hour)
+	w, jobType, undone := worker.New(client, worker.Options{}), "book", make(chan string, 2)
+	w.Handle(jobType, func(ctx context.Context, _ *worker.Job) (any, error) {
+		_, err := worker.Race(ctx, func(ctx context.Context) error { return worker.Sleep(ctx, "Lovelace-late", time.Hour) }, func(ctx context.Context) error {
+			_, err := worker.Step(ctx, "Lovelace-book", func(context.Context, string) (string, error) { return iban, nil },
+				worker.StepUndo(func(_ context.Context, _, result string) error { undone <- result; return nil }))
+			return err
 		})
-		serve(t, w)
-		run := must(client.Enqueue(t.Context(), millrace.EnqueueRequest{Type: jobType, Variables: claim{CustomerID: 17, IBAN: iban}}))
-		broker.AwaitSleeping(run.Key)
-		must(client.CancelRun(t.Context(), millrace.RunRef{Key: run.Key}))
-		if err := client.Result(t.Context(), run.Key, nil); !reflect.DeepEqual(err, &millrace.ResultError{Key: run.Key}) || len(undone) != 1 || <-undone != iban {
-			t.Errorf("edition %d: expected a canceled run and one undo, but got %v", edition, err)
+		if err != nil {
+			return nil, err
 		}
+		return nil, worker.Sleep(ctx, "Lovelace-stay", time.Hour)
+	})
+	serve(t, w)
+	run := must(client.Enqueue(t.Context(), millrace.EnqueueRequest{Type: jobType, Variables: claim{CustomerID: 17, IBAN: iban}}))
+	broker.AwaitSleeping(run.Key)
+	must(client.CancelRun(t.Context(), millrace.RunRef{Key: run.Key}))
+	if err := client.Result(t.Context(), run.Key, nil); !reflect.DeepEqual(err, &millrace.ResultError{Key: run.Key}) || len(undone) != 1 || <-undone != iban {
+		t.Errorf("expected a canceled run and one undo, but got %v", err)
 	}
 }

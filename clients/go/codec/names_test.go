@@ -27,6 +27,27 @@ func TestOnlyANewJournalGetsSealedNames(t *testing.T) {
 	}
 }
 
+func TestANameWithASealedValueGetsAnAlias(t *testing.T) {
+	c, _ := withVectors(t)
+	input, name := must(c.Encode(t.Context(), claim{CustomerID: 17, IBAN: iban})), "pay["+iban+"]"
+	open := func() variables.JobSession {
+		job := c.Open().(variables.JobSession)
+		must(job.DecodeJob(t.Context(), input, nil))
+		return job
+	}
+	plain := variables.Entry{Name: name, Value: "1"}
+	hidden := must(open().HideStep(t.Context(), plain))
+	if strings.Contains(hidden.Name+hidden.Value, iban) {
+		t.Errorf("expected no sealed value in %+v", hidden)
+	}
+	// A stored journal may have the name in plain.
+	for _, stored := range []variables.Entry{hidden, plain} {
+		if got := must(open().Reveal(t.Context(), stored)); got != plain {
+			t.Errorf("expected %+v, but got %+v", plain, got)
+		}
+	}
+}
+
 type deniedMarks struct{}
 
 func (deniedMarks) Identity(context.Context) string { return "a" }

@@ -1,4 +1,4 @@
-// Tells of what the codec cannot protect, and must not refuse because released programs do it.
+// Tells of what the codec cannot protect.
 
 package codec
 
@@ -12,7 +12,6 @@ const (
 	noMarkWarning         = "the object store has not taken a mark, so a sweep may delete objects that are still needed: allow this program to create .cluster-* there"
 	plainTextWarning      = "a job with sealed values has sent an error or a log line in plain, with only the recognized values replaced: use WithSealedTexts to seal such texts"
 	unclearSubjectWarning = "the result of a step in a job for several subjects is sealed for the first: return its subject variable with it"
-	sealedNameWarning     = "the name of a step is sealed: upgrade all workers of its job type, because one of release 0.4.0 would run the step again"
 	envelopeAsDataWarning = "variables that are encoded already are sent as data: open them with the codec first"
 )
 

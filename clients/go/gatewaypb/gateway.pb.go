@@ -707,21 +707,20 @@ type ActivatedJob struct {
 	ListenerEventType ActivatedJob_ListenerEventType `protobuf:"varint,17,opt,name=listenerEventType,proto3,enum=gateway_protocol.ActivatedJob_ListenerEventType" json:"listenerEventType,omitempty"`
 	// Tags the instance was created with. Since 8.9.
 	Tags []string `protobuf:"bytes,18,rep,name=tags,proto3" json:"tags,omitempty"`
-	// Names this activation; only with `withLease`, and from feature level 2 on. Since 8.10.
+	// Names this activation; only with `withLease`. Since 8.10.
 	JobLeaseToken *string `protobuf:"bytes,21,opt,name=jobLeaseToken,proto3,oneof" json:"jobLeaseToken,omitempty"`
-	// Millrace only, for a worker with attempt rules, from feature level 4 on: when the run of this job was
+	// Millrace only, for a worker with attempt rules: when the run of this job was
 	// enqueued, ms since the epoch. Absent for the job of a deployed process.
 	RunEnqueuedAt *int64 `protobuf:"varint,1000,opt,name=runEnqueuedAt,proto3,oneof" json:"runEnqueuedAt,omitempty"`
 	// With `runEnqueuedAt`: the id of the run, if it has one.
 	RunId *string `protobuf:"bytes,1001,opt,name=runId,proto3,oneof" json:"runId,omitempty"`
 	// With `runEnqueuedAt`: the attempts that the run was given.
 	RunAttempts *int32 `protobuf:"varint,1002,opt,name=runAttempts,proto3,oneof" json:"runAttempts,omitempty"`
-	// With `runEnqueuedAt`: whether the run ends as failed after its last attempt. Older gateways send
-	// neither this nor `runQueue`.
+	// With `runEnqueuedAt`: whether the run ends as failed after its last attempt.
 	RunFailsWhenExhausted *bool `protobuf:"varint,1003,opt,name=runFailsWhenExhausted,proto3,oneof" json:"runFailsWhenExhausted,omitempty"`
 	// With `runEnqueuedAt`: the queue of the run, if it is in one.
 	RunQueue *string `protobuf:"bytes,1004,opt,name=runQueue,proto3,oneof" json:"runQueue,omitempty"`
-	// With `runEnqueuedAt`: the edition of the program that started the run; 0: none. Older gateways do not send it.
+	// With `runEnqueuedAt`: the format of the run's input and result, as `edition` of millrace.v1.JobOptions.
 	RunEdition    *int32 `protobuf:"varint,1005,opt,name=runEdition,proto3,oneof" json:"runEdition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2987,7 +2986,7 @@ type DeployResourceRequest struct {
 	// Tenant of the deployed resources. Since 8.3.
 	TenantId string `protobuf:"bytes,2,opt,name=tenantId,proto3" json:"tenantId,omitempty"`
 	// Unchanged files keep their versions, unless a binding to the deployment ties them to a changed
-	// one. This field belongs to Millrace, and has no effect below feature level 3.
+	// one. This field belongs to Millrace.
 	OnlyChanged   *bool `protobuf:"varint,1000,opt,name=onlyChanged,proto3,oneof" json:"onlyChanged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

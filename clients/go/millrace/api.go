@@ -52,8 +52,6 @@ func (t transport) Call(ctx context.Context, path string, request, answer any, w
 	return connection.Invoke(ctx, path, request, answer, options...)
 }
 
-func (t transport) Edition() int { return t.client.Edition() }
-
 func (t transport) Tenant(id string) string { return t.client.tenant(id) }
 
 func (t transport) Encode(ctx context.Context, tenantID string, values any, keys []string) (string, error) {

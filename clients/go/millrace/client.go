@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/grpc"
 	"millrace.dev/clients/go/internal/cluster"
+	"millrace.dev/clients/go/internal/format"
 )
 
 // Options say where the gateways are, and how calls are made. Environment variables set what is left
@@ -34,7 +35,7 @@ type Options struct {
 	DialOptions []grpc.DialOption
 	// Codec seals variables and stores large ones, also for the workers of this client. Default: none.
 	Codec Codec
-	// Edition 2027 makes [ExhaustedFail] the default, and applies to the workers of this client. Default: MILLRACE_EDITION, else none.
+	// Edition has no effect. New fails unless it is 0 or 2027.
 	Edition int
 }
 
@@ -47,6 +48,9 @@ type Client struct {
 // New makes a client. It fails when an option or an environment variable is wrong, and does not wait
 // for the gateway.
 func New(options Options) (*Client, error) {
+	if err := format.CheckEdition(options.Edition); err != nil {
+		return nil, invalid("%v", err)
+	}
 	if err := options.fillFromEnvironment(); err != nil {
 		return nil, err
 	}
@@ -73,9 +77,6 @@ func (c *Client) Addresses() []string {
 
 // TenantID returns the tenant of calls that name none; empty for the default tenant.
 func (c *Client) TenantID() string { return c.connection.options.TenantID }
-
-// Edition returns that of the options or the environment; 0 for none.
-func (c *Client) Edition() int { return c.connection.options.Edition }
 
 // WorkerTenantIDs returns the tenants of a worker that names none: those of MILLRACE_WORKER_TENANT_IDS,
 // else the tenant of the client. It is empty for the default tenant.

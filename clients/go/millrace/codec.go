@@ -24,7 +24,7 @@ func (c *Client) encodeFor(ctx context.Context, tenantID string, values any, key
 	case api.Variables:
 		return encoded.String(), nil
 	}
-	values = variables.InStandardForm(values, c.Edition())
+	values = variables.InStandardForm(values)
 	if c.Codec() == nil {
 		text, err = variables.Encode(values)
 	} else {

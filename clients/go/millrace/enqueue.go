@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	statuspb "google.golang.org/genproto/googleapis/rpc/status"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/api"
-	"millrace.dev/clients/go/internal/group"
 	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/millracepb"
 )
@@ -31,33 +31,21 @@ const (
 	// ExhaustedIncident keeps the run open until a person retries or cancels it.
 	ExhaustedIncident Exhausted = iota + 1
 	// ExhaustedFail ends the run as failed: its steps are undone, its id is free, and its caller gets an error.
-	// [Client.Result] then fails with FailedPrecondition. It needs feature level 4.
+	// [Client.Result] then fails with a [*ResultError].
 	ExhaustedFail
 )
 
-// newerPart is added to the part of a request with an option of feature level 4, so that an older gateway refuses it.
-const newerPart = 1000
-
-func firstPart(job api.EnqueueJobRequest) int32 {
-	options := valueOf(job.Options)
-	if options.FailWhenExhausted != nil || job.IfExists != "" || job.Tags != nil || cmp.Or(job.Sequence, job.Queue) != nil ||
-		!job.At.IsZero() || cmp.Or(job.DebounceMax, options.KeepCompleted, options.KeepFailed) != nil {
-		return newerPart
-	}
-	return 0
-}
-
 // JobOptions say how a job is tried. They are stored with it, and hold for every worker.
 type JobOptions struct {
-	// Attempts is the number of attempts before an incident. Default: 20.
+	// Attempts is the number of attempts. Default: 20.
 	Attempts int32
 	// Backoff has the default from 1 s to 1 hour.
 	Backoff Backoff
 	// Priority: jobs of a type with a higher number are activated first. Default: 0.
 	Priority int32
-	// OnExhausted has the default ExhaustedFail under the caller's edition and in worker.CallAll, else ExhaustedIncident.
+	// OnExhausted has the default ExhaustedFail.
 	OnExhausted Exhausted
-	// KeepCompleted and KeepFailed are how long the history keeps the run. They need feature level 4. Default, and at most: as
+	// KeepCompleted and KeepFailed are how long the history keeps the run. Default, and at most: as
 	// the broker does. Negative: not at all.
 	KeepCompleted, KeepFailed time.Duration
 }
@@ -107,7 +95,7 @@ type EnqueueRequest struct {
 	Debounce time.Duration
 	TenantID string
 
-	// IfExists needs an ID. Only IfExistsAfter goes with a Debounce. Default: IfExistsKeep. It needs feature level 4, as do the following fields.
+	// IfExists needs an ID. Only IfExistsAfter goes with a Debounce. Default: IfExistsKeep.
 	IfExists IfExists
 	// At is when workers get the job. With a Delay, the later time counts. Default: now.
 	At time.Time
@@ -135,15 +123,15 @@ type EnqueueResult struct {
 	Err error
 }
 
-// Enqueue starts a job. Its own retries never start a second one. It needs Millrace at feature level
-// 3, and fails with InvalidArgument for a type, variables or options that are not valid.
+// Enqueue starts a job. Its own retries never start a second one. It needs Millrace,
+// and fails with InvalidArgument for a type, variables or options that are not valid.
 func (c *Client) Enqueue(ctx context.Context, request EnqueueRequest) (Run, error) {
-	ofWorker, _ := ctx.Value(hooks.Edition{}).(int)
-	job, err := request.typed(cmp.Or(ofWorker, c.Edition()))
+	caller, hasCaller := ctx.Value(hooks.Caller{}).(hooks.Caller)
+	job, err := request.typed(caller.HasOldJournal)
 	if err != nil {
 		return Run{}, err
 	}
-	if caller, ok := ctx.Value(hooks.Caller{}).(hooks.Caller); ok {
+	if hasCaller {
 		job.CallerJobKey, job.CallerLeaseToken = caller.JobKey, &caller.LeaseToken
 	}
 	return c.enqueueOne(ctx, *job, true)
@@ -191,13 +179,14 @@ func firstGroup(items []api.EnqueueJobRequest) []api.EnqueueJobRequest {
 func (c *Client) encodedJob(ctx context.Context, request EnqueueRequest) (api.EnqueueJobRequest, error) {
 	text, err := c.encodeFor(ctx, request.TenantID, request.Variables, append(request.Tags.Values(), request.ID, request.Sequence, request.Queue)...)
 	request.Variables = hooks.Encoded(text)
-	job, refusal := request.typed(c.Edition())
+	job, refusal := request.typed(false)
 	return valueOf(job), cmp.Or(err, refusal)
 }
 
-func (r EnqueueRequest) typed(edition int) (*api.EnqueueJobRequest, error) {
+// typed converts a request. isOld gives its run format 0 and the defaults of that.
+func (r EnqueueRequest) typed(isOld bool) (*api.EnqueueJobRequest, error) {
 	job := &api.EnqueueJobRequest{
-		Type: r.Type, Variables: r.Variables, TenantID: r.TenantID, ID: r.ID, KeepID: kept(r.KeepID), Options: r.Options.typed(edition),
+		Type: r.Type, Variables: r.Variables, TenantID: r.TenantID, ID: r.ID, KeepID: kept(r.KeepID), Options: r.Options.typed(),
 		Delay: r.Delay, At: r.At, Debounce: r.Debounce, DebounceMax: unlessZero(r.DebounceMax),
 		Sequence: unlessZero(r.Sequence), Queue: unlessZero(r.Queue),
 	}
@@ -214,7 +203,9 @@ func (r EnqueueRequest) typed(edition int) (*api.EnqueueJobRequest, error) {
 	default:
 		return nil, invalid("expected IfExists to be keep, replace, fail or after, but got %q", r.IfExists)
 	}
-	if edition != 0 {
+	if isOld {
+		job.Options.Edition, job.Options.FailWhenExhausted = new(int32), new(r.Options.OnExhausted == ExhaustedFail)
+	} else {
 		letLatestWin(job)
 	}
 	return job, nil
@@ -246,18 +237,10 @@ func kept(duration time.Duration) *time.Duration {
 	return unlessZero(duration)
 }
 
-// typed returns nil if all options have their defaults.
-func (o JobOptions) typed(edition int) *api.JobOptions {
-	if edition != 0 {
-		o.OnExhausted = cmp.Or(o.OnExhausted, ExhaustedFail)
-	}
-	if o == (JobOptions{}) {
-		return nil
-	}
+func (o JobOptions) typed() *api.JobOptions {
 	return &api.JobOptions{
 		Attempts: unlessZero(o.Attempts), BackoffFrom: unlessZero(o.Backoff.From), BackoffTo: unlessZero(o.Backoff.To), Priority: o.Priority,
-		FailWhenExhausted: unlessZero(o.OnExhausted == ExhaustedFail), KeepCompleted: kept(o.KeepCompleted), KeepFailed: kept(o.KeepFailed),
-		Edition: unlessZero(int32(edition)),
+		FailWhenExhausted: new(o.OnExhausted != ExhaustedIncident), KeepCompleted: kept(o.KeepCompleted), KeepFailed: kept(o.KeepFailed),
 	}
 }
 
@@ -265,7 +248,7 @@ func (o JobOptions) typed(edition int) *api.JobOptions {
 // partition that is down.
 func (c *Client) enqueueOne(ctx context.Context, job api.EnqueueJobRequest, isUnwritten bool) (Run, error) {
 	if isUnwritten {
-		job.RequestID, job.RequestPart = "", firstPart(job)
+		job.RequestID, job.RequestPart = "", 0
 	}
 	answer, err := c.watchedAPI(func(request any, failure *Error) {
 		if isUnwritten = isUnwritten && failure.isUnwritten(); isUnwritten {
@@ -280,8 +263,8 @@ func (c *Client) enqueueOne(ctx context.Context, job api.EnqueueJobRequest, isUn
 
 func (c *Client) enqueueGroup(ctx context.Context, items []api.EnqueueJobRequest) []EnqueueResult {
 	requestID, isUnwritten := rand.Text(), true
-	for index, item := range items {
-		items[index].RequestID, items[index].RequestPart = requestID, firstPart(item)+int32(index)
+	for index := range items {
+		items[index].RequestID, items[index].RequestPart = requestID, int32(index)
 	}
 	watched := c.watchedAPI(func(_ any, failure *Error) { isUnwritten = isUnwritten && failure.isUnwritten() })
 	answer, err := watched.EnqueueJobs(ctx, api.EnqueueJobsRequest{Items: items})
@@ -289,7 +272,7 @@ func (c *Client) enqueueGroup(ctx context.Context, items []api.EnqueueJobRequest
 		err = &Error{Code: MalformedAnswer, Method: "EnqueueJobs", Reason: "expected one result for each job, but got another number"}
 	}
 	results := make([]EnqueueResult, len(items))
-	var repeats group.Group
+	var repeats sync.WaitGroup
 	for index, item := range items {
 		result := &results[index]
 		if err != nil {
@@ -320,8 +303,8 @@ func (e *Error) isUnwritten() bool {
 // enqueueError: a new call of the program has a new request id, so after an unknown outcome only an id
 // makes it harmless.
 func enqueueError(err error, job api.EnqueueJobRequest, isUnwritten bool) error {
-	var failure *Error
-	if isUnwritten || (job.ID != "" && job.IfExists == "") || !errors.As(err, &failure) || !failure.Retryable {
+	failure, ok := errors.AsType[*Error](err)
+	if isUnwritten || (job.ID != "" && job.IfExists == "") || !ok || !failure.Retryable {
 		return err
 	}
 	unknown := *failure

@@ -7,18 +7,11 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"millrace.dev/clients/go/internal/edition"
 )
 
 // fillFromEnvironment sets the options that the program left out. Names of Zeebe's clients count,
 // too, so that a program written for them finds its gateway.
 func (o *Options) fillFromEnvironment() error {
-	year, unknown := edition.Resolve(o.Edition)
-	if unknown != nil {
-		return invalid("%v", unknown)
-	}
-	o.Edition = year
 	if len(o.Addresses) == 0 {
 		o.Addresses = addressesFromEnvironment()
 	}

@@ -130,12 +130,12 @@ func (e *Error) RetryAfter() time.Duration { return e.refusal().retryAfter }
 
 // TypedReason says which of several causes of the Code it is, such as "RATE_LIMITED" or
 // "DEFINITION_NOT_FOUND". Later versions may add more. It is empty if the Code says all, and for
-// most refusals of Zeebe and of older brokers.
+// most refusals of Zeebe.
 func (e *Error) TypedReason() string { return e.refusal().reason }
 
 // errorFrom makes an Error of what a gRPC call returned.
 func errorFrom(err error, method string) *Error {
-	if own := (*Error)(nil); errors.As(err, &own) {
+	if own, ok := errors.AsType[*Error](err); ok {
 		return own
 	}
 	state := status.Convert(err)

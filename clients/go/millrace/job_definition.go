@@ -29,7 +29,7 @@ func (d JobDefinition[In, Out]) Enqueue(ctx context.Context, client *Client, inp
 // Complete completes an enqueued job whose handler has returned worker.ErrCompleteLater. jobKey is the Key of that worker.Job, not
 // of the run. As from a handler, a result that is no object travels as {"value": result}. It fails with NotFound if the job has ended.
 func (d JobDefinition[In, Out]) Complete(ctx context.Context, client *Client, jobKey int64, result Out) error {
-	text, err := variables.EncodeRunResult(result, client.Edition(), func(values any) (string, error) { return client.encodeFor(ctx, "", values) })
+	text, err := variables.EncodeRunResult(result, func(values any) (string, error) { return client.encodeFor(ctx, "", values) })
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 // results of an enqueued job, see [JobDefinition.Complete].
 func (c *Client) CompleteJob(ctx context.Context, jobKey int64, result any) error {
 	_, err := c.API().CompleteJob(ctx, api.CompleteJobRequest{JobKey: jobKey, Variables: result})
-	if refusal := (*Error)(nil); errors.Is(err, variables.ErrNoObject) && errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*Error](err); errors.Is(err, variables.ErrNoObject) && ok {
 		refusal.Reason += ". For such a result of an enqueued job, use JobDefinition.Complete"
 	}
 	return err
@@ -23,7 +23,7 @@ func (c *Client) CompleteJob(ctx context.Context, jobKey int64, result any) erro
 // A FailJobRequest says why a job failed, and how it goes on.
 type FailJobRequest struct {
 	JobKey int64
-	// Retries are the attempts that are left. With 0 the broker raises an incident.
+	// Retries are the attempts that are left. With 0 the job fails for good.
 	Retries int32
 	// Message is the text for the incident.
 	Message string

@@ -62,7 +62,7 @@ type JobLimits struct {
 
 // SetJobLimit sets the limit of a job type, in place of the one that it has. It also holds for jobs
 // that wait or run already. It fails with InvalidArgument if it limits nothing, a number is out of
-// range, or By is no expression; with FailedPrecondition below feature level 2; and with Unimplemented
+// range, or By is no expression, and with Unimplemented
 // at other brokers than Millrace.
 func (c *Client) SetJobLimit(ctx context.Context, limit JobLimit) error {
 	rate := limit.Rate

@@ -14,7 +14,7 @@ type refusal struct {
 	retryAfter time.Duration
 }
 
-// The texts of Zeebe, of older brokers and of gRPC, which have no typed reason. No other file reads
+// The texts of Zeebe and of gRPC, which have no typed reason. No other file reads
 // the text of a refusal.
 var (
 	tooLarge   = regexp.MustCompile(`(?i)larger than max|exceeds maximum|message (size|length)|refused for its size`)

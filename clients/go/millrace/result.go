@@ -29,7 +29,7 @@ type ResultError struct {
 	hasFailed bool
 }
 
-// State tells a canceled instance, an incident and, under the edition, a run that has ended as failed apart.
+// State tells a canceled instance, an incident and a run that has ended as failed apart.
 func (e *ResultError) State() api.ResultState {
 	switch {
 	case e.hasFailed:
@@ -64,15 +64,12 @@ func (e *ResultError) Error() string {
 
 // Result waits until an instance has completed, for as long as the context lasts, also through an outage. It stores what the
 // handler of an enqueued job has returned, or the variables of another instance, in result: a pointer for
-// encoding/json, or nil. It fails with a [*ResultError] at an incident or a cancellation, and with
-// NotFound if the history has no such instance. A run that has ended as failed gives a [*ResultError] under
-// the edition, and FailedPrecondition without it.
+// encoding/json, or nil. It fails with a [*ResultError] at an incident, a cancellation or a run that has
+// ended as failed, and with NotFound if the history has no such instance.
 func (c *Client) Result(ctx context.Context, key int64, result any) error {
-	// Programs without the edition take a ResultError that has no incident for a cancellation.
-	acceptsFailed := api.Ptr(c.Edition() != 0)
 	for {
-		answer, err := c.API().GetResult(ctx, api.GetResultRequest{ProcessInstanceKey: key, Wait: resultWait, AcceptsFailed: acceptsFailed})
-		if outage := (*Error)(nil); errors.As(err, &outage) && outage.Retryable && ctx.Err() == nil && c.connection.options.Retry.Attempts != 1 {
+		answer, err := c.API().GetResult(ctx, api.GetResultRequest{ProcessInstanceKey: key, Wait: resultWait})
+		if outage, ok := errors.AsType[*Error](err); ok && outage.Retryable && ctx.Err() == nil && c.connection.options.Retry.Attempts != 1 {
 			select {
 			case <-time.After(outagePause + outage.RetryAfter()):
 			case <-ctx.Done(): // The next call returns its error.
@@ -111,7 +108,7 @@ func (c *Client) decodeResult(ctx context.Context, method, text string, result a
 	if err != nil {
 		return err
 	}
-	if err := variables.DecodeRunResult(text, c.Edition(), result); err != nil {
+	if err := variables.DecodeRunResult(text, result); err != nil {
 		return &Error{Code: MalformedAnswer, Method: method, Reason: fmt.Sprintf("expected a result that fits %T, but %v", result, err), cause: err}
 	}
 	return nil

@@ -35,19 +35,16 @@ type SendRequest struct {
 }
 
 // SendToRun adds a message to the mailbox of a run, where it stays until the handler takes it with worker.Receive. It returns the key
-// of that run, and whether this call has started it. It needs feature level 4. It fails with NotFound if no such run is open, and
-// with FailedPrecondition if the mailbox is full. Under the edition, it needs level 5, and a run that has ended as failed takes the
+// of that run, and whether this call has started it. It fails with NotFound if no such run is open, and
+// with FailedPrecondition if the mailbox is full. A run that has ended as failed takes the
 // message for its retry.
 func (c *Client) SendToRun(ctx context.Context, request SendRequest) (key int64, enqueued bool, err error) {
 	to := request.To
-	message := api.SendToRunRequest{Ref: to.API(), Name: request.Name, Data: request.Data, RequestID: request.RequestID}
-	if c.Edition() != 0 {
-		message.Name, message.NameUnderEdition = "", &request.Name
-	}
+	message := api.SendToRunRequest{Ref: to.API(), NameUnderEdition: &request.Name, Data: request.Data, RequestID: request.RequestID}
 	if request.OrEnqueue != nil {
 		job := *request.OrEnqueue
 		job.Type, job.ID, job.TenantID = to.Type, to.ID, to.TenantID
-		if message.OrEnqueue, err = job.typed(c.Edition()); err != nil {
+		if message.OrEnqueue, err = job.typed(false); err != nil {
 			return 0, false, err
 		}
 	}
@@ -56,7 +53,7 @@ func (c *Client) SendToRun(ctx context.Context, request SendRequest) (key int64,
 }
 
 // CancelRun cancels a run and what it has called. Unlike [Client.CancelInstance], it lets a worker undo the steps of the run. It
-// returns false if no such run is open, and needs feature level 4.
+// returns false if no such run is open.
 func (c *Client) CancelRun(ctx context.Context, ref RunRef) (canceled bool, err error) {
 	answer, err := c.API().CancelRun(ctx, api.CancelRunRequest{Ref: ref.API()})
 	return answer.Run != nil, err

@@ -92,17 +92,17 @@ type StartTimer struct {
 	NextRunAt time.Time
 }
 
-func (s ScheduleSettings) typed(edition int) api.ScheduleSettings {
-	if s.JobType == "" {
-		edition = 0 // A process has no job options to fill in.
-	}
+func (s ScheduleSettings) typed() api.ScheduleSettings {
 	typed := api.ScheduleSettings{
 		JobType: s.JobType, ProcessID: s.ProcessID, Cron: s.Cron, TimeZone: s.TimeZone, Every: s.Every, Variables: s.Variables, Jitter: s.Jitter,
 		Overlap: api.ScheduleOverlap(strings.ToLower(string(s.Overlap))), Missed: api.ScheduleMissed(strings.ToLower(string(s.Missed))),
-		JobOptions: s.JobOptions.typed(edition),
 	}
-	if waits := edition != 0; waits {
-		typed.WaitWhenSuspended = &waits
+	if s.JobType != "" {
+		typed.WaitWhenSuspended = new(true)
+	}
+	// The gateway refuses job options for a process, and a job gets the defaults.
+	if s.JobOptions != (JobOptions{}) {
+		typed.JobOptions = s.JobOptions.typed()
 	}
 	return typed
 }
@@ -135,6 +135,10 @@ func scheduleFrom(wire api.Schedule) Schedule {
 			JobType: s.JobType, ProcessID: s.ProcessID, Cron: s.Cron, TimeZone: s.TimeZone, Every: s.Every, Jitter: s.Jitter,
 			Overlap: Overlap(s.Overlap), Missed: Missed(s.Missed), JobOptions: jobOptionsFrom(valueOf(s.JobOptions)),
 		},
+	}
+	if s.JobType != "" {
+		// Settings that are read and set again must keep a stored incident, which is an absent option.
+		schedule.Settings.JobOptions.OnExhausted = cmp.Or(schedule.Settings.JobOptions.OnExhausted, ExhaustedIncident)
 	}
 	if run := wire.LastRun; run != nil {
 		schedule.LastRun = &ScheduleRun{ScheduledAt: run.ScheduledAt, Key: run.ProcessInstanceKey, State: string(run.State), Problem: run.Error}

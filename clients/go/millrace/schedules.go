@@ -12,7 +12,7 @@ import (
 // schedulesPerPage is the most that the gateway gives.
 const schedulesPerPage = 500
 
-// Schedules sets and controls the schedules of a tenant. It needs Millrace at feature level 3. All
+// Schedules sets and controls the schedules of a tenant. It needs Millrace. All
 // methods but Set, Remove and List fail with NotFound if there is no such schedule.
 type Schedules struct {
 	client   *Client
@@ -49,11 +49,7 @@ func (s Schedules) OfTenant(tenantID string) Schedules {
 // Set creates a schedule, or replaces its settings. The id has 1 to 200 characters. The same settings
 // change nothing, so a service may set them at each start. A paused schedule stays paused.
 func (s Schedules) Set(ctx context.Context, id string, settings ScheduleSettings) (schedule Schedule, changed bool, err error) {
-	typed := settings.typed(s.client.Edition())
-	answer, err := s.client.API().SetSchedule(ctx, api.SetScheduleRequest{ID: id, TenantID: s.tenantID, Settings: typed})
-	if err == nil && valueOf(typed.WaitWhenSuspended) && !valueOf(answer.Schedule.Settings.WaitWhenSuspended) {
-		err = &Error{Code: Unimplemented, Reason: "expected a gateway that knows the edition, but it has set the schedule without that. Pause it, and upgrade"}
-	}
+	answer, err := s.client.API().SetSchedule(ctx, api.SetScheduleRequest{ID: id, TenantID: s.tenantID, Settings: settings.typed()})
 	if err == nil {
 		schedule, err = s.opened(ctx, answer.Schedule)
 	}

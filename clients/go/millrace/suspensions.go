@@ -9,7 +9,7 @@ import (
 // SuspendInstance suspends a process instance and all that it has called. Timers, messages, signals
 // and the outcomes of running jobs are kept until the resume. Those who see the suspension see the
 // reason, of at most 1,000 characters. It fails with NotFound if the instance does not run, and with
-// FailedPrecondition if it is suspended already. Only Millrace can suspend, from feature level 2.
+// FailedPrecondition if it is suspended already. Only Millrace can suspend.
 func (c *Client) SuspendInstance(ctx context.Context, key int64, reason string) error {
 	_, err := c.API().SuspendProcessInstance(ctx, api.SuspendProcessInstanceRequest{ProcessInstanceKey: key, Reason: reason})
 	return err

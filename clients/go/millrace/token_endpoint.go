@@ -119,7 +119,7 @@ func (t jsonAnswers) RoundTrip(request *http.Request) (*http.Response, error) {
 }
 
 func statusOf(err error) int {
-	if refusal := (*oauth2.RetrieveError)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
 		return refusal.Response.StatusCode
 	}
 	return 0
@@ -130,7 +130,7 @@ func isClientRefused(err error) bool {
 }
 
 func endpointError(err error) *Error {
-	if refusal := (*oauth2.RetrieveError)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
 		code, status := Unauthenticated, refusal.Response.StatusCode
 		if status == http.StatusTooManyRequests || status >= 500 {
 			code = Unavailable
@@ -138,7 +138,7 @@ func endpointError(err error) *Error {
 		shown := strings.ToValidUTF8(string(refusal.Body[:min(len(refusal.Body), shownBytesMax)]), "")
 		return tokenError(code, fmt.Sprintf("expected the token endpoint to give a token, but it answered %d: %s", status, shown), nil)
 	}
-	if unreached := (*url.Error)(nil); errors.As(err, &unreached) {
+	if unreached, ok := errors.AsType[*url.Error](err); ok {
 		return tokenError(Unavailable, "expected the token endpoint to answer, but "+unreached.Err.Error(), unreached.Err)
 	}
 	// The library has no type for an answer that broke off.

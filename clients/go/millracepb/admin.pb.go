@@ -278,7 +278,7 @@ type GetTopologyResponse struct {
 	ZoneRisks []*ZoneRisk `protobuf:"bytes,10,rep,name=zone_risks,json=zoneRisks,proto3" json:"zone_risks,omitempty"`
 	// The archive of each partition. Empty if no broker has one.
 	Archive []*ArchiveHealth `protobuf:"bytes,20,rep,name=archive,proto3" json:"archive,omitempty"`
-	// The feature level in force. 0 from releases without levels.
+	// The feature level in force.
 	FeatureLevel int32 `protobuf:"varint,11,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	// The software of all brokers and gateways.
 	Builds        []*MemberBuild `protobuf:"bytes,12,rep,name=builds,proto3" json:"builds,omitempty"`

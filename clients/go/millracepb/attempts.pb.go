@@ -35,7 +35,7 @@ type SaveCheckpointRequest struct {
 	// JSON text of an object. Names that it leaves out keep their values.
 	Variables string `protobuf:"bytes,3,opt,name=variables,proto3" json:"variables,omitempty"`
 	// They belong to the durable step that runs, and get their earlier values back when a step ends for
-	// good. From feature level 5.
+	// good.
 	InStep        *bool `protobuf:"varint,4,opt,name=in_step,json=inStep,proto3,oneof" json:"in_step,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

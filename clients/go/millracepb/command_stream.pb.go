@@ -49,10 +49,9 @@ const (
 	StreamedMethod_STREAMED_METHOD_V1_ENQUEUE_JOBS StreamedMethod = 11
 	// millrace.v1.Journal/WriteJournal.
 	StreamedMethod_STREAMED_METHOD_WRITE_JOURNAL StreamedMethod = 20
-	// millrace.v1.Progress/ReportProgress. After UNIMPLEMENTED, call the method by itself: the gateway may be older.
+	// millrace.v1.Progress/ReportProgress.
 	StreamedMethod_STREAMED_METHOD_REPORT_PROGRESS StreamedMethod = 21
-	// millrace.v1.Runs/GetRun. After UNIMPLEMENTED, call the method by itself: the gateway may be older, or the
-	// answer has more than 512 KiB.
+	// millrace.v1.Runs/GetRun. After UNIMPLEMENTED, call the method by itself: the answer has more than 512 KiB.
 	StreamedMethod_STREAMED_METHOD_GET_RUN StreamedMethod = 30
 )
 

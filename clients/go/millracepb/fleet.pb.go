@@ -1185,7 +1185,7 @@ type FoundFleetResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The list afterwards.
 	List *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
-	// What a foreign cluster cannot do, in sentences for the operator. Absent without a risk, and from earlier releases.
+	// What a foreign cluster cannot do, in sentences for the operator. Absent without a risk.
 	Warning       *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1288,7 +1288,7 @@ type AddClusterResponse struct {
 	List *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
 	// The id of the cluster.
 	ClusterId int32 `protobuf:"varint,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	// What a foreign cluster cannot do, in sentences for the operator. Absent without a risk, and from earlier releases.
+	// What a foreign cluster cannot do, in sentences for the operator. Absent without a risk.
 	Warning       *string `protobuf:"bytes,3,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1350,7 +1350,7 @@ type SetClusterWeightRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The cluster.
 	ClusterId int32 `protobuf:"varint,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	// From 0 to 1,000,000. With 0 it still gets the creates whose ids name it, and below feature level 3 all whose ids it owns.
+	// From 0 to 1,000,000. With 0 it still gets the creates whose ids name it.
 	Weight        int32 `protobuf:"varint,2,opt,name=weight,proto3" json:"weight,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1405,7 +1405,7 @@ type SetClusterWeightResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The list afterwards.
 	List *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
-	// What a cluster with the weight 0 still gets, in sentences for the operator. Absent without a risk, and from earlier releases.
+	// What a cluster with the weight 0 still gets, in sentences for the operator. Absent without a risk.
 	Warning       *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1791,7 +1791,7 @@ type DeclareClusterLostResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The list afterwards.
 	List *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
-	// What the change can lose or repeat, in sentences for the operator. Absent without a risk, and from earlier releases.
+	// What the change can lose or repeat, in sentences for the operator. Absent without a risk.
 	Warning       *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1902,7 +1902,7 @@ type ForceHomeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The list afterwards.
 	List *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
-	// What the change can lose or repeat, in sentences for the operator. Absent without a risk, and from earlier releases.
+	// What the change can lose or repeat, in sentences for the operator. Absent without a risk.
 	Warning       *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -51,8 +51,8 @@ type FleetClient interface {
 	// Adds a cluster. It is joining until it has all deployments, and then becomes active by itself; the call waits up
 	// to 10 seconds for that. For a cluster that is in the list, it replaces the addresses and the site.
 	AddCluster(ctx context.Context, in *AddClusterRequest, opts ...grpc.CallOption) (*AddClusterResponse, error)
-	// Changes the share of new process instances that a cluster gets. If all clusters are at feature level 3, ids and correlation
-	// keys follow the weights from then on, and all proxies must be of a release with that level.
+	// Changes the share of new process instances that a cluster gets. Ids and correlation keys follow the weights
+	// from then on.
 	SetClusterWeight(ctx context.Context, in *SetClusterWeightRequest, opts ...grpc.CallOption) (*SetClusterWeightResponse, error)
 	// Stops new process instances in a cluster. Running ones go on. A home that drains hands over to an active cluster.
 	// It is refused for the last active cluster.
@@ -185,8 +185,8 @@ type FleetServer interface {
 	// Adds a cluster. It is joining until it has all deployments, and then becomes active by itself; the call waits up
 	// to 10 seconds for that. For a cluster that is in the list, it replaces the addresses and the site.
 	AddCluster(context.Context, *AddClusterRequest) (*AddClusterResponse, error)
-	// Changes the share of new process instances that a cluster gets. If all clusters are at feature level 3, ids and correlation
-	// keys follow the weights from then on, and all proxies must be of a release with that level.
+	// Changes the share of new process instances that a cluster gets. Ids and correlation keys follow the weights
+	// from then on.
 	SetClusterWeight(context.Context, *SetClusterWeightRequest) (*SetClusterWeightResponse, error)
 	// Stops new process instances in a cluster. Running ones go on. A home that drains hands over to an active cluster.
 	// It is refused for the last active cluster.

@@ -402,7 +402,7 @@ type Subscribe struct {
 	// Joins the pool of the stream. A server without pools ignores it; see `Subscribed.pooled`.
 	// Default: the subscription has only credits of its own.
 	Pool *PoolMembership `protobuf:"bytes,9,opt,name=pool,proto3,oneof" json:"pool,omitempty"`
-	// Asks for fenced attempts. A server ignores it below feature level 3. Default: jobs come without
+	// Asks for fenced attempts. Default: jobs come without
 	// a token, and may lose their lease any number of times.
 	Attempts      *AttemptRules `protobuf:"bytes,10,opt,name=attempts,proto3,oneof" json:"attempts,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -519,7 +519,7 @@ type AttemptRules struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A job whose lease ends this often in a row without an outcome gets an incident. 0: never.
 	LostLeasesMax uint32 `protobuf:"varint,1,opt,name=lost_leases_max,json=lostLeasesMax,proto3" json:"lost_leases_max,omitempty"`
-	// The latest edition whose journals the worker can serve. It gets none of a later one. Default: none.
+	// The latest format of journals that the worker can serve, 2027. It gets none of a later one. Default: 0.
 	Edition       *uint32 `protobuf:"varint,2,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1220,7 +1220,7 @@ type FailOutcome struct {
 	// Variables local to the element: JSON text of an object. Default (empty): `{}`.
 	Variables string `protobuf:"bytes,4,opt,name=variables,proto3" json:"variables,omitempty"`
 	// Where the handler failed, as its language prints it, with the causes. The web page shows it.
-	// It is cut after 10,000 characters, and dropped below feature level 2. Default: none.
+	// It is cut after 10,000 characters. Default: none.
 	StackTrace    *string `protobuf:"bytes,5,opt,name=stack_trace,json=stackTrace,proto3,oneof" json:"stack_trace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -38,7 +38,8 @@ const (
 	IfExists_IF_EXISTS_REPLACE IfExists = 2
 	// It is refused with ALREADY_EXISTS.
 	IfExists_IF_EXISTS_FAIL IfExists = 3
-	// Its run starts when that one has ended. If a run already waits for that, it gets the new input.
+	// Its run starts when that one has ended. If a run already waits for that, it gets the input, the time
+	// and the options of this call.
 	IfExists_IF_EXISTS_AFTER IfExists = 4
 )
 
@@ -101,7 +102,7 @@ const (
 	ResultState_RESULT_STATE_CANCELED ResultState = 3
 	// It, or an instance that it has called, has an open incident.
 	ResultState_RESULT_STATE_INCIDENT ResultState = 4
-	// A run has ended as failed. Only for a request with `accepts_failed`.
+	// A run has ended as failed.
 	ResultState_RESULT_STATE_FAILED ResultState = 5
 )
 
@@ -155,7 +156,7 @@ func (ResultState) EnumDescriptor() ([]byte, []int) {
 // How a job is tried.
 type JobOptions struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Attempts before an incident, at least 1. Default (absent): 20.
+	// How often the job is tried, at least 1. Default (absent): 20.
 	Attempts *int32 `protobuf:"varint,1,opt,name=attempts,proto3,oneof" json:"attempts,omitempty"`
 	// The wait after the first failure, ms. It doubles with each further one. Default (absent): 1 s, or
 	// `backoff_to_ms` if that is less.
@@ -164,17 +165,17 @@ type JobOptions struct {
 	BackoffToMs *int64 `protobuf:"varint,3,opt,name=backoff_to_ms,json=backoffToMs,proto3,oneof" json:"backoff_to_ms,omitempty"`
 	// Jobs of a type with a higher number are activated first. Default: 0.
 	Priority int32 `protobuf:"varint,4,opt,name=priority,proto3" json:"priority,omitempty"`
-	// true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
-	// are the following fields.
+	// true: after its last attempt the run ends as failed. false, or absent on the wire: it stays open with
+	// an incident.
 	FailWhenExhausted *bool `protobuf:"varint,5,opt,name=fail_when_exhausted,json=failWhenExhausted,proto3,oneof" json:"fail_when_exhausted,omitempty"`
 	// How long the history keeps the run after it has completed, ms. Default (absent), and at most: the
 	// broker's `--keep`.
 	KeepCompletedMs *int64 `protobuf:"varint,6,opt,name=keep_completed_ms,json=keepCompletedMs,proto3,oneof" json:"keep_completed_ms,omitempty"`
 	// The same after it has ended as failed.
 	KeepFailedMs *int64 `protobuf:"varint,7,opt,name=keep_failed_ms,json=keepFailedMs,proto3,oneof" json:"keep_failed_ms,omitempty"`
-	// The caller's edition, 2027. It sets no other field. If the run ends as failed, the limit of failed
-	// runs does not drop it. Past that limit, the job is refused with FAILED_PRECONDITION if its type fills
-	// it. Below feature level 5 there is no such limit, and it has no effect. Default (absent): none.
+	// The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
+	// value has the member `millrace:kind`, and the limit of failed runs never drops the run. 0, or absent
+	// on the wire: none of that holds.
 	Edition       *int32 `protobuf:"varint,8,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -269,8 +270,7 @@ func (x *JobOptions) GetEdition() int32 {
 // The tags of a run.
 type RunTags struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
-	// letters, digits, '_', '-', ':' and '.', beginning with a letter.
+	// At most 10, each of 1 to 100 characters without control characters.
 	Values        []string `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -318,7 +318,7 @@ type EnqueueJobRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The job type: 1 to 128 characters. Required.
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
-	// The input: JSON text of an object. Default (empty): `{}`.
+	// The input: JSON text of an object, at most 4,096,000 bytes. Default (empty): `{}`.
 	Variables string `protobuf:"bytes,2,opt,name=variables,proto3" json:"variables,omitempty"`
 	// Default: "<default>".
 	TenantId string `protobuf:"bytes,3,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
@@ -332,17 +332,15 @@ type EnqueueJobRequest struct {
 	// Time until workers get the job, ms. Default: 0.
 	DelayMs int64 `protobuf:"varint,7,opt,name=delay_ms,json=delayMs,proto3" json:"delay_ms,omitempty"`
 	// Needs an id. The job waits at least so long, ms. While it waits, a call with its id and a debounce
-	// replaces its input and options, and the wait begins anew. Later, such a call starts a new run.
-	// Default: 0, no debounce.
+	// replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
+	// run that follows it. Default: 0, no debounce.
 	DebounceMs int64 `protobuf:"varint,8,opt,name=debounce_ms,json=debounceMs,proto3" json:"debounce_ms,omitempty"`
 	// Default (absent): the defaults of all options.
 	Options *JobOptions `protobuf:"bytes,9,opt,name=options,proto3" json:"options,omitempty"`
 	// Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
-	// tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
-	// that an older gateway, which would ignore the field, refuses it.
+	// tells them apart: 0 to 99. The gateway ignores an added 1000 or 2000. Default: 0.
 	RequestPart int32 `protobuf:"varint,10,opt,name=request_part,json=requestPart,proto3" json:"request_part,omitempty"`
-	// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a debounce:
-	// the id then has one pending run, whose input, time and options the latest call sets.
+	// Needs an id. With a debounce, KEEP counts as AFTER.
 	IfExists *IfExists `protobuf:"varint,11,opt,name=if_exists,json=ifExists,proto3,enum=millrace.v1.IfExists,oneof" json:"if_exists,omitempty"`
 	// When workers get the job, ms since the epoch. A time in the past means now. With `delay_ms`, the later
 	// time counts.
@@ -350,16 +348,16 @@ type EnqueueJobRequest struct {
 	// Runs can be found by them. Default (absent): none.
 	Tags *RunTags `protobuf:"bytes,13,opt,name=tags,proto3,oneof" json:"tags,omitempty"`
 	// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-	// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
+	// confirmation. 1 to 200 characters. It can have an id, with KEEP or FAIL.
 	Sequence *string `protobuf:"bytes,14,opt,name=sequence,proto3,oneof" json:"sequence,omitempty"`
-	// Further calls delay the job until at most so long after the first, ms. Needs a debounce, except that 0
-	// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+	// Further calls delay the job until at most so long after the first, ms. Needs a debounce, except that
+	// AFTER accepts 0.
 	DebounceMaxMs *int64 `protobuf:"varint,15,opt,name=debounce_max_ms,json=debounceMaxMs,proto3,oneof" json:"debounce_max_ms,omitempty"`
 	// The runs of a queue share a limit and a suspension, which are set as those of the job type
 	// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
 	Queue *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
 	// true: the cluster remembers the request id for 24 hours, together with the type, the id and the sequence.
-	// It must be one that the caller keeps. From feature level 5: add 2000 to the request part, and not 1000.
+	// It must be one that the caller keeps.
 	LastingRequest *bool `protobuf:"varint,17,opt,name=lasting_request,json=lastingRequest,proto3,oneof" json:"lasting_request,omitempty"`
 	// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or disk
 	// space then admits it within the allowance of accepted work. Default (absent): it is new work.
@@ -789,7 +787,8 @@ type GetResultRequest struct {
 	ProcessInstanceKey int64 `protobuf:"varint,1,opt,name=process_instance_key,json=processInstanceKey,proto3" json:"process_instance_key,omitempty"`
 	// How long to wait while it runs, ms. More than 50 s count as 50 s. Default: 0.
 	WaitMs int64 `protobuf:"varint,2,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
-	// true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
+	// false: a failed run is refused with FAILED_PRECONDITION, as a gateway up to 4080aca02 also does if the
+	// field is absent.
 	AcceptsFailed *bool `protobuf:"varint,3,opt,name=accepts_failed,json=acceptsFailed,proto3,oneof" json:"accepts_failed,omitempty"`
 	// true: a response with the state RUNNING has an `explanation`. That takes queries and up to 2 s more, so
 	// set it only for the last call of a wait.
@@ -864,7 +863,8 @@ type GetResultResponse struct {
 	// How far it has come.
 	State ResultState `protobuf:"varint,2,opt,name=state,proto3,enum=millrace.v1.ResultState" json:"state,omitempty"`
 	// Of a completed instance, as JSON text of an object: what the handler of a job returned, or the
-	// variables of another instance. Empty in other states.
+	// variables of another instance. Empty in other states. With the member `millrace:kind`, the handler has
+	// returned "nothing", or the "value" in the member `value`.
 	Result string `protobuf:"bytes,3,opt,name=result,proto3" json:"result,omitempty"`
 	// Only in the state INCIDENT.
 	Incident *ResultIncident `protobuf:"bytes,4,opt,name=incident,proto3,oneof" json:"incident,omitempty"`

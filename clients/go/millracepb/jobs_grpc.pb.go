@@ -37,9 +37,10 @@ type JobsClient interface {
 	// Enqueues a job. The first job of a type deploys its process, which needs no permission to deploy.
 	//
 	// Errors: INVALID_ARGUMENT for a type or an option that is not valid; FAILED_PRECONDITION when a
-	// deployed process has the id of the generated one, at the limit of types or ids, and below feature
-	// level 3. A request id binds a job without an id to one partition. If every try has ended with the
-	// reason NOT_WRITTEN, the next one may have a new request id, and so reach another partition.
+	// deployed process has the id of the generated one, at the limit of types or ids, and when the type
+	// fills the limit of failed runs. A request id binds a job without an id to one partition. If every
+	// try has ended with the reason NOT_WRITTEN, the next one may have a new request id, and so reach
+	// another partition.
 	EnqueueJob(ctx context.Context, in *EnqueueJobRequest, opts ...grpc.CallOption) (*EnqueueJobResponse, error)
 	// Enqueues many jobs with one call. Each item has its own result.
 	//
@@ -50,8 +51,7 @@ type JobsClient interface {
 	// or to operate its process; that of another instance, the permission to read.
 	//
 	// Errors: NOT_FOUND when the history has no such instance; UNIMPLEMENTED when the broker keeps no
-	// history; FAILED_PRECONDITION when the history has missed the end, and for a running instance below
-	// feature level 3.
+	// history; FAILED_PRECONDITION when the history has missed the end.
 	GetResult(ctx context.Context, in *GetResultRequest, opts ...grpc.CallOption) (*GetResultResponse, error)
 }
 
@@ -102,9 +102,10 @@ type JobsServer interface {
 	// Enqueues a job. The first job of a type deploys its process, which needs no permission to deploy.
 	//
 	// Errors: INVALID_ARGUMENT for a type or an option that is not valid; FAILED_PRECONDITION when a
-	// deployed process has the id of the generated one, at the limit of types or ids, and below feature
-	// level 3. A request id binds a job without an id to one partition. If every try has ended with the
-	// reason NOT_WRITTEN, the next one may have a new request id, and so reach another partition.
+	// deployed process has the id of the generated one, at the limit of types or ids, and when the type
+	// fills the limit of failed runs. A request id binds a job without an id to one partition. If every
+	// try has ended with the reason NOT_WRITTEN, the next one may have a new request id, and so reach
+	// another partition.
 	EnqueueJob(context.Context, *EnqueueJobRequest) (*EnqueueJobResponse, error)
 	// Enqueues many jobs with one call. Each item has its own result.
 	//
@@ -115,8 +116,7 @@ type JobsServer interface {
 	// or to operate its process; that of another instance, the permission to read.
 	//
 	// Errors: NOT_FOUND when the history has no such instance; UNIMPLEMENTED when the broker keeps no
-	// history; FAILED_PRECONDITION when the history has missed the end, and for a running instance below
-	// feature level 3.
+	// history; FAILED_PRECONDITION when the history has missed the end.
 	GetResult(context.Context, *GetResultRequest) (*GetResultResponse, error)
 	mustEmbedUnimplementedJobsServer()
 }

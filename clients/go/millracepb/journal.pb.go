@@ -1,5 +1,5 @@
 // The journal of a job: the durable steps of its handler. It applies to jobs that were activated with
-// AttemptRules (job_stream.proto), from feature level 3. Statuses mean the same as in the gateway contract.
+// AttemptRules (job_stream.proto). Statuses mean the same as in the gateway contract.
 //
 // A job that has a journal brings it in the header `millrace:journal`: a JournalState in base64.
 
@@ -108,10 +108,10 @@ type WriteJournalRequest struct {
 	// With `park`: the worker can keep the waiting handler for so long, ms, up to 5,000. The broker may hold
 	// the call meanwhile, and the lease goes on. It answers when an entry settles, or else parks the job.
 	StayMs *uint32 `protobuf:"varint,7,opt,name=stay_ms,json=stayMs,proto3,oneof" json:"stay_ms,omitempty"`
-	// Applied after the entries. Ignored below feature level 5.
+	// Applied after the entries.
 	Marks *StepMarks `protobuf:"bytes,8,opt,name=marks,proto3,oneof" json:"marks,omitempty"`
 	// Why the handler cannot account for the journal. The answer is `parked`, and the job is offered again
-	// after a growing pause, which uses no attempt. Cut after 10,000 characters. From feature level 5.
+	// after a growing pause, which uses no attempt. Cut after 10,000 characters.
 	HandBack      *string `protobuf:"bytes,9,opt,name=hand_back,json=handBack,proto3,oneof" json:"hand_back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -338,7 +338,7 @@ type WriteJournalResponse struct {
 	Parked bool `protobuf:"varint,2,opt,name=parked,proto3" json:"parked,omitempty"`
 	// Time until the next open sleep or time-out is due, ms. Absent if there is none.
 	NextDueInMs *int64 `protobuf:"varint,3,opt,name=next_due_in_ms,json=nextDueInMs,proto3,oneof" json:"next_due_in_ms,omitempty"`
-	// The edition of the journal, if it has one.
+	// The format of the journal, unless that is 0.
 	Edition       *uint32 `protobuf:"varint,4,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -409,12 +409,12 @@ type JournalState struct {
 	Settled []*JournalEntry `protobuf:"bytes,1,rep,name=settled,proto3" json:"settled,omitempty"`
 	// How long the handler must have been idle before the worker parks the job, ms. Default: 0.
 	ParkDelayMs uint32 `protobuf:"varint,2,opt,name=park_delay_ms,json=parkDelayMs,proto3" json:"park_delay_ms,omitempty"`
-	// The open calls; under an edition, all open entries. From feature level 4, as is the following field.
+	// The open entries; in a journal of format 0, only the calls.
 	Open *OpenEntries `protobuf:"bytes,3,opt,name=open,proto3,oneof" json:"open,omitempty"`
 	// true: the run was canceled or has failed for good. Its handler must begin nothing, and the worker
 	// undoes the steps with `has_undo`.
 	Undoing *bool `protobuf:"varint,4,opt,name=undoing,proto3,oneof" json:"undoing,omitempty"`
-	// The edition whose rules the journal keeps; 0: none. Absent if it has no entry, and below feature level 5.
+	// The format of the journal: 2027 or 0. Absent if it has no entry.
 	Edition       *uint32 `protobuf:"varint,5,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -778,7 +778,7 @@ type NewEntry struct {
 	//	*NewEntry_Wait
 	//	*NewEntry_Call
 	Kind isNewEntry_Kind `protobuf_oneof:"kind"`
-	// An entry of the kind WAIT. From feature level 4, as are the following fields.
+	// An entry of the kind WAIT.
 	Receive *ReceiveEntry `protobuf:"bytes,7,opt,name=receive,proto3,oneof" json:"receive,omitempty"`
 	// An entry of the kind CALL.
 	CallAll *CallAllEntry `protobuf:"bytes,8,opt,name=call_all,json=callAll,proto3,oneof" json:"call_all,omitempty"`
@@ -786,8 +786,8 @@ type NewEntry struct {
 	Restart *RestartEntry `protobuf:"bytes,9,opt,name=restart,proto3,oneof" json:"restart,omitempty"`
 	// It announces or ends the undoing of steps.
 	Undo *UndoEntry `protobuf:"bytes,10,opt,name=undo,proto3,oneof" json:"undo,omitempty"`
-	// The edition whose rules the worker follows. That of the first entry stays with the journal. From
-	// feature level 5, as are the following fields, which count only under an edition.
+	// The format that the worker writes, 2027. That of the first entry stays with the journal. The following
+	// fields have no effect in a journal of format 0. Default: 0.
 	Edition *uint32 `protobuf:"varint,11,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
 	// Default: it is in no race.
 	Race *Race `protobuf:"bytes,12,opt,name=race,proto3,oneof" json:"race,omitempty"`
@@ -1265,14 +1265,14 @@ type CallEntry struct {
 	BackoffToMs int64 `protobuf:"varint,6,opt,name=backoff_to_ms,json=backoffToMs,proto3" json:"backoff_to_ms,omitempty"`
 	// Of a job: higher ones are served first. Default: 0.
 	Priority int32 `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
-	// Of a job: after its last attempt it ends, and the entry fails with the type `Failed`. From feature level 4.
+	// Of a job: after its last attempt it ends, and the entry fails with the type `Failed`. false or
+	// absent: it stays open with an incident.
 	FailWhenExhausted *bool `protobuf:"varint,8,opt,name=fail_when_exhausted,json=failWhenExhausted,proto3,oneof" json:"fail_when_exhausted,omitempty"`
-	// In place of `target`, for a job with a field of feature level 4. An older gateway, which would ignore
-	// that field, then finds no target and refuses the call.
+	// The same as `job_type`. SDKs up to 4080aca02 send it in place of `target`.
 	NewerJobType *string `protobuf:"bytes,9,opt,name=newer_job_type,json=newerJobType,proto3,oneof" json:"newer_job_type,omitempty"`
-	// Of a job: its queue, as in EnqueueJobRequest. From feature level 4.
+	// Of a job: its queue, as in EnqueueJobRequest.
 	Queue *string `protobuf:"bytes,10,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
-	// Of a job: time until workers get it, ms. From feature level 4, as are the following fields.
+	// Of a job: time until workers get it, ms.
 	DelayMs *int64 `protobuf:"varint,11,opt,name=delay_ms,json=delayMs,proto3,oneof" json:"delay_ms,omitempty"`
 	// Of a job: when workers get it, ms since the epoch. With `delay_ms`, the later time counts.
 	AtMs *int64 `protobuf:"varint,12,opt,name=at_ms,json=atMs,proto3,oneof" json:"at_ms,omitempty"`
@@ -1506,7 +1506,7 @@ func (x *CallTags) GetValues() []string {
 }
 
 // Takes the oldest message with one of these names out of the mailbox of a run. The value of the entry is
-// `{"name":NAME,"data":OBJECT}`, or empty after the time-out. Without an edition, if another entry settles first
+// `{"name":NAME,"data":OBJECT}`, or empty after the time-out. In a journal of format 0, if another entry settles first
 // and the handler then adds one, the receive has lost a race: it fails with the type `Lost`, and has taken nothing.
 type ReceiveEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`

@@ -1,5 +1,5 @@
 // The journal of a job: the durable steps of its handler. It applies to jobs that were activated with
-// AttemptRules (job_stream.proto), from feature level 3. Statuses mean the same as in the gateway contract.
+// AttemptRules (job_stream.proto). Statuses mean the same as in the gateway contract.
 //
 // A job that has a journal brings it in the header `millrace:journal`: a JournalState in base64.
 
@@ -153,7 +153,7 @@ const (
 //
 // Gives workers the outcomes of the jobs that a handler has called at once.
 type FanOutsClient interface {
-	// Reads one page of the outcomes of a CallAllEntry that has settled. From feature level 4.
+	// Reads one page of the outcomes of a CallAllEntry that has settled.
 	//
 	// Errors: NOT_FOUND when the job or the fan-out does not exist, or another attempt has begun.
 	ReadOutcomes(ctx context.Context, in *ReadOutcomesRequest, opts ...grpc.CallOption) (*ReadOutcomesResponse, error)
@@ -183,7 +183,7 @@ func (c *fanOutsClient) ReadOutcomes(ctx context.Context, in *ReadOutcomesReques
 //
 // Gives workers the outcomes of the jobs that a handler has called at once.
 type FanOutsServer interface {
-	// Reads one page of the outcomes of a CallAllEntry that has settled. From feature level 4.
+	// Reads one page of the outcomes of a CallAllEntry that has settled.
 	//
 	// Errors: NOT_FOUND when the job or the fan-out does not exist, or another attempt has begun.
 	ReadOutcomes(context.Context, *ReadOutcomesRequest) (*ReadOutcomesResponse, error)

@@ -1,5 +1,5 @@
 // Suspends and resumes process instances, processes and job types. Statuses mean the same as in the
-// gateway contract. All methods that change something need feature level 2 (FAILED_PRECONDITION).
+// gateway contract.
 //
 // A suspended instance takes no step, and its jobs are not activated. Timers that come due, messages,
 // signals and the outcomes of running jobs are kept, and take effect in their order after the resume.

@@ -167,18 +167,17 @@ var stories = map[string]story{
 }
 
 func TestTheMemoryActsAsABroker(t *testing.T) {
-	t.Run("memory", func(t *testing.T) { tellStories(t, millracetest.InMemory(t), 0) })
-	t.Run("memory with the edition", func(t *testing.T) { tellStories(t, millracetest.InMemory(t), 2027) })
+	t.Run("memory", func(t *testing.T) { tellStories(t, millracetest.InMemory(t)) })
 	t.Run("broker", func(t *testing.T) {
 		if os.Getenv("MILLRACE_BROKER") == "" {
 			t.Skip("MILLRACE_BROKER does not name the command of a broker")
 		}
-		tellStories(t, millracetest.Start(t), 0)
+		tellStories(t, millracetest.Start(t))
 	})
 }
 
-func tellStories(t *testing.T, broker *millracetest.Broker, edition int) {
-	options := worker.Options{StrictSteps: true, Edition: edition, Logger: slog.New(slog.DiscardHandler)}
+func tellStories(t *testing.T, broker *millracetest.Broker) {
+	options := worker.Options{Logger: slog.New(slog.DiscardHandler)}
 	callee := worker.New(broker.Client(), options)
 	worker.HandleJob(callee, double, func(_ context.Context, _ *worker.Job, input number) (int, error) {
 		return 2 * input.N, map[int]error{0: worker.Permanent(errors.New("zero")), -1: &worker.BPMNError{Code: "NEGATIVE"}}[input.N]
@@ -204,8 +203,7 @@ func tellStories(t *testing.T, broker *millracetest.Broker, edition int) {
 	}
 }
 
-func TestAFailedRunTakesAMessageUnderTheEdition(t *testing.T) {
-	t.Setenv("MILLRACE_EDITION", "2027")
+func TestAFailedRunTakesAMessage(t *testing.T) {
 	broker := millracetest.InMemory(t)
 	s, w := &stage{Broker: broker, t: t}, worker.New(broker.Client(), worker.Options{Logger: slog.New(slog.DiscardHandler)})
 	w.Handle("note", func(ctx context.Context, _ *worker.Job) (any, error) {

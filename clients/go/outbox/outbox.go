@@ -14,13 +14,13 @@ package outbox
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"database/sql"
 	"fmt"
 	"regexp"
 	"strings"
+	"uuid"
 
-	"millrace.dev/clients/go/internal/edition"
+	"millrace.dev/clients/go/internal/format"
 	"millrace.dev/clients/go/internal/millis"
 	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millrace"
@@ -68,8 +68,7 @@ func (o Outbox) WithTable(table string) Outbox {
 	return o
 }
 
-// WithEdition returns a copy with the defaults of [millrace.Options.Edition]. That of the relay has no effect on a row. Default:
-// MILLRACE_EDITION, else none.
+// WithEdition has no effect. The commands of the copy fail unless the year is 0 or 2027.
 func (o Outbox) WithEdition(year int) Outbox {
 	o.edition = year
 	return o
@@ -78,19 +77,11 @@ func (o Outbox) WithEdition(year int) Outbox {
 // Enqueue writes a job. Its ID is by default that of the row, its Delay counts from this call, and KeepID is at least 10 minutes.
 // It can have no Debounce.
 func (o Outbox) Enqueue(ctx context.Context, request millrace.EnqueueRequest) (id string, err error) {
-	year, err := edition.Resolve(o.edition)
-	if err != nil {
-		return "", invalid("%v", err)
-	}
-	if year != 0 {
-		request.Options.OnExhausted = cmp.Or(request.Options.OnExhausted, millrace.ExhaustedFail)
-	}
+	request.Options.OnExhausted = cmp.Or(request.Options.OnExhausted, millrace.ExhaustedFail)
 	if err := checkJob(&request); err != nil {
 		return "", err
 	}
-	options := jobOptions(&request)
-	options.Edition = year
-	return o.insert(ctx, "job", request.Type, request.Variables, options)
+	return o.insert(ctx, "job", request.Type, request.Variables, jobOptions(&request))
 }
 
 // CreateInstance writes the start of a process, whose instance gets the tag "outbox:" + id. The request can have no
@@ -116,20 +107,18 @@ func (o Outbox) PublishMessage(ctx context.Context, request millrace.PublishMess
 }
 
 func (o Outbox) insert(ctx context.Context, kind, name string, values any, options rowOptions) (string, error) {
-	year, editionErr := edition.Resolve(o.edition)
-	text, valuesErr := variables.Encode(variables.InStandardForm(values, year))
+	text, valuesErr := variables.Encode(variables.InStandardForm(values))
 	optionsText, optionsErr := variables.Encode(options)
-	switch err := cmp.Or(editionErr, valuesErr, optionsErr); {
+	switch err := cmp.Or(format.CheckEdition(o.edition), valuesErr, optionsErr); {
 	case err != nil:
 		return "", invalid("%v", err)
 	case !tableForm.MatchString(o.table):
 		return "", invalid("expected a table such as millrace_outbox or app.outbox, in small letters, but got %q", o.table)
 	case name == "":
 		return "", invalid("expected the name of the %s, but it is empty", kind)
-	// Without the edition, the transaction commits and the row fails, as released.
-	case year != 0 && kind == "job" && (lengthOf(name) > jobTypeLengthMax || lengthOf(options.ID) > idLengthMax):
+	case kind == "job" && (lengthOf(name) > jobTypeLengthMax || lengthOf(options.ID) > idLengthMax):
 		return "", invalid("expected a job type of up to %d characters and an ID of up to %d", jobTypeLengthMax, idLengthMax)
-	case year != 0 && lengthOf(options.BusinessID) > idLengthMax:
+	case lengthOf(options.BusinessID) > idLengthMax:
 		return "", invalid("expected a BusinessID of up to %d characters", idLengthMax)
 	case options.KeepMs != nil && *options.KeepMs < keepMin.Milliseconds():
 		return "", invalid("expected the id to be kept for at least %s, to detect a repeat, but got %d ms", keepMin, *options.KeepMs)
@@ -137,19 +126,11 @@ func (o Outbox) insert(ctx context.Context, kind, name string, values any, optio
 		return "", invalid("expected no stored value in a row, where millrace sweep would not see it. Encode with a codec that only seals")
 	}
 	statement := insertSQL(`"` + strings.Replace(o.table, ".", `"."`, 1) + `"`)
-	id := randomUUID()
+	id := uuid.NewV4().String()
 	if err := o.exec(ctx, statement, id, kind, name, cmp.Or(text, "{}"), optionsText); err != nil {
 		return "", fmt.Errorf("the %s %q was not written to the outbox: %w", kind, name, err)
 	}
 	return id, nil
-}
-
-// randomUUID follows RFC 9562, section 5.4.
-func randomUUID() string {
-	var id [16]byte
-	_, _ = rand.Read(id[:]) // It never fails.
-	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
 }
 
 func invalid(format string, values ...any) error {

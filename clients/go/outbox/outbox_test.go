@@ -37,7 +37,7 @@ func TestBadRowsAreRefusedBeforeTheStatement(t *testing.T) {
 			t.Errorf("expected a refusal of %+v, but got %v", request, err)
 		}
 	}
-	good := millrace.EnqueueRequest{Type: "mail", Tags: &ten}
+	good := millrace.EnqueueRequest{Type: "mail", Tags: &ten, Options: millrace.JobOptions{OnExhausted: millrace.ExhaustedIncident}}
 	if _, err := box.WithTable(`My "outbox"`).Enqueue(t.Context(), good); !errors.Is(err, millrace.InvalidArgument) {
 		t.Errorf("expected a refusal of the table, but got %v", err)
 	}
@@ -46,17 +46,15 @@ func TestBadRowsAreRefusedBeforeTheStatement(t *testing.T) {
 	}
 }
 
-func TestTheEditionRefusesOverlongNames(t *testing.T) {
+func TestOverlongNamesAreRefused(t *testing.T) {
 	box, id := outbox.SQL(brokenTx{}), strings.Repeat("😀", 128)
-	for edition, expected := range map[int]error{0: sql.ErrTxDone, 2027: millrace.InvalidArgument} {
-		box := box.WithEdition(edition)
-		_, ofType := box.Enqueue(t.Context(), millrace.EnqueueRequest{Type: strings.Repeat("m", 129)})
-		_, ofID := box.Enqueue(t.Context(), millrace.EnqueueRequest{Type: "mail", ID: id + "a"})
-		_, ofInstance := box.CreateInstance(t.Context(), millrace.CreateInstanceRequest{ProcessID: "order", BusinessID: id + "a"})
-		_, ofLongest := box.Enqueue(t.Context(), millrace.EnqueueRequest{Type: strings.Repeat("m", 128), ID: id})
-		if !errors.Is(ofType, expected) || !errors.Is(ofID, expected) || !errors.Is(ofInstance, expected) || !errors.Is(ofLongest, sql.ErrTxDone) {
-			t.Errorf("edition %d: got %v, %v, %v and %v", edition, ofType, ofID, ofInstance, ofLongest)
-		}
+	expected := millrace.InvalidArgument
+	_, ofType := box.Enqueue(t.Context(), millrace.EnqueueRequest{Type: strings.Repeat("m", 129)})
+	_, ofID := box.Enqueue(t.Context(), millrace.EnqueueRequest{Type: "mail", ID: id + "a"})
+	_, ofInstance := box.CreateInstance(t.Context(), millrace.CreateInstanceRequest{ProcessID: "order", BusinessID: id + "a"})
+	_, ofLongest := box.Enqueue(t.Context(), millrace.EnqueueRequest{Type: strings.Repeat("m", 128), ID: id})
+	if !errors.Is(ofType, expected) || !errors.Is(ofID, expected) || !errors.Is(ofInstance, expected) || !errors.Is(ofLongest, sql.ErrTxDone) {
+		t.Errorf("got %v, %v, %v and %v", ofType, ofID, ofInstance, ofLongest)
 	}
 }
 
@@ -73,12 +71,12 @@ func (tx *recordingTx) ExecContext(_ context.Context, _ string, values ...any) (
 func TestAnIDGoesWithASequence(t *testing.T) {
 	tx := &recordingTx{}
 	_, err := outbox.SQL(tx).Enqueue(t.Context(), millrace.EnqueueRequest{Type: "mail", ID: "a", Sequence: "s"})
-	if err != nil || !slices.Equal(tx.options, []any{`{"id":"a","sequence":"s"}`}) {
+	if err != nil || !slices.Equal(tx.options, []any{`{"id":"a","onExhausted":"fail","edition":2027,"sequence":"s"}`}) {
 		t.Errorf("expected a row with both, but got %v, %v", tx.options, err)
 	}
 }
 
-func TestTheEditionOfTheWriterDecides(t *testing.T) {
+func TestARowSaysWhatFollowsTheLastAttempt(t *testing.T) {
 	tx := &recordingTx{}
 	write := func(box outbox.Outbox, end millrace.Exhausted) {
 		if _, err := box.Enqueue(t.Context(), millrace.EnqueueRequest{Type: "mail", Options: millrace.JobOptions{OnExhausted: end}}); err != nil {
@@ -87,11 +85,9 @@ func TestTheEditionOfTheWriterDecides(t *testing.T) {
 	}
 	write(outbox.SQL(tx), 0)
 	write(outbox.SQL(tx).WithEdition(2027), 0)
-	t.Setenv("MILLRACE_EDITION", "2027")
-	write(outbox.SQL(tx), 0)
 	write(outbox.SQL(tx), millrace.ExhaustedIncident)
 	fails := `{"onExhausted":"fail","edition":2027}`
-	if want := []any{`{}`, fails, fails, `{"edition":2027}`}; !slices.Equal(tx.options, want) {
+	if want := []any{fails, fails, `{"edition":2027}`}; !slices.Equal(tx.options, want) {
 		t.Errorf("expected %v, but got %v", want, tx.options)
 	}
 }

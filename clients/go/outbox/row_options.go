@@ -10,6 +10,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
+	"millrace.dev/clients/go/internal/format"
 	"millrace.dev/clients/go/internal/millis"
 	"millrace.dev/clients/go/millrace"
 )
@@ -33,7 +34,7 @@ type rowOptions struct {
 	KeepCompletedMs *int64            `json:"keepCompletedMs,omitempty"`
 	KeepFailedMs    *int64            `json:"keepFailedMs,omitempty"`
 	IfExists        millrace.IfExists `json:"ifExists,omitempty"`
-	Edition         int               `json:"edition,omitempty"`
+	Format          int               `json:"edition,omitempty"`
 	AtMs            int64             `json:"atMs,omitempty"`
 	Tags            []string          `json:"tags,omitempty"`
 	Sequence        string            `json:"sequence,omitempty"`
@@ -49,7 +50,7 @@ func jobOptions(request *millrace.EnqueueRequest) rowOptions {
 		TenantID: request.TenantID, ID: request.ID, KeepMs: millis.Optional(request.KeepID), Attempts: job.Attempts, Priority: job.Priority,
 		BackoffFromMs: job.Backoff.From.Milliseconds(), BackoffToMs: job.Backoff.To.Milliseconds(), DelayMs: request.Delay.Milliseconds(),
 		KeepCompletedMs: millis.Optional(job.KeepCompleted), KeepFailedMs: millis.Optional(job.KeepFailed), AtMs: max(0, request.At.UnixMilli()),
-		Tags: request.Tags.Values(), Sequence: request.Sequence, Queue: request.Queue,
+		Tags: request.Tags.Values(), Sequence: request.Sequence, Queue: request.Queue, Format: format.Current,
 	}
 	if job.OnExhausted == millrace.ExhaustedFail {
 		options.OnExhausted = "fail"

@@ -18,12 +18,8 @@ import (
 // [ErrGone], [ErrLeaseEnded], [ErrClosing] or [ErrParked]. An interceptor does not count, log or repeat
 // such an attempt as a failure. A time-out is a failure. Inside a handler it is also true for a refused replay.
 //
-// False does not mean that the job has ended, so compensate with [StepUndo]. Without the edition, a handler that asks
-// about a [*StepError] and then leaves it to the next attempt gets a warning, or an incident with [Options.StrictSteps].
+// False does not mean that the job has ended, so compensate with [StepUndo].
 func Interrupted(err error) bool {
-	if failed := (*StepError)(nil); errors.As(err, &failed) && failed != nil && failed.isJudged != nil {
-		failed.isJudged.Store(true)
-	}
 	return errors.Is(err, ErrGone) || errors.Is(err, ErrLeaseEnded) || errors.Is(err, ErrClosing) || errors.Is(err, ErrParked) ||
 		errors.Is(err, errHalted)
 }
@@ -46,15 +42,10 @@ type attempt struct {
 	jobID string
 	// steps is nil until the handler makes one.
 	steps atomic.Pointer[execution]
-	// legacy is nil if the steps follow the rules of the edition.
-	legacy *legacyWatch
 }
 
 func (a *attempt) Done() <-chan struct{} {
 	a.isWatched.Store(true)
-	if a.legacy != nil {
-		a.legacy.noteWatcher()
-	}
 	return a.Context.Done()
 }
 
@@ -86,8 +77,6 @@ func (a *attempt) isTimedOut() bool {
 	return !a.deadline.IsZero() && !time.Now().Before(a.deadline)
 }
 
-func isDeadline(err error) bool { return errors.Is(err, context.DeadlineExceeded) }
-
 // isResult reports whether a handler that returns this error has done its work.
 func isResult(err error) bool { return err == nil || errors.As(err, new(*BPMNError)) }
 
@@ -118,9 +107,6 @@ func (t *task) attempting(handler Handler) Handler {
 		if held == nil {
 			// An interceptor has made a job of its own.
 			return handler(a.Context, job)
-		}
-		if !held.followsEdition() {
-			a.legacy = new(legacyWatch)
 		}
 		if lost := held.beginAttempt(a); lost != nil {
 			return nil, lost

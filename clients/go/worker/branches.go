@@ -11,30 +11,28 @@ import (
 // Unlike a select statement, it has the same winner in each run of the handler, because the branches get their results one at a time,
 // in the order of the journal. So a branch must block only in steps, sleeps, waits and calls with its context.
 //
-// Under the edition, the broker withdraws the sleeps, waits and calls of the losers, and these have returned when Race does. Their
-// steps are aborted, except that one with an undo finishes. Without the edition, Race does not wait for them.
+// The broker withdraws the sleeps, waits and calls of the losers, and these have returned when Race does. Their
+// steps are aborted, except that one with an undo finishes.
 //
-// If the race has no winner, because it has not begun or the run of the handler has ended under the edition, the index is -1.
+// If the race has no winner, because it has not begun or the run of the handler has ended, the index is -1.
 func Race(ctx context.Context, branches ...func(ctx context.Context) error) (winner int, err error) {
 	r, err := runOf(ctx)
 	if err != nil {
 		return -1, err
 	}
 	if len(branches) == 0 {
-		return -1, r.rules.refuse(errors.New("expected a race with at least one branch, but it has none"))
+		return -1, r.refuse(errors.New("expected a race with at least one branch, but it has none"))
 	}
-	return r.rules.fork(ctx, true, branches)
+	return r.fork(ctx, true, branches)
 }
 
-// Single marks a branch of a [Race] that makes exactly one step, sleep, wait or call. Under the edition, the broker then decides the
+// Single marks a branch of a [Race] that makes exactly one step, sleep, wait or call. The broker then decides the
 // race at the moment when that ends, so no other branch takes a message afterwards. Any other branch wins only when the worker has
 // recorded its return. To add or remove the mark is a change that needs [Patched].
 func Single(branch func(ctx context.Context) error) func(ctx context.Context) error {
 	return func(ctx context.Context) error {
 		if r, err := runOf(ctx); err == nil {
-			if rules, hasEdition := r.rules.(*editionRun); hasEdition {
-				rules.markSingle()
-			}
+			r.markSingle()
 		}
 		return branch(ctx)
 	}
@@ -43,12 +41,12 @@ func Single(branch func(ctx context.Context) error) func(ctx context.Context) er
 // All runs the branches side by side until all have returned, and returns the first error. That error ends the context of the others,
 // which begin nothing more. As in a [Race], a branch must block only in steps, sleeps, waits and calls with its context.
 //
-// Under the edition, All and Race are the only ways to make these side by side. Only the code of steps runs in parallel, so the
+// All and Race are the only ways to make these side by side. Only the code of steps runs in parallel, so the
 // branches can share variables without a lock. What they have begun goes on after an error.
 func All(ctx context.Context, branches ...func(ctx context.Context) error) error {
 	r, err := runOf(ctx)
 	if err == nil {
-		_, err = r.rules.fork(ctx, false, branches)
+		_, err = r.fork(ctx, false, branches)
 	}
 	return err
 }

@@ -38,8 +38,7 @@ type CallResult[Out any] struct {
 }
 
 // CallAll calls a job for each input, and returns their results in the order of the inputs when all have ended. The calling job is
-// parked as in [Sleep], and wakes once. Unless its definition says otherwise, a job without further attempts fails for good, and
-// raises no incident. A replay with other inputs, or with another order of them, is refused. It needs feature level 4.
+// parked as in [Sleep], and wakes once. A replay with other inputs, or with another order of them, is refused.
 func CallAll[In, Out any](
 	ctx context.Context, name string, job millrace.JobDefinition[In, Out], inputs []In, options CallAllOptions,
 ) ([]CallResult[Out], error) {
@@ -48,24 +47,23 @@ func CallAll[In, Out any](
 		return nil, err
 	}
 	if options.Concurrency < 0 || options.Concurrency > concurrencyMax || options.Each.Timeout != 0 {
-		return nil, r.rules.refuse(fmt.Errorf("expected a concurrency of at most %d and no timeout for the call %q, but got %d and %s",
+		return nil, r.refuse(fmt.Errorf("expected a concurrency of at most %d and no timeout for the call %q, but got %d and %s",
 			concurrencyMax, name, options.Concurrency, options.Each.Timeout))
 	}
 	texts, encode := make([]string, len(inputs)), r.inputEncoder(name)
 	for index, input := range inputs {
 		text, err := encode(input)
 		if err != nil {
-			return nil, r.rules.refuse(fmt.Errorf("input %d of the call %q: %w", index, name, err))
+			return nil, r.refuse(fmt.Errorf("input %d of the call %q: %w", index, name, err))
 		}
 		texts[index] = cmp.Or(text, "{}")
 	}
-	job.Options.OnExhausted = cmp.Or(job.Options.OnExhausted, millrace.ExhaustedFail)
 	parts := r.fanOut(options.Each.entry(job.Type, job.Options), texts, options.Concurrency)
 	result, err := r.settleAll(ctx, callKind, name, parts...)
 	if err != nil {
 		return nil, err
 	}
-	outcomes, err := r.rules.outcomesOf(parts[0].CallAll, result)
+	outcomes, err := r.outcomesOf(result)
 	if err != nil {
 		return nil, err
 	}

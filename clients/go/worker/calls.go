@@ -18,7 +18,7 @@ import (
 	"millrace.dev/clients/go/millracepb"
 )
 
-// CallOptions add to the options of a job's definition. They need feature level 4. For an id or a debounce, use [Enqueue].
+// CallOptions add to the options of a job's definition. For an id or a debounce, use [Enqueue].
 type CallOptions struct {
 	// Timeout cancels the job after so long. The call then fails with a [*StepError] of the type "TimeoutError". Default: none.
 	Timeout time.Duration
@@ -35,7 +35,10 @@ type CallOptions struct {
 
 func (o CallOptions) entry(jobType string, job millrace.JobOptions) *millracepb.CallEntry {
 	entry := &millracepb.CallEntry{
-		TimeoutMs: millis.Optional(o.Timeout), DelayMs: millis.Optional(o.Delay),
+		Target: &millracepb.CallEntry_JobType{JobType: jobType}, Attempts: job.Attempts, Priority: job.Priority,
+		BackoffFromMs: job.Backoff.From.Milliseconds(), BackoffToMs: job.Backoff.To.Milliseconds(),
+		FailWhenExhausted: new(job.OnExhausted != millrace.ExhaustedIncident),
+		TimeoutMs:         millis.Optional(o.Timeout), DelayMs: millis.Optional(o.Delay),
 		KeepCompletedMs: millis.Optional(cmp.Or(o.KeepCompleted, job.KeepCompleted)), KeepFailedMs: millis.Optional(cmp.Or(o.KeepFailed, job.KeepFailed)),
 	}
 	if !o.At.IsZero() {
@@ -47,17 +50,6 @@ func (o CallOptions) entry(jobType string, job millrace.JobOptions) *millracepb.
 	if len(o.Tags) > 0 {
 		entry.Tags = &millracepb.CallTags{Values: o.Tags}
 	}
-	if job.OnExhausted != 0 {
-		entry.FailWhenExhausted = proto.Bool(job.OnExhausted == millrace.ExhaustedFail)
-	}
-	// All fields so far are of feature level 4, and an older gateway would ignore them.
-	if proto.Size(entry) > 0 {
-		entry.NewerJobType = &jobType
-	} else {
-		entry.Target = &millracepb.CallEntry_JobType{JobType: jobType}
-	}
-	entry.Attempts, entry.Priority = job.Attempts, job.Priority
-	entry.BackoffFromMs, entry.BackoffToMs = job.Backoff.From.Milliseconds(), job.Backoff.To.Milliseconds()
 	return entry
 }
 
@@ -72,15 +64,11 @@ func Call[In, Out any](ctx context.Context, name string, job millrace.JobDefinit
 func CallWith[In, Out any](
 	ctx context.Context, name string, job millrace.JobDefinition[In, Out], input In, options CallOptions,
 ) (Out, error) {
-	return callEntry[Out](ctx, name, input, options.entry(job.Type, underEdition(ctx, job.Options)))
-}
-
-// underEdition fills in the defaults of the worker that runs the handler.
-func underEdition(ctx context.Context, job millrace.JobOptions) millrace.JobOptions {
-	if r, err := runOf(ctx); err == nil && r.journal.held.session.worker.options.Edition != 0 {
-		job.OnExhausted = cmp.Or(job.OnExhausted, millrace.ExhaustedFail)
+	if r, err := runOf(ctx); err == nil && r.old != nil {
+		// The handler of an old journal waits for such a child.
+		job.Options.OnExhausted = cmp.Or(job.Options.OnExhausted, millrace.ExhaustedIncident)
 	}
-	return job
+	return callEntry[Out](ctx, name, input, options.entry(job.Type, job.Options))
 }
 
 // CallProcess is [Call] for the latest version of a process. Its result is the variables at its end.
@@ -94,7 +82,7 @@ func callEntry[Out any](ctx context.Context, name string, input any, entry *mill
 		return result, err
 	}
 	if entry.Variables, err = r.inputEncoder(name)(input); err != nil {
-		return result, r.rules.refuse(fmt.Errorf("call %q: %w", name, err))
+		return result, r.refuse(fmt.Errorf("call %q: %w", name, err))
 	}
 	result, _, err = awaitEntry[Out](ctx, callKind, name, &millracepb.NewEntry{Kind: &millracepb.NewEntry_Call{Call: entry}})
 	return result, err
@@ -112,7 +100,6 @@ func Enqueue(ctx context.Context, name string, request millrace.EnqueueRequest) 
 		Key int64 `json:"key,string"`
 	}
 	h := r.journal.held
-	request.Options = underEdition(ctx, request.Options)
 	result, err := Step(ctx, name, func(ctx context.Context, id string) (enqueued, error) {
 		text, err := h.encode(ctx, request.Variables)
 		if err == nil && h.codec != nil {
@@ -127,8 +114,9 @@ func Enqueue(ctx context.Context, name string, request millrace.EnqueueRequest) 
 			request.ID, request.KeepID = "step:"+base64.RawURLEncoding.EncodeToString(hash[:]), 0
 		}
 		request.Variables, request.TenantID = hooks.Encoded(text), cmp.Or(request.TenantID, h.wire.TenantId)
-		ctx = context.WithValue(ctx, hooks.Caller{}, hooks.Caller{JobKey: h.wire.Key, LeaseToken: h.delivery().GetJobLeaseToken()})
-		run, err := h.session.worker.client.Enqueue(context.WithValue(ctx, hooks.Edition{}, h.session.worker.options.Edition), request)
+		caller := hooks.Caller{JobKey: h.wire.Key, LeaseToken: h.delivery().GetJobLeaseToken(), HasOldJournal: r.old != nil}
+		ctx = context.WithValue(ctx, hooks.Caller{}, caller)
+		run, err := h.session.worker.client.Enqueue(ctx, request)
 		if errors.Is(err, millrace.InvalidArgument) {
 			err = Permanent(err)
 		}

@@ -9,12 +9,12 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/api"
 	"millrace.dev/clients/go/gatewaypb"
-	"millrace.dev/clients/go/internal/group"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
 )
@@ -36,7 +36,8 @@ type ReplayReport struct {
 	Departures []Departure
 }
 
-// A Departure is a run that a strict worker with the checked handler would hand back or stop, could not undo, or would no longer wait for.
+// A Departure is a run that a worker with the checked handler would hand back or stop, or could not undo. For an old journal, it
+// can also be a run whose path would stop a new run.
 type Departure struct {
 	Key int64
 	// ID is empty if the run has none.
@@ -44,10 +45,10 @@ type Departure struct {
 	Problem string
 }
 
-// CheckReplay replays the open runs of a job type in the client's tenant, by the rules of their journals or else as a strict worker
-// would, and names those that do not fit the handler. Call it before a deployment, and with the old handler before a rollback.
+// CheckReplay replays the open runs of a job type in the client's tenant, and names those that do not fit the handler.
+// Call it before a deployment, and with the old handler before a rollback.
 // No step runs and nothing is written, but the code between steps does run, for up to 32
-// runs at a time. A replay that takes more than 30 s departs. It needs feature level 4, and the permission to read.
+// runs at a time. A replay that takes more than 30 s departs. It needs the permission to read.
 func CheckReplay(ctx context.Context, client *millrace.Client, jobType string, handler Handler) (report ReplayReport, err error) {
 	request := api.ListRunsRequest{PageSize: checksMax, Filter: api.RunFilter{Types: []string{jobType}, States: []api.RunState{
 		api.RunStateDelayed, api.RunStateWaiting, api.RunStateRunning, api.RunStateSleeping, api.RunStateRetrying, api.RunStateFailed,
@@ -59,7 +60,7 @@ func CheckReplay(ctx context.Context, client *millrace.Client, jobType string, h
 		}
 		open := slices.DeleteFunc(page.Runs, func(run api.Run) bool { return !run.EndedAt.IsZero() })
 		problems, errs := make([]error, len(open)), make([]error, len(open))
-		var checks group.Group
+		var checks sync.WaitGroup
 		for index, run := range open {
 			checks.Go(func() { problems[index], errs[index] = checkRun(ctx, client, run, handler) })
 		}
@@ -93,7 +94,6 @@ func checkRun(ctx context.Context, client *millrace.Client, run api.Run, handler
 	if err != nil || len(state.GetSettled())+len(state.GetOpen().GetEntries()) == 0 {
 		return nil, err
 	}
-	state.ParkDelayMs = min(state.ParkDelayMs, uint32(checkTimeout.Milliseconds()/2))
 	header, err := proto.Marshal(state)
 	if err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func replayDry(ctx context.Context, client *millrace.Client, wire *gatewaypb.Act
 			return nil, nil
 		}
 	}
-	w := New(client, Options{StrictSteps: true})
+	w := New(client, Options{})
 	w.Handle(wire.Type, handler, WithInterceptors(withoutOutcome), func(t *task) { t.isDry = true })
 	s, endDemand, endCommands := w.open(ctx, client.Conn(), slog.New(slog.DiscardHandler))
 	defer endDemand()
@@ -144,7 +144,7 @@ func replayDry(ctx context.Context, client *millrace.Client, wire *gatewaypb.Act
 	r := h.attempt.steps.Load()
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
-	if problem = r.rules.dryProblem(ctx, returned); problem == nil || errors.Is(problem, ErrGone) {
+	if problem = r.dryProblem(returned); problem == nil || errors.Is(problem, ErrGone) {
 		return problem
 	}
 	return errors.New(h.redact(problem.Error()))

@@ -126,7 +126,7 @@ func (c *circuit) record(held *heldJob, end *outcome) {
 // the result was unfit.
 func blamesJob(err error) bool {
 	// The journal also makes an ordinary error of a step permanent.
-	if step := (*StepError)(nil); errors.As(err, &step) {
+	if step, ok := errors.AsType[*StepError](err); ok {
 		return step.Type == permanentType
 	}
 	return err == nil || typeOf(err) == permanentType

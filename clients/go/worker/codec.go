@@ -20,7 +20,7 @@ type jobCodec struct {
 	ctx context.Context
 }
 
-// valueFailure raises an incident, unless a store has failed that may answer the next time.
+// valueFailure fails the job for good, unless a store has failed that may answer the next time.
 func valueFailure(err error) error {
 	if err == errReplay || variables.MayPass(err) {
 		return err
@@ -61,14 +61,14 @@ func (h *heldJob) encodeOutcome(result any, err error) (any, error) {
 		}
 		return json.RawMessage(text), nil
 	}
-	var bpmn *BPMNError
-	var failure *Failure
+	bpmn, isBPMN := errors.AsType[*BPMNError](err)
+	failure, isFailure := errors.AsType[*Failure](err)
 	switch {
 	case err == nil && result == hooks.Later{}:
 		return result, nil
 	case err == nil:
-		return encoded(h.task.encodeResultOf(h.wire, result, encode))
-	case errors.As(err, &bpmn):
+		return encoded(encodeResultOf(h.wire, result, encode))
+	case isBPMN:
 		if refusal := h.codec.CheckKeys(bpmn.Variables, bpmn.Code); refusal != nil {
 			return nil, valueFailure(refusal)
 		}
@@ -77,7 +77,7 @@ func (h *heldJob) encodeOutcome(result any, err error) (any, error) {
 			return nil, refusal
 		}
 		return nil, &BPMNError{Code: bpmn.Code, Message: bpmn.Message, Variables: values}
-	case errors.As(err, &failure) && failure.Variables != nil:
+	case isFailure && failure.Variables != nil:
 		values, refusal := encoded(encode(failure.Variables))
 		if refusal != nil {
 			err = fmt.Errorf("%s. This failure has none of its variables: %w", refusal.Error(), err)
@@ -88,7 +88,7 @@ func (h *heldJob) encodeOutcome(result any, err error) (any, error) {
 }
 
 func (h *heldJob) encode(ctx context.Context, values any) (string, error) {
-	values = variables.InStandardForm(values, h.task.edition)
+	values = variables.InStandardForm(values)
 	if h.codec == nil {
 		return variables.Encode(values)
 	}
@@ -128,8 +128,13 @@ func (h *heldJob) redactOutcome(end *outcome) {
 	}
 }
 
-// inItsForm follows the edition of the journal, so that the inputs of a fan-out keep their digest in any worker.
-func (j *journal) inItsForm(value any) any { return variables.InStandardForm(value, int(j.edition)) }
+// inItsForm leaves the durations of an old journal in nanoseconds, so that the inputs of a fan-out keep their digest.
+func (j *journal) inItsForm(value any) any {
+	if j.isOld() {
+		return value
+	}
+	return variables.InStandardForm(value)
+}
 
 // encodeResult writes the value of a step, or the variables of its BPMN error.
 func (e *execution) encodeResult(value any) (string, error) {
@@ -148,7 +153,7 @@ func (e *execution) inputEncoder(name string) func(input any) (string, error) {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if e.task.isDry || !e.rules.needsInput(name) {
+	if e.task.isDry || !e.needsInput(name) {
 		return func(any) (string, error) { return "", nil }
 	}
 	return func(input any) (string, error) { return j.held.codec.EncodeCall(e.ctx, j.inItsForm(input)) }

@@ -15,7 +15,7 @@ type definitionCheck struct {
 }
 
 func (c *definitionCheck) compare(job *gatewaypb.ActivatedJob, log *slog.Logger) {
-	// The job of a process lacks the field, and so does any job of an older broker.
+	// The job of a process lacks the field.
 	if c == nil || job.RunFailsWhenExhausted == nil {
 		return
 	}

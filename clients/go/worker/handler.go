@@ -74,8 +74,7 @@ func (e *BPMNError) Error() string {
 // make one.
 type Failure struct {
 	Err error
-	// Retries are the attempts that are left. Default: one less than before. With 0 the broker raises
-	// an incident.
+	// Retries are the attempts that are left. Default: one less than before. With 0 the job fails for good.
 	Retries *int32
 	// Backoff is the wait before the next attempt. Default: that of the job type.
 	Backoff time.Duration
@@ -88,7 +87,7 @@ func (f *Failure) Error() string { return f.Err.Error() }
 // Unwrap returns the error behind the failure.
 func (f *Failure) Unwrap() error { return f.Err }
 
-// Permanent marks an error that another attempt would not cure. The broker raises an incident.
+// Permanent marks an error that another attempt would not cure. The job fails for good.
 func Permanent(err error) error {
 	return &Failure{Err: err, Retries: new(int32)}
 }

@@ -206,7 +206,7 @@ func concernsOneCall(err *millrace.Error) bool {
 
 // asError returns the error of a call, which is always of this type.
 func asError(err error) *millrace.Error {
-	if known := (*millrace.Error)(nil); errors.As(err, &known) {
+	if known, ok := errors.AsType[*millrace.Error](err); ok {
 		return known
 	}
 	return &millrace.Error{Code: millrace.Unknown, Reason: err.Error()}

@@ -76,7 +76,7 @@ func hasStoredBackoff(wire *gatewaypb.ActivatedJob) bool {
 }
 
 // Attempt returns the number of this attempt, from 1, counted over all workers. It rises with each failure
-// that uses a retry and with each lost lease. Only Millrace counts, from feature level 3; otherwise it is 1.
+// that uses a retry and with each lost lease. Only Millrace counts; otherwise it is 1.
 func (j *Job) Attempt() int { return max(1, j.attemptNumber) }
 
 // ID returns the idempotency key of the job: its first Key in decimal digits. Unlike Key, it stays the
@@ -99,7 +99,7 @@ type RunInfo struct {
 	Tags     []string
 }
 
-// Run returns the run of the job. ok is false for a task of a process, and below feature level 4.
+// Run returns the run of the job. ok is false for a task of a process.
 func (j *Job) Run() (run RunInfo, ok bool) {
 	wire := j.wire
 	if wire == nil || wire.RunEnqueuedAt == nil {
@@ -112,7 +112,7 @@ func (j *Job) Run() (run RunInfo, ok bool) {
 
 // Decode stores the variables in target, a pointer for encoding/json. Numbers without a Go type keep
 // all their digits: they are a json.Number. A handler can return the error: variables of another type
-// will not fit the next time either, so the broker raises an incident. With a codec, it loads the stored
+// will not fit the next time either, so the job fails for good. With a codec, it loads the stored
 // variables that target has a field for; in Variables they are references.
 func (j *Job) Decode(target any) error {
 	text, err := j.loaded(target)

@@ -16,11 +16,6 @@ type jobLog struct {
 	fields, group string
 }
 
-// historyLogger writes only to the history of the job.
-func (j *Job) historyLogger() *slog.Logger {
-	return slog.New(&jobLog{next: slog.DiscardHandler, job: j})
-}
-
 func (l *jobLog) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= slog.LevelInfo || l.next.Enabled(ctx, level)
 }

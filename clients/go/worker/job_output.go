@@ -21,7 +21,7 @@ import (
 // batchBytesMax limits one call. With a full call queued, Emit waits.
 const batchBytesMax = 256 * 1024
 
-var errNoOutput = errors.New("expected a Millrace broker at feature level 5 for Emit. Upgrade the brokers, and run 'millrace admin finalize'")
+var errNoOutput = errors.New("expected a Millrace broker for Emit, but this broker keeps no output")
 
 // A stepTry is one try of a step. All its tries have the same id.
 type stepTry struct {
@@ -47,7 +47,7 @@ func (j *Job) Emit(ctx context.Context, name string, data any) error {
 	if h == nil || j.attempt == nil || h.task.isDry {
 		return nil
 	}
-	data = variables.InStandardForm(data, h.task.edition)
+	data = variables.InStandardForm(data)
 	text, err := variables.Encode(data)
 	try, _ := ctx.Value(tryKey{}).(*stepTry)
 	switch {

@@ -28,7 +28,7 @@ const (
 
 // Report says how far the job has come, for `millrace show` and the API. of is 0 if the total is unknown.
 // It returns at once, and the latest report is sent each second. A negative number is ignored, and logged
-// as worker-report-ignored. For a Job that a test has made, and below feature level 3, it does nothing.
+// as worker-report-ignored. For a Job that a test has made, and with other brokers than Millrace, it does nothing.
 func (j *Job) Report(done, of int64, message string) {
 	r := j.reporter()
 	if r == nil {

@@ -48,7 +48,7 @@ func TestStepWithoutLeaseTokenIsRefused(t *testing.T) {
 	onBench(t, handler, nil, func(b *bench) {
 		b.deliver(8, "")
 		b.expect(0, "complete fail0")
-		if !strings.Contains(b.lines.String(), "feature level 3") {
+		if !strings.Contains(b.lines.String(), "Use a Millrace broker") {
 			t.Errorf("expected the cure, but got %s", b.lines.String())
 		}
 	})

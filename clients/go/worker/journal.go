@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/internal/format"
 	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
@@ -22,13 +23,10 @@ const (
 	sleepKind = millracepb.EntryKind_ENTRY_KIND_SLEEP
 	waitKind  = millracepb.EntryKind_ENTRY_KIND_WAIT
 	callKind  = millracepb.EntryKind_ENTRY_KIND_CALL
-
-	// noJournalMemory is how long a broker without a journal is not asked again.
-	noJournalMemory = time.Minute
 )
 
 var errNoJournal = errors.New("expected a broker with a journal for durable steps, but this one has none. " +
-	"Use Millrace at feature level 3: upgrade it, and run millrace admin finalize")
+	"Use a Millrace broker")
 
 // An entryKey identifies an entry. With the occurrence 0 it stands for all entries of its kind and name.
 type entryKey struct {
@@ -54,41 +52,33 @@ type journal struct {
 	mu        sync.Mutex
 	settled   []*millracepb.JournalEntry
 	positions map[entryKey]int
-	parkDelay time.Duration
-	// open are the calls that were open at the delivery; under an edition, all such entries.
+	// open are the entries that were open at the delivery. An old journal lists only its calls.
 	open []entryKey
-	// edition is that of its rules, or 0. It never changes.
-	edition    uint32
+	// format is that of its first entry. It never changes.
+	format     uint32
 	hasEntries bool
 	// state is the header of the delivery stateOf.
-	state   *millracepb.JournalState
-	stateOf *gatewaypb.ActivatedJob
-	// isOfRun: the job is no task of a process.
-	isUndoing, isOfRun bool
+	state     *millracepb.JournalState
+	stateOf   *gatewaypb.ActivatedJob
+	isUndoing bool
 	// delivery is the latest one whose header was read.
 	delivery *gatewaypb.ActivatedJob
 }
 
-// openJournal returns that of the job. It has the edition of its first entry, or else that of the worker.
+// openJournal returns that of the job.
 func (h *heldJob) openJournal() *journal {
 	if h.journal.Load() == nil {
-		j := &journal{held: h, positions: map[entryKey]int{}, edition: uint32(h.task.edition)}
+		j := &journal{held: h, positions: map[entryKey]int{}, format: format.Current}
 		// readHeader refuses one that cannot be read.
-		if state, err := j.stateAt(h.wire); err == nil && hasEntries(h.wire, state) {
-			j.edition, j.hasEntries = state.GetEdition(), true
+		if state, err := j.stateAt(h.wire); err == nil && hasEntries(state) {
+			j.format, j.hasEntries = state.GetEdition(), true
 		}
 		h.journal.CompareAndSwap(nil, j)
 	}
 	return h.journal.Load()
 }
 
-// followsEdition reports whether the steps of a job follow the rules of the edition.
-func (h *heldJob) followsEdition() bool {
-	if !strings.Contains(h.wire.CustomHeaders, journalHeader) {
-		return h.task.edition != 0
-	}
-	return h.openJournal().edition != 0
-}
+func (j *journal) isOld() bool { return j.format == 0 }
 
 func (j *journal) stateAt(delivery *gatewaypb.ActivatedJob) (*millracepb.JournalState, error) {
 	if delivery != j.stateOf {
@@ -105,10 +95,9 @@ func (j *journal) stateAt(delivery *gatewaypb.ActivatedJob) (*millracepb.Journal
 	return j.state, nil
 }
 
-// hasEntries takes an empty header for an open sleep or wait, of which there is no other sign below feature level 5.
-func hasEntries(delivery *gatewaypb.ActivatedJob, state *millracepb.JournalState) bool {
-	return state.Edition != nil || len(state.Settled)+len(state.Open.GetEntries()) > 0 ||
-		(state.ParkDelayMs == 0 && strings.Contains(delivery.CustomHeaders, journalHeader))
+// hasEntries needs the field edition for an old journal that has only open sleeps and waits.
+func hasEntries(state *millracepb.JournalState) bool {
+	return state.Edition != nil || len(state.Settled)+len(state.Open.GetEntries()) > 0
 }
 
 // position returns that of a settled entry, or -1.
@@ -117,14 +106,6 @@ func (j *journal) position(key entryKey) int {
 		return position
 	}
 	return -1
-}
-
-// entry returns a settled entry, or nil.
-func (j *journal) entry(key entryKey) *millracepb.JournalEntry {
-	if position := j.position(key); position >= 0 {
-		return j.settled[position]
-	}
-	return nil
 }
 
 // readHeader adds what the latest delivery of the job has brought.
@@ -137,11 +118,11 @@ func (j *journal) readHeader() error {
 	if err != nil {
 		return err
 	}
-	if hasEntries(delivery, state) && state.GetEdition() != j.edition {
+	if hasEntries(state) && state.GetEdition() != j.format {
 		// Another worker has written the first entry meanwhile.
 		return errReplay
 	}
-	j.hasEntries = j.hasEntries || hasEntries(delivery, state)
+	j.hasEntries = j.hasEntries || hasEntries(state)
 	// The codec changes the entries, so they are read only once.
 	j.stateOf = nil
 	if err = j.add(state.Settled); err != nil {
@@ -154,11 +135,10 @@ func (j *journal) readHeader() error {
 		}
 		j.open = append(j.open, keyOf(entry))
 	}
-	j.isUndoing, j.isOfRun = state.GetUndoing(), strings.Contains(delivery.CustomHeaders, backoffHeader)
 	if j.held.codec != nil && strings.Contains(delivery.CustomHeaders, journalHeader) {
 		j.held.codec.ContinueJournal()
 	}
-	j.delivery, j.parkDelay = delivery, time.Duration(state.ParkDelayMs)*time.Millisecond
+	j.delivery, j.isUndoing = delivery, state.GetUndoing()
 	return nil
 }
 
@@ -195,9 +175,9 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 	if err = h.hideMarks(ctx, request.Marks); err != nil {
 		return nil, nil, err
 	}
-	if j.edition != 0 {
+	if !j.isOld() {
 		for _, entry := range request.Entries {
-			entry.Edition = &j.edition
+			entry.Edition = &j.format
 		}
 	}
 	// A replay does not emit what precedes an entry.
@@ -221,7 +201,6 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 		}
 	}
 	if errors.Is(err, millrace.Unimplemented) {
-		h.session.noJournalUntil.Store(time.Now().Add(noJournalMemory).UnixMilli())
 		err = errNoJournal
 	}
 	return answer, sent, err

@@ -1,6 +1,4 @@
-//go:build go1.25
-
-// The rules for all journals, here without the edition: docs/reference/steps.md.
+// Failures, undos and refusals: see "Rules" in docs/reference/steps.md.
 
 package worker_test
 
@@ -9,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"millrace.dev/clients/go/millrace"
@@ -17,17 +16,16 @@ import (
 )
 
 var journalRuleTests = map[string]func(*rig){
-	"failure-names-its-step": testFailureNamesItsStep, "cancellation-aborts": testCancellationAborts, "refused-result": testRefusedResult,
+	"cancellation-aborts": testCancellationAborts, "refused-result": testRefusedResult,
 	"bad-release": testBadRelease, "new-input": testNewInput, "undo-attempts": testUndoAttempts, "many-names": testManyNames,
-	"ignored-patch": testIgnoredPatch, "undoable-loser": testUndoableLoser,
+	"undoable-loser": testUndoableLoser, "stray-beside-undo": testStrayBesideUndo,
 }
 
 // startFailing is start for a run that fails for good after its last attempt.
 func (r *rig) startFailing(handler worker.Handler) int64 {
 	r.Helper()
-	r.worker.Handle(r.Name(), handler)
-	r.stop = run(r.T, r.worker)
-	options := millrace.JobOptions{Attempts: 3, Backoff: millrace.Backoff{From: time.Millisecond, To: time.Millisecond}, OnExhausted: millrace.ExhaustedFail}
+	r.serve(handler)
+	options := millrace.JobOptions{Attempts: 3, Backoff: millrace.Backoff{From: time.Millisecond, To: time.Millisecond}}
 	job, err := r.client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: r.Name(), Options: options, Variables: order{Total: 1}})
 	r.must(err)
 	return job.Key
@@ -71,16 +69,6 @@ func receiving(names ...string) func(context.Context) error {
 	}
 }
 
-// Each attempt makes a new step before the one that fails, which would renew the attempts for ever.
-func testFailureNamesItsStep(r *rig) {
-	r.expectIncident(r.start(func(ctx context.Context, job *worker.Job) (any, error) {
-		if job.Attempt() > 5 {
-			return nil, nil
-		}
-		return nil, errors.Join(r.step(ctx, worker.Key("token", job.Attempt()), nil), r.step(ctx, "pay", errDeclined))
-	}), "declined")
-}
-
 func testCancellationAborts(r *rig) {
 	aborted, abort := context.WithCancel(r.ctx)
 	defer abort()
@@ -93,9 +81,14 @@ func testCancellationAborts(r *rig) {
 		return send()
 	}
 	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
-		return nil, group(ctx, receiving("never"), func(ctx context.Context) error {
-			defer abort()
-			return r.hangingOnce(ctx, func() {})
+		return nil, worker.All(ctx, receiving("never"), func(ctx context.Context) error {
+			_, err := worker.Step(ctx, "hang", func(ctx context.Context, _ string) (any, error) {
+				defer abort()
+				fmt.Fprint(r, "<hang>")
+				<-ctx.Done()
+				return nil, ctx.Err()
+			})
+			return err
 		}, func(ctx context.Context) error {
 			_, err := worker.Step(ctx, "book", func(ctx context.Context, _ string) (string, error) {
 				fmt.Fprintf(r, "<book after %d>", r.count("<started book>"))
@@ -122,8 +115,8 @@ func testRefusedResult(r *rig) {
 	r.equal(r.count("<undo"), 0)
 }
 
-// expectNoUndoAfter lets a release that fails at once take over a sleeping run.
-func (r *rig) expectNoUndoAfter(text string, release func(*worker.Job) error) {
+// takeOver lets a release that fails at once take over a sleeping run.
+func (r *rig) takeOver(release func(*worker.Job) error) int64 {
 	key := r.startFailing(func(ctx context.Context, job *worker.Job) (any, error) {
 		if r.parks.Load() > 0 {
 			return nil, release(job)
@@ -131,13 +124,15 @@ func (r *rig) expectNoUndoAfter(text string, release func(*worker.Job) error) {
 		return nil, errors.Join(r.step(ctx, "look", nil), worker.Sleep(ctx, "nap", time.Hour))
 	})
 	r.wake(1, time.Hour)
-	r.expectIncident(key, text)
+	return key
 }
 
-func testBadRelease(r *rig) { r.expectNoUndoAfter("a bug", func(*worker.Job) error { panic("a bug") }) }
+func testBadRelease(r *rig) {
+	r.expectIncident(r.takeOver(func(*worker.Job) error { panic("a bug") }), "a bug")
+}
 
 func testNewInput(r *rig) {
-	r.expectNoUndoAfter("expected variables that fit", func(job *worker.Job) error { return job.Decode(new(struct{ Total string })) })
+	r.expectHandBack(r.takeOver(func(job *worker.Job) error { return job.Decode(new(struct{ Total string })) }), "expected variables that fit")
 }
 
 func testUndoAttempts(r *rig) {
@@ -147,8 +142,7 @@ func testUndoAttempts(r *rig) {
 	r.wake(1, 0)
 	r.cancelRun(key)
 	r.expectIncident(key, "the undo of")
-	// The last try of the step is the first attempt of the job.
-	r.equal(r.count("<undo hold>"), 4+3-1)
+	r.equal(r.count("<undo hold>"), 4)
 }
 
 func testManyNames(r *rig) {
@@ -161,32 +155,20 @@ func testManyNames(r *rig) {
 	r.expectResult(key, "got")
 }
 
-func testIgnoredPatch(r *rig) {
-	key := r.start(func(ctx context.Context, _ *worker.Job) (_ any, err error) {
-		if r.parks.Load() == 0 {
-			_, err = worker.Patched(ctx, "prepay")
-		}
-		return is("paid"), errors.Join(err, worker.Sleep(ctx, "nap", time.Hour), r.step(ctx, "pay", nil))
-	})
-	r.wake(1, time.Hour)
-	r.expectResult(key, "paid")
-	r.equal(r.count("worker-patch-ignored"), 1)
-}
-
-// The start of the loser is marked, and its outcome must not count as lost.
+// The loser finishes, and is undone with the run.
 func testUndoableLoser(r *rig) {
-	ended := make(chan struct{})
+	lost := make(chan struct{})
+	lose := sync.OnceFunc(func() { close(lost) })
 	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
 		_, err := worker.Race(ctx, receiving("stop"), func(ctx context.Context) error {
 			_, err := worker.Step(ctx, "book", func(ctx context.Context, _ string) (string, error) {
-				defer close(ended)
 				fmt.Fprint(r, "<book>")
-				<-ctx.Done()
+				<-lost
 				return "", ctx.Err()
 			}, r.undo("book", nil))
 			return err
 		})
-		<-ended
+		lose()
 		return nil, errors.Join(err, receiving("never")(ctx))
 	})
 	r.awaitNote("<book>")
@@ -194,4 +176,25 @@ func testUndoableLoser(r *rig) {
 	r.wake(1, 0)
 	r.cancelRun(key)
 	r.expectCanceled(key)
+	r.equal(r.count("<undo book>"), 1)
+}
+
+// The refusal of a goroutine that the replayed handler leaves behind must not interrupt an undo.
+func testStrayBesideUndo(r *rig) {
+	begun, refused := make(chan struct{}), make(chan error, 1)
+	undo := worker.StepUndo(func(context.Context, string, string) error {
+		close(begun)
+		fmt.Fprintf(r, "<undo %v>", worker.Interrupted(<-refused))
+		return nil
+	})
+	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
+		if r.parks.Load() > 0 {
+			go func() { <-begun; refused <- r.step(ctx, "stray", nil) }()
+		}
+		return nil, errors.Join(r.step(ctx, "hold", nil, undo), receiving("never")(ctx))
+	})
+	r.wake(1, 0)
+	r.cancelRun(key)
+	r.expectCanceled(key)
+	r.equal(r.count("<undo true>"), 1)
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"millrace.dev/clients/go/api"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
 	"millrace.dev/clients/go/millracetest"
@@ -102,9 +103,19 @@ func (r *rig) equal(got, want any) {
 // start runs the worker, and enqueues one job for the handler.
 func (r *rig) start(handler worker.Handler) int64 {
 	r.Helper()
+	r.serve(handler)
+	return r.enqueueOwn()
+}
+
+func (r *rig) serve(handler worker.Handler) {
 	r.worker.Handle(r.Name(), handler)
 	r.stop = run(r.T, r.worker)
-	options := millrace.JobOptions{Attempts: 3, Backoff: millrace.Backoff{From: time.Millisecond, To: time.Millisecond}}
+}
+
+// enqueueOwn starts a job of the test's type that gets an incident after three attempts.
+func (r *rig) enqueueOwn() int64 {
+	r.Helper()
+	options := millrace.JobOptions{Attempts: 3, Backoff: millrace.Backoff{From: time.Millisecond, To: time.Millisecond}, OnExhausted: millrace.ExhaustedIncident}
 	job, err := r.client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: r.Name(), Options: options})
 	r.must(err)
 	return job.Key
@@ -149,6 +160,14 @@ func (r *rig) expectIncident(key int64, text string) {
 	}
 }
 
+func (r *rig) expectFailed(key int64) {
+	r.Helper()
+	err := r.await(key, nil)
+	if end, hasEnded := errors.AsType[*millrace.ResultError](err); !hasEnded || end.State() != api.ResultStateFailed {
+		r.Fatalf("expected a run that has ended as failed, but got %v", err)
+	}
+}
+
 // step makes a step that notes each run of its code.
 func (r *rig) step(ctx context.Context, name string, err error, options ...worker.StepOption) error {
 	_, err = worker.Step(ctx, name, func(_ context.Context, id string) (string, error) {
@@ -163,7 +182,7 @@ func is(value any) values { return values{"is": value} }
 func TestJobsStepsAndSchedules(t *testing.T) {
 	broker := startBroker(t)
 	tests := map[string]func(*rig){"jobs": testJobs, "attempts": testAttempts, "reports": testReports, "schedules": testSchedules}
-	for _, all := range []map[string]func(*rig){tests, stepTests, misuseTests(), habitTests, runTests, journalRuleTests, editionRuleTests} {
+	for _, all := range []map[string]func(*rig){tests, stepTests, misuseTests(), runTests, journalRuleTests, stepRuleTests, oldJournalTests} {
 		for name, test := range all {
 			t.Run(name, func(t *testing.T) { test(newRig(t, broker)) })
 		}

@@ -23,9 +23,9 @@ type Message[T any] struct {
 
 // Receive takes the oldest message with one of these names out of the mailbox of the run. The job is parked as in [Sleep] until one
 // comes. arrived is false after the timeout: 0 is no limit, and a negative one only takes a message that is there. It may repeat
-// without a key, and takes nothing if it loses a [Race]; under the edition, make its branch with [Single].
+// without a key, and takes nothing if it loses a [Race] in a branch of [Single].
 //
-// For messages with different data, let T be json.RawMessage. It needs feature level 4, and a job that is no task of a process.
+// For messages with different data, let T be json.RawMessage. It needs a job that is no task of a process.
 func Receive[T any](ctx context.Context, timeout time.Duration, names ...string) (message Message[T], arrived bool, err error) {
 	r, err := runOf(ctx)
 	if err != nil {
@@ -33,16 +33,16 @@ func Receive[T any](ctx context.Context, timeout time.Duration, names ...string)
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	if len(names) == 0 || len(names) > receiveNamesMax || names[0] == "" {
-		return message, false, r.rules.refuse(fmt.Errorf("expected 1 to %d names to receive, none empty, but got %q", receiveNamesMax, names))
+		return message, false, r.refuse(fmt.Errorf("expected 1 to %d names to receive, none empty, but got %q", receiveNamesMax, names))
 	}
 	entry := &millracepb.NewEntry{Receive: &millracepb.ReceiveEntry{Names: names, TimeoutMs: millis.Optional(timeout)}}
-	return awaitEntry[Message[T]](ctx, waitKind, receiveName(names, r.attempt.legacy == nil), entry)
+	return awaitEntry[Message[T]](ctx, waitKind, receiveName(names, r.old != nil), entry)
 }
 
 // Restart begins the run anew with this input, an empty journal and other idempotency keys, so an endless loop never meets the
 // limits of the journal. Its key, id, options and mailbox stay. The error is never nil, and usually [ErrParked]: return it.
 //
-// It needs feature level 4, and a job that is no task of a process.
+// It needs a job that is no task of a process.
 func Restart(ctx context.Context, input any) error {
 	r, err := runOf(ctx)
 	if err != nil {
@@ -50,7 +50,7 @@ func Restart(ctx context.Context, input any) error {
 	}
 	text, err := r.inputEncoder(restartName)(input)
 	if err != nil {
-		return r.rules.refuse(fmt.Errorf("restart: %w", err))
+		return r.refuse(fmt.Errorf("restart: %w", err))
 	}
 	_, err = r.settleAll(ctx, callKind, restartName, &millracepb.NewEntry{Restart: &millracepb.RestartEntry{Variables: text}})
 	return err

@@ -19,23 +19,23 @@ import (
 type outcome = millracepb.Outcome
 
 // encodeResultOf takes any value from a run, whose result is not merged with the variables of a process.
-func (t *task) encodeResultOf(job *gatewaypb.ActivatedJob, result any, encode func(any) (string, error)) (string, error) {
-	result = variables.InStandardForm(result, t.edition)
+func encodeResultOf(job *gatewaypb.ActivatedJob, result any, encode func(any) (string, error)) (string, error) {
+	result = variables.InStandardForm(result)
 	switch {
 	case job.ElementId != "job" || !strings.HasPrefix(job.BpmnProcessId, "job."):
 		return encode(result)
 	case job.RunEdition != nil && *job.RunEdition == 0:
-		// Its caller may have a released SDK, which knows no record.
-		return variables.EncodeRunResult(result, 0, encode)
+		// Whoever has started a run of format 0 expects its result without the record.
+		return variables.EncodePlainResult(result, encode)
 	}
-	return variables.EncodeRunResult(result, t.edition, encode)
+	return variables.EncodeRunResult(result, encode)
 }
 
-func (t *task) completed(job *gatewaypb.ActivatedJob, result any) (*outcome, error) {
+func completed(job *gatewaypb.ActivatedJob, result any) (*outcome, error) {
 	if result == (hooks.Later{}) {
 		return leftForLater(job.Key), nil
 	}
-	text, err := t.encodeResultOf(job, result, variables.Encode)
+	text, err := encodeResultOf(job, result, variables.Encode)
 	if err != nil {
 		return nil, err
 	}
@@ -105,14 +105,14 @@ func withoutVariables(end *outcome, err error) *millracepb.FailOutcome {
 // outcomeOf converts what a handler returned.
 func (t *task) outcomeOf(job *gatewaypb.ActivatedJob, result any, err error) *outcome {
 	if err == nil {
-		end, err := t.completed(job, result)
+		end, err := completed(job, result)
 		if err == nil {
 			return end
 		}
 		return t.failureOf(job, Permanent(err))
 	}
-	if bpmn := (*BPMNError)(nil); errors.As(err, &bpmn) {
-		text, err := variables.Encode(variables.InStandardForm(bpmn.Variables, t.edition))
+	if bpmn, ok := errors.AsType[*BPMNError](err); ok {
+		text, err := variables.Encode(variables.InStandardForm(bpmn.Variables))
 		if err != nil {
 			return t.failureOf(job, Permanent(err))
 		}
@@ -129,14 +129,14 @@ func (t *task) failureOf(job *gatewaypb.ActivatedJob, err error) *outcome {
 		fail.StackTrace = &trace
 	}
 	wait := time.Duration(0)
-	if failure := (*Failure)(nil); errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*Failure](err); ok {
 		if failure.Retries != nil {
 			fail.Retries = max(0, *failure.Retries)
 		}
 		wait = failure.Backoff
 		// Variables that cannot be written must not cost the job its outcome.
 		var refusal error
-		if fail.Variables, refusal = variables.Encode(variables.InStandardForm(failure.Variables, t.edition)); refusal != nil {
+		if fail.Variables, refusal = variables.Encode(variables.InStandardForm(failure.Variables)); refusal != nil {
 			fail.Message = shortened(refusal.Error() + ". This failure has none of its variables: " + fail.Message)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/grpc/metadata"
 	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/internal/format"
 	"millrace.dev/clients/go/millrace"
 )
 
@@ -29,10 +30,10 @@ const (
 	noWait = -time.Millisecond
 )
 
-// askForTokens adds the headers with which Millrace fences attempts, and gives out journals of the edition. Other brokers ignore them.
+// askForTokens adds the headers with which Millrace fences attempts, and gives out journals of the current format. Other brokers ignore them.
 func (t *task) askForTokens(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx,
-		"millrace-lost-leases-max", strconv.FormatUint(uint64(t.lostLeasesMax), 10), "millrace-journal-edition", strconv.Itoa(servedEdition))
+		"millrace-lost-leases-max", strconv.FormatUint(uint64(t.lostLeasesMax), 10), "millrace-journal-edition", strconv.Itoa(format.Current))
 }
 
 // poll asks for jobs with one long poll after another, until ctx ends. Only the end of demand cancels one that is under

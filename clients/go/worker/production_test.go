@@ -221,9 +221,9 @@ func testPlainResults(r *rig) {
 		return fmt.Sprint(lists), err
 	})
 	var text string
-	var whole values
+	var whole any
 	r.must(errors.Join(r.client.Result(r.ctx, key, &text), r.client.Result(r.ctx, key, &whole)))
-	r.equal([]any{text, whole}, []any{"[{[] <nil>} {[0 0] <nil>}]", values{"value": text}})
+	r.equal([]any{text, whole}, []any{"[{[] <nil>} {[0 0] <nil>}]", text})
 	r.equal(errors.Is(r.client.Result(r.ctx, key, new(int)), millrace.MalformedAnswer), true)
 }
 

@@ -20,9 +20,8 @@ const progressTimeout = 10 * time.Second
 
 // Progress saves a checkpoint: variables local to the element, which the next attempt of the job finds
 // among its own. It returns when the broker has them, after 10 s at most. It still works when the
-// context of the handler has ended with [ErrClosing] or at its timeout. With [Options.StrictSteps], a
-// checkpoint after the first step is saved only while a step runs. Under the edition, that step must run alone, and
-// the checkpoint ends with it.
+// context of the handler has ended with [ErrClosing] or at its timeout. After the first
+// step, a checkpoint is saved only inside a step that runs alone, and ends with that step.
 //
 // A failure is logged as worker-progress-failed, so a handler may ignore the error. After the attempt
 // has ended, the error is the reason. For a Job that a test has made, Progress does nothing.
@@ -40,9 +39,12 @@ func (j *Job) Progress(values any) error {
 
 func (j *Job) saveProgress(values any) error {
 	h := j.held
-	values = variables.InStandardForm(values, h.task.edition)
+	values = variables.InStandardForm(values)
 	text, err := variables.Encode(values)
-	if err != nil || text == "" || !j.admitsCheckpoint(text) {
+	if err != nil || text == "" {
+		return err
+	}
+	if isAdmitted, err := j.admitCheckpoint(); !isAdmitted {
 		return err
 	}
 	var inStep *bool

@@ -1,5 +1,3 @@
-//go:build go1.25
-
 package worker
 
 import (
@@ -43,7 +41,7 @@ func (s *scripted) CompleteJob(context.Context, *gatewaypb.CompleteJobRequest, .
 
 // report reports a job whose lease ends in a minute.
 func report(s *session) (ending, error) {
-	end, _ := new(task).completed(&gatewaypb.ActivatedJob{Key: 7}, nil)
+	end, _ := completed(&gatewaypb.ActivatedJob{Key: 7}, nil)
 	held := &heldJob{session: s, wire: &gatewaypb.ActivatedJob{Key: 7}}
 	deadline := time.Now().Add(time.Minute)
 	return s.repeat(held, end, deadline, s.send(held, end, deadline))

@@ -17,9 +17,9 @@ import (
 // runTests cover what the transition files of all languages cannot reach.
 var runTests = map[string]func(*rig){
 	"mailbox": testMailbox, "undo": testUndo, "children": testChildren, "check-replay": testCheckReplay,
-	"test-kit": testReplayAfterEachStep, "staying": testStaying, "undo-closure": testUndoClosure, "removed-patch": testRemovedPatch,
+	"test-kit": testReplayAfterEachStep, "staying": testStaying, "undo-closure": testUndoClosure,
 	"check-left-over": testCheckLeftOver, "stay-lends-slot": testStayLendsSlot, "stay-without-slot": testStayWithoutSlot,
-	"edition": testEdition, "output": testOutput, "refused-output": testRefusedOutput, "watch": testWatch,
+	"defaults": testDefaults, "standard-form": testStandardForm, "ignored-options": testIgnoredOptions, "output": testOutput, "refused-output": testRefusedOutput, "watch": testWatch,
 }
 
 func testMailbox(r *rig) {
@@ -57,7 +57,7 @@ func testUndo(r *rig) {
 			return nil, err
 		}
 		if strings.Contains(job.Variables, "total") {
-			return nil, errDeclined
+			return nil, worker.Permanent(errDeclined)
 		}
 		return nil, worker.Sleep(ctx, "nap", time.Hour)
 	})
@@ -68,7 +68,7 @@ func testUndo(r *rig) {
 	options := millrace.JobOptions{Attempts: 1, OnExhausted: millrace.ExhaustedFail}
 	failing, err := r.client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: r.Name(), Variables: order{}, Options: options})
 	r.must(err)
-	r.equal(errors.Is(r.await(failing.Key, nil), millrace.FailedPrecondition), true)
+	r.expectFailed(failing.Key)
 	r.equal([]int{r.count("<undo b true><undo a true>"), r.count("<undo")}, []int{2, 4})
 }
 
@@ -129,7 +129,7 @@ func testCheckReplay(r *rig) {
 	writes.Store(0)
 	for problem, edit := range map[string]func(context.Context) error{
 		"worker.Patched": func(ctx context.Context) error { return r.step(ctx, "fee", nil) },
-		"without a key":  func(ctx context.Context) error { return r.step(ctx, "charge", nil) },
+		"it repeats":     func(ctx context.Context) error { return r.step(ctx, "charge", nil) },
 		"panic: broken":  func(context.Context) error { panic("broken") },
 		"{1 []}": func(ctx context.Context) error {
 			if isPatched, err := worker.Patched(ctx, "fee"); !isPatched {
@@ -163,7 +163,6 @@ func testReplayAfterEachStep(r *rig) {
 }
 
 func testStaying(r *rig) {
-	r.beStrict()
 	r.tap = func(request any, send func() error) error {
 		if write, isWrite := request.(*millracepb.WriteJournalRequest); isWrite && write.Park {
 			fmt.Fprintf(r, "<stay %d>", write.GetStayMs())
@@ -181,10 +180,8 @@ func testStaying(r *rig) {
 
 func testUndoClosure(r *rig) {
 	endings := []func(context.Context) error{
-		func(context.Context) error { return errDeclined },
+		func(context.Context) error { return worker.Permanent(errDeclined) },
 		func(ctx context.Context) error { return r.step(ctx, "pay", errDeclined) },
-		func(ctx context.Context) error { return r.step(ctx, "", nil) },
-		func(ctx context.Context) error { return r.step(ctx, "pay", nil, worker.StepAttempts(0)) },
 	}
 	r.worker.Handle(r.Name(), worker.Typed(func(ctx context.Context, _ *worker.Job, input struct{ Ending int }) (_ any, err error) {
 		var seat string
@@ -200,21 +197,9 @@ func testUndoClosure(r *rig) {
 	for index := range endings {
 		job, err := r.client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: r.Name(), Variables: values{"ending": index}, Options: options})
 		r.must(err)
-		r.equal(errors.Is(r.await(job.Key, nil), millrace.FailedPrecondition), true)
+		r.expectFailed(job.Key)
 		r.equal(r.count("<release 7A>"), index+1)
 	}
-}
-
-func testRemovedPatch(r *rig) {
-	r.beStrict()
-	r.expectResult(r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
-		if r.count("<fee>") == 0 {
-			if _, err := worker.Patched(ctx, "fee"); err != nil {
-				return nil, err
-			}
-		}
-		return is("done"), r.failingOnce(ctx, "fee")
-	}), "done")
 }
 
 func testCheckLeftOver(r *rig) {
@@ -229,7 +214,7 @@ func testCheckLeftOver(r *rig) {
 	}
 	r.broker.AwaitSleeping(r.start(with(true, undo)))
 	for problem, handler := range map[string]worker.Handler{
-		"{1 []}": with(true, undo), `"book" with its undo`: with(true), `"nap", which is open`: with(false, undo),
+		"{1 []}": with(true, undo), `"book" with its undo`: with(true), `the sleep "nap"`: with(false, undo),
 	} {
 		report, err := worker.CheckReplay(r.ctx, r.client, r.Name(), handler)
 		if err != nil || !strings.Contains(fmt.Sprint(report), problem) {

@@ -51,10 +51,6 @@ type session struct {
 
 	// working is the number of jobs whose handler has not ended.
 	working atomic.Int64
-	// keepsEditions: the broker is known to keep journals of the edition. A feature level never falls.
-	keepsEditions atomic.Bool
-	// noJournalUntil is the time until which the broker counts as one without a journal, ms since 1970.
-	noJournalUntil atomic.Int64
 
 	mu   sync.Mutex
 	held map[int64]*heldJob
@@ -343,7 +339,7 @@ func (s *session) work(held *heldJob) (end *outcome, cause error) {
 	result, err := withLater(t.handler(ctx, job))
 	t.metrics.handlerTime.Add(int64(time.Since(beganAt)))
 	end = t.outcomeOf(held.delivery(), result, err)
-	if later := (postponement{}); errors.As(err, &later) {
+	if later, ok := errors.AsType[postponement](err); ok {
 		held.isPostponed.Store(true)
 		return postponed(held.delivery(), later.delay), nil
 	}
@@ -477,7 +473,7 @@ func (s *session) finish(held *heldJob, how ending, err error) {
 	}
 	if how == endUnknown || how == endRefused || how == endGone {
 		level := slog.LevelWarn
-		if known := (*millrace.Error)(nil); how == endGone && errors.As(err, &known) && known.MaybeWritten {
+		if known, ok := errors.AsType[*millrace.Error](err); how == endGone && ok && known.MaybeWritten {
 			// The broker has most likely written the first attempt, and its answer got lost.
 			level = slog.LevelDebug
 		}

@@ -3,9 +3,8 @@ package worker
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
-
-	"millrace.dev/clients/go/internal/group"
 )
 
 const (
@@ -18,7 +17,7 @@ const (
 
 // runSources asks for jobs until the worker stops.
 func (s *session) runSources() {
-	var running group.Group
+	var running sync.WaitGroup
 	defer running.Wait()
 	for tasks := range slices.Chunk(s.worker.tasks, subscriptionsMax) {
 		running.Go(func() { s.runJobStream(tasks, s.worker.options.Source != JobStream) })
@@ -59,7 +58,7 @@ func (s *session) runJobStream(tasks []*task, mayReplace bool) {
 // startOthers begins with the sources that Zeebe has. It returns a function that ends them.
 func (s *session) startOthers(tasks []*task) (stop func()) {
 	ctx, cancel := context.WithCancel(s.demand)
-	var running group.Group
+	var running sync.WaitGroup
 	for _, t := range tasks {
 		running.Go(func() {
 			if s.worker.usesJobSessions() {

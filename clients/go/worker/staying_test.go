@@ -14,7 +14,7 @@ import (
 // A broker with a controlled clock holds no write, so the tap does.
 func (r *rig) besideStay(isSecondOver func() bool) {
 	r.options.Max = 1
-	r.beStrict()
+	r.worker = worker.New(r.client, r.options)
 	begun, ended := make(chan struct{}), make(chan struct{})
 	var once sync.Once
 	r.tap = func(request any, send func() error) error {

@@ -15,6 +15,7 @@ import (
 // A stepCall is one call of Step.
 type stepCall struct {
 	stepSettings
+	name string
 	// id is the idempotency key, from the first try on.
 	id   string
 	code func(ctx context.Context, id string) (any, error)
@@ -47,7 +48,7 @@ func (s *stepSettings) pauseAfter(failures int, thrown error) time.Duration {
 	for ; failures > 1 && pause < s.backoff.To; failures-- {
 		pause += min(pause, s.backoff.To-pause)
 	}
-	if failure := (*Failure)(nil); errors.As(thrown, &failure) {
+	if failure, ok := errors.AsType[*Failure](thrown); ok {
 		return max(pause, failure.Backoff)
 	}
 	return pause
@@ -62,7 +63,7 @@ func retryMark(isRetried bool) string {
 
 // callCode runs the code or the undo of a step. With a timeout that needs a goroutine, which is left behind if it goes on.
 func (e *execution) callCode(ctx context.Context, timeout time.Duration, code func(context.Context) (any, error)) (any, error) {
-	ctx, cancel := context.WithCancelCause(context.WithValue(ctx, stepKey{}, true))
+	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(e.ctx, func() {
 		// At a time-out, the code sees its own deadline.
@@ -74,7 +75,7 @@ func (e *execution) callCode(ctx context.Context, timeout time.Duration, code fu
 		result, err := code(ctx)
 		return result, explainNil(err)
 	}
-	endsAt, ends, isMarked := time.Now().Add(timeout), make(chan handlerEnd, 1), isOnLane()
+	endsAt, ends := time.Now().Add(timeout), make(chan handlerEnd, 1)
 	ctx, cancelLimit := context.WithDeadline(ctx, endsAt)
 	defer cancelLimit()
 	go func() {
@@ -86,9 +87,6 @@ func (e *execution) callCode(ctx context.Context, timeout time.Duration, code fu
 			end.isLate = !time.Now().Before(endsAt)
 			ends <- end
 		}()
-		if isMarked {
-			defer markLane()()
-		}
 		end.result, end.err = code(ctx)
 	}()
 	select {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"go/token"
 	"reflect"
-	"sync/atomic"
 
 	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millrace"
@@ -21,31 +20,22 @@ const (
 	timeoutType     = "TimeoutError"
 )
 
-// A StepError is the failure of a step or a call. Under the edition it is final: each replay gets it, and the job fails for good if
-// the handler returns it.
+// A StepError is the failure of a step or a call. It is final: each replay gets it, and the job fails for good if the handler
+// returns it.
 //
-// Without the edition, the job then fails as with the original error, and the next attempt runs the step again. If the handler goes on
-// to another step, sleep, wait or call, the failure is stored, and each later run gets it again; returning it then raises an incident,
-// unless the worker has [Options.StrictSteps] and the step has one try.
-//
-// It does not wrap its Cause, so that errors.Is has the same answer in each run. Decide by Type or Code.
+// It does not wrap the original error, so that errors.Is has the same answer in each replay. Decide by Type or Code.
 type StepError struct {
 	// Step is the name of the step or call.
 	Step string
 	// Type is the name of the first exported type in the chain of the error, or else "Error". It is
-	// "NonRetryable" for a [Permanent] error, "TimeoutError" after a timeout, "Canceled" or "Failed" for a
-	// call that has ended so, and "Lost" for a [Receive] that the handler has gone on without.
+	// "NonRetryable" for a [Permanent] error, "TimeoutError" after a timeout, and "Canceled" or "Failed" for a
+	// call that has ended so.
 	Type    string
 	Message string
 	// Code is that of a [millrace.Error], or of an error with the method Code() string.
 	Code string
-	// Cause is nil under the edition. Without it and without strict steps, it is the original error in the run in which the step
-	// has failed. Otherwise a step has a stand-in with the same message, which errors.Is compares with that of its target.
-	Cause error
 
 	key entryKey
-	// isJudged: it was given to Interrupted, as a compensation does. It is nil if there is nothing to compensate.
-	isJudged *atomic.Bool
 }
 
 // Error names the step and its failure.
@@ -57,7 +47,7 @@ func (e *execution) stepEntryOf(result any, err error) (*millracepb.StepEntry, e
 		text, err := e.encodeResult(result)
 		return &millracepb.StepEntry{Value: text}, err
 	}
-	if bpmn := (*BPMNError)(nil); errors.As(err, &bpmn) {
+	if bpmn, ok := errors.AsType[*BPMNError](err); ok {
 		text, err := variables.Encode(bpmn.Variables)
 		if err == nil && e.journal.held.codec != nil {
 			text, err = e.encodeResult(bpmn.Variables)
@@ -70,7 +60,7 @@ func (e *execution) stepEntryOf(result any, err error) (*millracepb.StepEntry, e
 }
 
 func typeOf(err error) string {
-	if failure := (*Failure)(nil); errors.As(err, &failure) && failure.Retries != nil && *failure.Retries <= 0 {
+	if failure, ok := errors.AsType[*Failure](err); ok && failure.Retries != nil && *failure.Retries <= 0 {
 		return permanentType
 	}
 	if errors.As(err, new(timeoutError)) {
@@ -89,7 +79,7 @@ func typeOf(err error) string {
 }
 
 func codeOf(err error) string {
-	if own := (*millrace.Error)(nil); errors.As(err, &own) {
+	if own, ok := errors.AsType[*millrace.Error](err); ok {
 		return string(own.Code)
 	}
 	var coded interface{ Code() string }
@@ -115,12 +105,12 @@ func (e *execution) decode(key entryKey, result *millracepb.JournalEntry, target
 		bpmn := &BPMNError{Code: failure.Code, Message: failure.Message}
 		failed, target = bpmn, &bpmn.Variables
 	case failure.Type == journalFullType && key.kind != stepKind:
-		return e.rules.refuse(checkError{fmt.Errorf("%s: %s", key, failure.Message)})
+		return e.refuse(checkError{fmt.Errorf("%s: %s", key, failure.Message)})
 	default:
 		return &StepError{Step: key.name, Type: failure.Type, Message: failure.Message, Code: failure.Code, key: key}
 	}
 	if err := e.readValue(key, text, target); err != nil {
-		return e.rules.refuse(err)
+		return e.refuse(err)
 	}
 	return failed
 }
@@ -133,7 +123,7 @@ func (e *execution) readValue(key entryKey, text string, target any) error {
 	case err != nil:
 		return unfitError{fmt.Errorf("the result of %s cannot be read: %w", key, err)}
 	case text != "" && key.kind == callKind:
-		err = variables.DecodeRunResult(text, e.task.edition, target)
+		err = variables.DecodeRunResult(text, target)
 	case text != "":
 		err = variables.Decode(text, target)
 	}

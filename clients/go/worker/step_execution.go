@@ -1,4 +1,4 @@
-// One call of a handler with steps, and what it has in common under the rules of the edition and the earlier ones.
+// One call of a handler with steps.
 
 package worker
 
@@ -7,57 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
-	"sync/atomic"
-	"time"
 	"unicode/utf8"
 
 	"millrace.dev/clients/go/millracepb"
 )
 
-type (
-	// attemptKey finds the attempt in the context of a handler.
-	attemptKey struct{}
-	// stepKey marks the context of the code of a step.
-	stepKey struct{}
-)
-
-// stepRules serve one execution. The files legacy_*.go have those of journals without an edition.
-type stepRules interface {
-	// step stores the result of a step in target.
-	step(ctx context.Context, name string, step *stepCall, target any) error
-	// open waits until the broker has settled a sleep, wait or call. entries has one entry, or the parts of a fan-out.
-	open(ctx context.Context, kind millracepb.EntryKind, name string, entries ...*millracepb.NewEntry) (*millracepb.JournalEntry, error)
-	// outcomesOf reads those of the fan-out that open has just returned.
-	outcomesOf(wanted *millracepb.CallAllEntry, result *millracepb.JournalEntry) ([]*millracepb.JournalEntry, error)
-	patched(ctx context.Context, name, marker string) (bool, error)
-	// fork returns the branch that wins a race, or else the first one that fails.
-	fork(ctx context.Context, isRace bool, branches []func(context.Context) error) (int, error)
-	// refuse ends the execution, whatever the handler returns.
-	refuse(problem error) error
-	admitsCheckpoint(job *Job, text string) bool
-	// finish waits for what must be written before the outcome, and returns the error that counts.
-	finish(hasResult bool, err error) error
-	// dryProblem judges a check whose handler has returned. It and the following ones need the journal locked.
-	dryProblem(ctx context.Context, returned error) error
-	// needsInput reports whether a call of this name would be sent now.
-	needsInput(name string) bool
-	hasUnread() bool
-}
-
-// An execution exists from the first operation of a handler. Its fields belong to the mutex of the journal.
-type execution struct {
-	rules   stepRules
-	journal *journal
-	attempt *attempt
-	task    *task
-	jobID   string
-	ctx     context.Context
-	cancel  context.CancelFunc
-	counts  map[entryKey]uint32
-	undos   undos
-	// isLive: the handler does not repeat what an earlier execution has done. It needs no lock.
-	isLive atomic.Bool
-}
+// attemptKey finds the attempt in the context of a handler.
+type attemptKey struct{}
 
 // noSteps takes the place of the execution of a handler that has returned without an operation.
 var noSteps = new(execution)
@@ -77,16 +33,7 @@ func runOf(ctx context.Context) (*execution, error) {
 
 func (a *attempt) run() *execution {
 	if a.steps.Load() == nil {
-		e := &execution{
-			journal: a.held.openJournal(), attempt: a, task: a.held.task, jobID: (&Job{Key: a.held.wire.Key, id: a.jobID}).ID(), counts: map[entryKey]uint32{},
-		}
-		e.ctx, e.cancel = context.WithCancel(a.Context)
-		if a.legacy != nil {
-			e.rules = newLegacyRun(e)
-		} else {
-			e.rules = newEditionRun(e)
-		}
-		if !a.steps.CompareAndSwap(nil, e) {
+		if e := newExecution(a); !a.steps.CompareAndSwap(nil, e) {
 			e.cancel()
 		}
 	}
@@ -106,7 +53,7 @@ func (a *attempt) runHandler(handler Handler, job *Job) (result any, err error) 
 		if reason != nil {
 			err = fmt.Errorf("panic: %v", reason)
 		}
-		if err = a.run().rules.finish(hasReturned && err == nil, explainNil(err)); err != nil {
+		if err = a.run().finish(hasReturned && err == nil, explainNil(err)); err != nil {
 			result = nil
 		}
 		if reason != nil && !errors.As(err, new(checkError)) {
@@ -133,20 +80,18 @@ func (e *execution) unlocked(wait func()) {
 	wait()
 }
 
-// ownDeadline returns the deadline of a context unless it is that of the attempt.
-func (e *execution) ownDeadline(ctx context.Context) (deadline time.Time, hasOwn bool) {
-	deadline, hasOwn = ctx.Deadline()
+// hasOwnDeadline reports whether a context has another deadline than the attempt.
+func (e *execution) hasOwnDeadline(ctx context.Context) bool {
+	deadline, hasDeadline := ctx.Deadline()
 	outer, _ := e.ctx.Deadline()
-	return deadline, hasOwn && !deadline.Equal(outer)
+	return hasDeadline && !deadline.Equal(outer)
 }
 
-// warn logs a code once for each job type, also to the history of the job. It reports whether this was the first time.
-func (e *execution) warn(code, message string) bool {
-	_, isKnown := e.task.warned.LoadOrStore(code, true)
-	if !isKnown {
+// warn logs a code once for each job type, also to the history of the job.
+func (e *execution) warn(code, message string) {
+	if _, isKnown := e.task.warned.LoadOrStore(code, true); !isKnown {
 		e.attempt.job.Logger().Warn(message, "code", code)
 	}
-	return !isKnown
 }
 
 // markLane marks the calling goroutine. SetPanicOnFault is the only public value of Go that belongs to one goroutine and is not
@@ -165,7 +110,7 @@ func isOnLane() bool {
 // misnamed returns why no operation can be made with this name, or nil.
 func (e *execution) misnamed(name string) error {
 	switch h := e.journal.held; {
-	case !e.task.isDry && (h.delivery().GetJobLeaseToken() == "" || time.Now().UnixMilli() < h.session.noJournalUntil.Load()):
+	case !e.task.isDry && h.delivery().GetJobLeaseToken() == "":
 		return errNoJournal
 	case name == "" || name == patchPrefix || !utf8.ValidString(name) || utf8.RuneCountInString(name) > nameMax:
 		return fmt.Errorf("expected a name of 1 to %d characters in UTF-8, but got %.300q", nameMax, name)
@@ -173,16 +118,13 @@ func (e *execution) misnamed(name string) error {
 	return nil
 }
 
-// admitsCheckpoint reports whether a checkpoint is to be saved.
-func (j *Job) admitsCheckpoint(text string) bool {
-	if j.attempt == nil || j.held.task.isDry {
-		return !j.held.task.isDry
+// admitCheckpoint reports whether a checkpoint is to be saved.
+func (j *Job) admitCheckpoint() (isAdmitted bool, err error) {
+	isAdmitted = true
+	if j.attempt != nil {
+		if e := j.attempt.steps.Load(); e != nil && e != noSteps {
+			isAdmitted, err = e.admitCheckpoint()
+		}
 	}
-	e := j.attempt.steps.Load()
-	return e == nil || e == noSteps || e.rules.admitsCheckpoint(j, text)
-}
-
-func (e *execution) warnOfCheckpoint() {
-	e.warn("worker-checkpoint-ignored", "checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step. "+
-		"Under the edition, that step must run alone: use child jobs for parallel work")
+	return isAdmitted && !j.held.task.isDry, err
 }

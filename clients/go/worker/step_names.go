@@ -29,8 +29,8 @@ var (
 	undoneKey  = entryKey{stepKind, "millrace:undone", 1}
 )
 
-// Key returns the name of a step, sleep, wait or call for one item of a loop: name[key]. Such a loop may come in another order in a
-// replay, as one over a map does. The key of an item must never change, and an empty one counts as none.
+// Key returns the name of a step, sleep, wait or call for one item of a loop: name[key]. A replay must visit the items in the same
+// order, so sort those of a map. The key of an item must never change, and an empty one counts as none.
 //
 //	worker.Step(ctx, worker.Key("pay", seller.ID), pay)
 func Key[K ~string | ~int | ~int32 | ~int64 | ~uint | ~uint32 | ~uint64](name string, key K) string {
@@ -41,7 +41,7 @@ func Key[K ~string | ~int | ~int32 | ~int64 | ~uint | ~uint32 | ~uint64](name st
 	return fmt.Sprintf("%s[%d]", name, any(key))
 }
 
-// sequelOf names the rerun or the undo of the step at this position. All languages cut its name by UTF-16 units.
+// sequelOf names the undo or the rerun of the step at this position. All languages cut its name by UTF-16 units.
 func sequelOf(name, suffix string, position int) entryKey {
 	units := len(suffix)
 	for at, letter := range name {
@@ -53,11 +53,11 @@ func sequelOf(name, suffix string, position int) entryKey {
 	return entryKey{stepKind, name + suffix, uint32(position + 1)}
 }
 
-// receiveName is that of a receive with these sorted names. A hash stands for a list that is too long. Released workers count
-// characters, and those of the edition count UTF-16 units in all languages.
-func receiveName(names []string, hasEdition bool) string {
+// receiveName is that of a receive with these sorted names. A hash stands for a list that is too long. All languages count
+// UTF-16 units, but an old journal has counted characters.
+func receiveName(names []string, isOld bool) string {
 	name := "receive:" + strings.Join(names, ",")
-	if letters := []rune(name); len(letters) > nameMax || (hasEdition && len(utf16.Encode(letters)) > nameMax) {
+	if letters := []rune(name); len(letters) > nameMax || (!isOld && len(utf16.Encode(letters)) > nameMax) {
 		return fmt.Sprintf("receive:#%x", sha256.Sum256([]byte(name)))
 	}
 	return name

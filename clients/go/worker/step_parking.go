@@ -43,11 +43,10 @@ func (e *execution) timeLimit() time.Duration {
 	return limit
 }
 
-// beginStay returns how long the handler can wait here, ms, or nil. Unless the worker is strict, nothing may count on a replay after each wait.
-func (e *execution) beginStay(hasDeadline bool) *uint32 {
-	j, t, h := e.journal, e.task, e.journal.held
-	isUnnoticed := j.isOfRun && t.timeout <= 0 && !t.hasInterceptors && !hasDeadline
-	if len(j.settled) < stayEntriesMin || !(t.isStrict || isUnnoticed) || h.session.replaysEachStep {
+// beginStay returns how long the handler can wait here, ms, or nil.
+func (e *execution) beginStay() *uint32 {
+	j, h := e.journal, e.journal.held
+	if len(j.settled) < stayEntriesMin || h.session.replaysEachStep {
 		return nil
 	}
 	h.session.mu.Lock()

@@ -34,7 +34,7 @@ func checkFailure(format string, values ...any) *Failure {
 	return &Failure{Err: checkError{fmt.Errorf(format, values...)}, Retries: new(int32)}
 }
 
-// An unfitError is a checkError that a worker with other code may not have. Under the edition, the run is handed back.
+// An unfitError is a checkError that a worker with other code may not have. The run is handed back.
 type unfitError struct{ error }
 
 func (e unfitError) Unwrap() error { return checkError(e) }
@@ -60,7 +60,7 @@ func refuseIn(ctx context.Context, problem error) error {
 	if err != nil {
 		return err
 	}
-	return e.rules.refuse(problem)
+	return e.refuse(problem)
 }
 
 // giveUp makes the job be given back, whatever its handler and its interceptors return.
@@ -71,7 +71,7 @@ func (h *heldJob) giveUp() {
 }
 
 // mustStayOpen reports whether an error that has used up the attempts may be the fault of the code, and not of the run. That is so if
-// entries are unread, or if a run of the edition would be undone for it.
+// entries are unread, or if the run would be undone for it. An old journal is undone, as its handler expects.
 func (h *heldJob) mustStayOpen(job *Job, err error) bool {
 	if typeOf(err) == permanentType || errors.As(err, new(*StepError)) {
 		return false
@@ -80,7 +80,7 @@ func (h *heldJob) mustStayOpen(job *Job, err error) bool {
 	a := h.attempt
 	h.session.mu.Unlock()
 	hasUnread, hasUndos := a.progressOf(job)
-	return (err != nil && hasUnread) || (hasUndos && a.legacy == nil)
+	return (err != nil && hasUnread) || (hasUndos && !h.openJournal().isOld())
 }
 
 // progressOf says what the journal has, and whether the handler has yet to ask for some of it. The attempt may be nil.
@@ -91,7 +91,7 @@ func (a *attempt) progressOf(job *Job) (hasUnread, hasUndos bool) {
 	e := a.steps.Load()
 	e.journal.mu.Lock()
 	defer e.journal.mu.Unlock()
-	return e.rules.hasUnread(), slices.ContainsFunc(e.journal.settled, (*millracepb.JournalEntry).GetHasUndo)
+	return len(e.owed()) > 0, slices.ContainsFunc(e.journal.settled, (*millracepb.JournalEntry).GetHasUndo)
 }
 
 // unreadable returns the failure for an input that does not fit this worker, which another version of it may have read. A worker with
@@ -103,11 +103,11 @@ func (j *Job) unreadable(err error, needsCodec bool) error {
 	return valueFailure(err)
 }
 
-// handBack leaves a run of the edition to a worker that fits it. It returns ErrParked or errReplay if the broker has taken the job,
+// handBack leaves a run to a worker that fits it. It returns ErrParked or errReplay if the broker has taken the job,
 // and otherwise the problem. The journal is locked.
 func (j *journal) handBack(ctx context.Context, problem error) error {
 	h, text := j.held, j.held.conceal(shortened(problem.Error()), variables.MessageBytesMax)
-	if j.edition == 0 || !j.hasEntries || h.task.isDry {
+	if !j.hasEntries || h.task.isDry {
 		return problem
 	}
 	request := &millracepb.WriteJournalRequest{Known: uint32(len(j.settled)), HandBack: &text}

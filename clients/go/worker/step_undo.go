@@ -26,7 +26,7 @@ const namedUndosMax = 10
 //
 // The handler is replayed first, until it has the results of these steps. If it then returns, its deferred calls precede the undos.
 //
-// T is the type of the step's result. It needs feature level 4, and a job that is no task of a process.
+// T is the type of the step's result. It needs a job that is no task of a process.
 func StepUndo[T any](undo func(ctx context.Context, id string, result T) error) StepOption {
 	run := func(ctx context.Context, id string, decode func(target any) error) error {
 		var result T
@@ -47,8 +47,7 @@ type undoCode struct {
 // An undoable is a step as the replayed handler has made it.
 type undoable struct {
 	*stepCall
-	ctx  context.Context
-	name string
+	ctx context.Context
 }
 
 // undos has the steps to undo by their positions. They are missing until the handler has made them.
@@ -66,14 +65,12 @@ func (s *undos) expect(j *journal) {
 	}
 }
 
-// note reports whether the undo of this step was missing.
-func (s *undos) note(ctx context.Context, name string, step *stepCall, position int) bool {
-	if !s.missing[position] || step.undo == nil {
-		return false
+// note keeps a step whose undo is missing.
+func (s *undos) note(ctx context.Context, step *stepCall, position int) {
+	if s.missing[position] && step.undo != nil {
+		delete(s.missing, position)
+		s.noted[position] = undoable{step, ctx}
 	}
-	delete(s.missing, position)
-	s.noted[position] = undoable{step, ctx, name}
-	return true
 }
 
 func undoEntry(key entryKey) *millracepb.NewEntry {
@@ -103,6 +100,8 @@ func (e *execution) runUndos(write func(*millracepb.NewEntry) error) error {
 		}
 		beganAt := time.Now()
 		_, err := e.callGuarded(context.WithoutCancel(step.ctx), step.timeout, func(ctx context.Context) (any, error) {
+			// Tells an operation in this code from one in a goroutine that the handler has left behind.
+			defer markLane()()
 			return nil, step.undo.run(ctx, step.id+":undo", func(target any) error {
 				if err := e.readValue(keyOf(entry), entry.Value, target); err != nil {
 					return refusal(err)
@@ -121,9 +120,9 @@ func (e *execution) runUndos(write func(*millracepb.NewEntry) error) error {
 }
 
 // undoFailed deals with the first of the undos that are due. The journal counts the tries of a step that has its own attempts. Any
-// other undo uses those of the job, which also follow these tries without the edition.
+// other undo uses those of the job.
 func (e *execution) undoFailed(due []int, thrown error, write func(*millracepb.NewEntry) error) error {
-	j, step, hasEdition := e.journal, e.undos.noted[due[0]], e.attempt.legacy == nil
+	j, step := e.journal, e.undos.noted[due[0]]
 	if errors.As(thrown, new(*BPMNError)) {
 		// Nobody is left to catch it.
 		thrown = Permanent(errors.New(thrown.Error()))
@@ -136,7 +135,7 @@ func (e *execution) undoFailed(due []int, thrown error, write func(*millracepb.N
 	}
 	j.mu.Unlock()
 	isRetried, isLast := tries < step.attempts, typeOf(thrown) == permanentType
-	if step.hasAttempts && (isRetried || hasEdition) && !isLast && e.ctx.Err() == nil {
+	if step.hasAttempts && !isLast && e.ctx.Err() == nil {
 		failed, _ := e.stepEntryOf(nil, thrown) // Only the variables of a BPMN error can be refused.
 		failed.Value = retryMark(isRetried)
 		if problem := write(stepEntry(sequelOf(step.name, " (undo failed)", position), failed)); problem != nil {
@@ -147,7 +146,7 @@ func (e *execution) undoFailed(due []int, thrown error, write func(*millracepb.N
 		}
 		isLast = true
 	}
-	if !hasEdition || !(isLast || j.held.delivery().Retries <= 1) {
+	if !isLast && j.held.delivery().Retries > 1 {
 		return err
 	}
 	var names []string

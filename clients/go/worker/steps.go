@@ -33,7 +33,7 @@ type stepSettings struct {
 }
 
 // StepAttempts tries a step so often before the handler sees its failure. A [Permanent] error and a
-// [*BPMNError] end the tries. Default: the attempts of the job; 1 without the edition.
+// [*BPMNError] end the tries. Default: the attempts of the job.
 func StepAttempts(attempts int) StepOption {
 	return func(s *stepSettings) { s.attempts, s.hasAttempts = attempts, true }
 }
@@ -45,7 +45,7 @@ func StepBackoff(from, to time.Duration) StepOption {
 }
 
 // StepTimeout limits each try of a step. After it the context of the code ends, and the try fails with the
-// type "TimeoutError", whatever the code still returns. The code then runs in a goroutine of its own. Default: none.
+// type "TimeoutError", whatever the code still returns. Default: none.
 func StepTimeout(timeout time.Duration) StepOption {
 	return func(s *stepSettings) { s.timeout = timeout }
 }
@@ -54,7 +54,7 @@ func StepTimeout(timeout time.Duration) StepOption {
 // that result at once. The result always comes back from JSON, also the first time. One that would lose
 // data on that way, such as an unexported field, raises an incident.
 //
-// The code runs at least once: under the edition in a goroutine of its own, and else in the calling one.
+// The code runs at least once, in a goroutine of its own.
 // id is its idempotency key for other systems. Its error becomes a [*StepError], unless it is a [*BPMNError].
 // Any other error of Step means that this run of the handler, or ctx, has ended: return it.
 //
@@ -70,16 +70,17 @@ func Step[T any](ctx context.Context, name string, code func(ctx context.Context
 		option(&settings)
 	}
 	if settings.attempts < 1 || settings.backoff.From <= 0 || settings.backoff.To < settings.backoff.From {
-		return result, r.rules.refuse(fmt.Errorf("expected at least 1 attempt and a backoff with 0 < from <= to for the step %q, but got %d and %v", name, settings.attempts, settings.backoff))
+		return result, r.refuse(fmt.Errorf("expected at least 1 attempt and a backoff with 0 < from <= to for the step %q, but got %d and %v", name, settings.attempts, settings.backoff))
 	}
 	if settings.timeout < 0 {
-		return result, r.rules.refuse(fmt.Errorf("expected a timeout above 0 for the step %q, but got %s", name, settings.timeout))
+		return result, r.refuse(fmt.Errorf("expected a timeout above 0 for the step %q, but got %s", name, settings.timeout))
 	}
 	if own := reflect.TypeFor[T](); settings.undo != nil && settings.undo.takes != own {
-		return result, r.rules.refuse(fmt.Errorf("expected an undo of the step %q that takes its %s, but it takes %s", name, own, settings.undo.takes))
+		return result, r.refuse(fmt.Errorf("expected an undo of the step %q that takes its %s, but it takes %s", name, own, settings.undo.takes))
 	}
 	step := &stepCall{
 		stepSettings: settings,
+		name:         name,
 		code: func(ctx context.Context, id string) (any, error) {
 			return code(context.WithValue(ctx, tryKey{}, newTry(id)), id)
 		},
@@ -88,15 +89,13 @@ func Step[T any](ctx context.Context, name string, code func(ctx context.Context
 			return variables.ReadBack(typed)
 		},
 	}
-	err = r.rules.step(ctx, name, step, &result)
+	err = r.step(ctx, step, &result)
 	return result, err
 }
 
 // Patched guards a change of the code while runs are open. It is false where the run had passed this place
-// before the change, and otherwise true. Each replay gets the same answer. Under the edition a run has one
-// answer for each name, so in a loop make the name with [Key]. Without it, each call has its own answer, and
-// goroutines that ask side by side need names of their own. Its error means that this run of the handler has
-// ended: return it.
+// before the change, and otherwise true. Each replay gets the same answer. A run has one answer for each name, so in
+// a loop make the name with [Key]. Its error means that this run of the handler has ended: return it.
 func Patched(ctx context.Context, name string) (bool, error) { return patch(ctx, name, patchMarker) }
 
 // DeprecatePatch takes the place of [Patched] when the runs of the old code have ended, and that code is deleted.
@@ -111,7 +110,7 @@ func patch(ctx context.Context, name, marker string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return r.rules.patched(ctx, patchPrefix+name, marker)
+	return r.patched(ctx, patchPrefix+name, marker)
 }
 
 // Sleep waits by the clock of the broker. The job is parked meanwhile: it holds no slot, and uses no
@@ -137,7 +136,7 @@ func sleepFor(duration time.Duration) *millracepb.NewEntry {
 type Wait struct {
 	// CorrelationKey is that of the message. It is required.
 	CorrelationKey string
-	// Message is the name of the message. Default: the name of the wait. Set it if that has a [Key].
+	// Message is the name of the message. Default: the name of the wait, without its [Key].
 	Message string
 	// Timeout is the longest wait. Default: no limit. Negative: it is over at once.
 	Timeout time.Duration
@@ -164,7 +163,7 @@ func awaitEntry[T any](ctx context.Context, kind millracepb.EntryKind, name stri
 		return value, false, err
 	}
 	if problem := otherInputs(nil, result); problem != nil {
-		return value, false, r.rules.refuse(problem)
+		return value, false, r.refuse(problem)
 	}
 	err = r.decode(keyOf(result), result, &value)
 	return value, err == nil && result.Value != "", err
@@ -172,9 +171,9 @@ func awaitEntry[T any](ctx context.Context, kind millracepb.EntryKind, name stri
 
 func (e *execution) settleAll(ctx context.Context, kind millracepb.EntryKind, name string, entries ...*millracepb.NewEntry) (*millracepb.JournalEntry, error) {
 	if _, err := proto.Marshal(entries[len(entries)-1]); err != nil {
-		return nil, e.rules.refuse(fmt.Errorf("expected texts in UTF-8 for %q, but %w", name, err))
+		return nil, e.refuse(fmt.Errorf("expected texts in UTF-8 for %q, but %w", name, err))
 	}
-	return e.rules.open(ctx, kind, name, entries...)
+	return e.open(ctx, kind, name, entries...)
 }
 
 // HandleJob adds the job type of a definition to a worker, as [Worker.Handle] does.

@@ -1,5 +1,3 @@
-//go:build go1.25
-
 package worker_test
 
 import (
@@ -24,11 +22,11 @@ var (
 )
 
 var stepTests = map[string]func(*rig){
-	"replay": testReplay, "parallel": testParallel, "race": testRace, "race-with-wait": testRaceWithWait, "failed-race": testFailedRace,
-	"caught-parking": testCaughtParking, "parked-early": testParkedEarly, "messages": testMessages, "calls": testCalls,
+	"replay": testReplay, "parallel": testParallel, "race": testRace, "race-with-wait": testRaceWithWait,
+	"caught-parking": testCaughtParking, "messages": testMessages, "calls": testCalls,
 	"caught-failure": testCaughtFailure, "uncaught-failure": testUncaughtFailure, "tries": testTries, "lost-answer": testLostAnswer,
-	"no-journal": testNoJournal, "drain": testDrainBetweenSteps, "race-with-goroutines": testRaceWithGoroutines,
-	"race-won-by-goroutines": testRaceWonByGoroutines, "large-calls": testLargeCalls,
+	"drain": testDrainBetweenSteps, "race-with-group": testRaceWithGroup,
+	"race-won-by-group": testRaceWonByGroup, "large-calls": testLargeCalls,
 }
 
 func (r *rig) publish(name string) error {
@@ -46,10 +44,7 @@ func testReplay(r *rig) {
 		value, err := worker.Step(ctx, "time", func(context.Context, string) (any, error) { return time.Unix(0, 0).UTC(), nil })
 		fmt.Fprintf(r, "<%T>", value)
 		for index := 0; index < 20 && err == nil; index++ {
-			err = r.step(ctx, "loop", nil)
-		}
-		if err == nil && r.parks.Load() > 0 {
-			err = r.step(ctx, "added", nil)
+			err = r.step(ctx, worker.Key("loop", index), nil)
 		}
 		if err != nil {
 			return nil, err
@@ -59,8 +54,7 @@ func testReplay(r *rig) {
 	until(r.T, "a free slot", func() bool { return r.parks.Load() == 1 && r.worker.Metrics().Held == 0 })
 	r.wake(1, time.Hour)
 	r.expectResult(key, "1")
-	r.equal([]int{r.count("<run>"), r.count("<string>"), r.count("<loop>"), r.count(":loop:20]"), r.count("<added>"), r.count("worker-")}, []int{2, 2, 20, 1, 1, 2})
-	r.equal([]int{r.count("worker-step-repeated"), r.count("worker-replay-departed")}, []int{1, 1})
+	r.equal([]int{r.count("<run>"), r.count("<string>"), r.count("<loop["), r.count(":loop[19]:1]"), r.count("worker-")}, []int{2, 2, 20, 1, 0})
 }
 
 func testParallel(r *rig) {
@@ -74,18 +68,14 @@ func testParallel(r *rig) {
 		return send()
 	}
 	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
-		var branches sync.WaitGroup
-		var slept, worked error
-		branches.Go(func() { slept = worker.Sleep(ctx, "nap", time.Hour) })
-		branches.Go(func() {
-			_, worked = worker.Step(ctx, "slow", func(ctx context.Context, _ string) (any, error) {
+		return is("both"), worker.All(ctx, sleeping("nap", time.Hour), func(ctx context.Context) error {
+			_, err := worker.Step(ctx, "slow", func(ctx context.Context, _ string) (any, error) {
 				fmt.Fprint(r, "<slow>")
 				<-sent
 				return nil, ctx.Err()
 			})
+			return err
 		})
-		branches.Wait()
-		return is("both"), errors.Join(slept, worked)
 	})
 	r.wake(1, time.Hour)
 	r.expectResult(key, "both")
@@ -94,11 +84,7 @@ func testParallel(r *rig) {
 
 func testRace(r *rig) {
 	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
-		winner, err := worker.Race(ctx, sleeping("late", 2*time.Hour), func(ctx context.Context) error {
-			// In a replay, the loser asks first.
-			time.Sleep(20 * time.Millisecond)
-			return worker.Sleep(ctx, "soon", time.Hour)
-		})
+		winner, err := worker.Race(ctx, sleeping("late", 2*time.Hour), sleeping("soon", time.Hour))
 		if err != nil {
 			return nil, err
 		}
@@ -111,37 +97,25 @@ func testRace(r *rig) {
 	r.equal(r.count("<0>"), 0)
 }
 
-// sleepingTwice is a branch with two goroutines.
+// sleepingTwice is a branch with two inner ones.
 func sleepingTwice(duration time.Duration) func(context.Context) error {
 	return func(ctx context.Context) error {
-		other := make(chan error)
-		go func() { other <- worker.Sleep(ctx, "left", duration) }()
-		return errors.Join(worker.Sleep(ctx, "right", duration), <-other)
+		return worker.All(ctx, sleeping("left", duration), sleeping("right", duration))
 	}
 }
 
-// sleepingLast is a branch that asks after the others.
-func sleepingLast(duration time.Duration) func(context.Context) error {
-	return func(ctx context.Context) error {
-		time.Sleep(100 * time.Millisecond)
-		return worker.Sleep(ctx, "last", duration)
-	}
-}
-
-// The goroutine that gets the first result makes no further use.
-func testRaceWonByGoroutines(r *rig) {
+func testRaceWonByGroup(r *rig) {
 	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
-		winner, err := worker.Race(ctx, sleepingTwice(time.Hour), sleepingLast(2*time.Hour))
+		winner, err := worker.Race(ctx, sleepingTwice(time.Hour), sleeping("last", 2*time.Hour))
 		return is(winner), err
 	})
 	r.wake(1, 2*time.Hour)
 	r.expectResult(key, "0")
 }
 
-// The two sleeps of one branch must not be taken for a sign that another branch waits.
-func testRaceWithGoroutines(r *rig) {
+func testRaceWithGroup(r *rig) {
 	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
-		winner, err := worker.Race(ctx, sleeping("late", 2*time.Hour), sleepingTwice(9*time.Hour), sleepingLast(time.Hour))
+		winner, err := worker.Race(ctx, sleeping("late", 2*time.Hour), sleepingTwice(9*time.Hour), sleeping("last", time.Hour))
 		return is(winner), err
 	})
 	r.wake(1, 2*time.Hour)
@@ -159,29 +133,12 @@ func testRaceWithWait(r *rig) {
 			})
 			return err
 		}, func(ctx context.Context) error {
-			time.Sleep(50 * time.Millisecond)
 			_, _, err := worker.WaitFor[order](ctx, "answer", worker.Wait{CorrelationKey: r.Name()})
 			return err
 		})
 		return is(winner), err
 	})
 	r.expectResult(key, "1")
-}
-
-// The failure wins in the first run, but the journal has the message first.
-func testFailedRace(r *rig) {
-	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
-		winner, _ := worker.Race(ctx, func(ctx context.Context) error { return r.step(ctx, "try", errDeclined) }, func(ctx context.Context) error {
-			_, _, err := worker.WaitFor[order](ctx, "rival", worker.Wait{CorrelationKey: r.Name()})
-			return err
-		})
-		if winner == 0 {
-			_ = r.publish("rival")
-		}
-		return is(winner), r.step(ctx, fmt.Sprint("after", winner), nil)
-	})
-	r.expectResult(key, "1")
-	r.equal([]int{r.count("<try>"), r.count("<after0>")}, []int{1, 0})
 }
 
 func testCaughtParking(r *rig) {
@@ -194,29 +151,7 @@ func testCaughtParking(r *rig) {
 	})
 	r.wake(1, time.Hour)
 	r.expectResult(key, "slept")
-	r.equal([]int{r.count("<undo>"), r.count("worker-park-caught"), r.count("worker-parked-early")}, []int{0, 1, 0})
-}
-
-func testParkedEarly(r *rig) {
-	var isSlow atomic.Bool
-	isSlow.Store(true)
-	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
-		var branch sync.WaitGroup
-		var worked error
-		branch.Go(func() {
-			if isSlow.Swap(false) {
-				<-ctx.Done()
-			}
-			worked = r.step(ctx, "late", nil)
-		})
-		slept := worker.Sleep(ctx, "nap", time.Hour)
-		branch.Wait()
-		return is("both"), errors.Join(slept, worked)
-	})
-	until(r.T, "the step before the end of the sleep", func() bool { return r.count("<late>") == 1 })
-	r.wake(2, time.Hour)
-	r.expectResult(key, "both")
-	r.equal(r.count("worker-parked-early") > 0, true)
+	r.equal([]int{r.count("<undo>"), r.count("worker-park-caught")}, []int{0, 1})
 }
 
 func testMessages(r *rig) {
@@ -225,7 +160,7 @@ func testMessages(r *rig) {
 	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
 		var all []any
 		for index := range 3 {
-			message, arrived, err := worker.WaitFor[order](ctx, "wait", worker.Wait{Message: "paid", CorrelationKey: r.Name(), Timeout: time.Hour})
+			message, arrived, err := worker.WaitFor[order](ctx, worker.Key("wait", index), worker.Wait{Message: "paid", CorrelationKey: r.Name(), Timeout: time.Hour})
 			if err != nil {
 				fmt.Fprintf(r, "<parked %d>", index)
 				return nil, err
@@ -254,7 +189,7 @@ func testCalls(r *rig) {
 			return nil, err
 		}
 		var refused *worker.BPMNError
-		if _, err := worker.Call(ctx, "job", card, order{Total: 5000}); !errors.As(err, &refused) {
+		if _, err := worker.Call(ctx, "large", card, order{Total: 5000}); !errors.As(err, &refused) {
 			return nil, err
 		}
 		return is([]any{job.Charged, process.Charged, refused.Code}), nil
@@ -268,33 +203,22 @@ func testLargeCalls(r *rig) {
 	worker.HandleJob(r.worker, measure, func(_ context.Context, _ *worker.Job, _ text) (receipt, error) {
 		return receipt{Charged: 1}, nil
 	})
-	// The calls gather behind the first write.
-	var begun atomic.Int32
-	r.tap = func(request any, send func() error) error {
-		if _, isWrite := request.(*millracepb.WriteJournalRequest); isWrite && begun.Add(1) == 1 {
-			time.Sleep(200 * time.Millisecond)
-		}
-		return send()
-	}
 	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
-		var branches sync.WaitGroup
-		errs := make([]error, 12)
-		for index := range errs {
-			branches.Add(1)
-			go func() {
-				defer branches.Done()
-				_, errs[index] = worker.Call(ctx, fmt.Sprint("part-", index), measure, text{strings.Repeat("x", 450_000)})
-			}()
+		branches := make([]func(context.Context) error, 12)
+		for index := range branches {
+			branches[index] = func(ctx context.Context) error {
+				_, err := worker.Call(ctx, worker.Key("part", index), measure, text{strings.Repeat("x", 450_000)})
+				return err
+			}
 		}
-		branches.Wait()
-		return is("all"), errors.Join(errs...)
+		return is("all"), worker.All(ctx, branches...)
 	})
 	r.expectResult(key, "all")
 }
 
 func testCaughtFailure(r *rig) {
 	key := r.start(func(ctx context.Context, job *worker.Job) (any, error) {
-		err := r.step(ctx, "charge", fmt.Errorf("card: %w", &millrace.Error{Code: millrace.Aborted}))
+		err := r.step(ctx, "charge", fmt.Errorf("card: %w", &millrace.Error{Code: millrace.Aborted}), worker.StepAttempts(1))
 		var failed *worker.StepError
 		if !errors.As(err, &failed) {
 			return nil, err
@@ -317,13 +241,10 @@ func testUncaughtFailure(r *rig) {
 		if err := r.step(ctx, "first", nil); err != nil {
 			return nil, err
 		}
-		if job.Attempt() == 1 {
-			return nil, r.step(ctx, "second", errDeclined)
-		}
-		return nil, r.step(ctx, "second", worker.Permanent(errDeclined))
+		return nil, r.step(ctx, "second", errDeclined)
 	})
 	r.expectIncident(key, "declined")
-	r.equal([]int{r.count("<first>"), r.count(fmt.Sprintf("<second>[%s:second:1]", id.Load()))}, []int{1, 2})
+	r.equal([]int{r.count("<first>"), r.count(fmt.Sprintf("<second>[%s:second:1]", id.Load()))}, []int{1, 3})
 }
 
 func testTries(r *rig) {
@@ -355,55 +276,29 @@ func testLostAnswer(r *rig) {
 	r.equal([]int{r.count("<once>"), int(writes.Load())}, []int{1, 2})
 }
 
-func testNoJournal(r *rig) {
-	r.tap = func(request any, send func() error) error {
-		if _, isWrite := request.(*millracepb.WriteJournalRequest); isWrite {
-			return status.Error(codes.Unimplemented, "unknown service")
-		}
-		return send()
-	}
-	r.expectIncident(r.start(func(ctx context.Context, _ *worker.Job) (any, error) { return nil, r.step(ctx, "a", nil) }), "feature level 3")
-	second, err := r.client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: r.Name()})
-	r.must(err)
-	r.expectIncident(second.Key, "feature level 3")
-	r.equal(r.count("<a>"), 1)
-}
-
 func testDrainBetweenSteps(r *rig) {
 	var isResumed atomic.Bool
 	handler := func(ctx context.Context, job *worker.Job) (any, error) {
-		for err := r.step(ctx, "first", nil); err != nil || !isResumed.Load(); err = r.step(ctx, "next", nil) {
-			if err != nil {
+		for index := 0; !isResumed.Load() || index < r.count("<next["); index++ {
+			if err := r.step(ctx, worker.Key("next", index), nil); err != nil {
 				return nil, err
 			}
 		}
 		return is(job.Attempt()), nil
 	}
 	key := r.start(handler)
-	until(r.T, "steps", func() bool { return r.count("<next>") > 1 })
+	until(r.T, "steps", func() bool { return r.count("<next[") > 1 })
 	r.must(r.stop())
 	isResumed.Store(true)
 	next := newRig(r.T, r.broker)
 	next.worker.Handle(r.Name(), handler)
 	run(r.T, next.worker)
 	next.expectResult(key, "1")
-	r.equal([]int{r.count("<first>"), r.count("worker-handler-abandoned")}, []int{1, 0})
+	r.equal([]int{r.count("<next[0]>"), r.count("worker-handler-abandoned")}, []int{1, 0})
 }
 
 // misuseTests have handlers that ignore their errors, and get an incident all the same.
 func misuseTests() map[string]func(*rig) {
-	// hold begins a step that lasts until its context ends.
-	hold := func(ctx context.Context) {
-		begun := make(chan struct{})
-		go func() {
-			_, _ = worker.Step(ctx, "held", func(ctx context.Context, _ string) (any, error) {
-				close(begun)
-				<-ctx.Done()
-				return nil, nil
-			})
-		}()
-		<-begun
-	}
 	returning := func(ctx context.Context, value any) {
 		_, _ = worker.Step(ctx, "held", func(context.Context, string) (any, error) { return value, nil })
 	}
@@ -412,13 +307,6 @@ func misuseTests() map[string]func(*rig) {
 		"inside a step": func(ctx context.Context) {
 			_, _ = worker.Step(ctx, "outer", func(context.Context, string) (any, error) { return nil, worker.Sleep(ctx, "inner", 0) })
 		},
-		"two are under way": func(ctx context.Context) {
-			ctx, cancel := context.WithCancel(ctx)
-			defer cancel()
-			hold(ctx)
-			returning(ctx, 1)
-		},
-		"but it has returned": hold,
 		"cannot be stored":    func(ctx context.Context) { returning(ctx, make(chan int)) },
 		"2097152 bytes":       func(ctx context.Context) { returning(ctx, strings.Repeat("x", 2<<20)) },
 		"1 to 256 characters": func(ctx context.Context) { _ = worker.Sleep(ctx, "", 0) },

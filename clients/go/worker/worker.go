@@ -16,7 +16,7 @@ import (
 
 	"google.golang.org/grpc"
 	"millrace.dev/clients/go/gatewaypb"
-	"millrace.dev/clients/go/internal/edition"
+	"millrace.dev/clients/go/internal/format"
 	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
@@ -63,17 +63,13 @@ type Options struct {
 	// MaxLostLeases: a job whose lease ends so often in a row without an outcome gets an incident, as
 	// one does that crashes its workers. Only Millrace counts them. Default: 5. Negative: never.
 	MaxLostLeases int
-	// StrictSteps raises an incident before a step, wait or call that cannot be known to be right: its name
-	// repeats without a [Key], or it is new where the run has passed without [Patched]. Default: it is made,
-	// and the worker warns once.
-	StrictSteps bool
 	// OnFailure is called in a goroutine of its own when the broker has confirmed a failed attempt. A lost lease and a [BPMNError]
 	// are none. A drain waits for it, and then ends its context. A panic is logged. Beyond Max calls at a time, each takes
 	// the place of a job.
 	OnFailure func(ctx context.Context, job *Job, failure FailedAttempt)
-	// Edition 2027 gives its rules to the journals that this worker begins, and makes [millrace.ExhaustedFail] the default of the jobs
-	// that handlers call or enqueue. For journals without an edition it turns on StrictSteps.
-	// Default: that of the client.
+	// StrictSteps has no effect.
+	StrictSteps bool
+	// Edition has no effect. Run fails unless it is 0 or 2027.
 	Edition int
 }
 
@@ -138,7 +134,6 @@ type task struct {
 	backoff      func(retriesLeft int) time.Duration
 	metrics      *taskMetrics
 	definition   *definitionCheck
-	edition      int
 	// hasOwnBackoff: it counts for jobs with a stored backoff, too.
 	hasOwnBackoff bool
 	// hasOwnLifetime: the timeout does not add to it.
@@ -150,7 +145,7 @@ type task struct {
 	// hasInterceptors: of its own or of the worker, so the handler may be repeated.
 	hasInterceptors bool
 	// isDry: it belongs to CheckReplay, so nothing is run or written.
-	isStrict, isDry bool
+	isDry bool
 	// warned has the codes of the warnings about its steps.
 	warned sync.Map
 	// held and requested are jobs now. They belong to the pool.
@@ -184,10 +179,6 @@ func New(client *millrace.Client, options Options) *Worker {
 	options.BacklogPoll = cmp.Or(options.BacklogPoll, 30*time.Second)
 	options.MaxLostLeases = cmp.Or(options.MaxLostLeases, 5)
 	options.Source = cmp.Or(options.Source, Auto)
-	if client != nil {
-		options.Edition = cmp.Or(options.Edition, client.Edition())
-	}
-	options.StrictSteps = options.StrictSteps || options.Edition != 0
 	if options.Name == "" {
 		host, _ := os.Hostname()
 		options.Name = fmt.Sprintf("%s-%d", host, os.Getpid())
@@ -209,7 +200,7 @@ func (w *Worker) Handle(jobType string, handler Handler, options ...TaskOption) 
 	}
 	t := &task{
 		jobType: jobType, max: w.options.Max, lease: w.options.Lease, maxLifetime: time.Hour, renew: true,
-		backoff: defaultBackoff, metrics: new(taskMetrics), isStrict: w.options.StrictSteps, edition: w.options.Edition,
+		backoff: defaultBackoff, metrics: new(taskMetrics),
 	}
 	WithMaxLostLeases(w.options.MaxLostLeases)(t)
 	for _, option := range options {
@@ -312,7 +303,7 @@ func (w *Worker) check() error {
 	if len(w.tasks) == 0 {
 		return errors.New("expected a worker with at least one handler, but it has none")
 	}
-	if _, err := edition.Resolve(w.options.Edition); err != nil {
+	if err := format.CheckEdition(w.options.Edition); err != nil {
 		return err
 	}
 	if !slices.Contains([]Source{Auto, JobStream, Push, Poll}, w.options.Source) {

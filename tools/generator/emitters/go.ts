@@ -42,7 +42,7 @@ function method({ name, doc, path, request, response, requestId, batch, wait, se
     ...docComment(exported(name), doc, true),
     ...block(`func (client Client) ${exported(name)}(ctx context.Context, request ${exported(request.name)}) (${result}, error) {`, [
       'c := client.converter(ctx)',
-      ...(selection ? [`c.checkLists(request.${exported(selection.field.name)}, ${selection.isLenient})`] : []),
+      ...(selection ? [`c.checkLists(request.${exported(selection.field.name)})`] : []),
       `w, answer := request.toWire(c), &${wireType(response.wire)}{}`,
       ...(requestId ? fillId('w', requestId) : []),
       ...(batch ? block(`for _, item := range w.${wireField(batch.items.wireName)} {`, fillId('item', batch.requestId)) : []),

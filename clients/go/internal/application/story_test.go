@@ -122,7 +122,7 @@ func (s service) allKindsOfRows() {
 	defer db.Close()
 	tx := must(db.BeginTx(s.ctx, nil))
 	box, at := outbox.SQL(tx).WithTable("public.millrace_outbox"), time.Now().Add(48*time.Hour).Truncate(time.Second)
-	must(box.Enqueue(s.ctx, millrace.EnqueueRequest{
+	row := must(box.Enqueue(s.ctx, millrace.EnqueueRequest{
 		Type: "mail", ID: "ann", KeepID: time.Hour, Delay: time.Minute, At: at, Queue: "slow", Tags: &millrace.Tags{"eu"}, IfExists: millrace.IfExistsKeep,
 		Options: millrace.JobOptions{Priority: 2, Backoff: millrace.Backoff{From: time.Second, To: time.Hour}, KeepCompleted: -1, KeepFailed: time.Hour},
 	}))
@@ -140,7 +140,7 @@ func (s service) allKindsOfRows() {
 		return rows == 0
 	})
 	run := must(s.client.API().GetRun(s.ctx, api.GetRunRequest{Ref: api.RunRef{Type: "mail", ID: "ann"}})).Run
-	s.equal([]any{run.DueAt, run.Queue, run.Tags}, []any{at, "slow", []string{"eu"}})
+	s.equal([]any{run.DueAt, run.Queue, run.Tags}, []any{at, "slow", []string{"eu", "outbox:" + row}})
 	_, err := s.client.PublishMessage(s.ctx, message)
 	s.equal(errors.Is(err, millrace.AlreadyExists), true)
 	s.until("the instance in a search", func() bool {

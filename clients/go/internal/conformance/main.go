@@ -126,7 +126,6 @@ func main() {
 		Lease:        time.Duration(number("LEASE_MS")) * time.Millisecond,
 		LongPoll:     time.Duration(number("POLL_MS")) * time.Millisecond,
 		DrainTimeout: 5 * time.Second,
-		StrictSteps:  os.Getenv("MILLRACE_CONFORMANCE_STEPS") == "strict",
 	}
 	if len(os.Args) > 1 {
 		options.Source = worker.Source(os.Args[1])

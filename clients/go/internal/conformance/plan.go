@@ -11,9 +11,9 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"sync"
 	"time"
 
-	"millrace.dev/clients/go/internal/group"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/worker"
 )
@@ -190,7 +190,7 @@ func (a action) callAll(ctx context.Context, name string) (any, error) {
 	results, err := worker.CallAll(ctx, name, job, a.Inputs, worker.CallAllOptions{Concurrency: a.Concurrency})
 	values := make([]map[string]any, len(results))
 	for index, result := range results {
-		if failed := (*worker.StepError)(nil); errors.As(result.Err, &failed) {
+		if failed, ok := errors.AsType[*worker.StepError](result.Err); ok {
 			values[index] = map[string]any{"error": failed.Type}
 		} else if result.Err != nil {
 			values[index] = map[string]any{"error": "BpmnError"}
@@ -265,7 +265,7 @@ func (a action) runStep(ctx context.Context, job *worker.Job) error {
 
 func (a action) all(ctx context.Context, job *worker.Job) (any, error) {
 	values, errs := make([][]any, len(a.Branches)), make([]error, len(a.Branches))
-	var branches group.Group
+	var branches sync.WaitGroup
 	for index, branch := range a.Branches {
 		branches.Go(func() { values[index], errs[index] = follow(ctx, job, branch) })
 	}
@@ -273,12 +273,9 @@ func (a action) all(ctx context.Context, job *worker.Job) (any, error) {
 	return values, errors.Join(errs...)
 }
 
-// race stands for the language's own form, which the edition refuses. Without the edition, worker.Race takes its place.
+// race stands for the language's own form, which the worker refuses.
 func (a action) race(ctx context.Context, job *worker.Job) (any, error) {
 	branches := a.branches(job, make([][]any, len(a.Branches)))
-	if os.Getenv("MILLRACE_EDITION") == "" {
-		return worker.Race(ctx, branches...)
-	}
 	type ending struct {
 		index int
 		err   error

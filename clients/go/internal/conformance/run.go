@@ -12,7 +12,7 @@ import (
 
 // reportCall makes a call of the run handle, and says how it has ended.
 func reportCall(ctx context.Context, wish wish) (string, error) {
-	client, err := millrace.New(millrace.Options{Addresses: []string{wish.Address}, Edition: 2027})
+	client, err := millrace.New(millrace.Options{Addresses: []string{wish.Address}})
 	if err != nil {
 		return "", err
 	}

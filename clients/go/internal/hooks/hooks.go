@@ -14,9 +14,6 @@ import (
 // ReplayEachStep is a key in the context of a worker's Run. With any value, handlers are replayed between two steps.
 type ReplayEachStep struct{}
 
-// Edition is a key in the context of a step that enqueues. Its value is the edition of the worker, which may not be that of its client.
-type Edition struct{}
-
 // Workers has a [Worker] as the value for each one that runs in this process. The test kit waits for them.
 var Workers sync.Map
 
@@ -54,6 +51,8 @@ type Encoded string
 type Caller struct {
 	JobKey     int64
 	LeaseToken string
+	// HasOldJournal: the new run gets format 0 and its defaults, which that handler expects.
+	HasOldJournal bool
 }
 
 // Later is the result of a handler whose job another program completes.
@@ -65,8 +64,6 @@ type Transport interface {
 	Call(ctx context.Context, path string, request, answer any, wait time.Duration) error
 	// Stream passes each response to take until that returns false. After a break, it changes the request and sends it again.
 	Stream(ctx context.Context, path string, request proto.Message, answer protoreflect.MessageType, take func(proto.Message) bool) error
-	// Edition returns that of the client; 0 for none.
-	Edition() int
 	// Tenant returns that of the client for an empty id.
 	Tenant(id string) string
 	// Encode writes variables, which go to the broker with these keys in plain.

@@ -19,7 +19,7 @@ const (
 
 func (r *run) call(entry *openEntry, call *millracepb.CallEntry, input string) {
 	child := r.start(&millracepb.EnqueueJobRequest{
-		Type: cmp.Or(call.GetJobType(), call.GetNewerJobType(), call.GetProcessId()), Variables: input, TenantId: r.request.TenantId,
+		Type: cmp.Or(call.GetJobType(), call.GetProcessId()), Variables: input, TenantId: r.request.TenantId,
 		DelayMs: call.GetDelayMs(), AtMs: call.AtMs,
 		Tags: &millracepb.RunTags{Values: slices.Concat(r.request.Tags.GetValues(), call.Tags.GetValues())},
 		Options: &millracepb.JobOptions{

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/internal/format"
 	"millrace.dev/clients/go/millracepb"
 )
 
@@ -25,11 +26,8 @@ const (
 type journal struct {
 	settled []*millracepb.JournalEntry
 	// open are sorted by their due times.
-	open        []*openEntry
-	fanOuts     [][]*millracepb.JournalEntry
-	parkDelayMs uint32
-	// edition is that of the first entry.
-	edition *uint32
+	open    []*openEntry
+	fanOuts [][]*millracepb.JournalEntry
 	// decided are the races that have a winner. answered are those with a message that the handler has not acted on.
 	decided, answered []string
 	// unfit is why the last worker has handed the run back.
@@ -40,9 +38,7 @@ type journal struct {
 
 type openEntry struct {
 	*millracepb.NewEntry
-	dueAt int64
-	// since is the number of entries that had settled at its start.
-	since    int
+	dueAt    int64
 	children []*run
 }
 
@@ -60,14 +56,10 @@ func identityOf(entry *millracepb.NewEntry) *millracepb.JournalEntry {
 	return identity
 }
 
-func (j *journal) hasEdition() bool { return j.edition != nil && *j.edition != 0 }
-
 func (r *run) journalState() *millracepb.JournalState {
-	state := &millracepb.JournalState{Settled: r.settled, ParkDelayMs: r.parkDelayMs, Open: &millracepb.OpenEntries{}, Undoing: &r.isUndoDelivered, Edition: r.edition}
+	state := &millracepb.JournalState{Settled: r.settled, Open: &millracepb.OpenEntries{}, Undoing: &r.isUndoDelivered, Edition: new(uint32(format.Current))}
 	for _, entry := range r.open {
-		if len(entry.children) > 0 || r.hasEdition() {
-			state.Open.Entries = append(state.Open.Entries, identityOf(entry.NewEntry))
-		}
+		state.Open.Entries = append(state.Open.Entries, identityOf(entry.NewEntry))
 	}
 	return state
 }
@@ -75,14 +67,10 @@ func (r *run) journalState() *millracepb.JournalState {
 func (b *broker) writeJournal(_ context.Context, request *millracepb.WriteJournalRequest) (*millracepb.WriteJournalResponse, error) {
 	answer := &millracepb.WriteJournalResponse{}
 	return answer, b.withJob(request.JobKey, request.LeaseToken, func(r *run) {
-		if delay := request.ResumeWithParkDelayMs; delay > 0 {
-			r.parkDelayMs = max(r.parkDelayMs, delay)
-			r.wake()
-		}
 		known := len(r.settled)
 		for _, entry := range request.Entries {
 			if r.state == active {
-				r.add(entry, int(request.Known))
+				r.add(entry)
 				if step := entry.GetStep(); step != nil && !strings.HasPrefix(entry.Name, "millrace:") && step.Value != `{"retried":true}` {
 					r.stepCheckpoint = ""
 				}
@@ -95,7 +83,6 @@ func (b *broker) writeJournal(_ context.Context, request *millracepb.WriteJourna
 			r.state, r.dueAt = waiting, b.now+handBackMs
 		}
 		b.react()
-		answer.Edition = cmp.Or(r.edition, new(uint32))
 		if r.state == active && request.Park && len(r.settled) <= int(request.Known) {
 			r.state = parked
 			if r.renewAttempts(); r.outcome != nil {
@@ -120,7 +107,7 @@ func (r *run) wake() {
 	}
 }
 
-func (r *run) add(entry *millracepb.NewEntry, known int) {
+func (r *run) add(entry *millracepb.NewEntry) {
 	own := identityOf(entry)
 	isSame := func(other *millracepb.JournalEntry) bool {
 		return other.Kind == own.Kind && other.Name == own.Name && other.Occurrence == own.Occurrence
@@ -134,11 +121,7 @@ func (r *run) add(entry *millracepb.NewEntry, known int) {
 	if slices.ContainsFunc(r.settled, isSame) || (r.outcome != nil && (own.Kind != stepKind || entry.Restart != nil)) {
 		return
 	}
-	r.edition = cmp.Or(r.edition, proto.Uint32(entry.GetEdition()))
 	if !strings.HasPrefix(entry.Name, "millrace:") {
-		if !r.hasEdition() {
-			r.loseReceives(own, known)
-		}
 		r.hasProgress = r.hasProgress || (own.Kind != sleepKind && entry.GetStep().GetFailure() == nil)
 	}
 	switch step := entry.GetStep(); {
@@ -151,7 +134,7 @@ func (r *run) add(entry *millracepb.NewEntry, known int) {
 		r.settled, r.hasUndos = append(r.settled, own), r.hasUndos || entry.Undo != nil
 		r.decide(entry.Race)
 	default:
-		r.open = append(r.open, &openEntry{NewEntry: entry, dueAt: r.dueOf(entry), since: len(r.settled)})
+		r.open = append(r.open, &openEntry{NewEntry: entry, dueAt: r.dueOf(entry)})
 		slices.SortStableFunc(r.open, func(a, b *openEntry) int { return cmp.Compare(a.dueAt, b.dueAt) })
 	}
 }

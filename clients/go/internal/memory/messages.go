@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -71,26 +70,12 @@ func (b *broker) sendToRun(_ context.Context, request *millracepb.SendToRunReque
 	return &millracepb.SendToRunResponse{Key: r.key, Enqueued: isNew}, nil
 }
 
-// takeSent takes nothing for a receive that may have lost a race, until the handler waits again.
 func (r *run) takeSent(entry *openEntry) *millracepb.JournalEntry {
 	index := slices.IndexFunc(r.mailbox, func(m *message) bool { return slices.Contains(entry.Receive.Names, m.Name) })
-	if index < 0 || (!r.hasEdition() && len(r.settled) > entry.since && r.state != parked) {
+	if index < 0 {
 		return nil
 	}
 	result := &millracepb.JournalEntry{Value: textOf(r.mailbox[index])}
 	r.mailbox = slices.Delete(r.mailbox, index, index+1)
 	return result
-}
-
-// loseReceives ends those whose handler adds an entry after it has got another result. The tries of a step are one result.
-func (r *run) loseReceives(added *millracepb.JournalEntry, known int) {
-	isRetry := slices.ContainsFunc(r.settled, func(other *millracepb.JournalEntry) bool {
-		return other.Kind == stepKind && other.Name == added.Name && other.Failure != nil
-	})
-	isResult := func(other *millracepb.JournalEntry) bool { return !strings.HasPrefix(other.Name, "millrace:") }
-	for _, entry := range slices.Clone(r.open) {
-		if entry.Receive != nil && !isRetry && slices.ContainsFunc(r.settled[min(entry.since, known):known], isResult) {
-			r.settle(entry, failure("Lost", "the receive has lost a race"))
-		}
-	}
 }

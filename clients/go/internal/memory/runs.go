@@ -240,7 +240,7 @@ func (b *broker) getResult(ctx context.Context, request *millracepb.GetResultReq
 	case failed.Type == "Canceled":
 		answer.State = millracepb.ResultState_RESULT_STATE_CANCELED
 	default:
-		return nil, status.Errorf(codes.FailedPrecondition, "expected a result, but the run has failed: %s", failed.Message)
+		answer.State, answer.Failure = millracepb.ResultState_RESULT_STATE_FAILED, &failed.Message
 	}
 	return answer, nil
 }

@@ -31,7 +31,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // A second signal ends the process at once.
 
-	client, err := millrace.New(millrace.Options{Edition: 2027}) // MILLRACE_ADDRESS, or 127.0.0.1:26500
+	client, err := millrace.New(millrace.Options{}) // MILLRACE_ADDRESS, or 127.0.0.1:26500
 	if err != nil {
 		log.Fatal(err)
 	}

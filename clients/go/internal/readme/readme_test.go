@@ -36,7 +36,7 @@ func (fakeCRM) Create(context.Context, User, string) (string, error) { return "A
 func send(_ context.Context, mail Mail) (Sent, error) { return Sent(mail), nil }
 
 func newWorker(client *millrace.Client) *worker.Worker {
-	w := worker.New(client, worker.Options{Edition: 2027})
+	w := worker.New(client, worker.Options{})
 	handleMail(w)
 	worker.HandleJob(w, onboarding, onboard)
 	return w
@@ -104,7 +104,7 @@ func approve(ctx context.Context, _ *worker.Job, _ User) (bool, error) {
 
 func TestApproval(t *testing.T) {
 	broker, approval := millracetest.InMemory(t), millrace.JobDefinition[User, bool]{Type: "approve"}
-	w := worker.New(broker.Client(), worker.Options{Edition: 2027})
+	w := worker.New(broker.Client(), worker.Options{})
 	worker.HandleJob(w, approval, approve)
 	broker.Serve(w)
 	for second, want := range map[string]bool{"finance": true, "withdrawn": false} {
@@ -146,7 +146,7 @@ func retryFailed(ctx context.Context, client *millrace.Client) error {
 
 func TestRuns(t *testing.T) {
 	broker, calls := millracetest.Start(t), make(chan struct{}, 2)
-	w := worker.New(broker.Client(), worker.Options{Edition: 2027})
+	w := worker.New(broker.Client(), worker.Options{})
 	worker.HandleJob(w, sendMail, func(context.Context, *worker.Job, Mail) (Sent, error) {
 		calls <- struct{}{}
 		return Sent{}, worker.Permanent(errors.New("down"))
@@ -203,7 +203,7 @@ func follow(ctx context.Context, client *millrace.Client, key int64) (string, er
 
 func TestFollowing(t *testing.T) {
 	broker, answering := millracetest.Start(t), millrace.JobDefinition[User, bool]{Type: "answer"}
-	w := worker.New(broker.Client(), worker.Options{Edition: 2027})
+	w := worker.New(broker.Client(), worker.Options{})
 	worker.HandleJob(w, answering, answer)
 	broker.Serve(w)
 	run, err := answering.Enqueue(t.Context(), broker.Client(), User{})

@@ -1,5 +1,5 @@
-// Under the edition, a time.Duration is ISO 8601 text, as in all SDKs: see docs/reference/sdks.md. Any program reads that text, and
-// the nanoseconds of encoding/json.
+// A time.Duration is written as ISO 8601 text, as in all SDKs: see docs/reference/sdks.md. The nanoseconds of
+// encoding/json, which stored values may have, are read too.
 
 package variables
 
@@ -23,9 +23,9 @@ var (
 	isoDuration = regexp.MustCompile(`^(-?)P(?:(\d+)D)?(?:T(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?\d+(?:\.\d+)?)S)?)?$`)
 )
 
-// InStandardForm returns what is written in place of a value. That is the value itself, unless it has a duration under an edition.
-func InStandardForm(value any, edition int) any {
-	if edition == 0 || !hasDuration(reflect.ValueOf(value), 0) {
+// InStandardForm returns what is written in place of a value. That is the value itself, unless it has a duration.
+func InStandardForm(value any) any {
+	if !hasDuration(reflect.ValueOf(value), 0) {
 		return value
 	}
 	var tree any
@@ -111,8 +111,8 @@ func readDuration(text string) (total time.Duration, isValid bool) {
 
 // refusesDuration reports whether encoding/json has found something else than nanoseconds for a duration.
 func refusesDuration(err error) bool {
-	var misfit *json.UnmarshalTypeError
-	return errors.As(err, &misfit) && misfit.Type == durationType
+	misfit, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	return ok && misfit.Type == durationType
 }
 
 // withNanoseconds rewrites the texts at the places for which a type declares a duration.

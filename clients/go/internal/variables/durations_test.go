@@ -16,9 +16,9 @@ type clip struct {
 	Length  time.Duration `json:"length"`
 }
 
-func expectForm[T any](t *testing.T, value T, edition int, want string, also ...string) {
+func expectForm[T any](t *testing.T, value T, want string, also ...string) {
 	t.Helper()
-	if got, err := EncodeValue(InStandardForm(value, edition)); got != want {
+	if got, err := EncodeValue(InStandardForm(value)); got != want {
 		t.Errorf("expected %s, but got %s, %v", want, got, err)
 	}
 	for _, text := range append(also, want) {
@@ -47,8 +47,7 @@ func TestSharedDurationsAndBytes(t *testing.T) {
 		for index, text := range one.Also {
 			one.Also[index] = fmt.Sprintf("%q", text)
 		}
-		expectForm(t, time.Duration(one.Nanos), 2027, fmt.Sprintf("%q", one.Text), one.Also...)
-		expectForm(t, time.Duration(one.Nanos), 0, fmt.Sprint(one.Nanos))
+		expectForm(t, time.Duration(one.Nanos), fmt.Sprintf("%q", one.Text), append(one.Also, fmt.Sprint(one.Nanos))...)
 	}
 	for _, text := range append(file.NoDurations, "P106752D", "P106751DT24H") {
 		if Decode(fmt.Sprintf(`{"length":%q}`, text), new(clip)) == nil {
@@ -57,7 +56,7 @@ func TestSharedDurationsAndBytes(t *testing.T) {
 	}
 	for _, one := range file.Bytes {
 		content, _ := hex.DecodeString(one.Hex)
-		expectForm(t, clip{Content: content}, 2027, fmt.Sprintf(`{"content":%q,"length":"PT0S"}`, one.Text))
+		expectForm(t, clip{Content: content}, fmt.Sprintf(`{"content":%q,"length":"PT0S"}`, one.Text))
 	}
 }
 
@@ -80,12 +79,12 @@ func TestTheDeclaredTypeDecidesTheFormOfADuration(t *testing.T) {
 	second := time.Second
 	value := plan{clip{Length: second}, 1<<63 - 1, map[string][]*time.Duration{"a": {&second, nil}}, withDefaults{5}, 7, "PT1S"}
 	earlier, _ := Encode(value)
-	expectForm(t, value, 2027,
+	expectForm(t, value,
 		`{"Count":9223372036854775807,"Limits":{"a":["PT1S",null]},"Own":{"Wait":5},"Quoted":"7","Text":"PT1S","content":null,"length":"PT1S"}`, earlier)
 
 	cycle := map[string]any{}
 	cycle["self"] = cycle
-	if _, err := Encode(InStandardForm(cycle, 2027)); err == nil {
+	if _, err := Encode(InStandardForm(cycle)); err == nil {
 		t.Error("expected the refusal of a cycle")
 	}
 }

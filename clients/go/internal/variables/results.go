@@ -1,4 +1,4 @@
-// A result of a run that is no object travels as {"value": result}, in all languages. Under the edition, a further member
+// A result of a run that is no object travels as {"value": result}, in all languages. A further member
 // records that, or that there was no result: see docs/reference/jobs.md.
 
 package variables
@@ -16,37 +16,34 @@ const valueMember, kindMember = "value", "millrace:kind"
 // ErrNoObject is the refusal of any other JSON value.
 var ErrNoObject = errors.New("expected variables that are a JSON object, such as a struct or a map")
 
-// EncodeRunResult wraps a result that encode refuses for being no object.
-func EncodeRunResult(result any, edition int, encode func(any) (string, error)) (string, error) {
+// EncodeRunResult wraps a result that encode refuses for being no object, and records its kind.
+func EncodeRunResult(result any, encode func(any) (string, error)) (string, error) {
 	text, err := encode(result)
 	if errors.Is(err, ErrNoObject) {
-		members := map[string]any{valueMember: result}
-		if edition != 0 {
-			members[kindMember] = "value"
-		}
-		return encode(members)
+		return encode(map[string]any{valueMember: result, kindMember: "value"})
 	}
-	if err == nil && text == "" && edition != 0 {
+	if err == nil && text == "" {
 		return Encode(map[string]any{kindMember: "nothing"})
 	}
 	return text, err
 }
 
-// DecodeRunResult is Decode for what EncodeRunResult has written. Without the edition it ignores the record.
-func DecodeRunResult(text string, edition int, target any) error {
-	var members map[string]json.RawMessage
-	if !strings.Contains(text, kindMember) || Decode(text, &members) != nil {
-		return decodeByType(text, target)
+// EncodePlainResult is EncodeRunResult without the record, for a run of format 0.
+func EncodePlainResult(result any, encode func(any) (string, error)) (string, error) {
+	text, err := encode(result)
+	if errors.Is(err, ErrNoObject) {
+		return encode(map[string]any{valueMember: result})
 	}
-	value := cmp.Or(string(members[valueMember]), "null")
-	switch kind := string(members[kindMember]); {
-	case kind != `"nothing"` && kind != `"value"`:
-	case edition != 0:
-		return Decode(value, target)
-	case kind == `"nothing"`:
-		text = "{}"
-	default:
-		text = `{"` + valueMember + `":` + value + "}"
+	return text, err
+}
+
+// DecodeRunResult is Decode for what these two have written.
+func DecodeRunResult(text string, target any) error {
+	var members map[string]json.RawMessage
+	if strings.Contains(text, kindMember) && Decode(text, &members) == nil {
+		if kind := string(members[kindMember]); kind == `"nothing"` || kind == `"value"` {
+			return Decode(cmp.Or(string(members[valueMember]), "null"), target)
+		}
 	}
 	return decodeByType(text, target)
 }

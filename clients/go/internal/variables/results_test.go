@@ -17,20 +17,20 @@ func TestSharedResultCases(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, one := range file.Cases {
-		write := func(edition int) string {
-			text, _ := EncodeRunResult(json.RawMessage(one.Result), edition, Encode)
+		write := func(encode func(any, func(any) (string, error)) (string, error)) string {
+			text, _ := encode(json.RawMessage(one.Result), Encode)
 			return cmp.Or(text, "{}")
 		}
-		read := func(stored string, edition int) string {
+		read := func(stored string) string {
 			var result any
-			if err := DecodeRunResult(stored, edition, &result); err != nil {
+			if err := DecodeRunResult(stored, &result); err != nil {
 				return err.Error()
 			}
 			text, _ := json.Marshal(result)
 			return string(text)
 		}
-		got := [...]string{write(2027), write(0), read(one.Recorded, 2027), read(one.Recorded, 0), read(one.Plain, 2027)}
-		if want := [...]string{one.Recorded, one.Plain, one.Result, one.Plain, one.Plain}; got != want {
+		got := [...]string{write(EncodeRunResult), write(EncodePlainResult), read(one.Recorded), read(one.Plain)}
+		if want := [...]string{one.Recorded, one.Plain, one.Result, one.Plain}; got != want {
 			t.Errorf("%s: expected %v, but got %v", one.Name, want, got)
 		}
 	}

@@ -53,7 +53,8 @@ function shapeOf(type: FieldType, owner: Message): Shape {
 /** A filter is always sent, so that it gets the tenant. In a response, an absent text or flag reads as its zero value. */
 function isPointer(field: Field, owner: Message): boolean {
   const { type, isSet } = shapeOf(field.type, owner);
-  if (!field.hasPresence || field.isRequired || field.isTenant || field.isSentEmpty || isSet) return false;
+  const isFilter = field.isSentEmpty && field.type.kind === 'message' && field.type.message.fields.some((inner) => inner.isTenant);
+  if (!field.hasPresence || field.isRequired || field.isTenant || isFilter || isSet) return false;
   return owner.isSent || !['string', 'bool'].includes(type);
 }
 
@@ -65,7 +66,13 @@ export function toWire(field: Field, owner: Message): string[] {
   const shape = shapeOf(field.type, owner);
   const [own, name] = [`m.${exported(field.name)}`, wireField(field.wireName)];
   if (field.isList) return convertList(`w.${name}`, own, shape.toWire);
+  const fallback = field.defaultsToTrue || field.defaultNumber;
+  if (fallback && field.hasPresence) return [`w.${name} = Ptr(valueOr(${own}, ${fallback}))`];
   const isMessage = field.type.kind === 'message';
+  if (isPointer(field, owner) && (field.isSentEmpty || field.sentEmptyWith !== undefined)) {
+    const sent = [`w.${name} = valueOr(${own}, ${shape.type}{}).toWire(c)`];
+    return field.sentEmptyWith === undefined ? sent : block(`if ${own} != nil || m.${exported(field.sentEmptyWith)} != "" {`, sent);
+  }
   const given = field.isTenant ? `c.Tenant(${own})` : isPointer(field, owner) && !isMessage ? `*${own}` : own;
   const value = shape.toWire?.(given) ?? given;
   const statement =

@@ -1,5 +1,5 @@
-// Drives one execution over a journal of the edition: docs/reference/steps.md, "Rules of the edition". It acts only while no branch of
-// the handler has the turn, one action at a time, so it needs no timer to know that the handler is idle.
+// Drives one execution over its journal: see "Rules" in docs/reference/steps.md. It acts only while no branch of the handler has the
+// turn, one action at a time, so it needs no timer to know that the handler is idle.
 // All of it runs with the journal locked.
 
 package worker
@@ -8,19 +8,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"millrace.dev/clients/go/gatewaypb"
 	"millrace.dev/clients/go/millracepb"
 )
-
-// servedEdition is the latest edition whose journals this worker can serve.
-const servedEdition = 2027
-
-var errNoEdition = errors.New("expected a broker at feature level 5 for durable steps under the edition. " +
-	"Upgrade the brokers and run millrace admin finalize, or leave the edition out until then")
 
 // A request is an entry that a branch waits for.
 type request struct {
@@ -30,6 +26,8 @@ type request struct {
 	entries []*millracepb.NewEntry
 	step    *stepCall
 	ctx     context.Context
+	// hasTries: the step is tried again if this try fails.
+	hasTries bool
 	// abort is set when the code begins. thrown is its error.
 	abort     context.CancelFunc
 	isAborted bool
@@ -46,8 +44,20 @@ type windUp struct {
 	restart *request
 }
 
-type editionRun struct {
-	*execution
+// An execution exists from the first operation of a handler. Its fields belong to the mutex of the journal.
+type execution struct {
+	journal *journal
+	attempt *attempt
+	task    *task
+	jobID   string
+	ctx     context.Context
+	cancel  context.CancelFunc
+	counts  map[entryKey]uint32
+	undos   undos
+	// old is nil unless the journal has format 0.
+	old *oldJournal
+	// isLive: the handler does not repeat what an earlier execution has done. It needs no lock.
+	isLive atomic.Bool
 	turns
 	// unread are the settled and open entries that the handler has not asked for.
 	unread, asked map[entryKey]bool
@@ -77,19 +87,24 @@ type editionRun struct {
 	stop   error
 }
 
-func newEditionRun(e *execution) *editionRun {
-	r := &editionRun{
-		execution: e, unread: map[entryKey]bool{}, asked: map[entryKey]bool{}, waiting: map[entryKey]*request{}, running: map[*request]bool{},
+func newExecution(a *attempt) *execution {
+	r := &execution{
+		journal: a.held.openJournal(), attempt: a, task: a.held.task, jobID: (&Job{Key: a.held.wire.Key, id: a.jobID}).ID(), counts: map[entryKey]uint32{},
+		unread: map[entryKey]bool{}, asked: map[entryKey]bool{}, waiting: map[entryKey]*request{}, running: map[*request]bool{},
 		patches: map[string]bool{}, abandoned: map[string]bool{},
+	}
+	if r.journal.isOld() {
+		r.old = &oldJournal{execution: r}
 	}
 	r.root = branch{turn: make(chan struct{}, 1)}
 	r.current = &r.root
-	context.AfterFunc(e.ctx, r.lockAndAdvance)
+	r.ctx, r.cancel = context.WithCancel(a.Context)
+	context.AfterFunc(r.ctx, r.lockAndAdvance)
 	return r
 }
 
 // readJournal takes in the journal at the first operation.
-func (r *editionRun) readJournal() {
+func (r *execution) readJournal() {
 	if j := r.journal; !r.isOpen {
 		r.isOpen = true
 		if err := j.readHeader(); err != nil {
@@ -106,7 +121,7 @@ func (r *editionRun) readJournal() {
 	}
 }
 
-func (r *editionRun) takeSettled() {
+func (r *execution) takeSettled() {
 	for j := r.journal; r.seen < len(j.settled); r.seen++ {
 		entry := j.settled[r.seen]
 		key := keyOf(entry)
@@ -120,14 +135,14 @@ func (r *editionRun) takeSettled() {
 	}
 }
 
-func (r *editionRun) end(err error) {
+func (r *execution) end(err error) {
 	if r.ending == nil {
 		r.ending = &windUp{err: err}
 	}
 }
 
 // abortSteps ends the context of steps, and drops their results.
-func (r *editionRun) abortSteps(isMeant func(*request) bool) {
+func (r *execution) abortSteps(isMeant func(*request) bool) {
 	for q := range r.running {
 		if isMeant(q) {
 			q.isAborted = true
@@ -137,7 +152,7 @@ func (r *editionRun) abortSteps(isMeant func(*request) bool) {
 }
 
 // dropSteps aborts the steps without an undo in a branch, and does not wait for them. Any branch but the root has lost a race.
-func (r *editionRun) dropSteps(within *branch) {
+func (r *execution) dropSteps(within *branch) {
 	isMeant := func(q *request) bool { return q.step.undo == nil && q.branch.isWithin(within) }
 	r.abortSteps(isMeant)
 	for q := range r.running {
@@ -150,14 +165,14 @@ func (r *editionRun) dropSteps(within *branch) {
 	}
 }
 
-func (r *editionRun) lockAndAdvance() {
+func (r *execution) lockAndAdvance() {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
 	r.advance()
 }
 
 // advance does all that can be done until a branch gets the turn.
-func (r *editionRun) advance() {
+func (r *execution) advance() {
 	if r.timer != nil {
 		r.timer.Stop()
 	}
@@ -170,8 +185,10 @@ func (r *editionRun) advance() {
 }
 
 // act takes one action, and reports whether another may follow at once.
-func (r *editionRun) act() bool {
-	r.takeSettled()
+func (r *execution) act() bool {
+	if r.takeSettled(); r.old != nil {
+		r.old.confirm()
+	}
 	if r.ctx.Err() != nil {
 		r.end(context.Cause(r.ctx))
 		r.marked, r.unsent, r.failed, r.ending.restart = nil, nil, nil, nil
@@ -188,12 +205,26 @@ func (r *editionRun) act() bool {
 		return r.windDown()
 	case len(r.ready) > 0:
 		r.handOver()
+	default:
+		return r.goOn()
+	}
+	return true
+}
+
+// goOn acts when the handler has all results that it has asked for.
+func (r *execution) goOn() bool {
+	// One of them may have lost a race, or another worker may have written it meanwhile.
+	r.fresh = slices.DeleteFunc(r.fresh, func(q *request) bool { return r.waiting[q.key] != q })
+	if r.old != nil && r.old.act() {
+		return true
+	}
+	switch departures := r.departures(); {
 	case r.isUndoing && len(r.undos.missing) == 0:
 		r.undo()
 	case r.isUndoing:
 		r.end(unfit(r.missingUndo()))
-	case len(r.unread) > 0:
-		r.end(r.unaccounted(nil))
+	case len(departures) > 0:
+		r.end(r.unaccounted(departures, nil))
 	case r.task.isDry:
 		r.end(errChecked)
 	default:
@@ -202,7 +233,23 @@ func (r *editionRun) act() bool {
 	return true
 }
 
-func (r *editionRun) handOver() {
+// owed returns the entries that the handler has yet to ask for.
+func (r *execution) owed() []entryKey {
+	if r.old != nil {
+		return r.old.unreadFrom(r.given)
+	}
+	return slices.Collect(maps.Keys(r.unread))
+}
+
+// departures returns the entries that keep anything new from beginning.
+func (r *execution) departures() []entryKey {
+	if r.old != nil {
+		return r.old.departures()
+	}
+	return r.owed()
+}
+
+func (r *execution) handOver() {
 	q := r.ready[0]
 	entry, isLast := r.journal.settled[q.position], q.position >= r.replayed-1
 	if q.key.kind == callKind && !q.branch.isStopped {
@@ -212,7 +259,7 @@ func (r *editionRun) handOver() {
 		}
 	}
 	// What follows the last entry may never have run, and need not be in a step.
-	if isLast && r.task.isDry && len(r.journal.open)+len(r.unread) == 0 {
+	if isLast && r.task.isDry && len(r.journal.open) == 0 && (len(r.unread) == 0 || r.old != nil) {
 		r.end(errChecked)
 		return
 	}
@@ -227,10 +274,8 @@ func (r *editionRun) handOver() {
 }
 
 // begin opens what is new, and then starts the steps: they may cause a message, or depend on a patch.
-func (r *editionRun) begin() bool {
-	j, s := r.journal, r.journal.held.session
-	// One of them may have lost a race, or another worker may have written it meanwhile.
-	fresh := slices.DeleteFunc(r.fresh, func(q *request) bool { return r.waiting[q.key] != q })
+func (r *execution) begin() bool {
+	j, s, fresh := r.journal, r.journal.held.session, r.fresh
 	steps := slices.DeleteFunc(slices.Clone(fresh), func(q *request) bool { return q.step == nil })
 	r.fresh = nil
 	if index := slices.IndexFunc(fresh, func(q *request) bool { return q.key.name == restartName && q.key.kind == callKind }); index >= 0 {
@@ -256,7 +301,7 @@ func (r *editionRun) begin() bool {
 	isOpening := func(entry *millracepb.NewEntry) bool {
 		return entry.GetStep() == nil || strings.HasPrefix(entry.Name, patchPrefix)
 	}
-	if slices.ContainsFunc(r.unsent, isOpening) || !(j.hasEntries || s.keepsEditions.Load()) {
+	if slices.ContainsFunc(r.unsent, isOpening) {
 		r.fresh = steps
 		r.write(false)
 		return false
@@ -274,9 +319,10 @@ func (r *editionRun) begin() bool {
 	return false
 }
 
-func (r *editionRun) start(steps []*request) {
+func (r *execution) start(steps []*request) {
 	r.isLive.Store(true)
-	if r.journal.held.loneStep.Store(nil); len(r.waiting) == 1 {
+	// In an old journal, a checkpoint outlasts its step.
+	if r.journal.held.loneStep.Store(nil); len(r.waiting) == 1 && r.old == nil {
 		r.journal.held.loneStep.Store(steps[0])
 	}
 	for _, q := range steps {
@@ -288,7 +334,7 @@ func (r *editionRun) start(steps []*request) {
 	}
 }
 
-func (r *editionRun) writeOrWait() {
+func (r *execution) writeOrWait() {
 	hasResults := slices.ContainsFunc(r.unsent, func(entry *millracepb.NewEntry) bool { return entry.GetStep() != nil })
 	if parks := len(r.running) == 0 && !hasResults; parks || len(r.unsent) > 0 {
 		r.write(parks)
@@ -306,7 +352,10 @@ func (r *editionRun) writeOrWait() {
 	}
 }
 
-func (r *editionRun) windDown() bool {
+func (r *execution) windDown() bool {
+	if r.old != nil {
+		r.failed = append(r.failed, r.old.dropFailures()...)
+	}
 	switch end := r.ending; {
 	case len(r.unsent)+len(r.failed) > 0 && !r.task.isDry:
 		r.write(false)
@@ -323,7 +372,7 @@ func (r *editionRun) windDown() bool {
 }
 
 // conclude lets the handler return.
-func (r *editionRun) conclude(outcome error) {
+func (r *execution) conclude(outcome error) {
 	r.ending = &windUp{err: outcome}
 	switch {
 	case outcome == nil:
@@ -337,7 +386,7 @@ func (r *editionRun) conclude(outcome error) {
 }
 
 // meanwhile does work that unlocks the journal. No other action is taken until it has ended.
-func (r *editionRun) meanwhile(work func()) {
+func (r *execution) meanwhile(work func()) {
 	r.isBusy = true
 	go func() {
 		r.journal.mu.Lock()
@@ -348,14 +397,14 @@ func (r *editionRun) meanwhile(work func()) {
 	}()
 }
 
-func (r *editionRun) write(parks bool) {
+func (r *execution) write(parks bool) {
 	var started []entryKey
 	for _, q := range r.marked {
 		started = append(started, q.key)
 	}
 	request := &millracepb.WriteJournalRequest{Known: uint32(len(r.journal.settled)), Entries: r.unsent, Park: parks, Marks: marksOf(started, r.failed)}
 	if parks {
-		request.StayMs = r.beginStay(false)
+		request.StayMs = r.beginStay()
 	}
 	r.unsent, r.failed = nil, nil
 	r.meanwhile(func() {
@@ -370,7 +419,7 @@ func (r *editionRun) write(parks bool) {
 }
 
 // exchange sends a write and takes in the answer. It returns why the execution cannot go on, or nil.
-func (r *editionRun) exchange(request *millracepb.WriteJournalRequest) (err error) {
+func (r *execution) exchange(request *millracepb.WriteJournalRequest) (err error) {
 	j := r.journal
 	var answer *millracepb.WriteJournalResponse
 	var delivery *gatewaypb.ActivatedJob
@@ -383,18 +432,12 @@ func (r *editionRun) exchange(request *millracepb.WriteJournalRequest) (err erro
 			return cause
 		}
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return refusal(err)
-	case answer.Parked:
+	}
+	if answer.Parked && !request.Park {
 		// The job has come again already.
-		if !request.Park {
-			return errReplay
-		}
-	case answer.Edition == nil:
-		return refusal(errNoEdition)
-	default:
-		j.held.session.keepsEditions.Store(true)
+		return errReplay
 	}
 	j.hasEntries, r.askAt = j.hasEntries || len(request.Entries) > 0, nextAsk(answer)
 	if err = j.add(answer.Settled); err == nil {
@@ -407,7 +450,7 @@ func (r *editionRun) exchange(request *millracepb.WriteJournalRequest) (err erro
 }
 
 // undo runs while the handler stands still, or after it has returned.
-func (r *editionRun) undo() {
+func (r *execution) undo() {
 	r.meanwhile(func() {
 		err := errors.New("an undo called runtime.Goexit")
 		defer func() { r.end(err) }()

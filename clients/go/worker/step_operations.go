@@ -1,4 +1,4 @@
-// The operations of a handler under the edition, and what becomes of its outcome.
+// The operations of a handler, and what becomes of its outcome.
 
 package worker
 
@@ -22,6 +22,8 @@ import (
 const (
 	strayProblem = "the worker refused an operation inside a step, or in a goroutine that the handler has started. " +
 		"Move it out of the step, or use worker.All or worker.Race in place of the goroutine"
+	ignoredCheckpointProblem = "checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step " +
+		"that runs alone. Use child jobs for parallel work"
 	oldWayProblem  = "the run has taken the old way of a patch that is deprecated. Run a worker with the code that has both ways"
 	contextProblem = "the worker refused %q, because the handler has given its context a deadline or has canceled it, which a replay " +
 		"cannot repeat. Use worker.StepTimeout, the timeout of the wait or call, or worker.Race; or derive the context inside a step"
@@ -40,7 +42,7 @@ func unfit(problem error) error {
 }
 
 // enter precedes each call of the handler. It returns the calling branch, or why that must not go on. The journal is locked.
-func (r *editionRun) enter(ctx context.Context, name string) (*branch, error) {
+func (r *execution) enter(ctx context.Context, name string) (*branch, error) {
 	r.readJournal()
 	b := r.caller()
 	if b == nil {
@@ -49,7 +51,7 @@ func (r *editionRun) enter(ctx context.Context, name string) (*branch, error) {
 	if err := r.problemOf(b); err != nil {
 		return nil, err
 	}
-	if _, hasDeadline := r.ownDeadline(ctx); hasDeadline || (ctx.Err() != nil && r.attempt.Context.Err() == nil) {
+	if r.hasOwnDeadline(ctx) || (ctx.Err() != nil && r.attempt.Context.Err() == nil) {
 		return nil, r.refuseLocked(fmt.Errorf(contextProblem, name))
 	}
 	if err := r.misnamed(name); err != nil {
@@ -59,30 +61,40 @@ func (r *editionRun) enter(ctx context.Context, name string) (*branch, error) {
 }
 
 // operate begins a step, sleep, wait or call. The journal is locked.
-func (r *editionRun) operate(ctx context.Context, kind millracepb.EntryKind, name string, mayRepeat bool) (operation, error) {
+func (r *execution) operate(ctx context.Context, kind millracepb.EntryKind, name string, mayRepeat bool) (operation, error) {
 	b, err := r.enter(ctx, name)
 	switch key := r.next(kind, name); {
 	case err != nil:
 	case b.isSingle && b.hasOperation:
 		err = r.refuseLocked(fmt.Errorf("expected one operation in a branch of worker.Single, but %s is the second", key))
 	case key.occurrence > 1 && !mayRepeat:
-		err = r.refuseLocked(fmt.Errorf("expected %s once in a run, but it repeats. Give each use its own name, as with worker.Key", key))
-	default:
-		b.hasOperation = true
-		return operation{branch: b, beganAfter: r.given, decides: b.isSingle}, nil
+		err = r.refuseUnlessOld(fmt.Errorf("expected %s once in a run, but it repeats. Give each use its own name, as with worker.Key", key))
 	}
-	return operation{}, err
+	if err != nil {
+		return operation{}, err
+	}
+	b.hasOperation = true
+	return operation{branch: b, beganAfter: r.given, decides: b.isSingle}, nil
+}
+
+// refuseUnlessOld is for a mistake that an old journal may already have.
+func (r *execution) refuseUnlessOld(problem error) error {
+	if r.old == nil {
+		return r.refuseLocked(problem)
+	}
+	r.old.tolerate(problem)
+	return nil
 }
 
 // take counts a use of this kind and name.
-func (r *editionRun) take(kind millracepb.EntryKind, name string) entryKey {
+func (r *execution) take(kind millracepb.EntryKind, name string) entryKey {
 	key := r.next(kind, name)
 	r.counts[entryKey{kind: kind, name: name}]++
 	return key
 }
 
 // ask notes that the handler knows of an entry, and reports whether that was unread.
-func (r *editionRun) ask(key entryKey) bool {
+func (r *execution) ask(key entryKey) bool {
 	wasUnread := r.unread[key]
 	delete(r.unread, key)
 	r.asked[key] = true
@@ -90,7 +102,7 @@ func (r *editionRun) ask(key entryKey) bool {
 }
 
 // await gives up the turn until the request has its result. The journal is locked.
-func (r *editionRun) await(q *request) error {
+func (r *execution) await(q *request) error {
 	for _, entry := range q.entries {
 		entry.Name, entry.Occurrence = q.key.name, q.key.occurrence
 	}
@@ -109,33 +121,49 @@ func (r *editionRun) await(q *request) error {
 	return nil
 }
 
-func (r *editionRun) step(ctx context.Context, name string, step *stepCall, target any) error {
-	result, err := r.tryAll(ctx, name, step)
+func (r *execution) step(ctx context.Context, step *stepCall, target any) error {
+	result, err := r.tryAll(ctx, step)
 	if err != nil {
 		return err
 	}
-	return r.decode(keyOf(result), result, target)
+	err = r.decode(keyOf(result), result, target)
+	if failed, hasFailed := err.(*StepError); hasFailed {
+		failed.Step = step.name
+	}
+	return err
 }
 
 // tryAll returns the last try. The journal says whether another one follows, so that other attempts do not change the past.
-func (r *editionRun) tryAll(ctx context.Context, name string, step *stepCall) (*millracepb.JournalEntry, error) {
+func (r *execution) tryAll(ctx context.Context, step *stepCall) (*millracepb.JournalEntry, error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
+	name := step.name
 	o, err := r.operate(ctx, stepKind, name, false)
 	if err != nil {
 		return nil, err
 	}
-	step.id = fmt.Sprintf("%s:%s:1", r.jobID, name)
+	step.id = fmt.Sprintf("%s:%s:%d", r.jobID, name, r.next(stepKind, name).occurrence)
 	pauseAfter := r.inheritTries(step)
-	for {
-		q := &request{operation: o, key: r.take(stepKind, name), step: step, ctx: ctx}
-		r.undos.note(ctx, name, step, r.journal.position(q.key))
-		if err := r.await(q); err != nil || q.result.Failure == nil || q.result.Value != retriedMark {
-			return q.result, err
+	for try := 1; ; try++ {
+		q := &request{operation: o, key: r.take(stepKind, name), step: step, ctx: ctx, hasTries: try < step.attempts}
+		if r.old != nil {
+			if err := r.old.locate(q, try == 1); err != nil {
+				return nil, r.refuseLocked(err)
+			}
 		}
-		pause := pauseAfter(int(q.key.occurrence), q.thrown)
+		r.undos.note(ctx, step, r.journal.position(q.key))
+		switch err := r.await(q); {
+		case err != nil || q.result.Failure == nil:
+			return q.result, err
+		case q.result.Value == retriedMark:
+		case r.old == nil:
+			return q.result, nil
+		case !r.old.retriesUnmarked(q):
+			return q.result, r.old.throw(q)
+		}
+		pause := pauseAfter(try, q.thrown)
 		if q.thrown != nil {
-			message := fmt.Sprintf("step %q failed in attempt %d, and is tried again in %s: %s", name, q.key.occurrence, pause, q.result.Failure.Message)
+			message := fmt.Sprintf("step %q failed in attempt %d, and is tried again in %s: %s", name, try, pause, q.result.Failure.Message)
 			r.unlocked(func() { r.attempt.job.Logger().Warn(message, "code", "worker-step-retried") })
 		}
 		sleep := operation{branch: o.branch, beganAfter: o.beganAfter}
@@ -145,10 +173,10 @@ func (r *editionRun) tryAll(ctx context.Context, name string, step *stepCall) (*
 	}
 }
 
-// inheritTries gives a step without attempts those of its job. It returns the pause after a failure.
-func (r *editionRun) inheritTries(step *stepCall) func(failures int, thrown error) time.Duration {
+// inheritTries gives a step without attempts those of its job, except in an old journal. It returns the pause after a failure.
+func (r *execution) inheritTries(step *stepCall) func(failures int, thrown error) time.Duration {
 	wire := r.journal.held.wire
-	if !step.hasAttempts {
+	if !step.hasAttempts && r.old == nil {
 		step.attempts = max(1, int(cmp.Or(wire.GetRunAttempts(), wire.Retries)))
 	}
 	return func(failures int, thrown error) time.Duration {
@@ -168,7 +196,7 @@ func (r *editionRun) inheritTries(step *stepCall) func(failures int, thrown erro
 }
 
 // runTry is the goroutine of a step's code.
-func (r *editionRun) runTry(ctx context.Context, q *request) {
+func (r *execution) runTry(ctx context.Context, q *request) {
 	var result any
 	beganAt, thrown := time.Now(), errors.New("the step called runtime.Goexit")
 	defer func() {
@@ -192,7 +220,11 @@ func (r *editionRun) runTry(ctx context.Context, q *request) {
 			entry.DurationMs, q.thrown = time.Since(beganAt).Milliseconds(), thrown
 			// Only a delivery changes the variables: the next try needs the checkpoint, and the next step must not see it.
 			r.needsReplay = r.needsReplay || r.seesCheckpoint || (r.journal.held.hasStepCheckpoint.Load() && entry.Failure != nil)
-			r.unsent = append(r.unsent, q.stamp(stepEntry(q.key, entry)))
+			if written := q.stamp(stepEntry(q.key, entry)); r.old != nil && entry.Failure != nil && entry.Value != retriedMark {
+				r.old.withhold(q, written)
+			} else {
+				r.unsent = append(r.unsent, written)
+			}
 		}
 	}()
 	if deadline, hasDeadline := r.ctx.Deadline(); hasDeadline {
@@ -203,7 +235,7 @@ func (r *editionRun) runTry(ctx context.Context, q *request) {
 	result, thrown = r.callGuarded(ctx, q.step.timeout, func(ctx context.Context) (any, error) { return q.step.code(ctx, q.step.id) })
 }
 
-func (r *editionRun) entryOfTry(q *request, result any, thrown error) (*millracepb.StepEntry, error) {
+func (r *execution) entryOfTry(q *request, result any, thrown error) (*millracepb.StepEntry, error) {
 	if errors.As(thrown, new(checkError)) {
 		return nil, thrown
 	}
@@ -216,14 +248,14 @@ func (r *editionRun) entryOfTry(q *request, result any, thrown error) (*millrace
 	}
 	entry, err := r.stepEntryOf(result, thrown)
 	if mayTryAgain(entry.Failure) {
-		entry.Value = retryMark(int(q.key.occurrence) < q.step.attempts)
+		entry.Value = retryMark(q.hasTries)
 	} else if thrown == nil && q.step.undo != nil {
 		entry.HasUndo = proto.Bool(true)
 	}
 	return entry, err
 }
 
-func (r *editionRun) open(ctx context.Context, kind millracepb.EntryKind, name string, entries ...*millracepb.NewEntry) (*millracepb.JournalEntry, error) {
+func (r *execution) open(ctx context.Context, kind millracepb.EntryKind, name string, entries ...*millracepb.NewEntry) (*millracepb.JournalEntry, error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
 	o, err := r.operate(ctx, kind, name, kind == sleepKind || entries[0].Receive != nil)
@@ -231,7 +263,12 @@ func (r *editionRun) open(ctx context.Context, kind millracepb.EntryKind, name s
 		return nil, err
 	}
 	q := &request{operation: o, key: r.take(kind, name), entries: entries}
-	if wait := entries[0].GetWait(); wait != nil && wait.MessageName == "" && strings.HasSuffix(name, "]") && strings.Contains(name, "[") {
+	if r.old != nil {
+		if expiry, hasExpired := r.old.expiryOf(q.key); hasExpired {
+			r.ask(q.key)
+			return &millracepb.JournalEntry{Kind: kind, Name: name}, r.await(&request{operation: o, key: expiry})
+		}
+	} else if wait := entries[0].GetWait(); wait != nil && wait.MessageName == "" && strings.HasSuffix(name, "]") && strings.Contains(name, "[") {
 		// As in other languages, the message is named like the wait without its key.
 		wait.MessageName, _, _ = strings.Cut(name, "[")
 	}
@@ -240,8 +277,11 @@ func (r *editionRun) open(ctx context.Context, kind millracepb.EntryKind, name s
 		messages = slices.Sorted(maps.Keys(r.abandoned))
 	}
 	if index := slices.IndexFunc(messages, func(message string) bool { return r.abandoned[message] }); index >= 0 {
-		return nil, r.refuseLocked(fmt.Errorf("the worker refused %s. A wait for the message %s was abandoned when a branch beside it failed, "+
-			"and may take it. Handle that failure inside its branch, or use worker.Race", q.key, messages[index]))
+		problem := fmt.Errorf("the worker refused %s. A wait for the message %s was abandoned when a branch beside it failed, "+
+			"and may take it. Handle that failure inside its branch, or use worker.Race", q.key, messages[index])
+		if err := r.refuseUnlessOld(problem); err != nil {
+			return nil, err
+		}
 	}
 	err = r.await(q)
 	return q.result, err
@@ -261,7 +301,7 @@ func (q *request) messages() (messages []string) {
 }
 
 // outcomesOf keeps the turn, so nothing else is handed over meanwhile.
-func (r *editionRun) outcomesOf(_ *millracepb.CallAllEntry, result *millracepb.JournalEntry) ([]*millracepb.JournalEntry, error) {
+func (r *execution) outcomesOf(result *millracepb.JournalEntry) ([]*millracepb.JournalEntry, error) {
 	if result.Failure != nil {
 		return nil, r.decode(keyOf(result), result, nil)
 	}
@@ -273,11 +313,15 @@ func (r *editionRun) outcomesOf(_ *millracepb.CallAllEntry, result *millracepb.J
 }
 
 // patched writes a new marker before the next step.
-func (r *editionRun) patched(ctx context.Context, name, marker string) (bool, error) {
+func (r *execution) patched(ctx context.Context, name, marker string) (bool, error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
-	if _, err := r.enter(ctx, name); err != nil {
+	b, err := r.enter(ctx, name)
+	if err != nil {
 		return false, err
+	}
+	if r.old != nil {
+		return r.old.patched(b, name)
 	}
 	if answer, isKnown := r.patches[name]; isKnown {
 		return answer, nil
@@ -303,7 +347,8 @@ func (r *editionRun) patched(ctx context.Context, name, marker string) (bool, er
 	return r.patches[name], nil
 }
 
-func (r *editionRun) refuse(problem error) error {
+// refuse ends the execution, whatever the handler returns.
+func (r *execution) refuse(problem error) error {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
 	r.readJournal()
@@ -311,16 +356,16 @@ func (r *editionRun) refuse(problem error) error {
 }
 
 // refuseLocked lets a branch stand still until the execution is over. While entries are unread, the fault may be this worker's alone.
-func (r *editionRun) refuseLocked(problem error) error {
+func (r *execution) refuseLocked(problem error) error {
 	b := r.caller()
 	switch {
 	case r.stop != nil, r.ctx.Err() != nil, b != nil && b.isStopped:
 		if r.stop == errReturned {
 			r.journal.held.warnOfDroppedStep()
 		}
-	case r.isUndoing && len(r.undos.missing) == 0 && !r.isBusy:
+	case r.isUndoing && len(r.undos.missing) == 0 && !(r.isBusy && isOnLane()):
 		// Once all undos are known, only their own code can end the run.
-	case len(r.unread) > 0 && !r.isBusy:
+	case len(r.owed()) > 0 && !r.isBusy:
 		r.end(unfit(problem))
 	default:
 		r.end(refusal(problem))
@@ -337,9 +382,9 @@ func (r *editionRun) refuseLocked(problem error) error {
 	return r.problemOf(b)
 }
 
-// unaccounted says which entry the handler does not ask for. thrown is its error, if it has one.
-func (r *editionRun) unaccounted(thrown error) error {
-	keys := slices.SortedFunc(maps.Keys(r.unread), func(a, b entryKey) int {
+// unaccounted says which of these entries the handler does not ask for. thrown is its error, if it has one.
+func (r *execution) unaccounted(keys []entryKey, thrown error) error {
+	slices.SortFunc(keys, func(a, b entryKey) int {
 		// Open entries come last.
 		return cmp.Or(cmp.Compare(uint(r.journal.position(a)), uint(r.journal.position(b))), cmp.Compare(a.name, b.name))
 	})
@@ -357,7 +402,8 @@ func (r *editionRun) unaccounted(thrown error) error {
 	return unfit(errors.New(text))
 }
 
-func (r *editionRun) finish(hasResult bool, err error) error {
+// finish waits for what must be written before the outcome, and returns the error that counts.
+func (r *execution) finish(hasResult bool, err error) error {
 	h := r.journal.held
 	defer r.cancel()
 	r.journal.mu.Lock()
@@ -376,19 +422,20 @@ func (r *editionRun) finish(hasResult bool, err error) error {
 	return err
 }
 
-func (r *editionRun) handlerEnded(hasResult bool, err error) {
-	var failed *StepError
-	hasPatch := slices.ContainsFunc(slices.Collect(maps.Keys(r.unread)), isPatch)
+func (r *execution) handlerEnded(hasResult bool, err error) {
+	failed, hasFailed := errors.AsType[*StepError](err)
+	owed := r.owed()
 	// Such an error may pass, so it uses an attempt.
-	mayPass := !hasResult && !isStepFailure(err) && typeOf(err) != permanentType && !hasPatch
+	mayPass := !hasResult && !isStepFailure(err) && typeOf(err) != permanentType && !slices.ContainsFunc(owed, isPatch)
 	switch {
 	case r.ending != nil, r.isUndoing:
-	case len(r.unread) > 0 && !mayPass:
-		r.end(r.unaccounted(err))
+	case r.old != nil && r.old.endByFailure(err):
+	case len(owed) > 0 && !mayPass:
+		r.end(r.unaccounted(owed, err))
 	case hasResult:
 		r.dropSteps(&r.root)
 		r.end(nil)
-	case errors.As(err, &failed) && !isResult(err):
+	case hasFailed && !isResult(err):
 		if r.journal.position(failed.key) >= 0 {
 			r.failed = []entryKey{failed.key}
 		}
@@ -401,35 +448,43 @@ func (r *editionRun) handlerEnded(hasResult bool, err error) {
 	}
 }
 
-// admitsCheckpoint takes one of a running step as that step's own position.
-func (r *editionRun) admitsCheckpoint(*Job, string) bool {
+// admitCheckpoint reports whether a checkpoint is to be saved. It takes one of a running step as that step's own position.
+func (r *execution) admitCheckpoint() (bool, error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
-	if h := r.journal.held; h.loneStep.Load() != nil {
+	switch h := r.journal.held; {
+	case h.loneStep.Load() != nil:
 		h.hasStepCheckpoint.Store(true)
-		return true
+	case len(r.counts) == 0:
+	case r.old == nil:
+		r.warn("worker-checkpoint-ignored", ignoredCheckpointProblem)
+		return false, nil
+	case len(r.running) > 0 && r.caller() == nil:
+	case r.isUndoing:
+		return false, nil
+	default:
+		return false, r.refuseLocked(errors.New(oldCheckpointProblem))
 	}
-	if len(r.counts) == 0 {
-		return true
-	}
-	r.warnOfCheckpoint()
-	return false
+	return true, nil
 }
 
-func (r *editionRun) dryProblem(_ context.Context, returned error) error {
+// dryProblem judges a check whose handler has returned. The journal is locked.
+func (r *execution) dryProblem(returned error) error {
 	if returned != nil && returned != errChecked {
 		return returned
 	}
 	if len(r.undos.missing) > 0 {
 		return r.missingUndo()
 	}
+	if r.old != nil {
+		return r.old.newRunProblem
+	}
 	return nil
 }
 
-func (r *editionRun) needsInput(name string) bool {
+// needsInput reports whether a call of this name would be sent now. The journal is locked.
+func (r *execution) needsInput(name string) bool {
 	r.readJournal()
 	key := r.next(callKind, name)
 	return r.journal.position(key) < 0 && !r.unread[key] && !r.isUndoing
 }
-
-func (r *editionRun) hasUnread() bool { return len(r.unread) > 0 }

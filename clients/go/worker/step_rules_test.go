@@ -1,6 +1,4 @@
-//go:build go1.25
-
-// The rules of the edition in the forms that only Go has. test/languages/steps has the others.
+// The rules of steps in the forms that only Go has. test/languages/steps has the others.
 
 package worker_test
 
@@ -9,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,56 +15,60 @@ import (
 	"millrace.dev/clients/go/worker"
 )
 
-var editionRuleTests = map[string]func(*rig){
-	"edition-race": withEdition(testRaceOfFunctions), "edition-pool": withEdition(testPool), "edition-panic": withEdition(testPanicIsATry),
-	"edition-checkpoint": withEdition(testCheckpointOfATry), "edition-rollback": withEdition(testRollback),
-	"edition-cancellation": withEdition(testAllAtACancellation), "edition-refused-result": withEdition(testRefusedResult),
-	"edition-bad-release": withEdition(testBadRelease), "edition-many-names": withEdition(testManyNames),
-	"edition-refusals": withEdition(testRefusedForms), "edition-no-legacy": withEdition(testNoLegacy),
-	"all-without-edition": testAllAtACancellation, "both-kinds": testBothKindsOfJournal,
+var stepRuleTests = map[string]func(*rig){
+	"race-of-functions": testRaceOfFunctions, "pool": testPool, "panic": testPanicIsATry, "checkpoint": testCheckpointOfATry, "rollback": testRollback,
+	"cancellation": testAllAtACancellation, "refusals": testRefusedForms, "retry-loop": testRetryLoop, "lost-field": testLostField,
 }
 
-func withEdition(test func(*rig)) func(*rig) {
-	return func(r *rig) {
-		r.options.Edition = 2027
-		r.worker = worker.New(r.client, r.options)
-		test(r)
+// failingOnce makes a step that fails when its code runs first.
+func (r *rig) failingOnce(ctx context.Context, name string) error {
+	if r.count("<"+name+">") == 0 {
+		return r.step(ctx, name, errDeclined)
 	}
+	return r.step(ctx, name, nil)
+}
+
+// hangingOnce makes a step that calls begun and lasts until its context ends, when its code runs first.
+func (r *rig) hangingOnce(ctx context.Context, begun func()) error {
+	_, err := worker.Step(ctx, "hang", func(ctx context.Context, _ string) (any, error) {
+		if fmt.Fprint(r, "<hang>"); r.count("<hang>") == 1 {
+			begun()
+			<-ctx.Done()
+		}
+		return nil, ctx.Err()
+	})
+	return err
+}
+
+func (r *rig) panickingOnce(ctx context.Context) error {
+	_, err := worker.Step(ctx, "risky", func(context.Context, string) (any, error) {
+		if fmt.Fprint(r, "<risky>"); r.count("<risky>") == 1 {
+			panic("broken")
+		}
+		return nil, nil
+	})
+	return err
+}
+
+// group does what errgroup.WithContext does.
+func group(ctx context.Context, branches ...func(context.Context) error) (first error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var all sync.WaitGroup
+	var once sync.Once
+	for _, branch := range branches {
+		all.Go(func() {
+			if err := branch(ctx); err != nil {
+				once.Do(func() { first = err; cancel(err) })
+			}
+		})
+	}
+	all.Wait()
+	return first
 }
 
 func (r *rig) stepping(name string, err error) func(context.Context) error {
 	return func(ctx context.Context) error { return r.step(ctx, name, err) }
-}
-
-// See TestOnlyAnAttemptWithoutTheEditionLeadsIntoLegacy for the other half of the proof.
-func testNoLegacy(r *rig) {
-	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
-		fmt.Fprintf(r, "<%t>", worker.IsLegacy(ctx))
-		return nil, errors.Join(r.hold(ctx), worker.Sleep(ctx, "nap", time.Hour), receiving("never")(ctx))
-	})
-	r.wake(1, time.Hour)
-	r.wake(2, 0)
-	r.cancelRun(key)
-	r.expectCanceled(key)
-	r.equal([]int{r.count("<false>"), r.count("<true>"), r.count("<undo hold>")}, []int{3, 0, 1})
-}
-
-func testBothKindsOfJournal(r *rig) {
-	var keys []int64
-	for _, edition := range []int{0, 2027, 0} {
-		r.options.Edition = edition
-		r.worker = worker.New(r.client, r.options)
-		keys = append(keys, r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
-			return is(worker.IsLegacy(ctx)), errors.Join(r.step(ctx, "pay", nil), receiving("go")(ctx))
-		}))
-		r.wake(int32(len(keys)), 0)
-		if len(keys) > 1 {
-			r.post(keys[len(keys)-2], "go")
-			r.expectResult(keys[len(keys)-2], fmt.Sprint(edition != 0))
-		}
-		r.must(r.stop())
-	}
-	r.equal(r.count("<pay>"), 3)
 }
 
 func testRaceOfFunctions(r *rig) {
@@ -254,4 +257,26 @@ func testRefusedForms(r *rig) {
 		r.expectIncident(job.Key, form.cure)
 	}
 	r.equal([]int{r.count("<never>"), r.count("<undo")}, []int{0, 0})
+}
+
+func testRetryLoop(r *rig) {
+	r.expectIncident(r.start(func(ctx context.Context, _ *worker.Job) (_ any, err error) {
+		for range 3 {
+			err = r.step(ctx, "charge", errDeclined, worker.StepAttempts(1))
+		}
+		fmt.Fprintf(r, "<%v>", worker.Interrupted(err))
+		return nil, err
+	}), "it repeats")
+	r.equal([]int{r.count("<charge>"), r.count("<true>")}, []int{1, 1})
+}
+
+func testLostField(r *rig) {
+	type money struct {
+		Currency string
+		cents    int
+	}
+	r.expectIncident(r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
+		price, err := worker.Step(ctx, "price", func(context.Context, string) (money, error) { return money{"EUR", 1999}, nil })
+		return is(price.cents), err
+	}), "result.cents is not exported")
 }

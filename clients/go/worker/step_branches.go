@@ -1,4 +1,4 @@
-// The branches of a handler under the edition. They take turns, so each replay runs their code in the same order.
+// The branches of a handler. They take turns, so each replay runs their code in the same order.
 // But for fork, runBranch and markSingle, all of it runs with the journal locked.
 
 package worker
@@ -51,7 +51,7 @@ type operation struct {
 // A fork is one call of All or Race.
 type fork struct {
 	operation
-	// race is its name in the journal; empty for All.
+	// race is its name in the journal; empty for All, and in an old journal.
 	race string
 	left int
 	// first is the branch that has won or failed, or -1.
@@ -101,14 +101,14 @@ func (t *turns) passTurn() {
 }
 
 // yield gives up the turn until the branch is woken.
-func (r *editionRun) yield(b *branch) {
+func (r *execution) yield(b *branch) {
 	b.isBlocked, r.current = true, nil
 	r.advance()
 	r.unlocked(func() { <-b.turn })
 }
 
 // problemOf returns why a branch must not go on, or nil.
-func (r *editionRun) problemOf(b *branch) error {
+func (r *execution) problemOf(b *branch) error {
 	if r.stop == nil && b.isStopped {
 		return context.Canceled
 	}
@@ -116,7 +116,7 @@ func (r *editionRun) problemOf(b *branch) error {
 }
 
 // stopBranch lets a branch and its inner ones return. isWithdrawn: none of their waits takes a message any more.
-func (r *editionRun) stopBranch(b *branch, isWithdrawn bool) {
+func (r *execution) stopBranch(b *branch, isWithdrawn bool) {
 	b.isStopped = true
 	if b.cancel != nil {
 		b.cancel()
@@ -135,7 +135,7 @@ func (r *editionRun) stopBranch(b *branch, isWithdrawn bool) {
 	}
 }
 
-func (r *editionRun) fork(ctx context.Context, isRace bool, functions []func(context.Context) error) (int, error) {
+func (r *execution) fork(ctx context.Context, isRace bool, functions []func(context.Context) error) (int, error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
 	outer, err := r.enter(ctx, "its branches")
@@ -148,7 +148,7 @@ func (r *editionRun) fork(ctx context.Context, isRace bool, functions []func(con
 		return -1, r.refuseLocked(fmt.Errorf("expected at most %d races inside one another, but there are more", raceDepthMax))
 	}
 	f, races := &fork{operation: operation{branch: outer, beganAfter: r.given}, left: len(functions), first: -1}, outer.races
-	if isRace {
+	if isRace && r.old == nil {
 		// Unlike a count of all races, its place stays when the code before it changes.
 		place := r.take(stepKind, fmt.Sprint("millrace:race:", r.given))
 		f.race = fmt.Sprintf("%s.%d", place.name, place.occurrence)
@@ -170,7 +170,7 @@ func (r *editionRun) fork(ctx context.Context, isRace bool, functions []func(con
 	return f.first, f.err
 }
 
-func (r *editionRun) runBranch(ctx context.Context, f *fork, b *branch, index int, function func(context.Context) error) {
+func (r *execution) runBranch(ctx context.Context, f *fork, b *branch, index int, function func(context.Context) error) {
 	defer markLane()()
 	<-b.turn
 	err := errors.New("a branch called runtime.Goexit")
@@ -191,8 +191,8 @@ func (r *editionRun) runBranch(ctx context.Context, f *fork, b *branch, index in
 }
 
 // decide stops the other branches when this one has won or failed.
-func (r *editionRun) decide(f *fork, b *branch, index int, err error) {
-	isDecided := b.isSingle && b.hasOperation
+func (r *execution) decide(f *fork, b *branch, index int, err error) {
+	isDecided := (b.isSingle && b.hasOperation) || (b.isRacer && r.old != nil)
 	// Any other error may be gone in the next attempt, so it must not decide the race for good.
 	if !isDecided && b.isRacer && (err == nil || isStepFailure(err)) {
 		end := &millracepb.StepEntry{}
@@ -216,7 +216,7 @@ func (r *editionRun) decide(f *fork, b *branch, index int, err error) {
 	}
 }
 
-func (r *editionRun) markSingle() {
+func (r *execution) markSingle() {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
 	if b := r.caller(); b != nil && b.isRacer {
