@@ -41,6 +41,7 @@ async function openLoop(
 ): Promise<PartitionLoop> {
   const machine = await StateMachine.load(config, new MemoryStore());
   if (isProblem(machine)) throw new Error(machine.problem);
+  machine.engine.state.partition.configure(valueTypes.PARTITION.codec.complete({ level: LEVELS.max }));
   const clock = { nowMs: monotonicMs, monotonicMs };
   return new PartitionLoop(
     {
