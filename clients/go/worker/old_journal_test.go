@@ -26,7 +26,7 @@ var oldJournalTests = map[string]func(*rig){
 	"old-race": testOldRace, "old-expiry": testOldExpiry, "old-digest": testOldDigest, "old-names": testOldNamesOfWaits,
 	"old-single-try": testOldSingleTry, "old-rival": testOldFailureLosesToRival, "old-rethrown": testOldRethrownFailure,
 	"old-panic": testOldPanicAndCancellation, "old-checkpoint": testOldCheckpoints, "old-undo": testOldUndo, "old-child": testOldChild,
-	"old-check": testOldCheckReplay, "old-goroutines": testOldGoroutines, "old-restart": testOldRestart,
+	"old-check": testOldCheckReplay, "old-goroutines": testOldGoroutines, "old-restart": testOldRestart, "old-skipped": testOldSkippedRounds,
 }
 
 const retried, final = `{"retried":true}`, `{"retried":false}`
@@ -343,6 +343,14 @@ func testOldCheckpoints(r *rig) {
 	r.wake(1, time.Hour)
 	r.expectIncident(key, "Remove the call of Progress")
 	r.equal(r.count("<page 3>"), 1)
+	r.expectSteps()
+}
+
+// The stored checkpoint says that the loop is over, so the handler asks for none of its rounds.
+func testOldSkippedRounds(r *rig) {
+	r.expectHandBack(r.resume(entries{done("page[a]", 1)}, func(ctx context.Context, _ *worker.Job) (any, error) {
+		return nil, r.steps(ctx, "ship")
+	}), "begins at a checkpoint")
 	r.expectSteps()
 }
 

@@ -394,6 +394,8 @@ func (r *execution) unaccounted(keys []entryKey, thrown error) error {
 		missing, cure = fmt.Sprintf("the patch %q", strings.TrimPrefix(key.name, patchPrefix)), "keep the call as worker.DeprecatePatch"
 	} else if r.journal.held.codec == nil && strings.HasPrefix(key.name, "<sealed>") {
 		cure = "give the client the option Codec"
+	} else if r.old != nil {
+		cure += ". A loop that begins at a checkpoint must begin at its first item instead"
 	}
 	text := fmt.Sprintf("the journal has %s, which the handler does not ask for. Run a worker with the code that wrote it, or %s", missing, cure)
 	if thrown != nil {
