@@ -2,7 +2,7 @@
 // Compiling the broker takes long on a busy machine, and must not count as the test's time.
 import '@millrace/broker/in-process';
 import { defineProcess } from '@millrace/bpmn';
-import { BpmnError, type Completion, deadLetter, idempotency, type Job, retry, validation } from '@millrace/worker';
+import { BpmnError, type Completion, deadLetter, idempotency, type Job, retry, silentLogger, validation } from '@millrace/worker';
 import { createTestBroker, runHandler } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
@@ -31,8 +31,9 @@ test('a worker without a codec fails when it reads an envelope, and can pass on 
     body: (variables) => JSON.stringify(variables['payees']),
   };
   const letters: string[] = [];
+  const problems: unknown[] = [];
   const plain = broker
-    .worker({ codec: undefined })
+    .worker({ codec: undefined, log: { ...silentLogger, warn: (_message, fields) => void problems.push(fields?.['problem']) } })
     .task<{ use: string }>('read', { use: [deadLetter({ sink: ({ job }) => void letters.push(textOf(job)) })] }, ({ variables }) => ({
       result: uses[variables.use]?.(variables),
     }))
@@ -49,7 +50,9 @@ test('a worker without a codec fails when it reads an envelope, and can pass on 
       await expect(run('read', { ...secret, payees, use, padding })).rejects.toThrow(/iban' is sealed.*Give the worker the option 'codec'/);
   expect(letters).toEqual(Array(6).fill(expect.stringContaining('millrace:codec')));
   await client.publishMessage({ name: 'told', correlationKey: 'a', timeToLive: '1h', variables: secret });
-  await expect(run('wait', {})).rejects.toThrow("'told.iban' is sealed");
+  await client.enqueue('wait', {});
+  await broker.untilIdle();
+  expect(problems).toContainEqual(expect.stringContaining("'told.iban' is sealed"));
   expect(await run('pass', { ...secret, payees, scan: SCAN })).toEqual({ payees });
 });
 
@@ -152,7 +155,7 @@ test('a binary or stored value can be the whole result, and passes through schem
   const objects: unknown[] = [];
   for await (const object of store.list()) objects.push(object);
   expect(objects).toHaveLength(1);
-  expect([await run('bytes', {}), await run('same', { scan: SCAN })]).toEqual([{ value: SCAN }, { value: SCAN }]);
+  expect([await run('bytes', {}), await run('same', { scan: SCAN })]).toEqual([SCAN, SCAN]);
   expect(await run('input', { scan: SCAN })).toEqual({ size: SCAN.length });
 });
 

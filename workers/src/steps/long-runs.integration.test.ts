@@ -94,7 +94,10 @@ test('checkReplay names the run that a deployment stops, and that run goes on wi
   for (const fee of ['none', 'patched'])
     expect(await checkReplay(broker.client, job, version(fee))).toEqual({ checked: 2, departures: [] });
   const { departures: removals } = await checkReplay(broker.client, job, () => {});
-  expect(removals.map(({ problem }) => /the (step|wait) '[^']*'/.exec(problem)?.[0]).sort()).toEqual(["the step 'charge[late]'", "the wait 'receive:begin'"]);
+  expect(removals.map(({ problem }) => /the (step|wait) '[^']*'/.exec(problem)?.[0]).sort()).toEqual([
+    "the step 'charge[late]'",
+    "the wait 'receive:begin'",
+  ]);
   deployed = 'added';
   await broker.advance('30d');
   expect(await broker.client.runs.get(key)).toMatchObject({ waitingFor: 'no fitting worker', hasIncident: false });

@@ -107,7 +107,7 @@ describe('a failure that does not say whether it was retried', () => {
 });
 
 test('a patch that is added to a running loop applies from the next round on', async () => {
-  const run = await oldRun([step('pay'), sleep('rest'), step('pay', 2), asleep('rest', 2)]);
+  const run = await oldRun([step('pay'), sleep('rest'), step('pay', 2), sleep('rest', 2)]);
   const end = await run.serve(async (ctx, { effect }) => {
     const answers = [];
     for (let round = 0; round < 4; round++) {
@@ -232,6 +232,14 @@ describe('a checkpoint', () => {
       };
     expect([await run.serve(pages(true)), run.effects]).toMatchObject([handedBack(/checkpoint between steps.*Remove the call/), []]);
     expect([await run.serve(pages(false)), run.effects]).toMatchObject([{ state: 'completed' }, ['page:2', 'page:3']]);
+  });
+
+  test('at which a loop begins is named even if the handler does not get as far as saving it', async () => {
+    const run = await oldRun([step('page[0]')], { next: 1 });
+    const end = await run.serve(
+      async (ctx, { variables, effect }) => void (await ctx.step('page', effect, { key: Number(variables['next']) })),
+    );
+    expect([end, run.effects]).toMatchObject([handedBack(/first item, never at a checkpoint/), []]);
   });
 
   test('in a step outlasts it', async () => {

@@ -45,7 +45,8 @@ export class UnreadEntries {
     const [missing, cure] = name.startsWith(PATCH_PREFIX)
       ? [`the patch '${name.slice(PATCH_PREFIX.length)}'`, 'keep the call with { deprecated: true }']
       : [`the ${kind} '${name}'`, 'guard the change with ctx.patched'];
-    const order = name.endsWith(']') ? '. A loop must visit its items in a fixed order' : '';
+    const isOfLoop = entries.some((entry) => entry.name.endsWith(']'));
+    const order = isOfLoop ? '. A loop must begin at its first item, never at a checkpoint, and go on in a fixed order' : '';
     return `Its journal has ${missing}, which the handler does not ask for. Run a worker with the code that wrote it, or ${cure}${order}`;
   }
 }
