@@ -56,9 +56,8 @@ test('a run that restarts keeps its mailbox, and the history keeps only some of 
   await millrace('send', 'end', '--job', 'sum', '--id', 'ada');
   expect(await client.result(key)).toEqual({ sum: 105 });
   const filter = { processInstanceKey: key };
-  expect([(await all(client.jobs.search({ filter }))).length, (await all(client.journalEntries.search({ filter }))).length]).toEqual([
-    11, 12,
-  ]);
+  const entries = (await all(client.journalEntries.search({ filter }))).filter(({ name }) => name !== 'millrace:edition');
+  expect([(await all(client.jobs.search({ filter }))).length, entries.length]).toEqual([11, 12]);
   expect([await codeOf(client.runs.send(ref, 'add')), await codeOf(client.runs.journal(key))]).toEqual(['NOT_FOUND', 'NOT_FOUND']);
 });
 

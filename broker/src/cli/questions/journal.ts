@@ -53,7 +53,9 @@ function awaitedText(entry: JournalEntryState): string {
 }
 
 /** Prints a table for each job that has a journal. */
-export function printJournals(jobs: readonly JobState[], entries: readonly JournalEntryState[], isAll: boolean): void {
+export function printJournals(jobs: readonly JobState[], all: readonly JournalEntryState[], isAll: boolean): void {
+  // The mark of a journal's format is no step.
+  const entries = all.filter((entry) => !hasForm(entry, 'EDITION'));
   const shown = isAll ? entries : entries.slice(-ENTRIES_SHOWN);
   const rows = new Map(shown.map(({ jobKey }) => [jobKey, [] as string[][]]));
   for (const entry of shown) rows.get(entry.jobKey)?.push(rowOf(entry));
