@@ -84,7 +84,7 @@ final class Conclusion {
     if (isFinal || execution.unread.hasPatch() || journal.session.options.isDry) {
       var more = thrown == null ? "" : ". The handler has failed: " + JobFailure.textOf(thrown);
       execution.endWith(
-          End.UNFIT, JobFailure.refused("the run", execution.unread.describe() + more));
+          End.UNFIT, JobFailure.refused("the run", execution.describeUnread() + more));
     } else {
       // The error may pass, so it uses an attempt.
       execution.endWith(End.HANDLER, null);

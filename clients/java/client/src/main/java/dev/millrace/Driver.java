@@ -69,7 +69,7 @@ final class Driver {
     } else if (execution.undoing != null) {
       execution.endWith(End.UNFIT, execution.undoing.refusal());
     } else if (!execution.unread.isEmpty()) {
-      execution.endWith(End.UNFIT, JobFailure.refused("the run", execution.unread.describe()));
+      execution.endWith(End.UNFIT, JobFailure.refused("the run", execution.describeUnread()));
     } else if (session.options.isDry) {
       execution.endWith(End.GIVEN_BACK, null);
     } else {

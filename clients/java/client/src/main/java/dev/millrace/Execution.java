@@ -123,6 +123,10 @@ final class Execution {
     }
   }
 
+  String describeUnread() {
+    return old == null ? unread.describe() : unread.describe() + OldJournal.SKIPPED_ITEMS;
+  }
+
   /** How many settled entries lie behind the handler. */
   int given() {
     return given;
@@ -145,7 +149,7 @@ final class Execution {
   JournalEntry await(Request request) throws InterruptedException {
     check(request.strand);
     if (old != null) {
-      old.noteOperation();
+      old.noteOperation(request.id);
     }
     var isOpen = unread.take(request.id);
     var settled = journal.get(request.id);

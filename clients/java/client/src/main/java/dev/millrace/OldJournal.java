@@ -18,16 +18,18 @@ final class OldJournal {
   static final String CHECKPOINT =
       "It is outside of a step, and the run may depend on it. Remove this job.progress, and let its loop "
           + "begin at the first item: finished steps return at once";
+  static final String SKIPPED_ITEMS =
+      ". If a loop begins at a checkpoint, let it begin at its first item";
   static final String FEWER_ATTEMPTS =
       "Its last round had more tries than its attempts allow. Restore them until this run has ended";
 
   /** The last try of a step. {@code original} is what its code threw, or null in a replay. */
-  private record Failure(String name, int position, Throwable original) {}
+  private record Failure(String name, int position, Throwable original, boolean isOnlyTry) {}
 
   private final Journal journal;
   private final UnreadEntries unread;
 
-  /** The failures of steps by the error that the handler got. */
+  /** The failures of steps, by the error that the handler got. */
   private final Map<Throwable, Failure> failures = new IdentityHashMap<>();
 
   /** Those after which the handler has made no operation. */
@@ -65,7 +67,11 @@ final class OldJournal {
   void pass(int position) {
     var entries = journal.entries();
     for (; passed < entries.size() && entries.get(passed).position() <= position; passed++) {
-      unread.take(Entries.Id.of(entries.get(passed).entry()));
+      var entry = entries.get(passed).entry();
+      // A check reports a removed step whose undo a cancellation would need.
+      if (!entry.getHasUndo() || !journal.session.options.isDry) {
+        unread.take(Entries.Id.of(entry));
+      }
     }
   }
 
@@ -104,29 +110,29 @@ final class OldJournal {
     return latest;
   }
 
-  void noteFailure(Throwable error, String name, JournalEntry entry, Throwable original) {
+  void noteFailure(Throwable error, String name, JournalEntry entry, Tries<?> tries) {
     if (!Entries.endsTries(entry.getFailure())) {
-      var failure = new Failure(name, positionOf(Entries.Id.of(entry)), original);
+      var position = positionOf(Entries.Id.of(entry));
+      var failure = new Failure(name, position, tries.thrown, tries.call.options().tries == 1);
       failures.put(error, failure);
       latestFailures.add(failure);
     }
   }
 
-  void noteOperation() {
-    latestFailures.clear();
+  /** An operation that had ended before a failure is no reaction to it. */
+  void noteOperation(Entries.Id id) {
+    var position = positionOf(id);
+    latestFailures.removeIf(failure -> position < 0 || position > failure.position());
   }
 
-  /**
-   * The handler has thrown this: marks the steps that run again. If it has gone on after a failure,
-   * it may have compensated for that, so the job fails for good and only a manual retry follows.
-   */
+  /** The handler has thrown this. Marks the steps that the next attempt runs again. */
   void markReruns(Throwable thrown, Outgoing outgoing) {
     if (thrown instanceof BpmnError || JobFailure.isPermanent(thrown)) {
       return;
     }
     var own = failures.get(thrown);
-    for (var failure :
-        own == null || latestFailures.contains(own) ? latestFailures : List.of(own)) {
+    var isAfterCleanup = own != null && own.isOnlyTry() && !latestFailures.contains(own);
+    for (var failure : isAfterCleanup ? List.of(own) : latestFailures) {
       var position = failure.position();
       outgoing.entries.add(EntryNames.rerunMark(position).named(Entries.sleep(Duration.ZERO)));
       outgoing.marks.addFailed(EntryNames.rerun(failure.name(), position).mark());
@@ -136,10 +142,16 @@ final class OldJournal {
   /** What this failure ends the attempt with. Null if it makes the job fail for good. */
   Exception attemptFailure(StepFailed thrown) {
     var failure = failures.get(thrown);
-    if (!latestFailures.contains(failure)) {
+    if (latestFailures.contains(failure)) {
+      return failure.original() instanceof Exception original ? original : thrown;
+    }
+    if (failure == null || !failure.isOnlyTry()) {
       return null;
     }
-    return failure.original() instanceof Exception original ? original : thrown;
+    // The cleanup may have taken earlier steps back, so a person decides, and nothing is undone.
+    return JobFailure.stopped(
+        "the step '%s' failed: %s. Another step has followed the failure, so only a manual retry runs it again"
+            .formatted(thrown.getStep(), thrown.getMessage()));
   }
 
   /**

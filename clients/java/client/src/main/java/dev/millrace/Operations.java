@@ -92,7 +92,7 @@ final class Operations {
         error.setStackTrace(tries.thrown.getStackTrace());
       }
       if (old != null) {
-        journal.locked(() -> old.noteFailure(error, name, last, tries.thrown));
+        journal.locked(() -> old.noteFailure(error, name, last, tries));
       }
       throw error;
     }

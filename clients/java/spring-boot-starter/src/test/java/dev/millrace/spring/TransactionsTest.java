@@ -62,7 +62,6 @@ class TransactionsTest {
 
   @Test
   void aRunStopsBeforeTheEffect() {
-    var client = BROKER.client();
     new ApplicationContextRunner()
         .withConfiguration(AutoConfigurations.of(MillraceAutoConfiguration.class))
         .withUserConfiguration(Manager.class, Ledger.class)
@@ -73,9 +72,10 @@ class TransactionsTest {
             "millrace.worker.strict-steps=true")
         .run(
             context -> {
-              var run = client.enqueue(NewJob.of("book", null));
+              var run = BROKER.client().enqueue(NewJob.of("book", null));
               var message =
-                  assertThrows(NoResult.class, () -> client.result(run, Duration.ofSeconds(50)))
+                  assertThrows(
+                          NoResult.class, () -> BROKER.client().result(run, Duration.ofSeconds(50)))
                       .getMessage();
               assertTrue(
                   message.contains("'debit'") && message.contains("@Transactional"), message);

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.millrace.Job;
 import dev.millrace.JobFailure;
 import dev.millrace.JobHandler;
-import dev.millrace.JobRun;
 import dev.millrace.MillraceClient;
 import dev.millrace.NewJob;
 import dev.millrace.Operand;
@@ -17,6 +16,7 @@ import dev.millrace.StepOptions;
 import dev.millrace.SubjectKeyStore;
 import dev.millrace.VariableCodec;
 import dev.millrace.Worker;
+import dev.millrace.api.Run;
 import dev.millrace.contract.gateway.ActivateJobsRequest;
 import dev.millrace.contract.gateway.FailJobRequest;
 import dev.millrace.contract.gateway.GatewayGrpc;
@@ -256,9 +256,9 @@ class OldJournalTest {
             throw e;
           }
         });
-    one.assertNoResult("it is down");
+    one.assertNoResult("incident");
     assertEquals(List.of("pay:1", "clean up"), seen);
-    one.run = new JobRun<>(BROKER.client().runs().retry(one.address()), false, Object.class);
+    BROKER.client().runs().retry(one.address());
     one.assertEffects("pay:1", "clean up", "pay:1");
   }
 
@@ -268,6 +268,15 @@ class OldJournalTest {
     var problem = problemOf(job -> keyOf(job, "new"));
     assertTrue(problem.contains("job.patched"), problem);
     assertResult(List.of("kept", "new:1"), job -> List.of(keyOf(job, "kept"), keyOf(job, "new")));
+  }
+
+  @Test
+  void checkReplayReportsARemovedStepWithAnUndo() throws InterruptedException {
+    var held = done("hold", 1, "held");
+    held.getStepBuilder().setHasUndo(true);
+    store(entry("millrace:undo", 1).setUndo(UndoEntry.getDefaultInstance()), held, slept("a", 1));
+    var problem = problemOf(job -> rest(job, "a"));
+    assertTrue(problem.contains("the step 'hold'"), problem);
   }
 
   @Test
@@ -368,7 +377,7 @@ class OldJournalTest {
                 .client()
                 .api()
                 .listRunsAll(list -> list.filter(runs -> runs.types(child)))
-                .anyMatch(run -> run.hasIncident()));
+                .anyMatch(Run::hasIncident));
     assertEquals(List.of(Map.of("value", 5)), seen);
   }
 

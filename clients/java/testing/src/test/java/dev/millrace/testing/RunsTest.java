@@ -250,8 +250,7 @@ class RunsTest {
                   throw JobFailure.permanent("declined");
                 }),
         job -> null);
-    var client = BROKER.client();
-    var api = client.api();
+    var api = BROKER.client().api();
     var incidents =
         Stream.of(
                 api.enqueueJob(it -> it.type("bad-" + one.type)),
@@ -261,7 +260,10 @@ class RunsTest {
                 run ->
                     assertThrows(
                         NoResult.class,
-                        () -> client.result(run.processInstanceKey(), Map.class, OneRun.DAY)))
+                        () ->
+                            BROKER
+                                .client()
+                                .result(run.processInstanceKey(), Map.class, OneRun.DAY)))
             .map(end -> end.getIncidentKey() != 0);
     assertEquals(List.of(false, true), incidents.toList());
     var daily = new ScheduleSettings().jobType(one.type).cron("0 0 * * *");
@@ -273,7 +275,7 @@ class RunsTest {
         it -> it.id(one.type).settings(daily.jobOptions(own -> own.failWhenExhausted(false))));
     var stored = api.getSchedule(it -> it.id(one.type)).schedule().settings();
     assertFalse(api.setSchedule(it -> it.id(one.type).settings(stored)).changed());
-    client.schedules().remove(one.type);
+    BROKER.client().schedules().remove(one.type);
   }
 
   @Test
