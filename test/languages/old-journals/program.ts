@@ -66,18 +66,20 @@ class Drawing {
     plan.push([]);
     // A step can be removed only once the run has passed the next one.
     this.#sequences.push(...plan.filter(([first]) => first?.only !== 'before'));
-    const pause = this.#pause();
+    const pause = this.#pause(plan);
     // Without the strict checks, a failure that a clean-up follows would end such a run early.
     const mayFail = this.#mode === 'strict' || !plan.flat().some(({ op }) => op === 'finally');
     const end = mayFail && this.#random.integer(3) === 0 ? [this.#step({ isFatal: true })] : [];
     return { mode: this.#mode, plan: [...plan.flat().flatMap(unroll), ...end], pause, hasCheckpoints: this.#hasCheckpoints };
   }
 
-  #pause(): Program['pause'] {
+  #pause(plan: Action[][]): Program['pause'] {
     const steps = this.#sequences.flat().filter(({ op, only }) => op === 'step' && only === undefined);
     if (steps.length > 0 && this.#random.integer(4) === 0) {
       const step = this.#pick(steps);
       step.hangsAt = this.#random.integer((step.failures ?? 0) + 1);
+      // A run that is killed before its first entry has no journal, and follows the rules of new runs.
+      plan.unshift([this.#step()]);
       return 'kill';
     }
     const sequence = this.#pick(this.#sequences);
