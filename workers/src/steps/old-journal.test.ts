@@ -37,6 +37,8 @@ afterAll(() => broker.close());
 async function oldRun(entries: readonly NewJournalEntry[], input: object = {}) {
   const [{ client }, type] = [broker, `order-${++runs}`];
   const key = await beginOldJournal(client, type, input, entries);
+  // Lets the sleeps without a duration end before a worker gets the journal.
+  await broker.advance('1s');
   const effects: string[] = [];
   const effect: Story['effect'] = ({ id }) => effects[effects.push(id.slice(id.indexOf(':') + 1)) - 1] as string;
   let failures = 0;
