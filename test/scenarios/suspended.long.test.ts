@@ -30,7 +30,7 @@ let heldCount = 0;
 function processSuspended(this: Engine, record: AnyRecord): Step {
   const steps: Step[] = [];
   const run = (command: AnyCommand): void => void steps.push(processCommand.call(this, { ...record, requestId: 0, ...command }));
-  const { partition, definitions, suspensions } = this.state;
+  const { definitions, suspensions } = this.state;
   const processes = NOT_SUSPENDED.test(record.valueType) ? [] : [...definitions.table.entries()].sort(([a], [b]) => a - b);
   const change = (intent: 'SUSPEND' | 'RESUME'): void => {
     for (const name of new Set(processes.map(([, { value }]) => value.bpmnProcessId)))

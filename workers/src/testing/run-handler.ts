@@ -120,6 +120,8 @@ async function restarted(run: Run, first: Job, options: RunHandlerOptions): Prom
   });
 }
 
+const callsForUndo = (end: Outcome): boolean => end.kind === 'fail' && !isDeparture(end);
+
 /** Runs the handler again after each sleep, wait and call. Resolves with its outcome, or with the input of its restart. */
 async function replayed(run: Run, first: Job, journals: HandlerJournal, options: RunHandlerOptions): Promise<Outcome | string> {
   const timing = options.timing ?? realTiming;
@@ -178,7 +180,7 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
     const problem = goesOn ? await journals.wake() : undefined;
     if (goesOn && problem === undefined) continue;
     failure = problem === undefined ? end : outcome.fail(problem, { retries: 0 });
-    if (failure.kind !== 'fail' || isDeparture(failure) || !options.undo || !journals.beginUndoing()) return failure;
+    if (!callsForUndo(failure) || !options.undo || !journals.beginUndoing()) return failure;
   }
 }
 

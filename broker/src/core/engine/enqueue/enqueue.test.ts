@@ -5,7 +5,6 @@ import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type JobOptions, jobOptions } from '../../protocol/values/job-options.ts';
-import { run } from '../../protocol/values/run.ts';
 import { Watches } from '../step.ts';
 import { MovingFleet } from '../testing/moving-fleet.suite.ts';
 import { ControlledCluster } from '../testing/suspension.suite.ts';

@@ -6,7 +6,6 @@ import { groupName } from './group-index.ts';
 import { DueIndex } from './heap.ts';
 import type { Messages } from './messages.ts';
 import { PagedIndex, PagedRows } from './paged-rows.ts';
-import type { PartitionState } from './partition-state.ts';
 import { RankedKeys } from './ranked-keys.ts';
 import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
@@ -29,7 +28,7 @@ export class RunIds {
   /** Of the messages that are holds, in memory or not. */
   readonly #legacyKeys = new RankedKeys<number>(Uint8Array);
 
-  constructor(undoLog: UndoLog, residency: Residency, messages: Messages, partition: PartitionState) {
+  constructor(undoLog: UndoLog, residency: Residency, messages: Messages) {
     const deadlineOf = ({ value }: HoldRow): number => value.deadline;
     this.table = new Table('run-ids', undoLog);
     this.use = messages.heldIds;

@@ -18,7 +18,7 @@ const create = (bpmnProcessId = 'service-task'): AnyRecord => commandOf('PROCESS
 
 /** An engine of this build that has replayed the log of a partition. */
 function reopened({ engines, records }: EngineCluster, id = 1): Engine {
-  const engine = new Engine({ ...(engines[id - 1] as Engine).config, levels: LEVELS });
+  const engine = new Engine({ ...engines[id - 1].config, levels: LEVELS });
   for (const { partitionId, record } of records) if (partitionId === id) engine.replay(record);
   return engine;
 }
@@ -72,10 +72,10 @@ test('a deployment that has reached another partition under its former keys work
   const deployed = cluster.records.find(({ record }) => record.valueType === 'PROCESS')?.record;
   if (deployed?.valueType !== 'PROCESS') throw new Error('Expected a deployed process');
   // Partition 1 has lost the events.
-  const [first, second] = [new Engine({ ...(cluster.engines[0] as Engine).config, levels: LEVELS }), reopened(cluster, 2)];
+  const [first, second] = [new Engine({ ...cluster.engines[0].config, levels: LEVELS }), reopened(cluster, 2)];
   const { effects } = first.process(commandOf('DEPLOYMENT', 'CREATE', { resources: [deployed.value] }), true);
   const sent = effects.flatMap((effect): AnyCommand[] => (effect.kind === 'send' ? [effect.command] : []));
-  for (const command of sent) second.process({ ...create(), ...command } as AnyRecord);
+  for (const command of sent) second.process({ ...create(), ...command });
   const definitions = [first, second].map((engine) => engine.process(create()).records.find(({ valueType }) => valueType === 'JOB')?.value);
   const processDefinitionKey = first.state.definitions.latest('<default>', 'service-task')?.value.processDefinitionKey;
   expect(processDefinitionKey).toBeGreaterThan(SKIPPED_KEYS);

@@ -1,7 +1,6 @@
 /** Estimates how much of the history belongs to instances that have not ended. Retention cannot delete that, so it does not count. */
 import { type Dialect, isAmong } from './dialect.ts';
 import { wholeValueSql } from './long-values.ts';
-import { remembered } from './meta.ts';
 import { TABLES_OF_INSTANCE } from './schema.ts';
 import { query, type Statements } from './statements.ts';
 
@@ -54,7 +53,6 @@ export class OpenSize {
 
 /** `keys`: a JSON list of instances. */
 function* bytesOf(dialect: Dialect, keys: string): Statements<number> {
-  const marks = yield* remembered();
   const length = (column: string): string => `coalesce(octet_length(${column}), 0)`;
   let bytes = 0;
   for (const table of ['instance', ...TABLES_OF_INSTANCE]) {

@@ -55,9 +55,7 @@ interface Candidates {
  */
 export function* withRunCandidates(dialect: Dialect, own: Sql, filter: LooseFilter = {}, isLaterPage = false): Statements<Sql> {
   const isOne = filter['processInstanceKey'] !== undefined;
-  const parts = isOne
-    ? []
-    : [yield* ofChanges(filter), ofQueue(filter), yield* ofTags(dialect, filter), ofStates(filter), yield* ofStart(filter)];
+  const parts = isOne ? [] : [ofChanges(filter), ofQueue(filter), yield* ofTags(dialect, filter), ofStates(filter), yield* ofStart(filter)];
   const { text, parameters } = joined('AND', [...parts.flatMap(({ row }) => row ?? []), own]);
   const selects = parts.flatMap(({ keys }) => keys ?? []);
   for (const select of selects) {
@@ -94,7 +92,7 @@ function ofStates(filter: LooseFilter): Candidates {
   };
 }
 
-function* ofChanges({ changeDate }: LooseFilter): Statements<Candidates> {
+function ofChanges({ changeDate }: LooseFilter): Candidates {
   const [fromMs, untilMs] = ['$gte', '$lte'].map((name) => (isObject(changeDate) ? Date.parse(String(changeDate[name])) : Number.NaN));
   if (fromMs === undefined || Number.isNaN(fromMs)) return {};
   return { keys: changedBetween(fromMs, untilMs || Number.MAX_SAFE_INTEGER) };

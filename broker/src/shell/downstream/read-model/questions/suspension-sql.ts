@@ -14,9 +14,6 @@ const SUSPENDED = PROCESS_INSTANCE_STATES.indexOf('SUSPENDED');
 const PROCESS = SUSPENSION_KINDS.indexOf('PROCESS');
 const JOB_TYPE = SUSPENSION_KINDS.indexOf('JOB_TYPE');
 
-/** PostgreSQL gives a plain 0 only 32 bits, and refuses to compare a date with it. */
-const ZERO = 'CAST(0 AS BIGINT)';
-
 const COVERS_ANY = `SELECT 1 AS found FROM suspension s LEFT JOIN instance i ON i.key = s.instance
   WHERE s.ended IS NULL AND (s.kind = ${PROCESS} OR i.state = 0) LIMIT 1`;
 

@@ -26,7 +26,7 @@ type Instance = Item<'processInstances'>;
 export async function outcomeInHistory(
   key: bigint,
   readModel: ReadModel,
-  { repairs, cluster }: ServiceContext,
+  { repairs }: ServiceContext,
   caller: Caller | undefined,
 ): Promise<Outcome> {
   const position = await repairs.processedPosition(key).catch((error: unknown) => {
@@ -34,17 +34,15 @@ export async function outcomeInHistory(
     throw error;
   });
   if (isProblem<Refusal>(position)) return position.code === status.NOT_FOUND ? undefined : position;
-  return await new OutcomeQueries(readModel, position, caller, cluster).outcomeOf(key);
+  return await new OutcomeQueries(readModel, position, caller).outcomeOf(key);
 }
 
 class OutcomeQueries {
   readonly #readModel: ReadModel;
   readonly #position: PositionToken;
   readonly #caller: Caller | undefined;
-  readonly #cluster: ServiceContext['cluster'];
 
-  constructor(readModel: ReadModel, position: PositionToken, caller: Caller | undefined, cluster: ServiceContext['cluster']) {
-    this.#cluster = cluster;
+  constructor(readModel: ReadModel, position: PositionToken, caller: Caller | undefined) {
     this.#readModel = readModel;
     this.#position = position;
     this.#caller = caller;

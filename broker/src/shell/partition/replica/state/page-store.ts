@@ -335,7 +335,6 @@ export class PageStore {
   }
 
   #pageOut(page: InstancePage): void {
-    const { instance } = page.index;
     if (!this.#state.pages.pageOut(page)) return;
     this.#pagedOut++;
     const sum = this.#pagedOutSum;
