@@ -90,12 +90,13 @@ test('a nearly full disk makes a broker unready, unless the probe allows it', as
   expect(await Promise.all(statuses)).toEqual([503, 200, 400]);
 });
 
-test('numbers of a partition that only grow are counters, and keep their old names as gauges', async () => {
+test('numbers of a partition that only grow are counters, and have no gauges', async () => {
   const { url } = await start({ partitionMetrics: () => ({ commands: 7, syncMilliseconds: 1500, diskFull: 1 }) });
   const text = await (await fetch(`${url}/metrics`)).text();
   expect(text).toContain('# TYPE millrace_partition_commands_total counter');
-  for (const line of ['commands_total{partition="1"} 7', 'commands{partition="1"} 7', 'sync_seconds_total{partition="1"} 1.5'])
+  for (const line of ['commands_total{partition="1"} 7', 'sync_seconds_total{partition="1"} 1.5'])
     expect(text).toContain(`millrace_partition_${line}\n`);
+  expect(text).not.toContain('millrace_partition_commands{');
   expect(text).not.toContain('disk_full_total');
 });
 
