@@ -1,5 +1,6 @@
 /** Runs before each test file that shares its process, and undoes what that file leaves behind. */
 import { afterAll, vi } from 'vitest';
+import './foreign-sources.ts';
 
 const environment = { ...process.env };
 
