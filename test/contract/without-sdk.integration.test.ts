@@ -197,7 +197,7 @@ test('a batch operation is paused, resumed and canceled', async () => {
 });
 
 test('REST writes steps, a checkpoint and progress, and a lease token comes with the journal', async () => {
-  const processInstanceKey = BigInt((await client.enqueue('order', {}, { id: 'o1' })).key);
+  const processInstanceKey = BigInt((await client.enqueue('order', {}, { id: 'o1', onExhausted: 'incident' })).key);
   const first = await take('order');
   expect(first.customHeaders).toEqual({});
   const path = `/millrace/v1/jobs/${first.jobKey}/journal`;
@@ -305,7 +305,7 @@ test('decisions, forms and files are found with their content', async () => {
 test('statistics count what the caller may see, page by page', async () => {
   const { api } = client;
   const type = 'counted';
-  await api.enqueueJobs({ items: [{ type }, { type }, { type }, { type: 'uncounted' }] });
+  await api.enqueueJobs({ items: [type, type, type, 'uncounted'].map((type) => ({ type, options: { failWhenExhausted: false } })) });
   const { jobKey, jobLeaseToken } = await take(type);
   await post(`/v2/jobs/${jobKey}/failure`, { jobLeaseToken, errorMessage: 'no ink' });
   const filter = { processDefinitionId: `job.${type}` };
