@@ -87,7 +87,12 @@ test('a worker serves the tenant of a definition, unless it names its own', asyn
 });
 
 test('the clock of the kit drives delay, debounce and backoff up to the incident', async () => {
-  const flaky = defineJob<{ n: number; first?: true }>('flaky', { attempts: 2, backoff: { from: '1h', to: '1h' }, debounce: '10m' });
+  const flaky = defineJob<{ n: number; first?: true }>('flaky', {
+    attempts: 2,
+    backoff: { from: '1h', to: '1h' },
+    debounce: '10m',
+    onExhausted: 'incident',
+  });
   const seen: unknown[] = [];
   const startMs = testBroker.nowMs();
   serve(
@@ -142,7 +147,7 @@ test('a worker warns once of each option in which a run differs from its definit
     ...silentLogger,
     warn: (_, fields = {}) => void warnings.push([fields['option'], fields['defined'], fields['actual']]),
   };
-  const payOut = defineJob('pay-out', { attempts: 1, backoff: { from: '5s' }, onExhausted: 'fail', queue: 'bank' });
+  const payOut = defineJob('pay-out', { attempts: 1, backoff: { from: '5s' }, onExhausted: 'incident', queue: 'bank' });
   const capped = defineJob('capped', { attempts: 1 });
   serve(
     worker({ log })
@@ -155,7 +160,7 @@ test('a worker warns once of each option in which a run differs from its definit
   expect(warnings).toEqual([
     ['attempts', 1, 20],
     ['backoff.from', 5_000, 1_000],
-    ['onExhausted', 'fail', 'incident'],
+    ['onExhausted', 'incident', 'fail'],
     ['queue', 'bank', null],
   ]);
 });
