@@ -26,7 +26,7 @@ import { State } from './state/state.ts';
 import { Callers, type EngineAnswer, type Step } from './step.ts';
 import { gate } from './suspension/gate.ts';
 import { refuseForeignTenant } from './target-tenant.ts';
-import { raiseOldData } from './upgrade/raise-old-data.ts';
+import { raiseOldPartition } from './upgrade/raise-old-data.ts';
 
 /**
  * The engine of one partition: it turns commands into events and keeps the state that follows from
@@ -222,7 +222,7 @@ export class Engine {
 
   /** Returns the commands that did not fit into the step. */
   #run(p: Processing, isInherited: boolean): readonly AnyCommand[] {
-    raiseOldData(p, isInherited);
+    raiseOldPartition(p, isInherited);
     const refusal = refuseForeignTenant(this.state, p.command) ?? this.#processOne(p, p.command);
     if (refusal !== undefined) {
       // A rejected command changes nothing, so the events before the rejection are undone.
@@ -231,7 +231,7 @@ export class Engine {
       p.answers.length = 0;
       p.effects.length = 0;
       this.state.undoLog.begin();
-      raiseOldData(p, isInherited);
+      raiseOldPartition(p, isInherited);
       p.reject(markedIfMoved(this.state, p.command, refusal));
       return [];
     }
@@ -272,7 +272,7 @@ export class Engine {
     const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
     const message = fault instanceof Error ? fault.message : String(fault);
     const instance = instanceToBan(this.state, command);
-    raiseOldData(p, isInherited);
+    raiseOldPartition(p, isInherited);
     p.emit('ERROR', 'CREATED', p.nextKey(), {
       exceptionMessage: message,
       stacktrace: fault instanceof Error ? (fault.stack ?? '') : '',

@@ -23,7 +23,7 @@ function reopened({ engines, records }: EngineCluster, id = 1): Engine {
   return engine;
 }
 
-function oldData(): EngineCluster {
+function oldCluster(): EngineCluster {
   const cluster = new EngineCluster(1, undefined, OLD);
   cluster.deploy('service-task');
   return cluster;
@@ -33,7 +33,7 @@ test.each([
   ['is accepted', 'service-task', 'EVENT'],
   ['is rejected', 'missing', 'COMMAND_REJECTION'],
 ])('an inherited command that %s raises the level and skips keys, also in a replay', (_outcome, processId, lastType) => {
-  const old = oldData();
+  const old = oldCluster();
   const [leader, follower] = [reopened(old), reopened(old)];
   const { lastKey } = leader.state.partition;
   const { records } = leader.process(create(processId), true);
@@ -47,21 +47,21 @@ test.each([
 });
 
 test('a command that no other leader has seen skips no key', () => {
-  const engine = reopened(oldData());
+  const engine = reopened(oldCluster());
   engine.process(create());
   expect([engine.state.partition.level, engine.state.partition.lastKey < 100]).toEqual([LEVELS.min, true]);
 });
 
 test.each(['CONFIGURE', 'RAISE_LEVEL'])('commands behind an inherited %s keep the keys that they were answered with', (intent) => {
   const [former, next] = [false, true].map((isInherited) => {
-    const engine = reopened(oldData());
+    const engine = reopened(oldCluster());
     return [commandOf('PARTITION', intent, { level: LEVELS.min }), create()].flatMap((one) => engine.process(one, isInherited).records);
   });
   expect(next).toEqual(former);
 });
 
 test('a read leaves the level as it is', () => {
-  const engine = reopened(oldData());
+  const engine = reopened(oldCluster());
   engine.read(commandOf('RUN', 'GET', {}));
   expect(engine.state.partition.level).toBe(2);
 });

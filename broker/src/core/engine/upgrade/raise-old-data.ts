@@ -11,7 +11,7 @@ export const SKIPPED_KEYS = 2 ** 32;
  * `isInherited`: a former leader has left the command without events. That leader may have answered it and the commands behind it,
  * with keys that this level would give to other things. So those keys are never used.
  */
-export function raiseOldData(p: Processing, isInherited: boolean): void {
+export function raiseOldPartition(p: Processing, isInherited: boolean): void {
   const { command, levels, state } = p;
   if (state.partition.level >= levels.min || (command.valueType === 'PARTITION' && command.value.level >= levels.min)) return;
   raiseLevel(p, levels.min);
