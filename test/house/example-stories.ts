@@ -10,7 +10,7 @@ export interface Story {
   /** Job types that some other worker serves. */
   readonly served?: readonly string[];
   /** Enqueued after the example has run: type, input and expected result. */
-  readonly jobs?: readonly (readonly [string, object, object])[];
+  readonly jobs?: readonly (readonly [string, object, object | undefined])[];
   /** Its jobs fail at first, so the clock must pass their backoff. */
   readonly isRetried?: boolean;
   readonly prints?: string;
@@ -36,13 +36,13 @@ const withReminder = defineProcess('order', {}, (flow) =>
 export const stories: Readonly<Record<string, Story>> = {
   "RetiredJobTypes<'fax'>": { jobs: [['fax', {}, { faxed: true }]] },
   'this booking is rolled back': { jobs: [['book', { seat: '7A' }, { bookings: 1 }]], isRetried: true },
-  "'refunding'": { jobs: [['refund', { charged: 12 }, {}]], prints: 'refunding 12' },
-  "'gave up'": { jobs: [['sync', {}, {}]], prints: 'attempt 1 of 20' },
+  "'refunding'": { jobs: [['refund', { charged: 12 }, undefined]], prints: 'refunding 12' },
+  "'gave up'": { jobs: [['sync', {}, undefined]], prints: 'attempt 1 of 20' },
   "'measure'": { diagram: () => claim.toXml(), jobs: [['measure', { scan: 'abc' }, { bytes: 3 }]] },
   'filterJobs((job) => job.variables.total > 0': { jobs: [['charge-card', { account: 'a', total: 1 }, { charged: true }]] },
   "ctx.call('dunning'": { served: ['send-mail'], jobs: [['onboard', { user: 'ada' }, { account: 'A-1' }]] },
-  "ctx.patched('fee'": { jobs: [['subscription', {}, {}]] },
-  'bank.release(hold)': { served: ['ship'], jobs: [['order', {}, {}]] },
+  "ctx.patched('fee'": { jobs: [['subscription', {}, undefined]] },
+  'bank.release(hold)': { served: ['ship'], jobs: [['order', {}, undefined]] },
   'ctx.restart(': { jobs: [['cart', { total: 3 }, { total: 3 }]] },
   "'newsletter'": { served: ['send-mail'], jobs: [['newsletter', { users: ['ada', 'bob'] }, { failed: [] }]] },
   'onWait:': { prints: 'amount: 12' },
@@ -50,8 +50,8 @@ export const stories: Readonly<Record<string, Story>> = {
   toHaveCompletedInOrder: { diagram: () => withReminder.toXml() },
   ".without('ship')": { jobs: [['charge-card', { amount: 12 }, { charged: 12 }]] },
   'carrier.example': { jobs: [['ship', { orderId: '7' }, { shipped: true }]] },
-  'reports.example': { jobs: [['export', { pages: 2 }, {}]] },
-  'files.example': { jobs: [['import', { files: ['a'] }, {}]] },
+  'reports.example': { jobs: [['export', { pages: 2 }, undefined]] },
+  'files.example': { jobs: [['import', { files: ['a'] }, undefined]] },
   'const userOf': { jobs: [['ship', {}, { by: 'nobody' }]] },
   "task('charge-card', { attempts": { jobs: [['charge-card', {}, { charged: true }]] },
   'resultSchema: order': { served: ['charge-card'] },
