@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { callsReference } from '../../tools/reference/calls.ts';
 import { commandsReference } from '../../tools/reference/commands.ts';
+import { version as packageVersion } from '../../tools/scripts/release/version.mjs';
 import { publicPackages } from '../../tools/scripts/shipped-files.mjs';
 import { findDeadAnchors, sidebarOf, withGenerated, withLanguageTabs } from '../../tools/site/pages.ts';
 import typedoc from '../../typedoc.config.mjs';
@@ -84,8 +85,10 @@ test('only the pages on upgrading and the internals name feature levels or old r
   const forUsers = [...pages, ...sdks, 'README.md', 'docs/concepts.md', 'docs/errors.md'].filter(
     (page) => !/upgrad|worker-protocol/.test(page),
   );
-  // The first is the version of the packages, and those that are installed from a clone also have the last.
-  const releases = releaseRows.slice(1, -1).map(({ version }) => `\\b${version.replaceAll('.', '\\.')}\\b`);
+  // The instructions for installing name the version of the packages.
+  const releases = releaseRows
+    .filter(({ version }) => version !== packageVersion)
+    .map(({ version }) => `\\b${version.replaceAll('.', '\\.')}\\b`);
   const history = new RegExp(['\\blevel(\\]\\(\\S+\\))?\\s\\d\\b', '(earlier|older)\\srelease', ...releases].join('|'), 'gi');
   expect(
     forUsers.flatMap(
