@@ -97,7 +97,10 @@ export async function wake(stage: Stage, command: string, begun: readonly Begun[
 /** With a time-out, the old machine keeps no handler in memory, so the load of the computer does not decide which replays there are. */
 function startWorkers(stage: Stage, command: string): WorkerProcess[] {
   return MODES.map((mode) => {
-    const env = { STEPS: mode === 'strict' ? mode : '', KEYS: mode === 'sealed' ? join(stage.folder, KEYS_FOLDER) : '' };
+    const env = {
+      ...(mode === 'strict' && { MILLRACE_CONFORMANCE_STEPS: mode }),
+      ...(mode === 'sealed' && { MILLRACE_CONFORMANCE_KEYS: join(stage.folder, KEYS_FOLDER) }),
+    };
     const worker = stage.workerOf(command, { type: mode, timeoutMs: 3_600_000, env });
     worker.start();
     return worker;

@@ -11,7 +11,7 @@ const OUTPUT_LENGTH_MAX = 2_000;
 export interface WorkerSettings {
   /** Default: one of its own. */
   readonly type?: string;
-  /** Further settings of the conformance worker, without `MILLRACE_CONFORMANCE_`. */
+  /** Further environment variables of the conformance worker. */
   readonly env?: Readonly<Record<string, string>>;
   readonly slots?: number;
   /** The time-out of its task. */
@@ -44,7 +44,7 @@ export class WorkerProcess {
       MILLRACE_CONFORMANCE_LEASE_MS: String(LEASE_MS),
       MILLRACE_CONFORMANCE_POLL_MS: '10000',
       MILLRACE_CONFORMANCE_TIMEOUT_MS: String(timeoutMs ?? ''),
-      ...Object.fromEntries(Object.entries(env).flatMap(([name, value]) => (value ? [[`MILLRACE_CONFORMANCE_${name}`, value]] : []))),
+      ...env,
     };
   }
 
