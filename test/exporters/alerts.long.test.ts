@@ -36,8 +36,9 @@ test('all three alerts arrive, while a dead URL holds no record and is shown now
   await client.deploy({ name: 'pay.bpmn', content: straightProcess('pay', [{ message: 'paid' }]) });
   await client.createInstance({ processId: 'pay' });
   await client.enqueue('mail');
-  await client.suspend({ jobType: 'export' });
-  await client.schedules.set({ id: 'ledger', job: 'export', every: '1s' });
+  await client.deploy({ name: 'export.bpmn', content: straightProcess('export', [{ task: 'export' }]) });
+  await client.suspend({ processId: 'export' });
+  await client.schedules.set({ id: 'ledger', process: 'export', every: '1s' });
   for (const line of ['1 incident in `pay` at `step-0`', 'schedule `ledger` did not start', 'No worker for `mail`: 1 job waiting'])
     await expect.poll(() => posted, WAIT).toContain(line);
   await client.schedules.remove('ledger');

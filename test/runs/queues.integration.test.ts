@@ -75,7 +75,12 @@ test('scheduled and called runs are in the queue of their definition', async () 
   await client.result((await client.schedules.run('family')).key ?? '');
   expect(await client.runs.count({ queue: 'family' })).toMatchObject({ completed: 2 });
   await client.suspend({ queue: 'family' });
-  await expect(client.schedules.run('family')).rejects.toThrow("its queue 'family' is suspended");
+  const { key = '' } = await client.schedules.run('family');
+  await broker.untilIdle();
+  expect(await client.runs.get(key)).toMatchObject({ state: 'waiting', queue: 'family' });
+  await client.resume({ queue: 'family' });
+  await client.result(key);
+  expect(await client.runs.count({ queue: 'family' })).toMatchObject({ completed: 4 });
 });
 
 test('a bad name, and one queue too many for a type, are refused', async () => {
