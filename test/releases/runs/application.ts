@@ -36,7 +36,12 @@ export function timeAfter(rounds: number): Date {
 }
 
 /** Connects the stories of some rounds to a broker, with the codec's folders in `home`. */
-export function connect(build: Pick<Cast, 'by' | 'sdk' | 'notes'>, home: string, address: string, rounds: readonly Round[]): Application {
+export function connect(
+  build: Pick<Cast, 'by' | 'sdk' | 'notes' | 'releaseLevel'>,
+  home: string,
+  address: string,
+  rounds: readonly Round[],
+): Application {
   const { sdk } = build;
   const sealing = openSealing(sdk, home, { texts: true });
   const connection = { address, codec: sealing.codec };

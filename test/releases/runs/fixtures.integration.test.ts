@@ -32,7 +32,7 @@ describe.each(releases.filter(hasRuns))('the runs of release $commit', (release)
     home = mkdtempSync(join(tmpdir(), 'millrace-release-'));
     contents = unpackFixture<RunContents>(runsFixtureFile(release), home);
     broker = await startBrokerProcess(join(home, 'data'), FLAGS);
-    application = connect({ by: 'later', sdk, notes: contents.notes }, home, broker.gateway, ROUNDS);
+    application = connect({ by: 'later', sdk, notes: contents.notes, releaseLevel: release.level }, home, broker.gateway, ROUNDS);
     client = application.client;
     await client.pinClock({ time: timeAfter(ROUNDS.length) });
   });

@@ -12,6 +12,8 @@ export interface Cast extends Sealing {
   readonly client: Client;
   /** Keys and other texts that the release leaves to later builds. */
   readonly notes: Record<string, string>;
+  /** In a later build: the feature level of the release that has begun the stories. */
+  readonly releaseLevel?: number;
 }
 
 export class Stage {

@@ -175,10 +175,12 @@ const sealed: Story = {
     await stage.start('ended', 'failed', ENDS_AT_ONCE, SECRETS);
   },
   async resume(stage) {
-    const { client, codec, store, keyStore } = stage.cast;
+    const { client, codec, store, keyStore, releaseLevel = 0 } = stage.cast;
     const needed = await client.referencedObjects(60 * MINUTE_MS);
     const objects = await itemsOf(store.list());
-    assert.ok(objects.some(({ id }) => !needed.has(id)) && objects.every(({ id }) => needed.has(id) || needed.had(id)));
+    const kinds = new Set(objects.map(({ id }) => `has: ${needed.has(id)}, had: ${needed.had(id)}`));
+    // From level 5, the state keeps the input of a run that has ended as failed.
+    assert.deepEqual(kinds, new Set(['has: true, had: false', `has: ${releaseLevel >= 5}, had: true`]));
     assert.deepEqual(await store.clusterMarks?.list(), needed.clusterIdentities);
     const uses = (await keyStore.keyUses?.(String(SECRETS.customerId))) ?? [];
     assert.ok(uses.some(({ subjectName }) => subjectName === 'customerId'));
