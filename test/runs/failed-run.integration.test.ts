@@ -1,4 +1,4 @@
-/** Tests what REST, Prometheus and an SDK that does not know failed runs are told of one. */
+/** Tests what REST, Prometheus and a caller that does not accept failed runs are told of one. */
 import { credentials } from '@grpc/grpc-js';
 import { startInProcessBroker } from '@millrace/broker/in-process';
 import { createClient } from '@millrace/client';
@@ -16,7 +16,9 @@ test('a run that has ended as failed is counted, and is reported as canceled to 
   await client.runs.cancel(await client.enqueue('sync', {}, { onExhausted: 'fail' }));
   const { key } = await client.enqueue('sync', {}, { onExhausted: 'fail' });
   for (const job of await offered(client, 'sync')) await client.failJob({ jobKey: job.key, retries: 0, message: 'storage is down' });
-  const refusal = await new Promise((resolve) => void older.getResult({ processInstanceKey: BigInt(key), waitMs: 50_000n }, resolve));
+  const refusal = await new Promise(
+    (resolve) => void older.getResult({ processInstanceKey: BigInt(key), waitMs: 50_000n, acceptsFailed: false }, resolve),
+  );
   expect(refusal).toMatchObject({ code: 9, details: expect.stringContaining('it has failed: storage is down') });
   const answer = await fetch(`http://${broker.restAddress}/millrace/v1/process-instances/${key}/result`);
   expect(await answer.json()).toMatchObject({ state: 'FAILED', failure: 'storage is down' });
