@@ -67,7 +67,8 @@ class Fleet {
       for (const jobs of arrivals) {
         const firstOrder = this.ledger.jobs.filter(({ type }) => type === jobs.type).length;
         const items = times(jobs.count, (index) => ({ id: this.ledger.add(jobs).id, orderId: firstOrder + index }));
-        const send = (order: object): void => void client.enqueue(jobs.type, { ...order }, { attempts: this.#plan.attempts });
+        const send = (order: object): void =>
+          void client.enqueue(jobs.type, { ...order }, { attempts: this.#plan.attempts, onExhausted: 'incident' });
         if (jobs.gapMs === 0) producer.after(jobs.fromMs, () => items.forEach(send));
         else for (const [index, order] of items.entries()) producer.after(jobs.fromMs + index * jobs.gapMs, () => send(order));
       }
