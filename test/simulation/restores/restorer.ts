@@ -1,6 +1,7 @@
 /** Does what `millrace restore` does, and checks the result against what the clients were told and the brokers have committed. */
 import { partitionFolder } from '../../../broker/src/app/data-folder.ts';
 import { type RestoredFolder, writeRestoredFolder } from '../../../broker/src/app/restore/restored-folder.ts';
+import { LOSSES_LEVEL } from '../../../broker/src/core/engine/upgrade/applier-levels.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
 import { UNTIL_RESUME } from '../../../broker/src/core/protocol/values/timeline.ts';
@@ -142,7 +143,8 @@ export class Restorer {
       const { store } = orThrow(await stores.open(folderOf(partitionFolder(DATA, id), 'state', 0)));
       const { engine, pages } = orThrow(await StateMachine.load(config, store));
       // A partition that is being added has neither its level nor schedules yet.
-      this.#checkLostUntil(engine.state.timeline.lostUntil, cut.timeMs);
+      // A partition that is restored without a record has no level yet, and no schedule that could have lost a time.
+      if (engine.state.partition.level >= LOSSES_LEVEL) this.#checkLostUntil(engine.state.timeline.lostUntil, cut.timeMs);
       // The end of the lost time and the jump of the keys are the restore's own, and no part of the past.
       const value = valueTypes.TIMELINE.codec.complete({ cutPosition: cut.position, lostUntil: engine.state.timeline.lostUntil });
       const place = { position: origin.index + 1, key: engine.state.partition.lastKey };
