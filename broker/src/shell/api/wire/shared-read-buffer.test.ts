@@ -18,7 +18,7 @@ async function serve(accept: (socket: Socket) => void) {
   const server = createServer((socket) => accept(withSharedReadBuffer(socket)));
   servers.push(server);
   const port = Number((await listen(server, '127.0.0.1', 0)).address.split(':')[1]);
-  const count = promisify(server.getConnections.bind(server));
+  const count = (): Promise<number> => promisify(server.getConnections).call(server);
   return async (...contents: readonly Buffer[]): Promise<void> => {
     const clients = contents.map((bytes) => ({ bytes, socket: connect(port, '127.0.0.1').resume() }));
     await expect.poll(count).toBe(clients.length);
