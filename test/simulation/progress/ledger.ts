@@ -87,7 +87,9 @@ export class Ledger {
     if (job.kind === 'crashing') {
       if (job.runs.length > workerDefaults.maxLostLeases) this.broken('attempts', `${nameOf(job)} has run ${job.runs.length} times`);
     } else if (job.kind === 'bad') {
-      const attempts = [...new Set(runs)].reduce((sum, one) => sum + attemptsIn(one, job), 0);
+      // The attempts of a step do not count against those of its job.
+      const alike = new Set(runs.filter((one) => hasStep(one) === hasStep(worker)));
+      const attempts = [...alike].reduce((sum, one) => sum + attemptsIn(one, job), 0);
       if (attempts > this.#attempts) this.broken('attempts', `${nameOf(job)} has run ${runs.length} times, last in ${worker.name}`);
     } else if (runs.length > 1) this.broken('once', `${nameOf(job)} has run in ${runs.map(({ name }) => name).join(' and ')}`);
   }
@@ -150,4 +152,8 @@ function attemptsIn(worker: SimWorker, { runs }: SimJob): number {
   const attempts = runs.filter((one) => one === worker).length / (worker.plan.interceptors.includes('retry') ? LOCAL_TRIES : 1);
   // A drain may give the job back between the tries of one attempt.
   return worker.state === 'draining' || worker.state === 'exited' ? Math.floor(attempts) : attempts;
+}
+
+function hasStep({ plan }: SimWorker): boolean {
+  return plan.result.endsWith('step');
 }
