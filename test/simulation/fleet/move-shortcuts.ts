@@ -42,9 +42,9 @@ const deleteEarly = around<'PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATE'>(
 
 /** The target takes an offer that the source has taken, and whose answer is late. */
 const noOfferNumber = around<'INSTANCE_MOVE', 'IMPORT'>(instanceMoveCommands, 'IMPORT', (p, command, sound) => {
-  const { rows } = command.value;
+  const { rowsOfLevel5: rows } = command.value;
   const subscriptions = rows.subscriptions.map(({ key, value }) => ({ key, value: { ...value, offer: 0 } }));
-  return sound(p, { ...command, value: { ...command.value, rows: { ...rows, subscriptions } } });
+  return sound(p, { ...command, value: { ...command.value, rowsOfLevel5: { ...rows, subscriptions } } });
 });
 
 /** The rows have been sent, so the job is still open at the target. */
