@@ -100,7 +100,9 @@ test('what is too much is cut and counted, and what is no count is refused', asy
   const { client, attempt, show, filter } = await running();
   const lines = Array.from({ length: 103 }, (_, index) => ({ level: 'INFO', message: `line ${index} `.padEnd(2_000, 'x') }) as const);
   await client.reportProgress({ ...attempt, lines, droppedLines: 4 });
-  await expect.poll(show, WAIT).toMatch(/7 log lines dropped\n.* line 83 [^]* line 102 .*\nThese are the last 20 log lines. More: --logs/);
+  await expect
+    .poll(() => show(), WAIT)
+    .toMatch(/7 log lines dropped\n.* line 83 [^]* line 102 .*\nThese are the last 20 log lines. More: --logs/);
   const kept = await all(client.jobLogs.search({ filter }));
   expect([kept.length, kept[0]?.message]).toEqual([100, `${'line 3 '.padEnd(1_000, 'x')}...`]);
   expect(await show({ logs: true })).toContain(' line 3 ');
