@@ -164,10 +164,12 @@ export class SqlDatabase implements Database {
   #compiled(sql: string): Compiled {
     let compiled = this.#statements.get(sql);
     if (compiled === undefined) {
-      const plain = this.#connection.prepare(sql);
+      // SQLite plans with the value of a bare parameter in LIMIT, and so would compile the statement again at each use.
+      const text = sql.replaceAll('LIMIT ?', 'LIMIT +?');
+      const plain = this.#connection.prepare(text);
       const columns = isSelect(sql) ? plain.columns().map(({ name }) => name) : [];
       const isEncoded = columns.length > 0;
-      compiled = { statement: isEncoded ? this.#connection.prepare(withTextsAsBytes(sql, columns)) : plain, isEncoded };
+      compiled = { statement: isEncoded ? this.#connection.prepare(withTextsAsBytes(text, columns)) : plain, isEncoded };
       if (this.#statements.size >= STATEMENTS_MAX) this.#statements.delete(this.#statements.keys().next().value ?? '');
       this.#statements.set(sql, compiled);
     }
