@@ -34,9 +34,9 @@ function budgetsThatKeepMessages(): ReturnType<typeof newBudgets> {
   return budgets;
 }
 
-async function start(remains = newRemains(), budgets = newBudgets(), firstLevel?: () => number) {
+async function start(remains = newRemains(), budgets = newBudgets()) {
   const metrics: Record<string, number> = {};
-  const settings = { segmentBytes: MIB, waitingInMemoryMax: 10_000, budgets, metrics, firstLevel };
+  const settings = { segmentBytes: MIB, waitingInMemoryMax: 10_000, budgets, metrics };
   const partition = await SimulatedPartition.open(remains, {}, undefined, settings);
   await partition.submit(deployCommand);
   /** Returns how many commands were accepted before the first refusal. */
@@ -191,16 +191,18 @@ test('equal messages count each, although a batch of the log has their text once
   expect(metrics['memoryBytes']).toBeLessThan(0.85 * BUDGET_BYTES);
 });
 
-test('jobs that back off do not bring the whole backlog into memory', async () => {
-  // At this level they cannot be paged out.
-  const { partition, metrics, pile } = await start(newRemains(), newBudgets(), () => 3);
+test('jobs that back off faster than they are paged out do not bring the whole backlog into memory', async () => {
+  const budgets = newBudgets();
+  const { partition, metrics, pile } = await start(newRemains(), budgets);
   await pile(120, create);
+  const pagingStopped = vi.spyOn(budgets.memory, 'mustPage', 'get').mockReturnValue(false);
   for (let round = 0; round < 24; round++)
     for (const { key } of await partition.activate(5, LEASE_MS))
       await partition.submit(commandOf('JOB', 'FAIL', { retries: 2, retryBackoff: 30_000 }, Number(key)), { exempt: true });
   expect(metrics['memoryBytes']).toBeLessThan(1.5 * BUDGET_BYTES);
   expect(await partition.submit(activateCommand(1, LEASE_MS), { exempt: true })).toMatchObject({ kind: 'exhausted' });
   expect(await pile(1, create)).toBe(0);
+  pagingStopped.mockRestore();
   await partition.pass(45_000);
   expect(await partition.activate(5, LEASE_MS)).toHaveLength(5);
 });

@@ -45,8 +45,7 @@ export interface Defects {
   readonly store?: (sound: StateStore) => StateStore;
 }
 
-interface Settings
-  extends Partial<Pick<OpenPartitionOptions, 'segmentBytes' | 'waitingInMemoryMax' | 'budgets' | 'metrics' | 'firstLevel'>> {
+interface Settings extends Partial<Pick<OpenPartitionOptions, 'segmentBytes' | 'waitingInMemoryMax' | 'budgets' | 'metrics'>> {
   readonly isOnlyPartition?: boolean;
 }
 
