@@ -40,7 +40,11 @@ async function oldRun(entries: readonly NewJournalEntry[], input: object = {}) {
   // Lets the sleeps without a duration end before a worker gets the journal.
   await broker.advance('1s');
   const effects: string[] = [];
-  const effect: Story['effect'] = ({ id }) => effects[effects.push(id.slice(id.indexOf(':') + 1)) - 1];
+  const effect: Story['effect'] = ({ id }) => {
+    const key = id.slice(id.indexOf(':') + 1);
+    effects.push(key);
+    return key;
+  };
   let failures = 0;
   const failing: Story['failing'] = (count) => (running) => {
     const id = effect(running);

@@ -14,11 +14,16 @@ function commandOf(valueType: ValueTypeName, intent: string, value: object): Any
   return { ...record, valueType, intent, key: -1, value: valueTypes[valueType].codec.complete(value) } as AnyRecord;
 }
 
+function upgraded(old: Engine | undefined): Engine {
+  if (old === undefined) throw new Error('Expected an engine');
+  return new Engine({ ...old.config, levels: LEVELS });
+}
+
 const create = (bpmnProcessId = 'service-task'): AnyRecord => commandOf('PROCESS_INSTANCE_CREATION', 'CREATE', { bpmnProcessId });
 
 /** An engine of this build that has replayed the log of a partition. */
 function reopened({ engines, records }: EngineCluster, id = 1): Engine {
-  const engine = new Engine({ ...engines[id - 1].config, levels: LEVELS });
+  const engine = upgraded(engines[id - 1]);
   for (const { partitionId, record } of records) if (partitionId === id) engine.replay(record);
   return engine;
 }
@@ -72,7 +77,7 @@ test('a deployment that has reached another partition under its former keys work
   const deployed = cluster.records.find(({ record }) => record.valueType === 'PROCESS')?.record;
   if (deployed?.valueType !== 'PROCESS') throw new Error('Expected a deployed process');
   // Partition 1 has lost the events.
-  const [first, second] = [new Engine({ ...cluster.engines[0].config, levels: LEVELS }), reopened(cluster, 2)];
+  const [first, second] = [upgraded(cluster.engines[0]), reopened(cluster, 2)];
   const { effects } = first.process(commandOf('DEPLOYMENT', 'CREATE', { resources: [deployed.value] }), true);
   const sent = effects.flatMap((effect): AnyCommand[] => (effect.kind === 'send' ? [effect.command] : []));
   for (const command of sent) second.process({ ...create(), ...command });

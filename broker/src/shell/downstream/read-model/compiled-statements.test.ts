@@ -9,7 +9,7 @@ test('a query with a parameter in LIMIT is not compiled again', () => {
   onTestFinished(() => database.close());
   database.exec('CREATE TABLE item (key INTEGER PRIMARY KEY); INSERT INTO item VALUES (1), (2), (3)');
   // SQLite asks the authorizer only while it compiles.
-  const authorizer = vi.fn(() => constants.SQLITE_OK);
+  const authorizer = vi.fn<() => number>(() => constants.SQLITE_OK);
   (prepare.mock.contexts[0] as DatabaseSync).setAuthorizer(authorizer);
   const first = (count: number) => database.all('SELECT key FROM item ORDER BY key LIMIT ?', [count]);
   expect(first(1)).toEqual([{ key: 1 }]);
