@@ -51,7 +51,9 @@ async function checkCommonJs() {
     '@millrace/worker/testing',
     '@millrace/proto/v1/commands',
   ];
-  const program = `for (const name of ${JSON.stringify(entries)}) require(name)`;
+  // The user chooses the version of the peer `ai`: 6 has a CommonJS build, and the installed 7 has none.
+  const peer = `require.cache[require.resolve('ai')] = { loaded: true, exports: {} };`;
+  const program = `${peer} for (const name of ${JSON.stringify(entries)}) require(name)`;
   const { code, output } = await run(['node', '--no-experimental-require-module', '--input-type=commonjs', '--eval', program]);
   if (code !== 0) problems.push(`expected require() to load all packages without ES modules, but it said:\n${output}`);
 }

@@ -102,7 +102,7 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 /** Replicas of a partition by default, if there are so many brokers: one may fail. */
 const REPLICATION_FACTOR_DEFAULT = 3;
 const ENVIRONMENT_PREFIX = 'MILLRACE_';
-/** Environment variables with the same prefix that belong to clients and tools. */
+/** Environment variables with the same prefix that belong to clients and tools. Only older SDKs read MILLRACE_EDITION. */
 const CLIENT_VARIABLES =
   /^MILLRACE_((REST_)?ADDRESS|TENANT_ID|EDITION|DEADLINE|AUTH|TOKEN|KEEPALIVE|CONFIG|BROKER|CACHE|PUBLIC_SECRETS|(BASIC|OAUTH|CLIENT|WORKER|CONFORMANCE|BENCH|TEST)_.+|TLS(_.+)?)$/;
 
