@@ -75,12 +75,15 @@ function edited({ items, actions }: Loop, edit: Edit, fresh: Action, random: Ran
   return { items, actions: actions.with(at, edit === 'renaming' ? { ...old, name: fresh.name } : { ...old, ifPatched: false }) };
 }
 
+/** Each SDK spells the calls in its own way, such as `ctx.patched`, `worker.Patched` and `job.deprecatePatch`. */
+const NAMES_PATCH = /patched|deprecated|deprecatePatch/i;
+
 /** The causes with which a run may stop after so many edits. */
 export function allowedStops({ hasOldJournal, hasCheckpoints, versions, edits }: EditedProgram, deployed: number): readonly RegExp[] {
   const isSafe = edits.slice(0, deployed).every((edit) => SAFE_EDITS.some((safe) => safe === edit));
   const hasCleanUp = versions.flat().some(({ actions }) => actions.some(({ kind }) => kind === 'cleaned up'));
   return [
-    ...(isSafe ? [] : [/patched|deprecated/]),
+    ...(isSafe ? [] : [NAMES_PATCH]),
     ...(hasOldJournal && hasCheckpoints ? [/checkpoint between steps/] : []),
     ...(hasOldJournal && hasCleanUp ? [/failure is in the journal/] : []),
   ];
