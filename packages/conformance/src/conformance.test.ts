@@ -55,7 +55,12 @@ test('a worker that completes every job alike fails the scenarios about odd hand
 const PLANTED: readonly (readonly [scenario: string, bug: string, fault: RegExp])[] = [
   ['job-attempt', 'job = { ...job, attempt: 4 - job.retries }', /as the values/],
   ['job-progress', 'own.log = { info: (line) => ctx.log.warn(line) }', /as the log/],
-  ['steps-once', 'own.step = (name, code) => ctx.step(name + process.pid, code)', /as the runs of the steps/],
+  // The results live in the process, so they outlast a failure, but not a kill.
+  [
+    'steps-once',
+    "own.step = (name, code) => (globalThis[name] ??= code({ id: job.id + ':' + name + ':1' }))",
+    /as the runs of the steps, but saw \[2,2,2\]/,
+  ],
   ['steps-parking', 'own.sleep = () => Promise.reject(new Error())', /to be parked/],
   ['steps-errors', 'own.step = (name, code, options) => ctx.step(name, code, { ...options, attempts: 1 })', /to be parked with 1/],
   ['steps-names', 'let count = 0; own.step = (name, code) => ctx.step(name + ++count, code)', /as the end of two steps/],
