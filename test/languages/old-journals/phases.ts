@@ -28,7 +28,12 @@ const SILENCE_MS_MAX = 120_000;
 const ATTEMPTS = 100;
 /** Without the strict checks, a failure that a clean-up follows needs a manual retry. */
 const RETRIES_MAX = 12;
-const ASKS_FOR_EDIT = /\b(all|race)\b/i;
+/** How Go, Java and Python refuse operations in a handler's own goroutines, threads and tasks. */
+const ASKS_FOR_EDIT = [
+  'use worker.All or worker.Race in place of the goroutine',
+  'in a branch of job.all or job.race. A replay cannot order other threads',
+  "Use job.all or job.race in place of asyncio's gather",
+];
 
 /** `sdk` and `command`, the worker's, are those of the release, as is the stage's broker. */
 export async function fallAsleep(stage: Stage, sdk: Sdk, command: string, seeds: readonly number[]): Promise<Begun[]> {
@@ -74,7 +79,8 @@ export async function wake(stage: Stage, command: string, begun: readonly Begun[
     ok(now, `Expected the run ${run.id}, but the broker does not have it`);
     const [standing, error] = [standingOf(now), now.error ?? ''];
     if (!isStopped(now) && !isFinal(now)) return false;
-    const isEditable = isStopped(now) && ASKS_FOR_EDIT.test(error) && /"op":"(all|race)"/.test(JSON.stringify(run.program));
+    const asksForEdit = ASKS_FOR_EDIT.some((remedy) => error.includes(remedy));
+    const isEditable = isStopped(now) && asksForEdit && /"op":"(all|race)"/.test(JSON.stringify(run.program));
     const isNewlyEdited = isEditable && !edited.has(run);
     if (isNewlyEdited) {
       edited.add(run);
