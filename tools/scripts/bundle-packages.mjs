@@ -10,6 +10,8 @@ import { root } from './run.mjs';
 /** Modules of the broker that only export from such a package, without a suffix. */
 export const packageModules = ['shell/downstream/archive/stores/s3-package', 'shell/downstream/exporters/targets/kafka-package'];
 
+const OWN_REQUIRE = 'const require = createRequire(import.meta.url);';
+
 /**
  * Replaces the compiled module with a bundle, and writes the licences of all that is in it beside it.
  * @param {string} path one of `packageModules`
@@ -24,6 +26,8 @@ export async function bundlePackage(path) {
     resolve: { alias: { '@platformatic/wasm-utils': join(root, 'node_modules/@platformatic/wasm-utils/dist/bundled.js') } },
     // The exporter uses no schema registry.
     treeshake: { moduleSideEffects: (id) => (/[\\/](registries|avsc)[\\/]/.test(id) ? false : undefined) },
+    // The bundler follows only the global `require`.
+    plugins: [{ name: 'require', transform: { filter: { id: /murmur2\.js$/ }, handler: (code) => code.replace(OWN_REQUIRE, '') } }],
     experimental: { attachDebugInfo: 'none' },
   });
   const target = join(root, 'broker', 'dist', path);
