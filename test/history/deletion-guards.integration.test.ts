@@ -48,9 +48,9 @@ function stopLater(running: { drain(): Promise<unknown> }): void {
   onTestFinished(async () => void (await running.drain()));
 }
 
-async function untilEntries(client: Client, processInstanceKey: string, count: number): Promise<void> {
+async function untilCalled(client: Client, processInstanceKey: string): Promise<void> {
   const page = () => client.journalEntries.search({ filter: { processInstanceKey } }).pages().next();
-  await expect.poll(async () => (await page()).value?.items.length, PATIENT).toBe(count);
+  await expect.poll(async () => (await page()).value?.items, PATIENT).toContainEqual(expect.objectContaining({ kind: 'CALL' }));
 }
 
 test('keys go only when the variable, the folder and the tenant are theirs', SLOW, async () => {
@@ -100,7 +100,7 @@ test('work that serves others, or may yet, is left out and reported', SLOW, asyn
   const listed = await client.enqueue('export', { customerId: 27, customerIds: [27, 28] });
   const advanced = await client.enqueue('export', { customerId: 26 });
   await client.setVariables({ elementInstanceKey: advanced.key, variables: { customerId: 27 } });
-  for (const { key } of [nightly, own]) await untilEntries(client, key, 1);
+  for (const { key } of [nightly, own]) await untilCalled(client, key);
   await expect.poll(() => keysOf(client, { tenantId: 'shared' }), PATIENT).toHaveLength(6);
   const { instances, sharedInstanceKeys } = await client.erase({ variable: 'customerId', value: 27 });
   expect([instances.length, new Set(sharedInstanceKeys)]).toEqual([2, new Set([nightly.key, listed.key, advanced.key])]);
@@ -139,7 +139,7 @@ test('erasures and schedules follow the rules, which take job types as written',
   const [root, clerk] = [clientIn('rules'), clientIn('rules', 'clerk')];
   await clerk.enqueue('send mail', {});
   const handlers = workerOf(root)
-    .task('report:daily', (_, ctx) => ctx.call('pay', defineJob('payroll', { attempts: 1 }), {}))
+    .task('report:daily', (_, ctx) => ctx.call('pay', defineJob('payroll', { attempts: 1, onExhausted: 'incident' }), {}))
     .task('payroll', () => Promise.reject(new Error('salary 91000')));
   stopLater(handlers.run());
   await clerk.schedules.set({ id: 'daily', job: 'report:daily', every: '30d' });

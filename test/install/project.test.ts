@@ -37,7 +37,7 @@ const COPY_MS_MAX = 300_000;
 
 it('init of a published broker names the packages, and copies none', { timeout: COPY_MS_MAX }, async () => {
   const broker = join(folder, 'published');
-  for (const path of ['package.json', 'bin', 'dist/main.js', 'dist/start', 'dist/templates'])
+  for (const path of ['package.json', 'bin', 'dist/main.js', 'dist/shell/platform', 'dist/start', 'dist/templates'])
     cpSync(join(top, 'broker', path), join(broker, path), { recursive: true });
   symlinkSync(join(top, 'node_modules'), join(broker, 'node_modules'));
   await promisify(execFile)(process.execPath, [join(broker, 'bin/millrace.js'), 'init', 'named', '--lang', 'rust'], { cwd: folder });

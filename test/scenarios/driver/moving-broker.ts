@@ -19,6 +19,8 @@ const LASTING = new Set([
   'sent-distributions',
   'handled-requests',
   'acknowledged-requests',
+  'received-deliveries',
+  'acknowledged-deliveries',
   'move-verdicts',
   'settled-moves',
 ]);
