@@ -94,15 +94,19 @@ test('a job is enqueued once, with all digits of its input, and its type tells t
   await enqueue('{"invoice": 12345678901234567890}', 'now', '', 'The job is enqueued.');
   await page.getByRole('link', { name: 'Open the run' }).click();
   await page.getByText('12345678901234567890').first().waitFor();
+  await operator.work('mail', 'no such domain');
+  const client = createClient({ address: operator.gatewayAddress, env: {} });
+  await client.enqueue('mail', {}, { id: 'held', onExhausted: 'incident' });
+  await client.close();
   await operator.work('mail', 'no such mailbox');
 
   await page.keyboard.type('gj');
-  const row = page.getByRole('row', { name: /^mail 1 0 0 0 0 1 / });
+  const row = page.getByRole('row', { name: /^mail 1 0 0 0 0 2 / });
   await row.waitFor();
   await look(page, 'job-types');
   await row.click();
   const [failed, delayed] = [
-    page.getByRole('row', { name: /^failed now job.mail 1 till-1 no such mailbox/ }),
+    page.getByRole('row', { name: /^failed held job.mail 1 till-1 no such mailbox/ }),
     page.getByRole('row', { name: /^delayed / }),
   ];
   await delayed.waitFor();
@@ -112,6 +116,8 @@ test('a job is enqueued once, with all digits of its input, and its type tells t
   await page.getByRole('link', { name: 'failed', exact: true }).click();
   await delayed.waitFor({ state: 'detached' });
   await failed.waitFor();
+  await page.getByRole('link', { name: 'All failed runs' }).click();
+  await page.getByRole('row', { name: / now failed mail no such domain/ }).waitFor();
   await page.goto(new URL('/jobs?type=mail&to=2020-01-01T00:00:00Z', page.url()).href);
   await page.getByText('No such job.').waitFor();
   await page.close();

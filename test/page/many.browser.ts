@@ -93,6 +93,6 @@ test('one instance is moved to the end, and all others are cancelled', async () 
   await page.getByRole('button', { name: 'Cancel…' }).click();
   await page.getByRole('button', { name: 'Cancel 11 instances' }).click();
   await progressOf(page, 'Cancel 11 instances', '11 cancelled');
-  await page.getByRole('link', { name: 'cancelled 11' }).waitFor();
+  await page.getByRole('link', { name: 'cancelled or failed 11' }).waitFor();
   expect(operator.errors).toEqual([]);
 });

@@ -9,6 +9,7 @@ export const chineseJobs = {
   'the oldest {n}': '最早的 {n} 个',
   Attempt: '尝试',
   'Last error': '最近的错误',
+  'All failed runs, also those that have ended': '所有失败的运行，包括已结束的',
   'No such job. Choose another state, or enqueue a job.': '没有这样的作业。请选择其他状态，或将作业加入队列。',
   'There are no jobs yet. Enqueue one, which needs no deployment, and start a worker for its type.':
     '还没有作业。将一个作业加入队列（无需部署），再为其类型启动 Worker。',

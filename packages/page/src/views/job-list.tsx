@@ -136,6 +136,11 @@ export function JobList({ type, query }: { readonly type: string; readonly query
         ))}
       </nav>
       {problem !== undefined && <p class="bad">{problem}</p>}
+      {phase === 'STOPPED' && (
+        <p>
+          <a href={link('/runs', { type, state: 'failed' })}>{t('All failed runs, also those that have ended')}</a>
+        </p>
+      )}
       {value?.length === 0 && <p class="empty">{t('No such job. Choose another state, or enqueue a job.')}</p>}
       {value !== undefined && value.length > 0 && <JobTable key={asked} jobs={value} />}
     </section>
