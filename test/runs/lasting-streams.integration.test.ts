@@ -46,7 +46,7 @@ describe('a broker that asks who calls', () => {
   }
 
   function schedule(delayMs: number, run: () => void): () => void {
-    if (delayMs < 6.9 * HOUR_MS || delayMs > 7 * HOUR_MS) return systemPlatform.timers.schedule(delayMs, run);
+    if (delayMs < 6.9 * HOUR_MS || delayMs > 7.1 * HOUR_MS) return systemPlatform.timers.schedule(delayMs, run);
     distant.add(run);
     return () => void distant.delete(run);
   }

@@ -1,5 +1,6 @@
 /** The gateway with TLS, and real clients. */
 
+import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -62,6 +63,21 @@ test('clients need a certificate of the authority when there is one for them', a
   fake = await openFakeGateway(1, { tls: files });
   expect(await ask(fake.gateway.address)).toMatchObject({ code: 14 });
   expect(await ask(fake.gateway.address, clientCertificate)).toBeUndefined();
+});
+
+test("a connection ends when its client's certificate expires", async () => {
+  const leftMs = new X509Certificate(clientCertificate).validToDate.getTime() - Date.now();
+  const expiry = Promise.withResolvers<() => void>();
+  const schedule = (delayMs: number, run: () => void) => {
+    if (Math.abs(delayMs - leftMs) < 3_600_000) expiry.resolve(run);
+    return systemTimers.schedule(delayMs, run);
+  };
+  fake = await openFakeGateway(1, { timers: { schedule }, tls: files });
+  const socket = (await handshake(fake.gateway.port, { cert: clientCertificate, key: clientKey })) as TLSSocket;
+  const closed = new Promise((resolve) => socket.resume().once('close', resolve));
+  (await expiry.promise)();
+  await closed;
+  expect(socket.destroyed).toBe(true);
 });
 
 test('only HTTP/2 and the ciphers that it allows are offered', async () => {

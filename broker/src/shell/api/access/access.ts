@@ -9,12 +9,13 @@ import { CommandRates } from '../../gateway/service/authorization/command-rates.
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
-import type { Cancel } from '../../platform/timers.ts';
+import { type Cancel, systemTimers, type Timers } from '../../platform/timers.ts';
 import type { Credentials } from '../wire/calls.ts';
 import type { AccessSettings } from './access-file.ts';
-import { verifyToken } from './bearer-token.ts';
+import { CLOCK_TOLERANCE_S, verifyToken } from './bearer-token.ts';
 import { IssuerKeys } from './issuer-keys.ts';
 import { isPassword, NO_HASH } from './password.ts';
+import { EXPIRED, RIGHTS_CHANGED, SESSION_STREAM_MS } from './stream-expiry.ts';
 
 /** How long a checked password or token is not checked again, ms. A token at most until it expires. */
 const REMEMBERED_MS = 60_000;
@@ -35,18 +36,22 @@ export class Access {
   readonly rates: CommandRates;
   readonly #clock: Clock;
   readonly #log: Logger | undefined;
+  readonly #timers: Timers;
   readonly #remembered = new Map<string, Remembered>();
   readonly #byCertificate = new Map<string, Caller>();
   /** Checks that run, by the hash of the credentials. Calls with the same credentials share one. */
   readonly #checks = { basic: new Map<string, Promise<Caller | Refusal>>(), bearer: new Map<string, Promise<Caller | Refusal>>() };
-  readonly #watched = new Set<{ readonly caller: Caller; readonly changed: () => void }>();
+  readonly #watched = new Set<{ readonly caller: Caller; readonly end: (refusal: Refusal) => void }>();
+  /** For each caller with a token or a session that was identified here: when their streams end, ms since 1970. */
+  readonly #streamEnds = new WeakMap<Caller, number>();
   #settings: AccessSettings;
   #keys: IssuerKeys | undefined;
 
-  constructor(settings: AccessSettings, clock: Clock, log?: Logger) {
+  constructor(settings: AccessSettings, clock: Clock, log?: Logger, timers: Timers = systemTimers) {
     this.#settings = settings;
     this.#clock = clock;
     this.#log = log;
+    this.#timers = timers;
     this.rates = new CommandRates(clock, () => this.#settings.rates);
     this.#keys = settings.tokens && new IssuerKeys(settings.tokens, clock, log);
   }
@@ -70,14 +75,23 @@ export class Access {
       this.#keys = tokens && new IssuerKeys(tokens, this.#clock, this.#log);
     this.#remembered.clear();
     this.#byCertificate.clear();
-    for (const { caller, changed } of this.#watched) if (rightsOf(caller, before) !== rightsOf(caller, settings)) changed();
+    for (const { caller, end } of this.#watched) if (rightsOf(caller, before) !== rightsOf(caller, settings)) end(RIGHTS_CHANGED);
   }
 
-  /** Calls `changed` when new settings change the rules or the password of a caller. */
-  watch(caller: Caller, changed: () => void): Cancel {
-    const watched = { caller, changed };
+  /**
+   * Calls `end` when a stream of this caller must end: with `EXPIRED` when their token is not accepted any more or their session is
+   * due for a check, and with `RIGHTS_CHANGED` when new settings change their rules or password.
+   */
+  watch(caller: Caller | undefined, end: (refusal: Refusal) => void): Cancel {
+    if (caller === undefined) return () => undefined;
+    const watched = { caller, end };
     this.#watched.add(watched);
-    return () => void this.#watched.delete(watched);
+    const endMs = this.#streamEnds.get(caller);
+    const cancelExpiry = endMs === undefined ? undefined : this.#timers.schedule(endMs - this.#clock.nowMs(), () => end(EXPIRED));
+    return () => {
+      this.#watched.delete(watched);
+      cancelExpiry?.();
+    };
   }
 
   /** Returns the caller, at once if they are remembered. A header is stronger than a certificate. */
@@ -109,7 +123,9 @@ export class Access {
   /** Returns a caller who has proved their name. `groups` are those that the issuer names. */
   callerNamed(name: string, groups: readonly string[] = [], proof?: Caller['proof']): Caller {
     const all = new Set([...groups, ...listedGroupsOf(name, this.#settings)]);
-    return new Caller(name, [...all], this.#settings.rules, proof, this.rates);
+    const caller = new Caller(name, [...all], this.#settings.rules, proof, this.rates);
+    if (proof === 'session') this.#streamEnds.set(caller, this.#clock.nowMs() + SESSION_STREAM_MS);
+    return caller;
   }
 
   /** Returns the rules that give a caller the permission `tasks`. */
@@ -156,6 +172,7 @@ export class Access {
     const found = await verifyToken(token, tokens, this.#keys.keyOf, this.#clock.nowMs());
     if (isProblem(found)) return found;
     const caller = this.callerNamed(found.name, found.groups, 'token');
+    this.#streamEnds.set(caller, found.expiresMs + CLOCK_TOLERANCE_S * 1000);
     return { caller, untilMs: Math.min(this.#clock.nowMs() + REMEMBERED_MS, found.expiresMs) };
   }
 }

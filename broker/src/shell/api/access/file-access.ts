@@ -14,7 +14,7 @@ export class FileAccess extends Access {
   constructor(path: string, timers: Timers, log: Logger) {
     const first = readAccessFile(path);
     // A controlled clock would change when tokens expire.
-    super(first, systemClock, log);
+    super(first, systemClock, log, timers);
     const files = [path, ...(first.signIn?.secretFiles ?? [])];
     this.#files = new ReloadedFiles({ subject: 'the access file', files, load: () => readAccessFile(path), timers, log });
     const use = (settings: AccessSettings): void => {

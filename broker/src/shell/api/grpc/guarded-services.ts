@@ -11,7 +11,7 @@ import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Access } from '../access/access.ts';
 import type { AccessSettings } from '../access/access-file.ts';
-import { RIGHTS_CHANGED } from '../access/stream-expiry.ts';
+import { EXPIRED } from '../access/stream-expiry.ts';
 import { callerBehindProxy } from '../access/task-rules.ts';
 import type { Credentials, Failure, ResponseStream, ServiceHost } from '../wire/calls.ts';
 import { grpcError } from './grpc-error.ts';
@@ -35,6 +35,8 @@ type Handler = (call: { readonly credentials: Credentials } & Partial<ResponseSt
 
 const callers = new WeakMap<object, Caller>();
 
+const expiryHandlers = new WeakMap<object, (refusal: Refusal) => void>();
+
 const guards = new WeakMap<object, Access>();
 
 /** Returns the present settings of the broker that has accepted a call of `forward`. Undefined: it has none. */
@@ -50,6 +52,14 @@ export function forwardedCaller(call: object, text: string): ReturnType<typeof c
 /** Returns who makes a call. Undefined: the broker does not ask. */
 export function callerOf(call: object): Caller | undefined {
   return callers.get(call);
+}
+
+/**
+ * Lets a handler end its stream in an orderly way when the caller's token has expired. From then on, it must send no new data.
+ * Other streams fail at once.
+ */
+export function onExpiry(call: object, end: (refusal: Refusal) => void): void {
+  expiryHandlers.set(call, end);
 }
 
 /** Returns the header `user-agent` of a call. */
@@ -106,13 +116,14 @@ function guard(handler: Handler, operation: Operation, { access, log, isProxy }:
       callers.set(call, found);
       audit(log, operation, found);
       if (operation === operations.forward && access !== undefined) guards.set(call, access);
-      // A stream of commands outlives a change of the rules, because each of its commands is checked.
-      if (respond === undefined && access !== undefined && operation !== operations.streamCommands)
-        for (const caller of new Set([sender ?? found, found]))
-          call.once?.(
-            'cancelled',
-            access.watch(caller, () => refuseCall(RIGHTS_CHANGED)),
-          );
+      if (respond === undefined && access !== undefined) {
+        const end = (refusal: Refusal): void => {
+          if (refusal === EXPIRED) (expiryHandlers.get(call) ?? refuseCall)(refusal);
+          // A stream of commands outlives a change of the rules, because each of its commands is checked.
+          else if (operation !== operations.streamCommands) refuseCall(refusal);
+        };
+        for (const caller of new Set([sender, found])) call.once?.('cancelled', access.watch(caller, end));
+      }
       handler(call, respond);
     };
     const sender = access?.identify(credentials);

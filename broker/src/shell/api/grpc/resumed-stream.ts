@@ -4,8 +4,7 @@ import { status } from '../../../core/protocol/status.ts';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { refuse } from '../../gateway/service/refusal.ts';
 import { type Streamed, serveStream } from '../../gateway/service/response-stream.ts';
-import { onExpiry } from '../access/stream-expiry.ts';
-import type { Credentials, ServerStreamingCall } from '../wire/calls.ts';
+import type { ServerStreamingCall } from '../wire/calls.ts';
 import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 import { grpcError } from './grpc-error.ts';
 import { callerOf } from './guarded-services.ts';
@@ -18,9 +17,7 @@ export function resumedStream<Request extends { readonly after: string }, Respon
   return (context) => (call) => {
     const gone = new AbortController();
     call.on('cancelled', () => gone.abort());
-    const [caller, { credentials }] = [callerOf(call), call as { readonly credentials?: Credentials }];
-    const own = credentials?.onBehalfOf === undefined ? credentials?.authorization : undefined;
-    const cancelExpiry = onExpiry(caller, own, context.timers, (refusal) => void call.emit('error', grpcError(refusal)));
+    const caller = callerOf(call);
     let [cursor, isBlocked] = [call.request.after, false];
     const keepalive = new StreamKeepalive(context.timers, () => {
       // These are most of the cost of an idle reader, so they come as seldom as they may.
@@ -38,7 +35,6 @@ export function resumedStream<Request extends { readonly after: string }, Respon
       .catch((error: unknown) => refuse(status.INTERNAL, String(error)))
       .then((refusal) => {
         keepalive.stop();
-        cancelExpiry();
         if (refusal === undefined) call.end();
         else if (!gone.signal.aborted) call.emit('error', grpcError(refusal));
       });

@@ -154,7 +154,14 @@ async function answerPage<View extends ProcessView>(
     if (isProblem<Refusal>(caller)) return sendRefusal(request, response, caller, view);
     if (page !== undefined) {
       audit(view.log, operation, caller, { path: url.pathname + url.search });
-      return await page({ request, response, url, view, caller, showsProcesses: showsProcesses(caller, view), closing });
+      const lapse = new AbortController();
+      const cancelWatch = view.access?.watch(caller, () => lapse.abort());
+      const asked = { request, response, url, view, caller, showsProcesses: showsProcesses(caller, view) };
+      try {
+        return await page({ ...asked, closing: AbortSignal.any([closing, lapse.signal]) });
+      } finally {
+        cancelWatch?.();
+      }
     }
     const methods = Object.keys(pages).flatMap((key) => (key.endsWith(` ${url.pathname}`) ? [key.slice(0, key.indexOf(' '))] : []));
     if (methods.length === 0) return answerJson(response, 404, { error: `unknown page ${url.pathname}`, pages: Object.keys(pages) });

@@ -74,7 +74,7 @@ export interface PageRequest<View extends ProcessView = ManagementView> {
   readonly caller: Caller | undefined;
   /** Whether metrics that name processes are for this caller. */
   readonly showsProcesses: boolean;
-  /** Aborts when the server is closed. */
+  /** Aborts when the server is closed, or the caller's credentials have expired or their rights have changed. */
   readonly closing: AbortSignal;
 }
 

@@ -3,6 +3,7 @@
  * it shows; so it needs no second way to get its data.
  */
 import type { ServerResponse } from 'node:http';
+import type { Caller } from '../../gateway/service/authorization/caller.ts';
 import type { Cancel } from '../../platform/timers.ts';
 import { RequestError } from '../http/problem-document.ts';
 import type { RestContext } from './operation.ts';
@@ -12,8 +13,8 @@ const EVENT_INTERVAL_MS = 250;
 /** Longest time without a byte, ms. Proxies close a connection that is idle for longer. */
 const HEARTBEAT_MS = 15_000;
 
-/** Sends an event `change` with the freshness of answers, until the client goes away. */
-export function sendChanges(response: ServerResponse, { gateway, readModel }: RestContext): void {
+/** Sends an event `change` with the freshness of answers, until the client goes away or must be checked again. */
+export function sendChanges(response: ServerResponse, caller: Caller | undefined, { gateway, readModel, access }: RestContext): void {
   if (readModel === undefined)
     throw new RequestError(501, 'NOT_IMPLEMENTED', 'this broker keeps no history, so it has no changes: start it without --read-model off');
   response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store', 'x-accel-buffering': 'no' });
@@ -36,13 +37,16 @@ export function sendChanges(response: ServerResponse, { gateway, readModel }: Re
     isWaiting = true;
     cancelEvent = timers.schedule(EVENT_INTERVAL_MS, sendEvent);
   });
-  const end = (): void => void response.end();
-  shuttingDown.addEventListener('abort', end, { once: true });
-  response.on('close', () => {
+  const end = (): void => {
     shuttingDown.removeEventListener('abort', end);
     stopListening();
     cancelEvent();
     cancelHeartbeat();
-  });
+    cancelWatch?.();
+    response.end();
+  };
+  const cancelWatch = access?.watch(caller, end);
+  shuttingDown.addEventListener('abort', end, { once: true });
+  response.on('close', end);
   sendEvent();
 }

@@ -3,8 +3,7 @@ import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import type { Refusal } from '../../gateway/service/refusal.ts';
 import { PASSING, type Streamed, serveStream } from '../../gateway/service/response-stream.ts';
-import type { Access } from '../access/access.ts';
-import { onExpiry, RIGHTS_CHANGED } from '../access/stream-expiry.ts';
+import { RIGHTS_CHANGED } from '../access/stream-expiry.ts';
 import { refusedRequest } from '../http/problem-document.ts';
 import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 import { type RestContext, type RestReply, type RestRequest, requesterOf, writeJson } from './operation.ts';
@@ -12,8 +11,6 @@ import { type RestContext, type RestReply, type RestRequest, requesterOf, writeJ
 export const EVENT_STREAM = 'text/event-stream';
 /** How long a browser waits before it reconnects, ms. */
 const RECONNECT_MS = 500;
-
-type GuardedContext = RestContext & { readonly access?: Access | undefined };
 
 /** A browser that reconnects repeats its address, so the header comes first. */
 export function cursorOf(request: RestRequest): string {
@@ -24,7 +21,7 @@ export function cursorOf(request: RestRequest): string {
 export function eventStream<Request, Response extends { readonly cursor: string }>(
   { run, asked, itemsOf }: { run: Streamed<Request, Response>; asked: Request; itemsOf(response: Response): readonly { cursor: string }[] },
   request: RestRequest,
-  context: GuardedContext,
+  context: RestContext,
 ): RestReply {
   const { gateway } = context;
   const stream = async (out: ServerResponse): Promise<void> => {
@@ -64,20 +61,18 @@ export function eventStream<Request, Response extends { readonly cursor: string 
 async function whileAuthorized(
   serve: (gone: AbortSignal) => Promise<Refusal | undefined>,
   request: RestRequest,
-  { gateway, access }: GuardedContext,
+  { access }: RestContext,
 ): Promise<Refusal | undefined> {
   const { caller } = request;
   if (caller === undefined || access === undefined) return await serve(request.signal);
   // The rules may have been replaced while the request arrived.
   if (!caller.rules.every((rule) => access.settings.rules.includes(rule))) return RIGHTS_CHANGED;
   const lapse = new AbortController();
-  const cancelWatch = access.watch(caller, () => lapse.abort(RIGHTS_CHANGED));
-  const cancelExpiry = onExpiry(caller, request.header('authorization'), gateway.timers, (refusal) => lapse.abort(refusal));
+  const cancelWatch = access.watch(caller, (refusal) => lapse.abort(refusal));
   try {
     const refusal = await serve(AbortSignal.any([request.signal, lapse.signal]));
     return (lapse.signal.reason as Refusal | undefined) ?? refusal;
   } finally {
     cancelWatch();
-    cancelExpiry();
   }
 }

@@ -9,6 +9,7 @@ import type { CommandRpc } from '../../gateway/service/command-rpc.ts';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { type OperationName, operations, type Operation as ServiceOperation } from '../../gateway/service/operations.ts';
 import type { Requester, WrittenCommand } from '../../gateway/service/submit.ts';
+import type { Access } from '../access/access.ts';
 import { POSITION_HEADER, positionText } from '../http/position-header.ts';
 import { refusedRequest } from '../http/problem-document.ts';
 import type { Schema, Shape } from './shape.ts';
@@ -22,6 +23,8 @@ export interface RestContext {
   readonly otherClusters?: (() => Promise<ReadonlyMap<number, Channel>>) | undefined;
   /** The value of `--trace-url`. */
   readonly traceUrl?: string | undefined;
+  /** Asks who calls. Default: everybody may do everything. */
+  readonly access?: Access | undefined;
 }
 
 /** What searches and batch operations need of it. */

@@ -86,8 +86,6 @@ export interface RestOptions extends RestContext {
   readonly log?: Logger | undefined;
   /** Encrypts all connections. Default: none is encrypted. */
   readonly tls?: TlsFiles | undefined;
-  /** Asks who calls. Default: everybody may do everything. */
-  readonly access?: Access | undefined;
 }
 
 /**
@@ -145,7 +143,7 @@ async function answer(request: IncomingMessage, response: ServerResponse, option
     if (foreign !== undefined) throw new RequestError(403, 'FORBIDDEN', foreign);
     if (url.pathname === CHANGES_PATH) {
       check(found, operations.changes);
-      return (await import('./changes.ts')).sendChanges(response, options);
+      return (await import('./changes.ts')).sendChanges(response, found, options);
     }
     await answerOperation({ request, response, url, caller: found }, options);
   } catch (error) {

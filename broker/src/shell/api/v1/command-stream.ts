@@ -18,6 +18,7 @@ import { ProgressService } from '@millrace/proto/v1/progress';
 import { RunsService } from '@millrace/proto/v1/runs';
 import { status } from '../../../core/protocol/status.ts';
 import type { Logger } from '../../platform/logger.ts';
+import { onExpiry } from '../grpc/guarded-services.ts';
 import type { Credentials, DuplexCall, Failure, HandlersOf, ServiceHost, Trailer, UnaryHandler } from '../wire/calls.ts';
 
 /** Most commands of one message. With so many unanswered ones, nothing more is read from the client. */
@@ -124,10 +125,13 @@ class CommandSession {
       this.#hasRoom = true;
       this.#regulate();
     });
-    call.on('end', () => {
+    const endAfterLastAnswer = (): void => {
       this.#hasAllRequests = true;
       this.#flush();
-    });
+    };
+    call.on('end', endAfterLastAnswer);
+    // Commands that arrive meanwhile are refused, because each is checked.
+    onExpiry(call, endAfterLastAnswer);
     call.on('data', (request: StreamCommandsRequest) => this.#receive(request));
     this.#write([]);
   }

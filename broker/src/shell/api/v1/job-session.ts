@@ -6,7 +6,7 @@ import { status } from '../../../core/protocol/status.ts';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
-import { callerOf } from '../grpc/guarded-services.ts';
+import { callerOf, onExpiry } from '../grpc/guarded-services.ts';
 import { service } from '../grpc/service.ts';
 import { type ExchangeCall, JobSessionCall } from './job-session-call.ts';
 import { JobStreamSession } from './job-stream-session.ts';
@@ -48,6 +48,7 @@ class JobSessions {
     const session = this.#find(call, !isSending && call.request.offset === 0n);
     if (isProblem<Refusal>(session)) return void call.emit('error', grpcError(session));
     if (session.rights !== rightsOf(call)) session.duplex.dispose(RIGHTS_CHANGED);
+    onExpiry(call, (refusal) => session.duplex.dispose(refusal));
     if (isSending) session.duplex.addSender(call);
     else session.duplex.addReceiver(call);
   };

@@ -23,8 +23,9 @@ import { SharedDemand, type SharedSubscription } from '../../gateway/service/job
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import type { WorkerOrigin } from '../../gateway/service/workers/local-workers.ts';
 import { atEndOfRound } from '../../platform/event-loop.ts';
+import { until } from '../../platform/timers.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
-import { callerOf, userAgentOf } from '../grpc/guarded-services.ts';
+import { callerOf, onExpiry, userAgentOf } from '../grpc/guarded-services.ts';
 import type { DuplexCall } from '../wire/calls.ts';
 import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 import { JobStreamCancellations } from './job-stream-cancellations.ts';
@@ -42,6 +43,8 @@ const UNSENT_BYTES_MAX = 4 * 1024 * 1024;
 const NOTICE_UNSENT_BYTES_MAX = 8 * UNSENT_BYTES_MAX;
 /** Most batches of outcomes without an answer. Above it, nothing more is read from the client. */
 const BATCHES_MAX = 256;
+/** After its token has expired, a client has so long for its acknowledgements, and then again for closing its side, ms. */
+const EXPIRY_GRACE_MS = 3_000;
 
 /** The call that has opened a job stream. Unless the protocol is `job-stream`, it is the first call of a job session. */
 interface Opener {
@@ -58,7 +61,7 @@ interface Opener {
  *
  * The stream ends with OK when the client has closed its side and every outcome has its result.
  * When the gateway shuts down, the client is told to drain and has the grace period to finish its
- * jobs.
+ * jobs. It is also told to drain when its token has expired.
  */
 export class JobStreamSession implements SubscriptionStream {
   readonly context: ServiceContext;
@@ -82,6 +85,7 @@ export class JobStreamSession implements SubscriptionStream {
   #isCongested = false;
   /** The client is late with an acknowledgement, and has said nothing since. It may be frozen, and would hold the slots of limits. */
   #isSilent = false;
+  #isExpired = false;
   #halfClosed = false;
   #ended = false;
 
@@ -107,7 +111,11 @@ export class JobStreamSession implements SubscriptionStream {
   }
 
   get alive(): boolean {
-    return !this.#ended && !this.#halfClosed && !this.#call.cancelled && !this.context.shuttingDown.aborted;
+    return !this.#ended && !this.#halfClosed && !this.#call.cancelled && !this.#isDraining;
+  }
+
+  get #isDraining(): boolean {
+    return this.#isExpired || this.context.shuttingDown.aborted;
   }
 
   start(): void {
@@ -115,6 +123,7 @@ export class JobStreamSession implements SubscriptionStream {
     this.#call.sendHeaders();
     const onShutdown = (): void => this.#shutDown();
     this.context.shuttingDown.addEventListener('abort', onShutdown, { once: true });
+    onExpiry(this.#call, (refusal) => void this.#expire(refusal));
     this.#call.on('data', (request: WorkRequest) => this.#receive(request));
     this.#call.on('end', () => this.#halfClose());
     this.#call.on('error', () => this.#end(status.CANCELLED));
@@ -185,7 +194,7 @@ export class JobStreamSession implements SubscriptionStream {
     this.#subscriptions.set(id, subscription);
     if (this.#paused) subscription.pause();
     this.#subscribed(id, true, undefined, membership === undefined ? undefined : true, ackTimeoutMs);
-    if (this.context.shuttingDown.aborted) subscription.pause();
+    if (this.#isDraining) subscription.pause();
     else subscription.grant(request.credits);
   }
 
@@ -225,7 +234,7 @@ export class JobStreamSession implements SubscriptionStream {
     const subscription = this.#subscriptions.get(id);
     if (subscription === undefined)
       return this.#fail(refuse(status.INVALID_ARGUMENT, `credit for unknown subscription ${id}; subscribe first`));
-    if (count > 0 && !this.context.shuttingDown.aborted) subscription.grant(count);
+    if (count > 0 && !this.#isDraining) subscription.grant(count);
     if (count < 0)
       void subscription
         .takeBack(-count)
@@ -233,7 +242,7 @@ export class JobStreamSession implements SubscriptionStream {
   }
 
   #creditPool(pool: CreditPool, count: number): void {
-    if (count > 0 && !this.context.shuttingDown.aborted) pool.request(Math.min(count, CREDITS_MAX - pool.open));
+    if (count > 0 && !this.#isDraining) pool.request(Math.min(count, CREDITS_MAX - pool.open));
     if (count < 0) this.send(jobStreamMessage({ creditReturned: { subscription: POOL, count: pool.takeBack(-count) } }));
   }
 
@@ -330,6 +339,17 @@ export class JobStreamSession implements SubscriptionStream {
     this.context.timers.schedule(this.#shutdownGraceMs, () =>
       this.#fail(refuse(status.UNAVAILABLE, 'the gateway is shutting down; open the stream again')),
     );
+  }
+
+  async #expire(refusal: Refusal): Promise<void> {
+    const { timers } = this.context;
+    this.#isExpired = true;
+    const subscriptions = [...this.#subscriptions.values()];
+    for (const subscription of subscriptions) void subscription.end();
+    // A client may close its side before it sends a delayed acknowledgement. Its running jobs would then go to another worker.
+    await until(timers, () => subscriptions.every(({ settled }) => settled), EXPIRY_GRACE_MS);
+    this.send(jobStreamMessage({ drain: { graceMs: BigInt(EXPIRY_GRACE_MS), reason: 'the token has expired' } }));
+    timers.schedule(EXPIRY_GRACE_MS, () => this.#fail(refusal));
   }
 
   #fail(refusal: Refusal): void {

@@ -2,6 +2,7 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import tls, { TLSSocket } from 'node:tls';
 import { type CertificateFiles, pathsOf, readCertificateFiles } from '../../platform/certificate-files.ts';
+import { systemClock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { ReloadedFiles } from '../../platform/reloaded-files.ts';
 import type { Timers } from '../../platform/timers.ts';
@@ -60,8 +61,19 @@ export async function secureServer<S extends tls.Server>(
     noDelay: true,
   });
   reloaded.onChange(({ pem }) => server.setSecureContext({ ...pem, ciphers: CIPHERS, minVersion: 'TLSv1.2' }));
+  server.on('secureConnection', (socket) => closeAtExpiry(socket, options.timers));
   server.on('close', () => reloaded.close());
   return server;
+}
+
+/** TLS checks a client's certificate only at the handshake. */
+function closeAtExpiry(socket: TLSSocket, timers: Timers): void {
+  if (!socket.authorized) return;
+  const leftMs = Date.parse(socket.getPeerCertificate().valid_to) - systemClock.nowMs();
+  socket.once(
+    'close',
+    timers.schedule(leftMs, () => socket.destroy()),
+  );
 }
 
 /** Throws when a file cannot be used. */

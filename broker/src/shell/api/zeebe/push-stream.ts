@@ -12,7 +12,7 @@ import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import type { Registration } from '../../gateway/service/workers/local-workers.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
-import { userAgentOf } from '../grpc/guarded-services.ts';
+import { onExpiry, userAgentOf } from '../grpc/guarded-services.ts';
 import type { ServerStreamingCall } from '../wire/calls.ts';
 import { ReceiptWatch } from './receipt-watch.ts';
 
@@ -62,6 +62,7 @@ export class PushStream {
       this.#context.shuttingDown.removeEventListener('abort', onShutdown);
       this.#cancelled();
     });
+    onExpiry(this.#call, (refusal) => this.#fail(refusal));
     this.#call.sendHeaders();
     this.#demand.request(PUSH_WINDOW_JOBS);
   }

@@ -6,14 +6,22 @@ import { completeJob } from '../../../gateway/service/commands/complete-job.ts';
 import { updateJob } from '../../../gateway/service/commands/element-commands.ts';
 import { failJob } from '../../../gateway/service/commands/fail-job.ts';
 import { throwError } from '../../../gateway/service/commands/throw-error.ts';
-import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
 import { jobSubscription } from '../../../gateway/service/jobs/job-request.ts';
 import type { JobDetails } from '../../../gateway/service/jobs/job-source.ts';
 import { LongPoll } from '../../../gateway/service/jobs/long-poll.ts';
 import { accepted, invalidRequest, refusedRequest } from '../../http/problem-document.ts';
 import { LOST_LEASES_HEADER } from '../../wire/calls.ts';
 import { attemptRulesFrom } from '../../zeebe/attempt-rules.ts';
-import { command, JsonText, type Operation, type RestReply, type RestRequest, readBody, writeJson } from '../operation.ts';
+import {
+  command,
+  JsonText,
+  type Operation,
+  type RestContext,
+  type RestReply,
+  type RestRequest,
+  readBody,
+  writeJson,
+} from '../operation.ts';
 import { document, flag, integer, key, list, nullable, object, optional, text, word } from '../shape.ts';
 import { operationReference, referenceOf } from './common-members.ts';
 
@@ -82,10 +90,14 @@ const activateOperation: Operation = {
   summary: 'Activates waiting jobs of a type. Waits for the first one, for 10 s if requestTimeout is 0 or missing.',
   body: activationBody.schema,
   answer: object({ jobs: list(activatedJob) }).schema,
-  run: (request, bytes, { gateway }) => activateJobs(request, readBody(activationBody, bytes), gateway),
+  run: (request, bytes, context) => activateJobs(request, readBody(activationBody, bytes), context),
 };
 
-function activateJobs(request: RestRequest, body: ReturnType<typeof activationBody.read>, gateway: ServiceContext): Promise<RestReply> {
+function activateJobs(
+  request: RestRequest,
+  body: ReturnType<typeof activationBody.read>,
+  { gateway, access }: RestContext,
+): Promise<RestReply> {
   const subscription = jobSubscription(
     {
       type: body.type,
@@ -121,6 +133,7 @@ function activateJobs(request: RestRequest, body: ReturnType<typeof activationBo
         },
         isFull: () => length >= ANSWER_LENGTH_MAX,
         end: (refusal) => {
+          cancelWatch?.();
           if (refusal !== undefined) return reject(refusedRequest(refusal));
           resolve({
             body: `{"jobs":[${jobs.join(',')}]}`,
@@ -132,10 +145,15 @@ function activateJobs(request: RestRequest, body: ReturnType<typeof activationBo
       },
       gateway,
     );
+    const cancelWatch = access?.watch(request.caller, () => poll.finish());
     // A client that has gone away must not get the next job.
-    request.signal.addEventListener('abort', () => poll.cancel(), { once: true });
+    const cancel = (): void => {
+      cancelWatch?.();
+      poll.cancel();
+    };
+    request.signal.addEventListener('abort', cancel, { once: true });
     poll.start();
-    if (request.signal.aborted) poll.cancel();
+    if (request.signal.aborted) cancel();
   });
 }
 

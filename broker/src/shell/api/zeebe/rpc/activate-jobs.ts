@@ -6,7 +6,7 @@ import { jobSubscription } from '../../../gateway/service/jobs/job-request.ts';
 import { LongPoll, type PollCaller } from '../../../gateway/service/jobs/long-poll.ts';
 import type { Refusal } from '../../../gateway/service/refusal.ts';
 import { grpcError } from '../../grpc/grpc-error.ts';
-import { callerOf, userAgentOf } from '../../grpc/guarded-services.ts';
+import { callerOf, onExpiry, userAgentOf } from '../../grpc/guarded-services.ts';
 import type { ServerStreamingCall, ServerStreamingHandler } from '../../wire/calls.ts';
 import { PING_INTERVAL_MS } from '../../wire/keepalive.ts';
 import { attemptRulesOf } from '../attempt-rules.ts';
@@ -28,6 +28,7 @@ export function activateJobs(context: ServiceContext): ServerStreamingHandler<Ac
     }
     const poll = new LongPoll({ subscription, maxJobs, requestTimeout }, grpcCaller(call), context);
     call.on('cancelled', () => poll.cancel());
+    onExpiry(call, () => poll.finish());
     poll.start();
   };
 }

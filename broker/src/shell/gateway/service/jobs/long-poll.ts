@@ -82,7 +82,7 @@ export class LongPoll {
     this.#context.shuttingDown.addEventListener('abort', this.#onShutdown, { once: true });
     const waitMs = requestTimeout === 0n ? POLL_TIMEOUT_MS : durationMs(requestTimeout);
     if (waitMs > 0) {
-      this.#cancelTimeout = this.#context.timers.schedule(waitMs - Math.min(RESPONSE_MARGIN_MS, waitMs / 2), () => this.#finish());
+      this.#cancelTimeout = this.#context.timers.schedule(waitMs - Math.min(RESPONSE_MARGIN_MS, waitMs / 2), () => this.finish());
     }
     this.#caller.waits(waitMs);
     // A request for 0 jobs asks no partition, but it waits like any other, as in Zeebe.
@@ -102,11 +102,11 @@ export class LongPoll {
     void this.#demand.probed().then(async (found) => {
       if (found) return;
       await this.#demand.close();
-      this.#finish();
+      this.finish();
     });
     // Jobs that are on their way end the poll when they arrive. If none arrives, the poll ends like
     // one that waits.
-    this.#cancelTimeout = this.#context.timers.schedule(POLL_TIMEOUT_MS, () => this.#finish());
+    this.#cancelTimeout = this.#context.timers.schedule(POLL_TIMEOUT_MS, () => this.finish());
   }
 
   #deliver(source: JobSource, jobs: readonly LeasedJob[], truncated: boolean): boolean {
@@ -119,7 +119,7 @@ export class LongPoll {
       for (const job of sent) this.#unsent.delete(job);
       source.passedOn(sent);
     });
-    if (this.#demand.open === 0 || this.#caller.isFull?.() === true) queueMicrotask(() => this.#finish());
+    if (this.#demand.open === 0 || this.#caller.isFull?.() === true) queueMicrotask(() => this.finish());
     else if (!this.#finishing) this.#finishWhenDelivered();
     return true;
   }
@@ -141,12 +141,13 @@ export class LongPoll {
           return this.#finishWhenDelivered();
         }
         await this.#demand.close();
-        this.#finish();
+        this.finish();
       });
     });
   }
 
-  #finish(): void {
+  /** Ends the poll with the jobs that it has sent, as if its time were over. */
+  finish(): void {
     if (this.#ended) return;
     this.#end(status.OK);
     this.#caller.end();
