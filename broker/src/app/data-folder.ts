@@ -14,6 +14,7 @@ import type { PromotedFrom } from '../shell/downstream/standby/promotion-watch.t
 import { sampleLog } from '../shell/partition/replica/raft/log-samples.ts';
 import { hasOthers, hasVoted, readRecord } from '../shell/partition/replica/raft/raft-file.ts';
 import { type Disk, type DiskLock, diskErrorCode } from '../shell/platform/disk.ts';
+import type { Logger } from '../shell/platform/logger.ts';
 import type { Platform } from '../shell/platform/platform.ts';
 import type { Config } from './config/config.ts';
 import { PARTITIONS_MAX } from './config/options/cluster.ts';
@@ -34,6 +35,12 @@ export const STANDBY = 'standby.part';
 const REMOVED = 'removed-partition';
 /** Folders of the replicas that were set aside, by the cause. Only an operator deletes them. */
 const ASIDE = { damaged: 'damaged-partitions', outdated: 'set-aside' } as const;
+/** Keeps what the data folder had before a restore in place. Only an operator deletes it. */
+export const BEFORE_RESTORE = 'before-restore';
+/** Keeps the data of replaced timelines, each in a folder with its name. Only an operator deletes them. */
+export const FORMER_TIMELINES = 'former-timelines';
+/** The folders with users' data that a broker leaves in its data folder. */
+const CONTENT_FOLDERS = ['partitions', 'exporters', 'processes', ...Object.values(ASIDE), BEFORE_RESTORE, FORMER_TIMELINES, STANDBY];
 /** Partitions whose logs are sampled. The samples are in every hello, about 1 KB for each. */
 const SAMPLED_PARTITIONS_MAX = 16;
 /** Random bytes in the id of a folder. */
@@ -144,6 +151,23 @@ export function makeDataFolder(disk: Disk, path: string): Problem | undefined {
     if (diskErrorCode(error) === 'EEXIST' || diskErrorCode(error) === 'ENOTDIR')
       return { problem: `--data-dir ${path} is a file, or lies in one: choose a folder` };
     return cannotBeUsed(path, error);
+  }
+}
+
+/**
+ * Closes the content of a data folder to other accounts. The folder itself keeps its mode, because it may be a volume that belongs
+ * to root, or hold other things.
+ */
+export function makeContentPrivate(disk: Disk, dataDir: string, log: Logger): void {
+  for (const folder of CONTENT_FOLDERS.map((name) => join(dataDir, name))) {
+    try {
+      disk.makePrivate(folder);
+    } catch (error) {
+      log.warn(
+        { folder, error: String(error) },
+        "the broker cannot close a folder to other accounts: run 'chmod o-rwx' on it as its owner",
+      );
+    }
   }
 }
 

@@ -1,6 +1,6 @@
 /** `millrace restore`: writes a data folder from an archive, or from copies of data folders. */
 import { join } from 'node:path';
-import { BEFORE_RESTORE } from '../app/restore/in-place.ts';
+import { BEFORE_RESTORE } from '../app/data-folder.ts';
 import { isInPlace, type RestoreRequest, type RestoreResult, restore } from '../app/restore/restore.ts';
 import { ArchiveError } from '../shell/downstream/archive/stores/archive-store.ts';
 import { LOST_DEPLOYMENTS, RestoreError, timeText } from '../shell/downstream/restore/source.ts';

@@ -4,16 +4,17 @@ import { raiseAlone } from '../../shell/cluster/replicas/raise-level.ts';
 import { BatchRunner } from '../../shell/gateway/service/batch-operations/batch-runner.ts';
 import { engineVersion } from '../../shell/platform/version.ts';
 import type { Assembly } from '../assembly.ts';
-import { openDataFolder } from '../data-folder.ts';
+import { makeContentPrivate, openDataFolder } from '../data-folder.ts';
 import { StartError } from '../start-error.ts';
 
 /** Locks the data folder. */
 export async function dataFolder(assembly: Assembly): Promise<void> {
-  const { config, platform } = assembly.environment;
+  const { config, platform, log } = assembly.environment;
   const folder = await openDataFolder(platform, config, engineVersion);
   if (isProblem(folder)) throw new StartError(folder.problem);
   assembly.provide('folder', folder);
   assembly.onStop(() => folder.release());
+  makeContentPrivate(platform.disk, folder.path, log);
 }
 
 /** Later parts may write to the data folder. The replicas are closed when all of those have stopped. */

@@ -2,17 +2,15 @@
  * Restores the copy of a data folder where it is, as after the restore of a volume snapshot. Its content moves into a
  * folder inside, and is the source of the restore. After a kill at any point, no broker starts, and the next restore goes on.
  */
-import { existsSync, lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { RestoreError } from '../../shell/downstream/restore/source.ts';
 import { systemPlatform } from '../../shell/platform/platform.ts';
-import { UNFINISHED_RESTORE } from '../data-folder.ts';
+import { BEFORE_RESTORE, UNFINISHED_RESTORE } from '../data-folder.ts';
 import { ORIGINAL } from '../parts/folder-copy.ts';
 import { isDataFolder } from './folder-source.ts';
 import { lockFolder, publish, type WorkFolder } from './work-folder.ts';
 
-/** Keeps what the data folder had. Only an operator deletes it. */
-export const BEFORE_RESTORE = 'before-restore';
 /** In the order of their move. Without the first one no broker starts, and with the last one the move is complete. */
 const MOVED = ['broker.json', ORIGINAL, 'exporters', 'processes', 'partitions'];
 
@@ -38,7 +36,7 @@ export async function inPlaceFolder(dataDir: string): Promise<WorkFolder> {
   };
   try {
     removeResult();
-    for (const folder of [path, before]) mkdirSync(folder, { recursive: true });
+    for (const folder of [path, before]) disk.makeDirectory(folder);
     await move(MOVED, dataDir, before);
     for (const name of readdirSync(path)) rmSync(join(path, name), { recursive: true });
   } catch (error) {

@@ -12,9 +12,9 @@ import { RestoreError, type RestoreSource } from '../../shell/downstream/restore
 import { openRocksStore } from '../../shell/partition/store/rocksdb-store.ts';
 import { systemPlatform } from '../../shell/platform/platform.ts';
 import { engineVersion } from '../../shell/platform/version.ts';
-import { historyFolder } from '../data-folder.ts';
+import { BEFORE_RESTORE, historyFolder } from '../data-folder.ts';
 import { folderSource, isDataFolder } from './folder-source.ts';
-import { BEFORE_RESTORE, inPlaceFolder } from './in-place.ts';
+import { inPlaceFolder } from './in-place.ts';
 import { type Progress, type RestoredFolder, writeRestoredFolder } from './restored-folder.ts';
 import { checkEmpty, scratchFolder, stagingFolder, type WorkFolder } from './work-folder.ts';
 

@@ -11,12 +11,10 @@ import type { DiskLock } from '../../shell/platform/disk.ts';
 import type { Logger } from '../../shell/platform/logger.ts';
 import { type Platform, systemPlatform } from '../../shell/platform/platform.ts';
 import { engineVersion } from '../../shell/platform/version.ts';
-import { type FolderFacts, markRestoredFolder, readFolderFacts, STANDBY } from '../data-folder.ts';
+import { FORMER_TIMELINES, type FolderFacts, makeContentPrivate, markRestoredFolder, readFolderFacts, STANDBY } from '../data-folder.ts';
 import { isDataFolder } from './folder-source.ts';
 import { checkEmpty, lockFolder } from './work-folder.ts';
 
-/** Keeps the data of replaced timelines, each in a folder with its name. Only an operator deletes them. */
-const FORMER_TIMELINES = 'former-timelines';
 /** In the order of their move. While the last one is there, the next start goes on with the move. */
 const MOVED = ['exporters', 'processes', 'partitions', 'broker.json'];
 
@@ -36,6 +34,7 @@ export async function claimStandbyFolder(dataDir: string, archive: string, log: 
   try {
     if (isDataFolder(dataDir)) await setAside(orThrow(readFolderFacts(disk, dataDir)), archive, log);
     disk.makeDirectory(join(dataDir, STANDBY));
+    makeContentPrivate(disk, dataDir, log);
     await disk.syncDirectory(dataDir);
     return lock;
   } catch (error) {

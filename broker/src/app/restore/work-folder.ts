@@ -5,6 +5,7 @@ import { dirname, join, resolve } from 'node:path';
 import { RestoreError } from '../../shell/downstream/restore/source.ts';
 import type { DiskLock } from '../../shell/platform/disk.ts';
 import { systemPlatform } from '../../shell/platform/platform.ts';
+import { FOLDER_MODE } from '../../shell/platform/private-modes.ts';
 import { LOCK, UNFINISHED_RESTORE } from '../data-folder.ts';
 
 /** What a restore moves into a data folder, in this order. With the last one, it is complete. */
@@ -45,7 +46,7 @@ export function checkEmpty(dataDir: string): void {
 /** Locks a data folder. The work is done inside of it, because it may be a volume of its own. */
 export function stagingFolder(dataDir: string): WorkFolder {
   checkEmpty(dataDir);
-  const firstCreated = mkdirSync(resolve(dataDir), { recursive: true });
+  const firstCreated = mkdirSync(resolve(dataDir), { recursive: true, mode: FOLDER_MODE });
   const lock = lockFolder(dataDir);
   const path = join(dataDir, UNFINISHED_RESTORE);
   const clear = (): void => {
@@ -56,7 +57,7 @@ export function stagingFolder(dataDir: string): WorkFolder {
     // A broker may have used the folder before the lock was taken.
     checkEmpty(dataDir);
     clear();
-    mkdirSync(path);
+    disk.makeDirectory(path);
   } catch (error) {
     lock.release();
     throw error;

@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { parentPort, workerData } from 'node:worker_threads';
 import { systemPlatform } from '../platform/platform.ts';
+import { FOLDER_MODE } from '../platform/private-modes.ts';
 import { trustedNowMs } from '../platform/trusted-time.ts';
 import type { AlertExporter } from './alerts/alert-exporter.ts';
 import type { Exporter, ExporterModule } from './exporters/exporter.ts';
@@ -53,7 +54,7 @@ async function importOwn(module: string): Promise<ExporterModule> {
 async function load(): Promise<Exporter> {
   const { spec, folder, trustedTime } = settings;
   const { name, module, options } = spec;
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   const loaded = await (builtIns[module]?.() ?? importOwn(module));
   const write = (level: 'info' | 'warn') => (message: string) => send({ kind: 'log', level, message });
   const log = { info: write('info'), warn: write('warn') };

@@ -35,8 +35,10 @@ export interface Disk {
   removeInBackground(path: string): Promise<void>;
   /** Removes a folder with everything in it, if it exists. */
   removeDirectory(path: string): void;
-  /** Creates a folder and its parents if they do not exist. */
+  /** Creates a folder and its parents if they do not exist. Only their owner and group can enter them. */
   makeDirectory(path: string): void;
+  /** Takes all permissions on a folder away from other accounts, if it exists. Throws if that is not allowed. */
+  makePrivate(path: string): void;
   /** Makes created, renamed and removed names of a folder durable. */
   syncDirectory(directory: string): Promise<void>;
   /** Returns the free and total bytes of the disk with this folder. */

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Disk, DiskError, type DiskFile, diskErrorCode, type FileAccess } from './disk.ts';
 import { takeLockFile } from './node-lock.ts';
+import { FOLDER_MODE } from './private-modes.ts';
 import { closeDescriptor, openDescriptor } from './spare-descriptors.ts';
 
 /**
@@ -16,6 +17,9 @@ const ALLOCATE_CHUNK_BYTES = 128 * 1024;
 const ALLOCATE_CALLS_MAX = 8;
 /** Zeros that are synced at once, in bytes. A sync of the log waits behind them: behind 64 MiB, for up to 18 ms. */
 const ALLOCATE_SYNC_BYTES = 4 * ALLOCATE_CALLS_MAX * ALLOCATE_CHUNK_BYTES;
+
+/** The permission bits of accounts that are neither the owner nor in the group. */
+const OTHERS = 0o007;
 
 const OPEN_FLAGS: Readonly<Record<FileAccess, string>> = { read: 'r', write: 'r+', create: 'wx+' };
 
@@ -36,6 +40,7 @@ export const nodeDisk: Disk = {
   removeInBackground: (path) => rmAsync(path, { force: true }),
   removeDirectory: (path) => fs.rmSync(path, { recursive: true, force: true }),
   makeDirectory,
+  makePrivate,
   syncDirectory,
   space(directory) {
     const found = fs.statfsSync(directory);
@@ -53,7 +58,7 @@ function makeDirectory(path: string): void {
   const parent = dirname(path);
   if (parent !== path) makeDirectory(parent);
   try {
-    fs.mkdirSync(path);
+    fs.mkdirSync(path, FOLDER_MODE);
   } catch (error) {
     const code = diskErrorCode(error);
     // Another process may have made it meanwhile.
@@ -61,6 +66,11 @@ function makeDirectory(path: string): void {
     if (code === 'ENOENT') throw new DiskError(code, `no folder can be made in ${parent}`);
     throw error;
   }
+}
+
+function makePrivate(path: string): void {
+  const mode = fs.statSync(path, { throwIfNoEntry: false })?.mode ?? 0;
+  if ((mode & OTHERS) !== 0) fs.chmodSync(path, mode & ~OTHERS);
 }
 
 function fileSize(path: string): number | null {

@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { FOLDER_MODE } from '../../platform/private-modes.ts';
 
 /** What the files of one partition say. */
 interface Stored {
@@ -49,7 +50,7 @@ export class StoredPositions {
     stored.start = position;
     const path = this.#path('start', partitionId);
     try {
-      mkdirSync(this.#folder, { recursive: true });
+      mkdirSync(this.#folder, { recursive: true, mode: FOLDER_MODE });
       writeFileSync(`${path}.part`, String(position), { flush: true });
       renameSync(`${path}.part`, path);
     } catch (error) {

@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs';
 import type { LogBatch } from '../../partition/log/batch.ts';
 import { beginsLog } from '../../partition/replica/raft/raft-entries.ts';
 import { packBatches, startOf } from '../../partition/replica/records/packed-records.ts';
+import { FOLDER_MODE } from '../../platform/private-modes.ts';
 import { databasePath, emptyDatabase } from '../read-model/copy/database-files.ts';
 import { isDamage, SqlDatabase } from '../read-model/database.ts';
 import { ReadModelWriter } from '../read-model/read-model-writer.ts';
@@ -21,7 +22,7 @@ export async function restoreHistory(folder: string, restored: RestoredPartition
   const { source } = restored.cut;
   const fits = (position: number): boolean =>
     position <= restored.endPosition && (position + 1 >= source.firstPosition || beginsLog(source.firstPosition));
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   for (const history of source.histories.toReversed()) {
     if (history.position !== undefined && !fits(history.position)) continue;
     const path = databasePath(folder, source.partitionId);

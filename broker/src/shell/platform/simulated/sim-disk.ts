@@ -143,6 +143,9 @@ class SimulatedDisk implements SimDisk {
 
   makeDirectory: SimDisk['makeDirectory'] = (path) => void this.#directories.add(path);
 
+  /** A simulated machine has one account. */
+  makePrivate: SimDisk['makePrivate'] = () => undefined;
+
   syncDirectory: SimDisk['syncDirectory'] = async (directory) => {
     const count = this.#nameChanges.length;
     await this.#latency();

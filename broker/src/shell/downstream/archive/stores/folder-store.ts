@@ -4,6 +4,7 @@ import type { Dirent } from 'node:fs';
 import { link, mkdir, open, readdir, readFile, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { diskErrorCode } from '../../../platform/disk.ts';
+import { FOLDER_MODE } from '../../../platform/private-modes.ts';
 import { ArchiveError, type ArchiveStore, type StoredObject } from './archive-store.ts';
 
 /** Files are written here and then renamed, so that nobody sees a part of one. */
@@ -176,7 +177,7 @@ async function writeDurably(path: string, content: Uint8Array): Promise<void> {
 }
 
 async function makeFolder(path: string): Promise<void> {
-  const first = await mkdir(path, { recursive: true });
+  const first = await mkdir(path, { recursive: true, mode: FOLDER_MODE });
   if (first === undefined) return;
   for (let made = path; made.length >= first.length; made = dirname(made)) await syncFolder(dirname(made));
 }

@@ -18,6 +18,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { FILE_MODE, FOLDER_MODE } from '../../../platform/private-modes.ts';
 import { knownRecordIn } from '../exported-records.ts';
 import type { ExportBatch, ExportedRecord, Exporter, ExporterContext, KnownRecord } from '../exporter.ts';
 import { readBytes } from '../exporter-spec.ts';
@@ -36,7 +37,7 @@ export function createExporter({ folder: own, options }: ExporterContext): Expor
   const folder = options['folder'] ?? join(own, 'records');
   const size = options['size'] === undefined ? FILE_BYTES_DEFAULT : readBytes(options['size']);
   if (size === undefined) throw new Error(`option 'size' is '${options['size']}': use a size such as 100MB`);
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   const partitions = new Map<number, LineFiles>();
   return {
     batch: { delayMs: DELAY_MS },
@@ -118,7 +119,7 @@ class LineFiles {
   /** A snapshot gets a file of its own, which has its name only when it is complete. */
   #writeSnapshot(batch: ExportBatch): void {
     const path = this.#path(batch.lastPosition);
-    this.#snapshot ??= { path, file: openSync(`${path}.part`, 'w') };
+    this.#snapshot ??= { path, file: openSync(`${path}.part`, 'w', FILE_MODE) };
     writeLines(this.#snapshot.file, batch.records(), Number.POSITIVE_INFINITY);
     if (batch.snapshot === 'part') return;
     renameSync(`${this.#snapshot.path}.part`, this.#snapshot.path);
@@ -128,9 +129,9 @@ class LineFiles {
 
   /** Somebody may have deleted the folder with all files that were read. */
   #create(position: number): number {
-    mkdirSync(this.#folder, { recursive: true });
+    mkdirSync(this.#folder, { recursive: true, mode: FOLDER_MODE });
     this.#end = 0;
-    return openSync(this.#path(position), constants.O_CREAT | constants.O_WRONLY);
+    return openSync(this.#path(position), constants.O_CREAT | constants.O_WRONLY, FILE_MODE);
   }
 
   #path(position: number): string {
