@@ -13,7 +13,7 @@ import { freePort } from './target.ts';
 
 const WAIT = { timeout: 100_000, interval: 200 };
 
-test('all three alerts arrive, while a dead URL holds no record and is shown nowhere', { timeout: 200_000 }, async () => {
+test('all kinds of alerts arrive, while a dead URL holds no record and is shown nowhere', { timeout: 200_000 }, async () => {
   let [posted, log] = ['', ''];
   const chat = createServer((request, response) => {
     request.on('data', (chunk: Buffer) => (posted += chunk.toString())).on('end', () => response.end());
@@ -43,14 +43,17 @@ test('all three alerts arrive, while a dead URL holds no record and is shown now
     await expect.poll(() => posted, WAIT).toContain(line);
   await client.schedules.remove('ledger');
 
-  const nextJob = async () => {
-    for await (const job of client.activateJobs({ type: 'hook', lease: '10m', max: 1, requestTimeout: '40s' })) return job.key;
+  const nextJob = async (type = 'hook') => {
+    for await (const job of client.activateJobs({ type, lease: '10m', max: 1, requestTimeout: '40s' })) return job.key;
     throw new Error('no job has come');
   };
   await client.enqueue('hook', {}, { backoff: { from: 1, to: 1 } });
   for (const retries of [3, 2, 1])
     await client.failJob({ jobKey: await nextJob(), retries, message: 'partner is down', backoff: retries === 1 ? '1h' : 0 });
   await expect.poll(() => posted, WAIT).toContain('`hook` keeps failing, with 1 job to retry: `partner is down`');
+  await client.enqueue('sync', {}, { onExhausted: 'fail' });
+  await client.failJob({ jobKey: await nextJob('sync'), retries: 0, message: 'no such account' });
+  await expect.poll(() => posted, WAIT).toContain('1 run of `sync` failed: `no such account`');
   await client.enqueue('hook');
   await client.completeJob({ jobKey: await nextJob() });
   await expect.poll(async () => (await client.statistics('jobs', { type: 'hook' })).items[0], WAIT).not.toHaveProperty('repeatedError');

@@ -72,7 +72,7 @@ export function readExporterSpec(text: string): ExporterSpec | Problem {
     start = module === ALERTS ? 'now' : 'log',
     hold,
     callTimeout,
-    values = module === ALERTS ? 'INCIDENT,SCHEDULE' : '',
+    values = module === ALERTS ? 'INCIDENT,RUN,SCHEDULE' : '',
     types = 'event',
     ...options
   } = Object.fromEntries(new URLSearchParams(query.replaceAll('+', '%2B')));
