@@ -4,6 +4,7 @@
 import './bundled-require.ts';
 
 export { readDurationMs } from '@millrace/proto/duration';
+export { isCredential, REDACTED, withoutCredentials } from '@millrace/proto/redaction';
 export { type ExponentialBackoff, exponentialBackoffMs } from './calls/backoff.ts';
 export { groupsOf } from './calls/groups.ts';
 export { checkEdition, FORMAT, FORMAT_OF_JOB } from './format.ts';

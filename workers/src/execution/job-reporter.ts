@@ -1,12 +1,12 @@
 /** Sends the progress and the log lines of one job to the broker: docs/reference/worker-protocol.md, "Progress and logs". */
 
 import type { JobCodec, ReportProgressRequest } from '@millrace/client';
+import { isCredential, REDACTED, withoutCredentials } from '@millrace/client/internal';
 import { type JobGateway, type RawJob, statusOf } from '../connection/gateway.ts';
 import type { JobStreamChannel } from '../connection/job-stream-channel.ts';
 import type { ProgressReport } from '../job/context.ts';
 import { failureOf, isError, messageOf } from '../job/errors.ts';
 import type { LogFields, Logger } from '../telemetry/log.ts';
-import { isCredential, REDACTED, withoutCredentials } from '../telemetry/redaction.ts';
 import type { Cancel, Timing } from '../time/timing.ts';
 import type { Lease } from './lease.ts';
 

@@ -17,6 +17,8 @@ import type { Awaited, AwaitedDistribution, AwaitedResult, Callers, Effect, Engi
 
 /** The place of the engine in its cluster, and its limits. */
 export interface EngineConfig {
+  /** See {@link Processing.redacted}. Default: errors stay as they are. */
+  readonly redact?: (text: string) => string;
   /** Id of the partition as operators see it, from 1. */
   readonly partitionId: number;
   /** Number of the partition in keys, see `partitionNumber`. */
@@ -155,6 +157,14 @@ export class Processing {
     this.#requestId = requestId;
     this.#evaluationSteps += EVALUATION_STEPS_MAX - this.evaluationBudget.stepsLeft;
     this.evaluationBudget.stepsLeft = EVALUATION_STEPS_MAX;
+  }
+
+  /**
+   * Removes credentials from an error that people will read. Only the leader does so, and its events have the result. A journal
+   * must get the original, because it goes back to a handler.
+   */
+  redacted(error: string): string {
+    return this.config.redact?.(error) ?? error;
   }
 
   /** Whether the step is small enough for a further command. */

@@ -11,6 +11,8 @@ export interface KeyDigits {
   local(counter: number): string;
   /** A key of a definition: always issued by the deployment partition. */
   definition(counter: number): string;
+  /** Removes credentials from the fields that are an {@link errorText}. Default: they are written as they are. */
+  readonly redact?: ((text: string) => string) | undefined;
 }
 
 /** One kind of field; `T` is its shape in memory. */
@@ -60,6 +62,11 @@ export function text(initial = ''): Field<string> {
     read: (input) => input.text(),
     json: (value) => JSON.stringify(value),
   };
+}
+
+/** The text of an error that user code has thrown. It is stored as it is, because a handler may get it back. */
+export function errorText(): Field<string> {
+  return { ...text(), json: (value, { redact }) => JSON.stringify(redact?.(value) ?? value) };
 }
 
 /** A safe integer of either sign (counts, versions, milliseconds). */

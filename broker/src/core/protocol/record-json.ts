@@ -28,16 +28,17 @@ export function recordOrigin(clusterId: number, partitionId: number, brokerVersi
 }
 
 /** The digits of keys in JSON, for one origin. */
-export function keyDigits(origin: RecordOrigin): KeyDigits {
+export function keyDigits(origin: RecordOrigin, redact?: KeyDigits['redact']): KeyDigits {
   return {
+    redact,
     local: (counter) => String(wireKey(origin.partition, counter)),
     definition: (counter) => String(wireKey(origin.deploymentPartition, counter)),
   };
 }
 
-/** One record as one JSON object, no line break in it. */
-export function recordJson(record: AnyRecord, origin: RecordOrigin): string {
-  const digits = keyDigits(origin);
+/** One record as one JSON object, no line break in it. `redact` removes credentials from the errors in it. */
+export function recordJson(record: AnyRecord, origin: RecordOrigin, redact?: KeyDigits['redact']): string {
+  const digits = keyDigits(origin, redact);
   const type = valueTypes[record.valueType];
   const key = type.keyOwner === 'deployment' ? digits.definition(record.key) : digits.local(record.key);
   const value = (type.codec as unknown as Field<unknown>).json(record.value, digits);

@@ -156,8 +156,8 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
     ...(command.value.wasCutOff ? asCutOff(row.value) : row.value),
     retries,
     attempt,
-    errorMessage: message,
-    stackTrace,
+    errorMessage: p.redacted(message),
+    stackTrace: p.redacted(stackTrace),
     retryBackoff,
     variables,
     deadline: -1,
@@ -167,14 +167,14 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
     handBacks: 0,
   };
   p.answer(p.emit('JOB', 'FAILED', command.key, failed));
-  if (!applyFailure(p, command, row, failed)) return undefined;
+  if (!applyFailure(p, command, row, failed, message)) return undefined;
   if (retries > 0 && !backsOff) offerGivenBack(p, command.key, { ...failed, stackTrace: '' }, giveBacks);
   return undefined;
 }
 
 /** Gives the element the variables of a failure, and stops it after the last one. Returns false if it has ended before. */
-function applyFailure(p: Processing, { key, value: asked }: Command, row: JobRow, failed: Command['value']): boolean {
-  const { retries, variables, errorMessage, jobKind, elementInstanceKey } = failed;
+function applyFailure(p: Processing, { key, value: asked }: Command, row: JobRow, failed: Command['value'], errorMessage: string): boolean {
+  const { retries, variables, jobKind, elementInstanceKey } = failed;
   // A plain run would not stay so if its element were asked for.
   if (row.input !== undefined && variables === '{}' && retries > 0) return true;
   const context = contextOf(p, elementInstanceKey);
@@ -355,7 +355,7 @@ export function throwJobError(p: Processing, command: RecordOf<'JOB'>): Rejectio
   }
   if (dropsOutcome(p, command, row) || holdOutcome(context, command, row.value)) return undefined;
   const { errorCode, errorMessage, variables } = command.value;
-  const thrown = { ...row.value, errorCode, errorMessage, variables };
+  const thrown = { ...row.value, errorCode, errorMessage: p.redacted(errorMessage), variables };
   const caught = findErrorCatch(context, errorCode);
   const called = caught === undefined ? instanceCalledByJob(context) : undefined;
   if (caught === undefined && called === undefined) {

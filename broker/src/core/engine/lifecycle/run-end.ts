@@ -48,13 +48,14 @@ export function exhaustJob(context: ElementContext, failure: Failure, jobKey: nu
     failRun(p, root, jobKey, failure.problem);
 }
 
-export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number, errorMessage: string): void {
+export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number, failureMessage: string): void {
   const { run, type, processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = (p.state.jobs.get(jobKey) as JobRow).value;
   // A retry would open them anew, and they would take a message.
   loseRaces(p, jobKey, Number.POSITIVE_INFINITY, p.nowMs);
   // A retry takes the variables over without their mark.
   endStepCheckpoints(p, jobKey);
   keepOpenChildren(p, jobKey);
+  const errorMessage = p.redacted(failureMessage);
   const failed = { jobKey, errorMessage, keepMs: run.keepFailedMs, longEntries: longEntriesOf(p, jobKey, processInstanceKey) };
   p.emit('RUN', 'FAILED', processInstanceKey, {
     processInstanceKey,
@@ -70,7 +71,7 @@ export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number,
   settleCall(p, root, () => ({
     isFailed: true,
     failureType: 'Failed',
-    failureMessage: errorMessage,
+    failureMessage,
     failureCode: failureCodeOf(p, jobKey),
   }));
   terminateRun(p, processInstanceKey);

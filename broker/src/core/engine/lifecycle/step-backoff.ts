@@ -14,7 +14,7 @@ type Pause = { readonly key: number; readonly sleep: Entry; readonly failure: En
 export function stepBackoffOf(p: Processing, jobKey: number): Partial<Value<'JOB'>> {
   const [first] = pausesOf(p, jobKey).sort((one, other) => one.sleep.dueDate - other.sleep.dueDate);
   if (first === undefined) return { stepDueAt: -1 };
-  return { stepDueAt: first.sleep.dueDate, errorMessage: first.failure.failureMessage.slice(0, MESSAGE_LENGTH_MAX) };
+  return { stepDueAt: first.sleep.dueDate, errorMessage: p.redacted(first.failure.failureMessage).slice(0, MESSAGE_LENGTH_MAX) };
 }
 
 export function endStepBackoffs(p: Processing, jobKey: number, elementInstanceKey: number): void {

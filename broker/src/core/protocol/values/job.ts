@@ -1,5 +1,5 @@
 /** Records of work: jobs for workers, and user tasks for people. */
-import { definitionKey, documentText, type FieldsValue, flag, int, key, list, map, shape, since, text, word } from '../field.ts';
+import { definitionKey, documentText, errorText, type FieldsValue, flag, int, key, list, map, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { runOptions } from './job-options.ts';
 
@@ -58,7 +58,7 @@ export const jobFields = {
   retryBackoff: int(0),
   recurringTime: int(-1),
   errorCode: text(),
-  errorMessage: text(),
+  errorMessage: errorText(),
   customHeaders: map(text()),
   variables: documentText(),
   bpmnProcessId: text(),
@@ -77,7 +77,7 @@ export const jobFields = {
   /** Names the last activation, if its worker asked for that. */
   leaseToken: since(2, text()),
   /** Of FAIL and FAILED: where the handler failed. The state does not keep it. */
-  stackTrace: since(2, text()),
+  stackTrace: since(2, errorText()),
   /** From the rules of the last activation: so many lost leases raise an incident. 0: this lease does not count. -1: no rules. */
   lostLeasesMax: since(3, int(-1)),
   /** Leases in a row that have ended without an outcome. Of YIELD: 1 if the worker has vanished with the job. */

@@ -1,5 +1,6 @@
 /** Records of journals: the durable steps of a job's handler. */
-import { type FieldValue, flag, int, key, list, longText, shape, since, text, word } from '../field.ts';
+import { errorText, type FieldValue, flag, int, key, list, longText, shape, since, text, word } from '../field.ts';
+import { entryValue } from '../packed-failures.ts';
 import { valueType } from '../value-type.ts';
 import { jobOptions } from './job-options.ts';
 
@@ -54,10 +55,10 @@ export const entryFields = {
   name: text(),
   occurrence: int(1),
   /** JSON text, or empty. Of a new call: its variables. */
-  value: longText(),
+  value: entryValue(),
   isFailed: flag(),
   failureType: text(),
-  failureMessage: text(),
+  failureMessage: errorText(),
   failureCode: text(),
   /** The message of a wait, or the process of a call. */
   target: text(),

@@ -2,6 +2,7 @@
 
 import {
   definitionKey,
+  errorText,
   type Field,
   type FieldValue,
   flag,
@@ -16,6 +17,7 @@ import {
   text,
   word,
 } from '../field.ts';
+import { entryValue } from '../packed-failures.ts';
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
 import { jobOptions } from './job-options.ts';
@@ -123,7 +125,7 @@ export const run = valueType({
     errorMessage: text(),
     keepMs: int(-1),
     /** The entries of its journal that the history has cut, and that a retry needs whole. */
-    longEntries: list(shape({ entryKey: key(), value: longText(), failureMessage: text() })),
+    longEntries: list(shape({ entryKey: key(), value: entryValue(), failureMessage: errorText() })),
     ...claimFields,
     /** The following are of SEND. */
     messageName: text(),

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
+import { withoutCredentials } from '@millrace/proto/redaction';
 import { type RecordOrigin, recordJson, recordOrigin } from '../../../core/protocol/record-json.ts';
 import { committedRecords } from '../../gateway/service/committed-records.ts';
 import { isNamed } from '../../gateway/service/router.ts';
@@ -67,7 +68,7 @@ async function writeRecords(
 ): Promise<void> {
   const range = { from: Math.max(from, partition.status().firstPosition), follow, batchMax: BATCH_RECORDS };
   for await (const records of committedRecords(partition, range, stopped)) {
-    const lines = records.map((record) => `${recordJson(record, origin)}\n`).join('');
+    const lines = records.map((record) => `${recordJson(record, origin, withoutCredentials)}\n`).join('');
     if (!response.write(lines)) await once(response, 'drain', { signal: stopped }).catch(() => undefined);
   }
 }

@@ -1,5 +1,6 @@
 /** Decodes the records that an exporter asked for. */
 
+import { withoutCredentials } from '@millrace/proto/redaction';
 import { BatchReader } from '../../../core/protocol/batch-codec.ts';
 import { expandRecord } from '../../../core/protocol/expand-record.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
@@ -56,7 +57,7 @@ export function recordSelection(
           recordType,
           valueType,
           intent,
-          json: recordJson(record, origin),
+          json: recordJson(record, origin, withoutCredentials),
         };
       }
     }

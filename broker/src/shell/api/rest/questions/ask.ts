@@ -1,6 +1,8 @@
 /** Asks the read model for requests: reads filter, sorting and page, and writes pages of items. */
 
+import { withoutCredentials } from '@millrace/proto/redaction';
 import { RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
+import { withRedactedFailures } from '../../../../core/protocol/packed-failures.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { plainResult } from '../../../../core/protocol/run-result.ts';
 import { type CollectionName, collections, type Item } from '../../../downstream/read-model/collections.ts';
@@ -118,13 +120,26 @@ function answered<T extends object>(answer: T | QuestionProblem): T {
 /** Returns the read model for one request. */
 export function asker(request: RestRequest, context: HistoryContext, oldKeys?: OldKeys): Asker {
   return {
-    search: (collection, search) => ask(request, context, (readModel, options) => readModel.search(collection, search, options), oldKeys),
+    search: async (collection, search) => {
+      const page = await ask(request, context, (readModel, options) => readModel.search(collection, search, options), oldKeys);
+      return collection === 'journalEntries' ? { ...page, items: page.items.map(withRedactedFailure) } : page;
+    },
     all: (collection, search, max) =>
       read(request, context, (readModel, options) => allItems(readModel, collection, search, max, options), oldKeys),
     get: async (collection, key) => {
       const { item } = await ask(request, context, (readModel, options) => readModel.get(collection, key, options), oldKeys);
       return item ?? notFound(collection, key);
     },
+  };
+}
+
+/** The history keeps the failure of a step as it was thrown, because a retry hands it to the handler again. */
+function withRedactedFailure<Entry extends object>(entry: Entry): Entry {
+  const { failureMessage, value } = entry as Pick<Item<'journalEntries'>, 'failureMessage' | 'value'>;
+  return {
+    ...entry,
+    failureMessage: failureMessage && withoutCredentials(failureMessage),
+    value: value && withRedactedFailures(value, withoutCredentials),
   };
 }
 

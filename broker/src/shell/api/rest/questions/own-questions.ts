@@ -9,7 +9,7 @@ import type { Statistics } from '../../../downstream/read-model/questions.ts';
 import { clusterState } from '../../../gateway/service/admin/cluster-state.ts';
 import { invalidRequest, RequestError } from '../../http/problem-document.ts';
 import { type Operation, type RestContext, type RestRequest, writeJson } from '../operation.ts';
-import { ask, type Members, membersOf, readJson, searchOf } from './ask.ts';
+import { ask, asker, type Members, membersOf, readJson, searchOf } from './ask.ts';
 import { instanceRecords } from './instance-records.ts';
 
 function knownName<T extends string>(name: string | undefined, known: Readonly<Record<T, unknown>>): T {
@@ -23,7 +23,7 @@ const QUESTIONS_MAX = 50;
 function searchFor(collection: string | undefined, about: Members, request: RestRequest, context: RestContext): Promise<object> {
   const name: CollectionName = knownName(collection, collections);
   const search = { ...searchOf(about), fullValues: request.query.get('truncateValues') === 'false' };
-  return ask(request, context, (readModel, options) => readModel.search(name, search, options));
+  return asker(request, context).search(name, search);
 }
 
 function statisticsFor(statistic: string | undefined, about: Members, request: RestRequest, context: RestContext): Promise<object> {

@@ -1,5 +1,6 @@
 /** The command of millrace.v1.Progress. It cuts what is too long: a worker does not repeat a report, so a refusal would lose all of it. */
 
+import { withoutCredentials } from '@millrace/proto/redaction';
 import { LogLevel, ReportProgressRequest, ReportProgressResponse } from '@millrace/proto/v1/progress';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -25,13 +26,13 @@ export const reportProgress: CommandRpc<ReportProgressRequest, ReportProgressRes
     const [done, total] = [Number(progress?.done ?? 0), Number(progress?.total ?? 0)];
     if (![done, total].every((count) => Number.isSafeInteger(count) && count >= 0))
       return refuse(status.INVALID_ARGUMENT, `the progress is ${progress?.done} of ${progress?.total}: send numbers from 0 to 2^53 - 1`);
-    const kept = lines.slice(-LINES_MAX).map(({ level, message }) => ({ level: levelOf(level), message: cut(message) }));
+    const kept = lines.slice(-LINES_MAX).map(({ level, message }) => ({ level: levelOf(level), message: keptText(message) }));
     const value = jobProgress.codec.complete({
       leaseToken,
       hasProgress: progress !== undefined,
       done,
       total,
-      message: cut(progress?.message ?? ''),
+      message: keptText(progress?.message ?? ''),
       lines: kept,
       droppedLines: droppedLines + lines.length - kept.length,
     });
@@ -45,6 +46,7 @@ function levelOf(level: LogLevel): 'INFO' | 'WARN' | 'ERROR' {
   return level === LogLevel.LOG_LEVEL_WARN ? 'WARN' : 'INFO';
 }
 
-function cut(text: string): string {
+function keptText(given: string): string {
+  const text = withoutCredentials(given);
   return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}...` : text;
 }

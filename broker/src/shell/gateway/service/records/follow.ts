@@ -1,5 +1,6 @@
 /** Follow: reads the log from outside, as fast as the reader wants. */
 
+import { withoutCredentials } from '@millrace/proto/redaction';
 import { type FollowRequest, type FollowResponse, RecordType, type Record as WireRecord } from '@millrace/proto/v1/records';
 import { counterOfKey, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
@@ -166,6 +167,6 @@ function wireRecord(record: AnyRecord, origin: RecordOrigin, includeJson: boolea
     rejectionType: rejected ? record.rejectionType : '',
     rejectionReason: record.rejectionReason,
     operationReference: BigInt(Math.max(0, record.operationReference)),
-    json: includeJson ? recordJson(record, origin) : '',
+    json: includeJson ? recordJson(record, origin, withoutCredentials) : '',
   };
 }

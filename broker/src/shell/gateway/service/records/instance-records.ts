@@ -3,6 +3,7 @@
  * the broker has deleted are missing.
  */
 
+import { withoutCredentials } from '@millrace/proto/redaction';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
@@ -83,7 +84,7 @@ export async function recordsOfInstance(
   let lacksBeginning = !beginsLog(firstPosition);
   let hasMore = false;
   for await (const records of committedRecords(partition, range, signal)) {
-    for (const record of records) if (isAbout(record, instance)) found.push(recordJson(record, origin));
+    for (const record of records) if (isAbout(record, instance)) found.push(recordJson(record, origin, withoutCredentials));
     scanned += records.length;
     lacksBeginning &&= !records.some((record) => showsBeginning(record, instance, firstPosition));
     const lastMs = records.at(-1)?.timestampMs ?? 0;

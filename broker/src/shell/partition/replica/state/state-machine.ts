@@ -4,6 +4,7 @@
  * yet. A restart, a follower and a new leader use it in the same way.
  */
 
+import { withoutCredentials } from '@millrace/proto/redaction';
 import { Engine } from '../../../../core/engine/engine.ts';
 import type { EngineConfig } from '../../../../core/engine/processing.ts';
 import type { MissingRows } from '../../../../core/engine/state/residency.ts';
@@ -88,7 +89,7 @@ export class StateMachine {
     options?: MemoryOptions,
   ): Promise<StateMachine | Problem> {
     const budget = options?.budgets?.memory;
-    const engine = new Engine(config, budget && (() => (MODELS_SHARE * budget.bytes) / budget.replicas));
+    const engine = new Engine({ ...config, redact: withoutCredentials }, budget && (() => (MODELS_SHARE * budget.bytes) / budget.replicas));
     const summaries = await SummaryStore.open(engine.state, store);
     if (isProblem(summaries)) return summaries;
     const problem =

@@ -1,5 +1,6 @@
-/** Finds credentials in log lines by their usual names and forms. Texts come from outside, so each pattern must take linear time. */
+/** Finds credentials in logs and errors by their usual names and forms. Texts come from outside, so each pattern must take linear time. */
 
+/** What stands in place of a credential. */
 export const REDACTED = '[redacted]';
 
 /** UTF-16 units of a text that are searched and returned: far more than the broker keeps. */
@@ -27,8 +28,12 @@ export function isCredential(name: string, value: unknown, text: string): boolea
   return (typeof value !== 'boolean' && isCredentialName(name, typeof value === 'number')) || CREDENTIAL_VALUE.test(text);
 }
 
-/** Replaces passwords in URLs, bearer tokens, and the values of pairs such as `password=a` and `"token": "a"`. */
+/**
+ * Replaces passwords in URLs, bearer tokens, and the values of pairs such as `password=a` and `"token": "a"`. It drops what follows
+ * the first 100,000 characters.
+ */
 export function withoutCredentials(text: string): string {
+  if (text === '') return text;
   const searched = text.slice(0, SEARCHED_LENGTH_MAX);
   return withoutPairs(searched.replace(URL_PASSWORD, `$1$2${REDACTED}`)).replace(BEARER_TOKEN, `$1${REDACTED}`);
 }
