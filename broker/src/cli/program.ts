@@ -117,7 +117,7 @@ const BROKER_ONLY: ReadonlySet<string> = new Set([
 /** Options that only `millrace proxy` has, and those that it shares with a broker. */
 const PROXY_ONLY = /^(clusters|site|silence-timeout-ms)$/;
 const OF_PROXY =
-  /^(host|(management-|rest-)?port|port-offset|transport|(tls|fleet)-.+|management-tls|access|multi-tenancy|time-zone|trace-url|log-level)$/;
+  /^(host|(management-|rest-)?port|port-offset|transport|(tls|fleet)-.+|management-tls|access|allowed-hosts|multi-tenancy|time-zone|trace-url|log-level)$/;
 
 function addServer(server: Command, kind: 'broker' | 'gateway' | 'proxy', outcome: { code: number }): void {
   server.option('--config <file>', 'YAML file; its keys are these options without the leading dashes', process.env['MILLRACE_CONFIG']);

@@ -91,6 +91,8 @@ export interface Config {
   /** Limits of one process instance. Undefined: by the size of the heap. */
   readonly instanceVariablesMib: number | undefined;
   readonly instanceElementsMax: number | undefined;
+  /** Further host names by which browsers may call the REST API and the management port. */
+  readonly allowedHosts?: readonly string[] | undefined;
   /** URL of a trace, with `{traceId}` in it. Undefined: the page links to none. */
   readonly traceUrl?: string | undefined;
   readonly logLevel: LogLevel;

@@ -6,7 +6,7 @@ import { openRest, type Rest } from '../../shell/api/rest/rest.ts';
 import { type Gateway, openGateway, type PortOptions } from '../../shell/api/server/gateway.ts';
 import type { ServiceContext } from '../../shell/gateway/service/gateway-context.ts';
 import type { Assembly } from '../assembly.ts';
-import { portOf } from '../config/config.ts';
+import { type Config, portOf } from '../config/config.ts';
 import { bind, isPortInUse } from './bind.ts';
 import { fleetServices } from './fleet.ts';
 import { sharedRefreshBoard } from './refresh-board.ts';
@@ -82,6 +82,7 @@ export async function openRestPort(assembly: Assembly, context: ServiceContext):
     openRest({
       host: config.host,
       port,
+      allowedHosts: hostsOf(config),
       traceUrl: config.traceUrl,
       gateway: context,
       readModel: assembly.find('readModel'),
@@ -113,8 +114,13 @@ export function processView(assembly: Assembly): Omit<ProcessView, 'started' | '
     isRestEncrypted: tlsOf(config) !== undefined,
     clock: platform.clock,
     access: assembly.find('access'),
+    allowedHosts: hostsOf(config),
     isMultiTenant: config.multiTenancy === 'on',
   };
+}
+
+function hostsOf({ host, advertiseHost, allowedHosts = [] }: Config): readonly string[] {
+  return [host, advertiseHost, ...allowedHosts];
 }
 
 /** Most of what it shows is started later. */

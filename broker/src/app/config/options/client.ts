@@ -1,6 +1,6 @@
 /** Options for the connections of clients: transport, encryption, access and tenants. */
 import { EVERYBODY } from '../../../shell/api/access/permissions.ts';
-import { type OptionTable, oneOf, text } from '../config-option.ts';
+import { list, type OptionTable, oneOf, text } from '../config-option.ts';
 
 export const clientOptions = {
   transport: {
@@ -48,6 +48,14 @@ export const clientOptions = {
     defaultText: 'everybody on this machine',
     description: `authentication and authorization rules (YAML); ${EVERYBODY}: no authentication`,
     ...text,
+  },
+  allowedHosts: {
+    flag: 'allowed-hosts',
+    argument: 'NAMES',
+    defaultValue: undefined,
+    defaultText: 'none',
+    description: 'further host names by which browsers may call the HTTP ports',
+    ...list(/^[\w.-]+$/, 'host names without ports, separated by commas'),
   },
   multiTenancy: {
     flag: 'multi-tenancy',

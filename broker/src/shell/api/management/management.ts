@@ -21,7 +21,7 @@ import { answerCluster } from './cluster-page.ts';
 import { answerExporterChange, answerExporters } from './exporters-page.ts';
 import { answerHealth } from './health-page.ts';
 import { answerJson, type ManagementView, type PageRequest, type ProcessView } from './page-request.ts';
-import { areProcessMetricsPublic, isScrapeName } from './public-metrics.ts';
+import { areProcessMetricsPublic } from './public-metrics.ts';
 import { answerRecords } from './records-page.ts';
 
 /** A running management server. */
@@ -103,12 +103,14 @@ async function callerOf(request: IncomingMessage, operation: Operation, view: Pr
   const isScrape = operation === operations.metrics;
   // Probes ask by any name of this machine. Their pages have no data of processes.
   if (isOpen && !isScrape) return undefined;
-  const foreign = foreignPageProblem(request, isScrape ? isScrapeName : undefined);
-  if (foreign !== undefined) return refuse(status.PERMISSION_DENIED, foreign);
   const { authorization } = request.headers;
-  if (isOpen && (authorization === undefined || showsProcesses(undefined, view))) return undefined;
-  const found = await view.access?.identify({ authorization, certificateName: certificateNameOf(request.socket) });
-  return isProblem<Refusal>(found) ? found : (found?.grant(operation).refusal ?? found);
+  const isAnonymous = isOpen && (authorization === undefined || showsProcesses(undefined, view));
+  const found = isAnonymous
+    ? undefined
+    : await view.access?.identify({ authorization, certificateName: certificateNameOf(request.socket) });
+  if (isProblem<Refusal>(found)) return found;
+  const foreign = foreignPageProblem(request, { allowedHosts: view.allowedHosts, isIdentified: found !== undefined });
+  return foreign === undefined ? (found?.grant(operation).refusal ?? found) : refuse(status.PERMISSION_DENIED, foreign);
 }
 
 /** Metrics are about all tenants and processes, so a caller needs a rule without limits for those that name them. */

@@ -42,6 +42,8 @@ export interface ProcessView {
   readonly isRestEncrypted?: boolean;
   /** Asks who calls. Undefined: everybody may see everything. */
   readonly access?: Access | undefined;
+  /** Further names by which browsers may call the server. */
+  readonly allowedHosts?: readonly string[];
   readonly isMultiTenant?: boolean;
   readonly clock: Clock;
   readonly log?: Logger;

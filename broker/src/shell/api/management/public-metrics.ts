@@ -1,5 +1,4 @@
 /** What a scrape without credentials may see of the metrics. */
-import { hostname as machineName } from 'node:os';
 import type { Registry } from '@prometheus-io/client';
 import type { AccessSettings } from '../access/access-file.ts';
 
@@ -22,9 +21,4 @@ export async function metricsText(registry: Registry, showsProcesses: boolean): 
     return isPrivate ? `# HELP ${name} ${help}\n# TYPE ${name} ${type}` : await registry.getSingleMetricAsString(name);
   });
   return `${(await Promise.all(texts)).join('\n\n')}\n`;
-}
-
-/** Names by which Prometheus in a container or a mesh reaches this machine, and which nobody on the internet can own. */
-export function isScrapeName(hostname: string): boolean {
-  return !hostname.includes('.') || /\.(internal|svc|cluster\.local)$/.test(hostname) || hostname === machineName().toLowerCase();
 }

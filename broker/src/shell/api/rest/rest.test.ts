@@ -61,8 +61,8 @@ test('a page of another site whose name leads to this machine gets nothing', asy
       });
       sent.on('error', reject).end();
     });
-  expect(await statusFor(`evil.example:${port}`)).toBe(403);
-  for (const host of [`localhost:${port}`, `127.0.0.1:${port}`, 'behind-a-proxy.example']) expect(await statusFor(host)).toBe(200);
+  for (const host of [`evil.example:${port}`, 'evil.example:9000', 'evil.example']) expect(await statusFor(host)).toBe(403);
+  for (const host of [`localhost:${port}`, `127.0.0.1:${port}`, 'localhost:9000']) expect(await statusFor(host)).toBe(200);
 });
 
 test('the OpenAPI document describes every operation', async () => {

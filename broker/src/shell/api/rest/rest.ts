@@ -83,6 +83,8 @@ export interface RestOptions extends RestContext {
   readonly host: string;
   /** Port to listen on. 0 takes a free one. */
   readonly port: number;
+  /** Further names by which browsers may call the server. */
+  readonly allowedHosts?: readonly string[];
   readonly log?: Logger | undefined;
   /** Encrypts all connections. Default: none is encrypted. */
   readonly tls?: TlsFiles | undefined;
@@ -139,7 +141,7 @@ async function answer(request: IncomingMessage, response: ServerResponse, option
     if (!API.test(url.pathname)) return await answerPage({ request, response, url }, found, signIn, access);
     if (isProblem(found)) throw refusedRequest(found);
     // A page of another site must not send commands to a broker on the reader's machine, or with the reader's cookie.
-    const foreign = foreignPageProblem(request, (hostname) => access?.settings.signIn?.url.includes(`//${hostname}:`) === true);
+    const foreign = foreignPageProblem(request, { allowedHosts: hostsOf(options), isIdentified: found !== undefined });
     if (foreign !== undefined) throw new RequestError(403, 'FORBIDDEN', foreign);
     if (url.pathname === CHANGES_PATH) {
       check(found, operations.changes);
@@ -152,6 +154,11 @@ async function answer(request: IncomingMessage, response: ServerResponse, option
       response.setHeader('www-authenticate', challenges(request, access.settings));
     sendProblem(response, thrown, url.pathname, options.log);
   }
+}
+
+function hostsOf({ allowedHosts = [], access }: Served): readonly string[] {
+  const signIn = access?.settings.signIn;
+  return signIn === undefined ? allowedHosts : [...allowedHosts, new URL(signIn.url).hostname];
 }
 
 /** Undefined: people do not sign in. The code for it is loaded when it is first needed. */

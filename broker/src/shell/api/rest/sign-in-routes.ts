@@ -8,7 +8,7 @@ import type { Access } from '../access/access.ts';
 import type { SignInSettings, TokenSettings } from '../access/access-file.ts';
 import { SignInError } from '../access/openid-provider.ts';
 import { type Redirect, Sessions } from '../access/sessions.ts';
-import { foreignPageProblem } from '../http/foreign-page.ts';
+import { crossSiteProblem } from '../http/foreign-page.ts';
 import { RequestError } from '../http/problem-document.ts';
 import { sendNotice } from './notice-page.ts';
 
@@ -85,7 +85,7 @@ export class SignInRoutes {
   }
 
   async #signOut(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const foreign = request.headers.origin === this.#url ? undefined : foreignPageProblem(request);
+    const foreign = request.headers.origin === this.#url ? undefined : crossSiteProblem(request);
     if (foreign !== undefined) throw new RequestError(403, 'FORBIDDEN', foreign);
     const ended = await this.#sessions.end(request.headers.cookie, this.#url + SIGNED_OUT);
     if (request.headers.accept?.includes('text/html')) return redirect(response, ended);
