@@ -17,3 +17,8 @@ test.each(['redis://:a@db', 'Authorization: Bearer a1', '{"token":"a b"}', 'Cook
     expect([once.includes('[redacted]'), withoutCredentials(once)]).toEqual([true, once]);
   },
 );
+
+test.each(['AAaPin==', 'AA+Token123='])('a sealed text with the content %s stays whole', (data) => {
+  const text = JSON.stringify({ 'millrace:codec': { v: 1, type: 'bytes', subject: '17', key: '1', data } });
+  expect(withoutCredentials(text)).toBe(text);
+});

@@ -16,7 +16,8 @@ const CREDENTIAL_VALUE = /^(?:Bearer \S+|Basic [\w+/=]{16,})$|^[\w+]+:\/\/[^\s/:
 const URL_PASSWORD = /(:\/\/[^\s/:"]*:(?!\d+[?,]))[^\s/"]+(?=@)|(jdbc:oracle:\w+:\w+\/)[^\s/@]+(?=@)/gi;
 /** A short word after "bearer" is prose. */
 const BEARER_TOKEN = /\b(bearer +)(?=[a-z._-]*\d|[\w.~+/-]{20})[\w.~+/=-]+/gi;
-const PAIR_START = /(?<![\w-])([\w-]+)((?:\\*["'])? *(?:=>|=|:) *)/g;
+/** The first alternative skips the content of a sealed text, whose Base64 may end in what looks like a pair, such as `aPin=`. */
+const PAIR_START = /"data": ?"[A-Za-z\d+/]*=*"|(?<![\w-])([\w-]+)((?:\\*["'])? *(?:=>|=|:) *)/g;
 /** Names that count before a colon without quotes. Others are prose there, as in "invalid token: expired". */
 const HEADER_NAME = /^(?:authorization|cookie|password)$|[_-]|api_?key|.(?:token|secret|password|header)$/i;
 const QUOTED_VALUE = /^(?:"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?|\\".*?(?:(?<!\\)\\"|$)|\[[^\]]*\]?|\{[^}]*\}?)/s;
