@@ -71,7 +71,9 @@ function checkOptions(options: WorkerOptions): void {
   for (const name of ['lease', 'longPoll', 'backlogPoll', 'drainDeadline'] as const) durationMs(options[name] ?? workerDefaults[name]);
   checkEdition(options.edition);
   if (![undefined, 'strict'].includes(options.steps))
-    throw new RangeError(`Expected steps to be 'strict', but got ${JSON.stringify(options.steps)}. Remove the option, which has no effect`);
+    throw new RangeError(
+      `Expected steps to be 'strict', but got ${JSON.stringify(options.steps)}. Remove the option: steps are always strict`,
+    );
   if (!sourceChoices.includes(source))
     throw new RangeError(`Expected source to be one of ${sourceChoices.join(', ')}, but got ${JSON.stringify(source)}`);
 }
