@@ -290,6 +290,16 @@ test('a replica that has failed gets no partition to lead', async () => {
   expect([...new Set(steps)]).toEqual([`hand over to ${replicaIdOf(2, 0)}`]);
 });
 
+test('a broker that has left gets no partition to lead, although Raft still counts it as active', async () => {
+  [ranks, isAnswering] = [{ 0: 'witness' }, false];
+  void leading.run();
+  await scheduler.runFor(20_000);
+  const whileAway = [...steps];
+  isAnswering = true;
+  await scheduler.runFor(6_000);
+  expect([whileAway, [...new Set(steps)]]).toEqual([[], [`hand over to ${replicaIdOf(1, 0)}`]]);
+});
+
 test.each([
   ['it was down when it was removed', 5, { id: 0, isRecent: false }, ['set aside']],
   ['it knows members of another life of the partition', 50, { id: 0, isRecent: false }, ['set aside']],

@@ -208,10 +208,11 @@ export class Placement {
   }
 
   #ableToLead(partitionId: number): readonly OtherReplica[] {
-    const others = this.#parts.host.replica(partitionId)?.others() ?? [];
-    return others.filter(
-      (other) => canLead(other) && other.lagRecords <= LEADER_LAG_RECORDS_MAX && !this.#parts.brokers.isDiskFull(nodeIdOf(other.id)),
-    );
+    const { host, brokers } = this.#parts;
+    // Raft counts a broker that has just left as active for up to an election timeout.
+    const isFit = (node: number): boolean => brokers.isAnswering(node) && !brokers.isDiskFull(node);
+    const others = host.replica(partitionId)?.others() ?? [];
+    return others.filter((other) => canLead(other) && other.lagRecords <= LEADER_LAG_RECORDS_MAX && isFit(nodeIdOf(other.id)));
   }
 
   /** Resolves with whether it should look again soon: after a hand-over, and while a witness leads. */
