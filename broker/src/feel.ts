@@ -4,6 +4,9 @@ import { fromJson, toJson } from './core/feel/json.ts';
 import { contextOf, type FeelFunction, type FeelValue, isContext } from './core/feel/value.ts';
 import { isProblem } from './core/protocol/problem.ts';
 
+export { syntaxTreeOf as parseFeel } from './core/feel/expression.ts';
+export type { Node as FeelNode } from './core/feel/node.ts';
+
 /**
  * A function that returns a context: the entries of `constants`, and its arguments under the names of their parameters. A call may
  * leave out all arguments but the first.

@@ -19,13 +19,15 @@ test('a mapped body is sent, and the defaults of a template warn when they decid
     .task(httpJobType, httpTask({ allowedHosts: [server.host], env: {} }))
     .run();
   onTestFinished(async () => void (await running.drain()));
-  const variables = { url: server.url, method: 'DELETE', body: 'a letter', authentication: { type: 'bearer', token: 'a-long-token' } };
+  const variables = { url: server.url, body: 'a letter' };
+  const inputs = { method: 'DELETE', authentication: '={type: "bearer", token: "a-long-token"}' };
   for (const [target, headers] of [
     ['body', ''],
     ['body.ids', TEMPLATE],
     ['other', TEMPLATE],
   ] as const) {
-    const mapping = tag('zeebe:ioMapping', {}, tag('zeebe:input', { source: '=[1]', target }));
+    const all = Object.entries({ ...inputs, [target]: '=[1]' }).map(([name, source]) => tag('zeebe:input', { source, target: name }));
+    const mapping = tag('zeebe:ioMapping', {}, all.join(''));
     const parts = extended(tag('zeebe:taskDefinition', { type: httpJobType }), mapping, headers);
     const content = file(between('x', tag('bpmn:serviceTask', { id: 'x' }, parts)));
     await broker.client.deploy({ name: 'a.bpmn', content });

@@ -36,6 +36,8 @@ export function isHttp({ protocol }: URL): boolean {
 
 /** The allow-list and the host mappings of a worker. */
 export class Hosts {
+  /** Whether the list allows more than one host. */
+  readonly areSeveral: boolean;
   readonly #allowed: readonly HostPattern[];
   readonly #mappings: readonly { readonly matches: HostPattern; readonly server: URL }[];
 
@@ -43,6 +45,7 @@ export class Hosts {
   constructor(allowed: readonly string[], mappings: readonly string[]) {
     if (allowed.length === 0)
       throw new RangeError('Expected the hosts that tasks may call, but got none: add --allow-host api.example.com');
+    this.areSeveral = allowed.length > 1 || allowed.some((host) => host.includes('*'));
     this.#allowed = allowed.map(hostPattern);
     this.#mappings = mappings.map((text) => {
       const [host, to] = splitPair(text, 'api.example.com=http://127.0.0.1:4000');

@@ -33,6 +33,19 @@ test.each([
   expect(server.seen[0]?.body).toBe(body);
 });
 
+test('POST and PATCH carry a key that is the same for each attempt, and differs for another request', async () => {
+  const server = await localServer();
+  const work = workerFor(server);
+  for (const body of [{ amount: 1 }, { amount: 1 }, { amount: 2 }]) await work({ method: 'POST', body });
+  await work({ method: 'PATCH' });
+  await work({ method: 'POST', headers: { 'Idempotency-Key': 'order-7' } });
+  await work({ method: 'POST' }, { idempotencyHeader: 'X-Request-Id' });
+  const [first, again, other, patch, ...rest] = server.seen.map(({ headers }) => headers['idempotency-key']);
+  for (const key of [first, other, patch]) expect(key).toMatch(/^[\da-f]{32}$/);
+  expect([again, ...rest]).toEqual([first, 'order-7', undefined]);
+  expect(other).not.toBe(first);
+});
+
 test('sends the job id in the header that the task names, unless the request has its own', async () => {
   const server = await localServer();
   const [work, asked] = [workerFor(server), { idempotencyHeader: 'Idempotency-Key' }];

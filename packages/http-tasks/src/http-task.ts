@@ -7,10 +7,12 @@ import { Hosts } from './hosts.ts';
 import { type Answer, type Failure, JobEnding } from './job-outcome.ts';
 import { Proxies } from './proxies.ts';
 import type { Redactor } from './redactor.ts';
-import { type HttpRequest, requestOf } from './request.ts';
+import { type HttpRequest, methodOf, requestOf } from './request.ts';
 import { readingsOf } from './response.ts';
 import { JobSecrets, readSecrets } from './secrets.ts';
 import { authenticationOf, bodyOf, templateWarnings, textFormatOf } from './settings.ts';
+import { BODY_INPUTS, INPUTS, TaskModel } from './task-model.ts';
+import { isObject } from './values.ts';
 
 /** The job type of Camunda's REST connector. */
 export const httpJobType = 'io.camunda:http-json:1';
@@ -23,7 +25,7 @@ export interface HttpTaskOptions {
   readonly hostMappings?: readonly string[] | undefined;
   /** `{{secrets.NAME}}` is the environment variable with this prefix and that name. Default `SECRET_`. */
   readonly secretPrefix?: string | undefined;
-  /** `NAME=host` binds a secret to a host. A secret without such an entry may go to every allowed host. */
+  /** `NAME=host` binds a secret to a host. A secret without such an entry may go to every allowed host that a model names. */
   readonly secretHosts?: readonly string[] | undefined;
   /** Where secrets, `MILLRACE_PUBLIC_SECRETS`, `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` are read, once. Default `process.env`. */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined;
@@ -54,13 +56,15 @@ export function httpTask(
   const authenticator = new Authenticator();
   return async (job, context) => {
     const ending = new JobEnding(job);
-    const secrets = new JobSecrets(store);
+    const model = new TaskModel(job);
+    const secrets = new JobSecrets(store, model);
     const { redactor } = secrets;
     const overdue = new AbortController();
     const timer = setTimeout(() => overdue.abort(), CALL_MS_MAX);
     const rules = { hosts, proxies, redactor, responseBytesMax, signal: AbortSignal.any([context.signal, overdue.signal]) };
     let answer: Answer;
     try {
+      checkOrigins(job, model, secrets, hosts);
       const use = { isRead: ending.readsBody, asText: textFormatOf(job.variables) };
       const { request, response } = await call(job, secrets, rules, authenticator);
       for (const warning of templateWarnings(job, request.method, response.status)) context.log?.warn(warning);
@@ -75,6 +79,22 @@ export function httpTask(
     }
     return ending.ofAnswer(answer);
   };
+}
+
+/** Throws CallError if data, and not the model, would set an input, name a secret, or choose where a secret goes. */
+function checkOrigins(job: Job, model: TaskModel, secrets: JobSecrets, hosts: Hosts): void {
+  const { variables } = job;
+  model.refuseInherited(INPUTS);
+  const sendsBody = bodyOf(job, methodOf(job)) !== undefined;
+  if (sendsBody) model.refuseInherited(BODY_INPUTS);
+  const inputs = ['url', 'headers', 'queryParameters', 'authentication', 'authenticationConfiguration', ...(sendsBody ? ['body'] : [])];
+  model.refuseForeignSecrets(inputs, (text) => secrets.namesIn(text));
+  if (!hosts.areSeveral) return;
+  if (model.hasOpenHost('url')) secrets.requireBound(inputs.map((name) => variables[name]));
+  const authentication = authenticationOf(variables);
+  const path = authentication === variables['authentication'] ? ['authentication'] : ['authenticationConfiguration', 'authentication'];
+  if (isObject(authentication) && authentication['oauthTokenEndpoint'] && model.hasOpenHost(...path, 'oauthTokenEndpoint'))
+    secrets.requireBound(authentication);
 }
 
 async function call(

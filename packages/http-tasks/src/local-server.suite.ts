@@ -6,6 +6,8 @@ import { buffer } from 'node:stream/consumers';
 import type { Job, Outcome } from '@millrace/worker';
 import { onTestFinished } from 'vitest';
 import { type HttpTaskOptions, httpTask } from './http-task.ts';
+import { INPUTS_HEADER } from './task-model.ts';
+import { textOf } from './values.ts';
 
 export interface Seen {
   readonly method: string;
@@ -46,14 +48,18 @@ export async function localServer(
   return { host, url: `http://${host}`, seen };
 }
 
-/** A worker that may call this server. The function runs one job with these variables and headers. */
+/** A worker that may call this server. The function runs one job with these headers, whose model has written these inputs. */
 export function workerFor(
   { host, url }: LocalServer,
   options: Partial<HttpTaskOptions> = {},
 ): (variables?: object, headers?: Record<string, string>, signal?: AbortSignal) => Promise<Outcome> {
   const handler = httpTask({ allowedHosts: [host], env: {}, ...options });
-  return (variables = {}, headers = {}, signal = new AbortController().signal) =>
-    handler({ key: '2', id: '1', variables: { url, ...variables }, headers, retries: 3 } as unknown as Job, { signal });
+  return (variables = {}, headers = {}, signal = new AbortController().signal) => {
+    const inputs = { url, ...variables };
+    const mappings = Object.entries(inputs).map(([name, value]) => [[name], typeof value === 'string' ? value : `=${textOf(value)}`]);
+    const all = { [INPUTS_HEADER]: JSON.stringify({ local: Object.keys(inputs), mappings }), ...headers };
+    return handler({ key: '2', id: '1', variables: inputs, headers: all, retries: 3 } as unknown as Job, { signal });
+  };
 }
 
 /** Matches the outcome of a call that failed with this code. */

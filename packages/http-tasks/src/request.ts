@@ -1,4 +1,5 @@
 /** Reads the input variables of an HTTP task as a request. The names are those of Camunda's element template "REST Connector". */
+import { hash } from 'node:crypto';
 import { validateHeaderName, validateHeaderValue } from 'node:http';
 import { unescape as percentDecoded } from 'node:querystring';
 import type { Job } from '@millrace/worker';
@@ -27,6 +28,8 @@ export interface HttpRequest {
 }
 
 const METHODS = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS'];
+/** Hexadecimal digits of an idempotency key: as many as a UUID has. */
+const KEY_LENGTH = 32;
 const TIMEOUT_SECONDS_DEFAULT = 20;
 /** Timers take no more than 2^31 ms, and the limit of the whole call is shorter anyway. */
 const TIMEOUT_SECONDS_MAX = 86_400;
@@ -38,8 +41,7 @@ export function requestOf(job: Job, secrets: JobSecrets): HttpRequest {
   const { variables } = job;
   refuseUnsupported(variables);
   for (const name of ['headers', 'queryParameters', 'authentication']) refuseBinary(name, variables[name]);
-  const method = textOf(variables['method'] ?? 'GET').toUpperCase();
-  if (!METHODS.includes(method)) throw invalid(`'method' to be one of ${METHODS.join(', ')}`, `it is '${method}'`);
+  const method = methodOf(job);
   const { url, shownUrl, authorization } = urlOf('url', variables['url'], secrets);
   for (const [name, value] of pairsOf('queryParameters', secrets.resolve(variables['queryParameters']))) addQuery(url, name, value);
   const headers: Record<string, string> = {};
@@ -47,13 +49,11 @@ export function requestOf(job: Job, secrets: JobSecrets): HttpRequest {
     const before = Object.hasOwn(headers, name.toLowerCase()) ? `${headers[name.toLowerCase()]}, ` : '';
     setHeader(headers, name, before + value);
   }
-  const idempotencyHeader = job.headers['idempotencyHeader']?.trim();
-  if (idempotencyHeader && !Object.hasOwn(headers, idempotencyHeader.toLowerCase()))
-    setHeader(headers, idempotencyHeader, job.id ?? job.key);
   if (authorization !== undefined) headers['authorization'] ??= authorization;
   const given = bodyOf(job, method);
   refuseDocuments(given);
   if (!(given instanceof Uint8Array)) refuseBinary('body', given);
+  addIdempotencyKey(headers, job, method);
   const content =
     typeof given === 'string'
       ? secrets.resolveText(given, inBody(headers['content-type'] ?? CONTENT_TYPE_DEFAULT))
@@ -69,6 +69,27 @@ export function requestOf(job: Job, secrets: JobSecrets): HttpRequest {
     connectTimeoutMs: timeoutOf('connectionTimeoutInSeconds', variables),
     readTimeoutMs: timeoutOf('readTimeoutInSeconds', variables),
   };
+}
+
+/** In capitals. Throws CallError. */
+export function methodOf({ variables }: Job): string {
+  const method = textOf(variables['method'] ?? 'GET').toUpperCase();
+  if (!METHODS.includes(method)) throw invalid(`'method' to be one of ${METHODS.join(', ')}`, `it is '${method}'`);
+  return method;
+}
+
+/** Lets a server recognize the retry of a method that is not idempotent (RFC 9110, section 9.2.2). A key of the task's own stays. */
+function addIdempotencyKey(headers: Record<string, string>, job: Job, method: string): void {
+  const named = job.headers['idempotencyHeader']?.trim();
+  const id = job.id ?? job.key;
+  if (named) {
+    if (!Object.hasOwn(headers, named.toLowerCase())) setHeader(headers, named, id);
+  } else if (method === 'POST' || method === 'PATCH') {
+    // Two installations can have the same job id, and a server would answer the request of one with the result of the other.
+    const { url, queryParameters, body } = job.variables;
+    const content = body instanceof Uint8Array ? hash('sha256', body) : body;
+    headers['idempotency-key'] ??= hash('sha256', textOf([id, url, queryParameters ?? null, content ?? null])).slice(0, KEY_LENGTH);
+  }
 }
 
 /** A codec gives binary values, for which JSON, forms and headers have no agreed text. */

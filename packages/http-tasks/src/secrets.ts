@@ -1,8 +1,9 @@
-/** Puts secrets into requests, and tells the redactor which ones a job has used. */
+/** Puts the secrets that a model names into requests, and tells the redactor which ones a job has used. */
 import { CallError } from './call-error.ts';
 import { type HostPattern, hostPattern, splitPair } from './hosts.ts';
 import { Redactor } from './redactor.ts';
 import type { Escape } from './secret-escapes.ts';
+import type { TaskModel } from './task-model.ts';
 import { mapLeaves } from './values.ts';
 
 /** `{{secrets.NAME}}`, or Camunda's older `secrets.NAME`, which must not be the end of a longer name. */
@@ -47,9 +48,11 @@ export function readSecrets(env: Readonly<Record<string, string | undefined>>, p
 export class JobSecrets {
   readonly redactor = new Redactor();
   readonly #store: SecretStore;
+  readonly #model: TaskModel;
 
-  constructor(store: SecretStore) {
+  constructor(store: SecretStore, model: TaskModel) {
     this.#store = store;
+    this.#model = model;
     for (const [name, value] of store.values) if (!store.publicNames.has(name)) this.redactor.hideIfDistinct(value);
   }
 
@@ -86,6 +89,16 @@ export class JobSecrets {
       throw new CallError('SECRET_NOT_ALLOWED', `Expected a host that --secret-host names for ${refused}, but the task calls another one`);
   }
 
+  /** Throws unless each secret in a value is public or bound to hosts. For a request whose host is chosen by data. */
+  requireBound(value: unknown): void {
+    const name = this.namesIn(value).find((one) => !this.#store.hosts.has(one) && !this.#store.publicNames.has(one));
+    if (name !== undefined)
+      throw new CallError(
+        'SECRET_NOT_ALLOWED',
+        `Expected the model or the worker to name the host for ${name}, but a variable chooses among the allowed hosts: add --secret-host ${name}=HOST to the worker`,
+      );
+  }
+
   /** Redacts the secrets in a value as passwords. */
   hideAsCredentials(value: unknown): void {
     for (const name of this.namesIn(value)) if (!this.#store.publicNames.has(name)) this.redactor.hideCredential(this.#use(name));
@@ -94,7 +107,8 @@ export class JobSecrets {
   #placeholdersIn(text: string): readonly Placeholder[] {
     return [...text.matchAll(PLACEHOLDER)].flatMap(({ 0: all, 1: braced, 2: bare = '', index: start }) => {
       const name = braced ?? this.#bareName(bare, all === text);
-      if (name === undefined) return [];
+      // What neither the worker nor the model knows is somebody's text.
+      if (name === undefined || !(this.#store.values.has(name) || this.#model.mentions(name))) return [];
       return [{ name, start, end: start + all.length - (braced === undefined ? bare.length - name.length : 0) }];
     });
   }

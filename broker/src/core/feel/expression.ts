@@ -83,8 +83,22 @@ export function compileUnaryTests(text: string, declarations: Declarations = NO_
  * incidents ask, and no expression should keep its tree for them.
  */
 export function readPaths({ text }: Expression): readonly (readonly string[])[] {
+  const node = syntaxTreeOf(text);
+  return node === undefined ? [] : pathsOf(node);
+}
+
+/** Parses an expression of a BPMN file, without its leading `=`. Undefined if it is not valid. */
+export function syntaxTreeOf(text: string): Node | undefined {
   const tokens = tokenize(text);
-  return isProblem(tokens) ? [] : pathsOf(parseExpression(new Cursor(text, joinSpacedNames(tokens, NO_DECLARATIONS.spacedNames), grammar)));
+  if (isProblem(tokens)) return undefined;
+  try {
+    const cursor = new Cursor(text, joinSpacedNames(tokens, NO_DECLARATIONS.spacedNames), grammar);
+    const node = parseExpression(cursor);
+    return cursor.peek().kind === 'end' ? node : undefined;
+  } catch (error) {
+    if (error instanceof FeelSyntaxError) return undefined;
+    throw error;
+  }
 }
 
 function compile(text: string, parse: (cursor: Cursor) => Node, declarations: Declarations): Expression | Problem {

@@ -8,6 +8,7 @@ import { isUntouched } from '../enqueue/whole-run.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
 import { awaitChildren } from '../lifecycle/ending-children.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
+import { withInputs } from '../lifecycle/inputs-header.ts';
 import { fencedHeaders, headersLength, withJournal } from '../lifecycle/job-headers.ts';
 import { leasePrefix } from '../lifecycle/lease-tokens.ts';
 import { Suspects } from '../lifecycle/lost-leases.ts';
@@ -94,7 +95,7 @@ function collect(p: Processing, command: Command): Collected {
       continue;
     }
     const variables = variablesOf(p, row, fetchVariables);
-    const headers = headersOf(p, command, key, row.value);
+    const headers = headersOf(p, command, key, row);
     const size = Math.ceil((variables.length + headersLength(headers)) * 1.02) + JOB_OVERHEAD_BYTES;
     if (size > room) {
       if (collected.jobs.length === 0 && size > p.config.messageBytesMax - RESERVE_BYTES) tooLarge(p, key, row.value, size);
@@ -124,9 +125,12 @@ function passOver(p: Processing, { value: batch }: Command, key: number, job: Jo
   return true;
 }
 
-function headersOf(p: Processing, { value: batch }: Command, key: number, job: JobRow['value']): JobRow['value']['customHeaders'] {
-  if (batch.lostLeasesMax >= 0) return fencedHeaders(job, p.state.journals.of(key), batch.journalEdition > 0);
-  return batch.withLease ? withJournal(job.customHeaders, job, p.state.journals.of(key)) : job.customHeaders;
+function headersOf(p: Processing, { value: batch }: Command, key: number, { value: job, input }: JobRow): Job['customHeaders'] {
+  const isFenced = batch.lostLeasesMax >= 0;
+  let headers = job.customHeaders;
+  if (isFenced) headers = fencedHeaders(job, p.state.journals.of(key), batch.journalEdition > 0);
+  else if (batch.withLease) headers = withJournal(headers, job, p.state.journals.of(key));
+  return input === undefined && job.enqueuedAt < 0 ? withInputs(headers, p, job, isFenced) : headers;
 }
 
 /** Each tenant once, but for those whose jobs of the type are suspended. */

@@ -15,6 +15,7 @@ const BACKOFF_HEADER = 'millrace:backoff';
 export const JOURNAL_HEADER = 'millrace:journal';
 const INTERRUPTED_HEADER = 'millrace:interrupted';
 const CHECKPOINT_HEADER = 'millrace:stepCheckpoint';
+export const INPUTS_HEADER = 'millrace:inputs';
 const OWN_HEADERS: readonly string[] = [
   JOB_ID_HEADER,
   ATTEMPT_HEADER,
@@ -22,6 +23,7 @@ const OWN_HEADERS: readonly string[] = [
   JOURNAL_HEADER,
   INTERRUPTED_HEADER,
   CHECKPOINT_HEADER,
+  INPUTS_HEADER,
 ];
 
 /** The quotes, the colon and the comma around a header in JSON. */
