@@ -43,6 +43,13 @@ export const postgres: StartTarget = async (folder) => {
         await assert.rejects(open('sslmode=verify-full'), /name its authority with sslrootcert/);
         await assert.rejects(open('sslmode=disable'), /does not let 'tls' in/);
       },
+      async 'a remote host must prove its name'() {
+        // This spelling of the loopback address counts as remote.
+        await open(`hostaddr=127.1 sslrootcert=${ca}`);
+        await open('hostaddr=127.1 sslmode=require');
+        await assert.rejects(open('hostaddr=127.1'), /name its authority with sslrootcert/);
+        await assert.rejects(open(`host=db hostaddr=127.1 sslrootcert=${ca}`), /use a host that it names/);
+      },
       async 'a client certificate, and a Unix socket'() {
         await open(`user=broker sslcert=${cert} sslkey=${key}`);
         await assert.rejects(open('user=broker'), /does not let 'broker' in/);

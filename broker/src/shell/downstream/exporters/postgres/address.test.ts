@@ -22,7 +22,8 @@ test.each([
   ['postgres://u:a?b@h?sslmode=require', 'h:5432', { user: 'u', password: 'a?b', sslmode: 'require' }],
   ['postgres://%2Fvar%2Frun/d', '/var/run:5432', { dbname: 'd' }],
   ['postgres:///d?host=a,b&port=7&options=-c%20x%3Dy&schema=ignored', 'a:7 b:7', { options: '-c x=y' }],
-  ['postgres://h?user=me@example.com&ssl=true', 'h:5432', { user: 'me@example.com', sslmode: 'require' }],
+  ['postgres://h?user=me@example.com&ssl=true', 'h:5432', { user: 'me@example.com', sslmode: 'verify-full' }],
+  ['postgres://localhost?ssl=true', 'localhost:5432', { sslmode: 'require' }],
   ["host=h  port = 7 password='it\\'s so' dbname=d", 'h:7', { password: "it's so", dbname: 'd' }],
 ])('%s', (text, hosts, settings) => {
   const address = read(text);
@@ -47,7 +48,13 @@ test.each([
 });
 
 test.each([
-  ['', ['unverified', 'plain']],
+  ['', ['name']],
+  ['sslrootcert=CA', ['name']],
+  ['host=127.0.0.1.example.com', ['name']],
+  ['host=localhost hostaddr=10.0.0.7', ['name']],
+  ['host=localhost,db,/run', ['unverified', 'plain', 'name', 'plain']],
+  ['host=::1 sslrootcert=CA', ['authority']],
+  ['sslmode=prefer', ['unverified', 'plain']],
   ['sslmode=allow', ['plain', 'unverified']],
   ['sslmode=disable', ['plain']],
   ['sslmode=require', ['unverified']],

@@ -83,7 +83,16 @@ export function readPostgresAddress(text: string, environment: NodeJS.ProcessEnv
     if (word !== undefined && !words.includes(word)) return { problem: `${keyword} is '${word}': use one of ${words.join(', ')}` };
   }
   const hosts = hostsOf(settings);
-  return isProblem(hosts) ? hosts : { hosts, settings };
+  if (isProblem(hosts)) return hosts;
+  // `ssl=true` asks for TLS, and names no mode.
+  if (given['sslmode'] === undefined && !['0', 'false'].includes(given['ssl'] ?? '0'))
+    settings['sslmode'] = hosts.some(isRemote) ? 'verify-full' : 'require';
+  return { hosts, settings };
+}
+
+/** Whether a connection to it can leave this machine. */
+export function isRemote({ host }: PostgresHost): boolean {
+  return !/^(\/|(localhost|127(\.\d+){3}|::1)$)/i.test(host);
 }
 
 function readUri(text: string): Pairs | undefined {
@@ -97,9 +106,7 @@ function readUri(text: string): Pairs | undefined {
   const parts = Object.entries({ user, password, host, port, dbname }).filter(([, value]) => /[^,]/.test(value));
   // An & that begins no parameter belongs to the value before it.
   const parameters = query.split(/&(?=\w+=|$)/).map((one) => /^([^=]*)=?(.*)$/s.exec(one)?.slice(1) ?? []);
-  const pairs: Pairs = Object.fromEntries([...parts, ...parameters].map(([name = '', value = '']) => [name, percentDecoded(value)]));
-  const ssl = pairs['ssl'] ?? '0';
-  return ssl === '0' || ssl === 'false' ? pairs : { sslmode: 'require', ...pairs };
+  return Object.fromEntries([...parts, ...parameters].map(([name = '', value = '']) => [name, percentDecoded(value)]));
 }
 
 /** A percent sign that begins no escape stays. */

@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import type Postgres from 'pg';
-import type { PostgresAddress, PostgresHost, Settings } from './address.ts';
+import { isRemote, type PostgresAddress, type PostgresHost, type Settings } from './address.ts';
 
 /** Longest wait for a connection if `connect_timeout` says nothing else, in milliseconds. */
 const CONNECT_MS_DEFAULT = 10_000;
@@ -17,10 +17,12 @@ export interface Way {
 
 /** Returns them in the order in which they are tried. */
 export function waysOf({ hosts, settings }: PostgresAddress): readonly Way[] {
-  const mode = modeOf(settings);
-  const tries = mode === 'disable' ? [false] : mode === 'allow' ? [false, true] : mode === 'prefer' ? [true, false] : [true];
-  // A Unix socket has no TLS.
-  return hosts.flatMap((host) => (host.host.startsWith('/') ? [false] : tries).map((hasTls) => ({ host, hasTls })));
+  return hosts.flatMap((host) => {
+    // A Unix socket has no TLS.
+    const mode = host.host.startsWith('/') ? 'disable' : modeOf(host, settings);
+    const tries = mode === 'disable' ? [false] : mode === 'allow' ? [false, true] : mode === 'prefer' ? [true, false] : [true];
+    return tries.map((hasTls) => ({ host, hasTls }));
+  });
 }
 
 /** Reads the certificates, so a renewed one counts from the next call on. Throws if one cannot be read. */
@@ -42,14 +44,14 @@ export function clientSettingsOf({ host, hasTls }: Way, settings: Settings): Pos
   };
 }
 
-/** Whoever names a certificate does not want to fall back to plain text. */
-function modeOf({ sslmode, sslrootcert, sslcert }: Settings): string {
+/** Unlike in libpq, another machine must prove its name. On this one, whoever names a certificate wants no fall back to plain text. */
+function modeOf(host: PostgresHost, { sslmode, sslrootcert, sslcert }: Settings): string {
   if (sslmode !== undefined) return sslmode;
-  return sslrootcert === 'system' ? 'verify-full' : (sslrootcert ?? sslcert) === undefined ? 'prefer' : 'require';
+  return isRemote(host) || sslrootcert === 'system' ? 'verify-full' : (sslrootcert ?? sslcert) === undefined ? 'prefer' : 'require';
 }
 
-function tlsOf({ name }: PostgresHost, settings: Settings): ConnectionOptions {
-  const mode = modeOf(settings);
+function tlsOf(host: PostgresHost, settings: Settings): ConnectionOptions {
+  const mode = modeOf(host, settings);
   const ca = settings.sslrootcert === 'system' ? undefined : fileOf(settings.sslrootcert, 'root.crt');
   const isVerified = mode.startsWith('verify') || settings.sslrootcert === 'system' || (ca !== undefined && mode !== 'no-verify');
   // A public authority vouches for anybody, so without an own one the name must be right.
@@ -61,7 +63,7 @@ function tlsOf({ name }: PostgresHost, settings: Settings): ConnectionOptions {
     key: fileOf(settings.sslkey, 'postgresql.key'),
     passphrase: settings.sslpassword,
     rejectUnauthorized: isVerified,
-    checkServerIdentity: (_host, certificate) => (isNameVerified ? checkServerIdentity(name, certificate) : undefined),
+    checkServerIdentity: (_host, certificate) => (isNameVerified ? checkServerIdentity(host.name, certificate) : undefined),
   };
 }
 

@@ -64,6 +64,14 @@ export function explainedError(thrown: unknown, { hosts, settings }: PostgresAdd
     return new Error(`PostgreSQL at ${host} asks for a password: write it into ${source}, as in postgres://user:password@host/database`);
   if (isUnreachable(error))
     return explained(`PostgreSQL at ${host} does not answer (${code || error.message}): start it, or correct the address in ${source}`);
+  if (error.message.includes('does not support SSL'))
+    return explained(
+      `PostgreSQL at ${host} does not support SSL: turn on ssl in the server, or on a network that you trust write sslmode=disable into ${source}`,
+    );
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return explained(
+      `the certificate of PostgreSQL at ${host} is refused (${error.message}): use a host that it names in ${source}, or sslmode=verify-ca with sslrootcert`,
+    );
   if (/CERT|UNABLE_TO_VERIFY/.test(code))
     return explained(
       `the certificate of PostgreSQL at ${host} is refused (${error.message}): name its authority with sslrootcert in ${source}`,

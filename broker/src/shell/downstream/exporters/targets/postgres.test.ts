@@ -139,6 +139,8 @@ test.runIf(isInstalled)('a user who may create nothing writes tables that exist,
   expect(await positions()).toEqual([1, 2]);
   await expect(openAt(`${server.url}?target_session_attrs=standby`)).rejects.toThrow('is not standby');
   await expect(openAt(`${server.url}?sslmode=require`)).rejects.toThrow('does not support SSL');
+  // This spelling of the loopback address counts as remote, which gets no plain text by default.
+  await expect(openAt(`${server.url}?hostaddr=127.1`)).rejects.toThrow('write sslmode=disable');
 });
 
 test.runIf(isInstalled)('a silent connection is given up while new ones work, and a slow statement is not', async () => {
