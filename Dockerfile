@@ -1,4 +1,4 @@
-# A broker in a container. deploy/ has files for a cluster. In a clone: docker build -t millrace . && docker run -p 127.0.0.1:26500:26500 -p 127.0.0.1:8080:8080 -v millrace:/data millrace
+# A broker in a container. deploy/ has files for a cluster. In a clone: docker build -t millrace . && docker run --name millrace -p 127.0.0.1:26500:26500 -p 127.0.0.1:8080:8080 -v millrace:/data millrace
 FROM node:26-slim AS build
 WORKDIR /src
 COPY . .
@@ -18,8 +18,9 @@ USER node
 VOLUME /data
 EXPOSE 26500 26502 8080 9600
 ENV NODE_OPTIONS=--max-semi-space-size=64
-# Only those reach a container to whom its ports are published. The path of a file says who may do what.
-ENV MILLRACE_ACCESS=everybody
+# A single broker writes users with random passwords at its first start: docker exec millrace cat /data/access/admin.password
+# A cluster or a proxy needs the path of an access file here.
+ENV MILLRACE_ACCESS=generated
 # Asks with TLS if the port refuses plain HTTP (--management-tls on). The certificate is not checked: it is not made for 127.0.0.1.
 HEALTHCHECK --start-period=30s CMD ["node", "-e", "const { env, exit } = process; const port = env.MILLRACE_MANAGEMENT_PORT || 9600 + 10 * (env.MILLRACE_PORT_OFFSET || 0); const ask = (scheme, otherwise) => require(scheme).get({ host: '127.0.0.1', port, path: '/health/ready', rejectUnauthorized: false }, (answer) => exit(answer.statusCode === 200 ? 0 : 1)).on('error', otherwise); ask('http', () => ask('https', () => exit(1)))"]
 # The process gets SIGTERM itself: it answers what is committed and stops within seconds.

@@ -1,5 +1,6 @@
 # Three brokers on one machine, to try a cluster. In a clone: docker compose -f deploy/compose.yaml up
 # Clients connect to 127.0.0.1:26500, 26510 or 26520. The web page and the REST API are on 8080, 8090 and 8100.
+# The users are admin and worker: docker compose -f deploy/compose.yaml exec broker-0 cat /secret/access/admin.password
 # With --profile monitoring before `up`, Prometheus and the alerts are on 127.0.0.1:9090.
 # For real use, run each broker on a machine of its own.
 name: millrace
@@ -19,14 +20,26 @@ x-cluster: &cluster
   MILLRACE_PARTITIONS: "3"
   MILLRACE_CONTACT_POINTS: broker-0:26502,broker-1:26502,broker-2:26502
   MILLRACE_CLUSTER_SECRET_FILE: /secret/cluster
+  MILLRACE_ACCESS: /secret/access/access.yaml
+  # The ports are published only on 127.0.0.1. Before you change that, set MILLRACE_TLS_CERTIFICATE and MILLRACE_TLS_KEY instead.
+  MILLRACE_TLS_PROXY: "on"
 
 services:
-  # Writes the secret that the brokers share, at the first start.
+  # Writes the secret that the brokers share, and users with random passwords, at the first start.
   secret:
     image: millrace
     build: ..
     pull_policy: build
-    entrypoint: [sh, -c, 'test -s /data/cluster || node -p "crypto.randomBytes(32).toString(\"hex\")" > /data/cluster']
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        test -s /data/cluster || node -p 'crypto.randomBytes(32).toString("hex")' > /data/cluster
+        chmod go-r /data/cluster
+        node node_modules/@millrace/broker/bin/millrace.js create-access /data/access
+        # Prometheus runs as another user.
+        chmod go+x /data/access
+        chmod go+r /data/access/metrics.password
     volumes: [secret:/data]
   broker-0:
     <<: *broker
@@ -47,7 +60,9 @@ services:
     image: prom/prometheus:v3.5.0
     profiles: [monitoring]
     ports: ["127.0.0.1:9090:9090"]
-    volumes: [./monitoring:/etc/prometheus:ro]
+    volumes: [./monitoring:/etc/prometheus:ro, secret:/secret:ro]
+    depends_on:
+      secret: { condition: service_completed_successfully }
 
 volumes:
   secret:

@@ -25,7 +25,6 @@ spec:
         valueLocation: backlog
         # Jobs that one pod runs at once.
         targetValue: "32"
-        # Without --access, remove authMode and authenticationRef.
         authMode: basic
       authenticationRef:
         name: millrace-reader

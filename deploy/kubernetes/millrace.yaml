@@ -1,10 +1,12 @@
-# A cluster of three brokers for Kubernetes 1.32 or newer. Set your image, make the secrets of the brokers and the archive, and apply:
+# A cluster of three brokers for Kubernetes 1.32 or newer. Set your image, make the secrets, and apply:
+#   millrace create-access access      # users with random passwords, in the new folder `access`
+#   kubectl create secret generic millrace-access --from-file=access --from-literal=metrics.username=metrics
 #   kubectl create secret generic millrace-cluster --from-literal=secret=$(openssl rand -hex 32)
 #   kubectl create secret generic millrace-archive --from-literal=MILLRACE_ARCHIVE=s3://BUCKET/millrace --from-literal=AWS_REGION=REGION
 #   kubectl apply -f deploy/kubernetes/millrace.yaml
 # Clients connect to millrace:26500. The web page and the REST API are on millrace:8080; from your machine:
 #   kubectl port-forward service/millrace 8080 26500
-# Every pod of the cluster can use both until you set MILLRACE_ACCESS. docs/guide/cluster.md says how to choose the numbers.
+# Sign in as admin, with access/admin.password. docs/guide/cluster.md says how workers get in, and how to choose the numbers.
 apiVersion: v1
 kind: Service
 metadata:
@@ -111,6 +113,9 @@ spec:
             - { name: MILLRACE_CLUSTER_SIZE, value: "3" }
             - { name: MILLRACE_PARTITIONS, value: "3" }
             - { name: MILLRACE_CLUSTER_SECRET_FILE, value: /etc/millrace/secret }
+            - { name: MILLRACE_ACCESS, value: /secret/access/access.yaml }
+            # Your ingress or service mesh ends TLS. Without one, set MILLRACE_TLS_CERTIFICATE and MILLRACE_TLS_KEY instead.
+            - { name: MILLRACE_TLS_PROXY, value: "on" }
             - name: MILLRACE_CONTACT_POINTS
               value: millrace-0.millrace-brokers:26502,millrace-1.millrace-brokers:26502,millrace-2.millrace-brokers:26502
           # The archive, without which there is no backup. Add AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY unless the service
@@ -153,9 +158,12 @@ spec:
             - { name: data, mountPath: /data }
             # Without subPath, so that a new secret reaches the running brokers.
             - { name: cluster-secret, mountPath: /etc/millrace, readOnly: true }
+            - { name: access, mountPath: /secret/access, readOnly: true }
       volumes:
         - name: cluster-secret
           secret: { secretName: millrace-cluster, defaultMode: 0440 }
+        - name: access
+          secret: { secretName: millrace-access, defaultMode: 0440 }
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -12,4 +12,8 @@ spec:
     matchExpressions:
       - { key: app, operator: In, values: [millrace, millrace-proxy] }
   podMetricsEndpoints:
-    - { port: management, interval: 15s }
+    - port: management
+      interval: 15s
+      basicAuth:
+        username: { name: millrace-access, key: metrics.username }
+        password: { name: millrace-access, key: metrics.password }

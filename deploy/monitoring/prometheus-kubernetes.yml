@@ -6,6 +6,8 @@ global:
 rule_files: [alerts.yml]
 scrape_configs:
   - job_name: millrace
+    # Mount this key of the secret millrace-access in the pod of Prometheus.
+    basic_auth: { username: metrics, password_file: /secret/access/metrics.password }
     kubernetes_sd_configs:
       - role: pod
         selectors:

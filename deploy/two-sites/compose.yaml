@@ -2,39 +2,57 @@
 #   docker compose -f deploy/two-sites/compose.yaml up
 #   docker compose -f deploy/two-sites/compose.yaml kill west proxy-west      # loses a site; `start` brings it back
 # Clients connect to 127.0.0.1:26500 (east) or 26510 (west). The web page and the REST API are on 8080 and 8090.
+# The users are admin and worker: docker compose -f deploy/two-sites/compose.yaml exec east cat /secret/access/admin.password
 # With --profile monitoring before `up`, Prometheus and the alerts are on 127.0.0.1:9090. See docs/guide/many-clusters.md.
 name: millrace-two-sites
 
 x-server: &server
-  # The service `image` builds it. Several services that build one tag collide.
+  # The service `secret` builds it. Several services that build one tag collide.
   image: millrace
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 30s
   depends_on:
-    image: { condition: service_completed_successfully }
+    secret: { condition: service_completed_successfully }
 
 x-proxy: &proxy
   <<: *server
   command: [proxy, --host, 0.0.0.0]
+  volumes: [secret:/secret:ro]
+
+x-access: &access
+  MILLRACE_ACCESS: /secret/access/access.yaml
+  # The ports are published only on 127.0.0.1. Before you change that, set MILLRACE_TLS_CERTIFICATE and MILLRACE_TLS_KEY instead.
+  MILLRACE_TLS_PROXY: "on"
+  MILLRACE_FLEET_CREDENTIALS_FILE: /secret/access/fleet.credentials
 
 x-fleet: &fleet
+  <<: *access
   MILLRACE_CLUSTERS: east=east:26500,west=west:26500
 
 services:
-  image:
+  # Writes users with random passwords, at the first start.
+  secret:
     image: millrace
     build: ../..
     pull_policy: build
-    entrypoint: ["true"]
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        node node_modules/@millrace/broker/bin/millrace.js create-access /data/access
+        # Prometheus runs as another user.
+        chmod go+x /data/access
+        chmod go+r /data/access/metrics.password
+    volumes: [secret:/data]
   east:
     <<: *server
-    environment: { MILLRACE_CLUSTER_ID: "0", MILLRACE_CLUSTER_NAME: east, MILLRACE_ADVERTISE_HOST: east }
-    volumes: [east:/data]
+    environment: { <<: *access, MILLRACE_CLUSTER_ID: "0", MILLRACE_CLUSTER_NAME: east, MILLRACE_ADVERTISE_HOST: east }
+    volumes: [east:/data, secret:/secret:ro]
   west:
     <<: *server
-    environment: { MILLRACE_CLUSTER_ID: "1", MILLRACE_CLUSTER_NAME: west, MILLRACE_ADVERTISE_HOST: west }
-    volumes: [west:/data]
+    environment: { <<: *access, MILLRACE_CLUSTER_ID: "1", MILLRACE_CLUSTER_NAME: west, MILLRACE_ADVERTISE_HOST: west }
+    volumes: [west:/data, secret:/secret:ro]
   proxy-east:
     <<: *proxy
     environment: { <<: *fleet, MILLRACE_SITE: east }
@@ -48,8 +66,11 @@ services:
     profiles: [monitoring]
     command: [--config.file=/etc/prometheus/prometheus-two-sites.yml]
     ports: ["127.0.0.1:9090:9090"]
-    volumes: [../monitoring:/etc/prometheus:ro]
+    volumes: [../monitoring:/etc/prometheus:ro, secret:/secret:ro]
+    depends_on:
+      secret: { condition: service_completed_successfully }
 
 volumes:
+  secret:
   east:
   west:

@@ -249,6 +249,25 @@ test('HTTP listens on loopback, and refuses strangers and other origins', async 
   expect(await status({ ...rita, host: `other.example:${url.port}` })).toBe(403);
 });
 
+test('beyond loopback, HTTP needs TLS and a gateway that asks for credentials', async () => {
+  const stop = new AbortController();
+  onTestFinished(() => stop.abort());
+  const logged = Promise.withResolvers<string>();
+  // The server treats this loopback address like 0.0.0.0.
+  const serve = (address: string, tlsProxy: boolean): Promise<void> =>
+    serveMcp({ addresses: [address], env: {}, log: logged.resolve, http: { host: '127.0.0.2', port: 0, tlsProxy } }, stop.signal);
+  await expect(serve(broker.gateway, false)).rejects.toThrow('--tls-proxy on');
+  const open = await startBrokerProcess(join(folder, 'open'));
+  onTestFinished(() => open.kill());
+  await expect(serve(open.gateway, true)).rejects.toThrow('the gateway asks for no credentials');
+  const served = serve(broker.gateway, true);
+  const exposed = new URL((await logged.promise).replace('MCP server at ', ''));
+  const { tools } = await connect(new StreamableHTTPClientTransport(exposed, { requestInit: { headers: authorizationOf('rita') } }));
+  expect(await tools()).not.toEqual([]);
+  stop.abort();
+  await served;
+});
+
 const POSTED = { 'content-type': 'application/json', accept: 'application/json, text/event-stream', ...authorizationOf('olga') };
 const LONG = '7212345678901234567';
 const callText = (name: string, input: string, meta = '{}'): string =>

@@ -20,7 +20,7 @@ let client: Client;
 beforeAll(async () => {
   const access = join(folder, 'access');
   const rules = [{ who: ['ada'], may: ['read', 'operate', 'work', 'deploy', 'administer'] }];
-  writeFileSync(access, JSON.stringify({ users: { ada: await hashPassword('secret') }, rules, publicMetrics: false }));
+  writeFileSync(access, JSON.stringify({ users: { ada: await hashPassword('secret') }, rules }));
   const ports = { port: '0', managementPort: '0', restPort: '0' };
   const flags = { ...ports, partitions: '1', access, dataDir: join(folder, 'data'), archive: join(folder, 'archive') };
   const write = (facts: object, message: string): void => void (message === 'administration' && audited.push(facts));

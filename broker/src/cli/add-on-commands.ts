@@ -45,5 +45,6 @@ export function addMcp(program: Command): void {
     .option('--allow-origin <origin>', 'accept requests with this Origin header; default none; repeatable', each)
     .option('--tls-certificate <file>', 'certificate chain in PEM, for HTTPS')
     .option('--tls-key <file>', 'its private key in PEM')
+    .addOption(new Option('--tls-proxy <on|off>', 'on: a proxy in front ends TLS; default off').choices(['on', 'off']))
     .action(async (flags: Flags) => await (await import('./add-on.ts')).runMcp(flags));
 }

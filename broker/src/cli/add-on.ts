@@ -14,7 +14,7 @@ type Serve = (settings: object, signal: AbortSignal) => Promise<void>;
 
 /** Runs `millrace mcp`. */
 export async function runMcp(flags: Flags): Promise<void> {
-  const httpOnly = ['host', 'port', 'allowOrigin', 'tlsCertificate', 'tlsKey'].some((name) => flags[name] !== undefined);
+  const httpOnly = ['host', 'port', 'allowOrigin', 'tlsCertificate', 'tlsKey', 'tlsProxy'].some((name) => flags[name] !== undefined);
   if (httpOnly && flags['http'] !== true) throw new UsageError('--host, --port, --allow-origin and the TLS options need --http');
   const { host, allowOrigin: allowedOrigins, tlsCertificate, tlsKey } = flags;
   const port = flags['port'] === '0' ? 0 : positiveNumber(textOf(flags, 'port'), '--port');
@@ -22,7 +22,7 @@ export async function runMcp(flags: Flags): Promise<void> {
     addresses: addressesOf(flags),
     allowWrites: flags['allowWrites'],
     processes: flags['processTool'],
-    http: flags['http'] === true ? { host, port, allowedOrigins, tlsCertificate, tlsKey } : undefined,
+    http: flags['http'] === true ? { host, port, allowedOrigins, tlsCertificate, tlsKey, tlsProxy: flags['tlsProxy'] === 'on' } : undefined,
     log: printError,
   });
 }

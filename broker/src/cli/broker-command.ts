@@ -1,11 +1,13 @@
 /** `millrace broker`, `millrace gateway` and `millrace proxy`: run a broker, a gateway alone, or a proxy for several clusters. */
 import cluster from 'node:cluster';
+import { join } from 'node:path';
 import type { Logger as Pino } from 'pino';
 import type { FleetProxy } from '../app/broker.ts';
 import { type Config, ConfigError, type ConfigSources, resolveConfig } from '../app/config/config.ts';
 import { makeDataFolder } from '../app/data-folder.ts';
 import { leftOutProblem } from '../app/processes/process-folders.ts';
 import { type Starter, supervisor } from '../app/processes/process-link.ts';
+import { GENERATED } from '../shell/api/access/permissions.ts';
 import type { Logger } from '../shell/platform/logger.ts';
 import { memoryLimits, processBytes } from '../shell/platform/memory-limits.ts';
 import { reclaimMemory } from '../shell/platform/memory-reclaimer.ts';
@@ -38,6 +40,7 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
     process.stderr.write(`${unusable.problem}\n`);
     return EXIT.usage;
   }
+  if (kind === 'broker') config = await withGeneratedAccess(config);
   if (config.processes > 1 && kind !== 'proxy') return (await import('./processes-command.ts')).runProcesses(config, sources);
   const isAlone = kind === 'broker' && !cluster.isWorker;
   const leftOut = isAlone ? leftOutProblem(systemPlatform.disk, config.dataDir, 1) : undefined;
@@ -81,6 +84,21 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
   starter.ended();
   exitSoon(log);
   return EXIT.success;
+}
+
+/**
+ * Serves `--access generated`, the default of the image. A container cannot see whether its ports are published beyond 127.0.0.1,
+ * and has no certificate yet. So these passwords, which are valid nowhere else, work without TLS.
+ */
+async function withGeneratedAccess(config: Config): Promise<Config> {
+  if (config.access !== GENERATED || config.clusterSize > 1 || config.contactPoints.length > 0) return config;
+  const { ensureAccessFolder } = await import('../shell/api/access/first-access.ts');
+  const folder = join(config.dataDir, 'access');
+  const access = await ensureAccessFolder(folder);
+  process.stderr.write(`The passwords of the users admin, worker and metrics are in ${folder}.\n`);
+  if (config.tlsCertificate !== undefined || config.tlsProxy === 'on') return { ...config, access };
+  process.stderr.write('Set --tls-certificate and --tls-key before other machines use them.\n');
+  return { ...config, access, tlsProxy: 'on' };
 }
 
 /** Fits the process to its role and its memory. Returns what is left to do after the start. */

@@ -18,7 +18,20 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'types',
     'convert',
   ],
-  'Operations:': ['admin', 'backup', 'restore', 'recover', 'erase', 'sweep', 'log', 'gateway', 'hash-password', 'bench', 'mcp'],
+  'Operations:': [
+    'admin',
+    'backup',
+    'restore',
+    'recover',
+    'erase',
+    'sweep',
+    'log',
+    'gateway',
+    'create-access',
+    'hash-password',
+    'bench',
+    'mcp',
+  ],
   'Multiple clusters:': ['proxy', 'clusters', 'move'],
 };
 const OTHERS = 'Other commands:';

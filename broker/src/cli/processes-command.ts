@@ -15,9 +15,11 @@ import { nextSignal, secondSignal } from './next-signal.ts';
  * one of them cannot start.
  */
 export async function runProcesses(config: Config, sources: ConfigSources): Promise<number> {
-  const { dataDir, logLevel } = config;
+  const { dataDir, logLevel, access, tlsProxy = 'off' } = config;
   const partitions = firstPartitionCountOf(systemPlatform.disk, dataDir) ?? config.partitions;
-  const options = await optionsOfProcesses(config, partitions);
+  // With --access generated, they differ from what the command line says.
+  const settled = access === undefined ? {} : { access, tlsProxy };
+  const options = (await optionsOfProcesses(config, partitions)).map((own) => ({ ...own, ...settled }));
   let configs: readonly Config[];
   try {
     configs = options.map((own) => resolveConfig({ ...sources, flags: { ...sources.flags, ...own } }));

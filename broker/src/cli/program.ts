@@ -54,6 +54,7 @@ export async function defineProgram(argv: readonly string[], outcome: { code: nu
   addRestore(program, outcome);
   addTypes(program, outcome);
   addConvert(program, outcome);
+  addCreateAccess(program);
   addHashPassword(program);
   addBench(program);
   addClients(program, outcome, await loadClientCommands(argv));
@@ -73,7 +74,11 @@ interface ClientCommands {
  * Loads the commands that call a gateway. Other commands skip this, because it loads the client.
  */
 async function loadClientCommands(argv: readonly string[]): Promise<ClientCommands> {
-  if (['broker', 'gateway', 'proxy', 'log', 'backup', 'recover', 'types', 'convert', 'hash-password', 'bench'].includes(argv[0] ?? ''))
+  if (
+    ['broker', 'gateway', 'proxy', 'log', 'backup', 'recover', 'types', 'convert', 'create-access', 'hash-password', 'bench'].includes(
+      argv[0] ?? '',
+    )
+  )
     return { rpcCommands: [], questionCommands: [], adminCommands: [], clustersCommands: [] };
   const [{ rpcCommands }, { questionCommands }, { adminCommands }, { clustersCommands }] = await Promise.all([
     import('./rpc-commands.ts'),
@@ -266,6 +271,17 @@ function addConvert(program: Command, outcome: { code: number }): void {
     .action(async (file: string, options: Options) => {
       const { convertFile } = await import('./convert-command.ts');
       outcome.code = convertFile(file, textOf(options, 'out')) ? EXIT.success : EXIT.failure;
+    });
+}
+
+function addCreateAccess(program: Command): void {
+  program
+    .command('create-access')
+    .description('write a file for --access with random passwords, unless the folder has one')
+    .argument('<folder>', 'a new folder; it gets access.yaml and the passwords of admin, worker, metrics and fleet')
+    .action(async (folder: string) => {
+      const { ensureAccessFolder } = await import('../shell/api/access/first-access.ts');
+      process.stdout.write(`${await ensureAccessFolder(folder)}\n`);
     });
 }
 

@@ -18,3 +18,4 @@ spec:
             - { name: MILLRACE_ADVERTISE_HOST, value: $(POD_NAME).millrace-brokers.$(POD_NAMESPACE) }
             - name: MILLRACE_CLUSTER_ID
               valueFrom: { configMapKeyRef: { name: millrace-site, key: cluster-id } }
+            - { name: MILLRACE_FLEET_CREDENTIALS_FILE, value: /secret/access/fleet.credentials }

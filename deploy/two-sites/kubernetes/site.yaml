@@ -7,6 +7,7 @@ metadata:
   labels: { app: millrace }
 spec:
   type: LoadBalancer
+  # Narrow this to the networks of your sites.
   loadBalancerSourceRanges: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]
   selector: { app: millrace }
   ports:
@@ -46,7 +47,7 @@ spec:
     metadata:
       labels: { app: millrace-proxy }
     spec:
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, seccompProfile: { type: RuntimeDefault } }
+      securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, seccompProfile: { type: RuntimeDefault } }
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -62,6 +63,10 @@ spec:
               valueFrom: { configMapKeyRef: { name: millrace-site, key: site } }
             - name: MILLRACE_CLUSTERS
               valueFrom: { configMapKeyRef: { name: millrace-site, key: clusters } }
+            - { name: MILLRACE_ACCESS, value: /secret/access/access.yaml }
+            # Your ingress or service mesh ends TLS. Without one, set MILLRACE_TLS_CERTIFICATE and MILLRACE_TLS_KEY instead.
+            - { name: MILLRACE_TLS_PROXY, value: "on" }
+            - { name: MILLRACE_FLEET_CREDENTIALS_FILE, value: /secret/access/fleet.credentials }
           ports:
             - { name: grpc, containerPort: 26500 }
             - { name: rest, containerPort: 8080 }
@@ -90,3 +95,8 @@ spec:
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: access, mountPath: /secret/access, readOnly: true }
+      volumes:
+        - name: access
+          secret: { secretName: millrace-access, defaultMode: 0440 }

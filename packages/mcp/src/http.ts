@@ -1,4 +1,5 @@
 /** Serves MCP over Streamable HTTP. It has no users and no rights of its own: the gateway judges the credentials of each request. */
+import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer as createHttpServer, type IncomingMessage, type RequestListener, type Server, type ServerResponse } from 'node:http';
@@ -13,7 +14,7 @@ import { type Connection, connected } from './tool.ts';
 
 /** Where the server listens, and for whom. */
 export interface McpHttpOptions {
-  /** Default 127.0.0.1. */
+  /** Default 127.0.0.1. Beyond loopback, the server needs TLS, and a gateway that asks for credentials. */
   readonly host?: string | undefined;
   /** Default 8090; 0 takes a free one. */
   readonly port?: number | undefined;
@@ -22,6 +23,8 @@ export interface McpHttpOptions {
   /** Paths of PEM files, both or none. With them, the server speaks HTTPS. */
   readonly tlsCertificate?: string | undefined;
   readonly tlsKey?: string | undefined;
+  /** Whether a proxy in front ends TLS, so that credentials may arrive without it. Default false. */
+  readonly tlsProxy?: boolean | undefined;
 }
 
 interface Refusal {
@@ -34,9 +37,15 @@ const PORT_DEFAULT = 8090;
 /** Most requests at a time. Each has a client of the gateway. */
 const REQUESTS_MAX = 64;
 const BUSY: Refusal = { status: 503, message: `more than ${REQUESTS_MAX} requests are running: try again` };
+const OPEN_GATEWAY: Refusal = {
+  status: 503,
+  message: 'the gateway asks for no credentials, so everybody who reaches this port could use the tools: start it with --access',
+};
 /** How long a caller may take to send its request, ms. */
 const RECEIVE_MS_MAX = 60_000;
 const LOOPBACK = /^(::ffff:)?127\.|^::1$/;
+/** The addresses for which the broker, too, needs no protection. */
+const OWN_MACHINE = /^(127\.0\.0\.1|::1)$/;
 /** The variables of a client certificate, which would give every caller the name of this server. */
 const CLIENT_CERTIFICATE = /^MILLRACE_TLS_(CERT|KEY)$|_(CERT_CHAIN|PRIVATE_KEY)_PATH$/;
 
@@ -44,6 +53,13 @@ const CLIENT_CERTIFICATE = /^MILLRACE_TLS_(CERT|KEY)$|_(CERT_CHAIN|PRIVATE_KEY)_
 export async function serveHttp(options: McpHttpOptions, offer: Offer, gateway: Connection, signal: AbortSignal): Promise<void> {
   const origins = new Set(options.allowedOrigins?.map(originOf));
   const anonymous = withoutCredentials(gateway);
+  const { host = '127.0.0.1', port = PORT_DEFAULT } = options;
+  const cannotListen = (error: unknown): never => {
+    throw new Error(`Cannot listen on ${host}:${port}: ${messageOf(error)}. Choose another --host or --port`, { cause: error });
+  };
+  const { address } = await lookup(host).catch(cannotListen);
+  const isExposed = !OWN_MACHINE.test(address);
+  if (isExposed) await checkExposure(options, anonymous);
   const connectionOf = (authorization: string | null | undefined): Connection =>
     authorization ? { ...anonymous, headers: { authorization } } : anonymous;
   const handler = createMcpHandler(({ requestInfo }) => createServer(offer, connectionOf(requestInfo?.headers.get('authorization'))));
@@ -63,8 +79,8 @@ export async function serveHttp(options: McpHttpOptions, offer: Offer, gateway: 
       return await handler.fetch(new Request(received, { method: received.method, body: withExactArguments(await received.text()) }));
     };
     try {
-      const refusal =
-        refusalOfPlace(request, origins) ?? (count(true) ? await refusalOfGateway(connectionOf(request.headers.authorization)) : BUSY);
+      const caller = connectionOf(request.headers.authorization);
+      const refusal = refusalOfPlace(request, origins) ?? (count(true) ? await refusalOfCaller(caller, anonymous, isExposed) : BUSY);
       count(false);
       if (refusal !== undefined) return refuse(response, refusal);
       const serve = toNodeHandler({ fetch }, { onerror: (error) => offer.log(error.message) });
@@ -75,14 +91,10 @@ export async function serveHttp(options: McpHttpOptions, offer: Offer, gateway: 
   };
   const server = listenerOf(options, (request, response) => void answer(request, response).catch(() => response.destroy()));
   server.requestTimeout = RECEIVE_MS_MAX;
-  const { host = '127.0.0.1', port = PORT_DEFAULT } = options;
-  await once(server.listen(port, host), 'listening').catch((error: unknown) => {
-    throw new Error(`Cannot listen on ${host}:${port}: ${messageOf(error)}. Choose another --host or --port`, { cause: error });
-  });
+  await once(server.listen(port, address), 'listening').catch(cannotListen);
   const bound = server.address() as AddressInfo;
   const scheme = options.tlsKey === undefined ? 'http' : 'https';
   offer.log(`MCP server at ${scheme}://${isIP(host) === 6 ? `[${host}]` : host}:${bound.port}${PATH}`);
-  if (!LOOPBACK.test(bound.address)) await warnOfExposure(scheme, anonymous, offer);
   if (!signal.aborted) await once(signal, 'abort');
   server.close();
   await handler.close();
@@ -106,11 +118,21 @@ function withoutCredentials(gateway: Connection): Connection {
   return { ...gateway, auth: { kind: 'none' }, env: Object.fromEntries(env) };
 }
 
-async function warnOfExposure(scheme: string, anonymous: Connection, offer: Offer): Promise<void> {
-  if (scheme === 'http')
-    offer.log('Warning: credentials cross the network in plain text. Use --tls-certificate and --tls-key, or a proxy with TLS');
-  if ((await refusalOfGateway(anonymous)) === undefined)
-    offer.log('Warning: the gateway asks for no credentials, so everybody who reaches this port can use the tools. Start it with --access');
+/** Throws RangeError unless other machines can use the server safely. */
+async function checkExposure({ host, tlsKey, tlsProxy = false }: McpHttpOptions, anonymous: Connection): Promise<void> {
+  if (tlsKey === undefined && !tlsProxy)
+    throw new RangeError(
+      `Expected TLS with --host ${host}, because credentials would cross the network in plain text: set --tls-certificate and --tls-key, or --tls-proxy on if a proxy in front ends TLS`,
+    );
+  if ((await refusalOfGateway(anonymous)) === undefined) throw new RangeError(`Cannot serve --host ${host}: ${OPEN_GATEWAY.message}`);
+}
+
+/** A gateway without authentication accepts any credentials. It may have been down when this server started, or changed since. */
+async function refusalOfCaller(caller: Connection, anonymous: Connection, isExposed: boolean): Promise<Refusal | undefined> {
+  const refusal = await refusalOfGateway(caller);
+  if (refusal !== undefined || !isExposed) return refusal;
+  const ofStranger = (await refusalOfGateway(anonymous)) ?? OPEN_GATEWAY;
+  return ofStranger.status === 401 ? undefined : ofStranger;
 }
 
 /** Refuses what a web page sends through the browser of somebody who can reach the server. */

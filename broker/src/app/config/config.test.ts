@@ -54,6 +54,7 @@ test('defaults are those of the documentation', () => {
     tlsKey: undefined,
     tlsClientCa: undefined,
     managementTls: 'off',
+    tlsProxy: 'off',
     multiTenancy: 'off',
     clock: 'system',
     logLevel: 'info',

@@ -43,6 +43,8 @@ export interface Config {
   readonly clusterName: string;
   readonly contactPoints: readonly string[];
   readonly advertiseHost: string;
+  /** `on`: something in front ends TLS, so credentials may arrive without it. */
+  readonly tlsProxy?: 'on' | 'off';
   /** `EVERYBODY` or a file. Undefined: everybody on this machine. */
   readonly clusterSecretFile: string | undefined;
   readonly internalTlsCertificate: string | undefined;

@@ -115,7 +115,7 @@ export function processView(assembly: Assembly): Omit<ProcessView, 'started' | '
     clock: platform.clock,
     access: assembly.find('access'),
     allowedHosts: hostsOf(config),
-    isMultiTenant: config.multiTenancy === 'on',
+    isUnprotected: assembly.find('access') !== undefined && config.managementTls === 'off' && config.tlsProxy !== 'on',
   };
 }
 

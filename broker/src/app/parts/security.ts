@@ -1,5 +1,5 @@
 /** The parts that decide who may connect. */
-import { EVERYBODY } from '../../shell/api/access/permissions.ts';
+import { EVERYBODY, GENERATED } from '../../shell/api/access/permissions.ts';
 import { SecurityFiles } from '../../shell/api/access/security-files.ts';
 import type { TlsFiles } from '../../shell/api/wire/listener.ts';
 import type { OpenChannel } from '../../shell/gateway/fleet/channel.ts';
@@ -16,10 +16,15 @@ export const LOOPBACK: ReadonlySet<string> = new Set(['127.0.0.1', '::1', 'local
 export async function access(assembly: Assembly): Promise<void> {
   const { config, platform, log } = assembly.environment;
   if (config.access === undefined || config.access === EVERYBODY) return;
+  // The command has replaced this value for a single broker.
+  if (config.access === GENERATED)
+    throw new SettingError(
+      `--access ${GENERATED} is only for a single broker, because all members need the same users: run 'millrace create-access FOLDER' once, and give each FOLDER/access.yaml as --access or MILLRACE_ACCESS`,
+    );
   // Loaded only when it is needed, because its libraries slow down the start.
   const { FileAccess } = await import('../../shell/api/access/file-access.ts');
   try {
-    const rules = new FileAccess(config.access, platform.timers, log);
+    const rules = new FileAccess(config.access, platform.timers, log, config.tlsProxy === 'on');
     assembly.provide('access', rules);
     assembly.onStop(() => rules.close());
   } catch (error) {
@@ -76,11 +81,15 @@ function checkClients({ environment: { config, log } }: Assembly): void {
   const { host } = config;
   if (config.access === undefined)
     throw new SettingError(
-      `--host ${host} lets other machines connect: set --access to an access file, or turn authentication off with --access ${EVERYBODY}`,
+      `--host ${host} lets other machines connect: set --access to an access file, which 'millrace create-access FOLDER' writes, or turn authentication off with --access ${EVERYBODY}`,
     );
   if (config.access === EVERYBODY) log.warn({ host }, 'other machines can connect, and authentication is off');
-  if (config.tlsCertificate === undefined)
-    log.warn({ host }, 'connections of clients are not encrypted: set --tls-certificate and --tls-key');
+  if (config.tlsCertificate !== undefined || config.tlsProxy === 'on') return;
+  if (config.access !== EVERYBODY)
+    throw new SettingError(
+      `--host ${host} lets passwords and tokens cross the network without TLS: set --tls-certificate and --tls-key, or --tls-proxy on if a proxy in front ends TLS`,
+    );
+  log.warn({ host }, 'connections of clients are not encrypted: set --tls-certificate and --tls-key');
 }
 
 /** Whoever reaches the internal port from another machine must prove to belong to the cluster. */

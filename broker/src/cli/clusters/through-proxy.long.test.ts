@@ -211,6 +211,7 @@ const OFFLINE = [
   'restore',
   'types',
   'convert',
+  'create-access',
   'hash-password',
   'bench',
   'help',

@@ -1,5 +1,5 @@
 /** Options for the connections of clients: transport, encryption, access and tenants. */
-import { EVERYBODY } from '../../../shell/api/access/permissions.ts';
+import { EVERYBODY, GENERATED } from '../../../shell/api/access/permissions.ts';
 import { list, type OptionTable, oneOf, text } from '../config-option.ts';
 
 export const clientOptions = {
@@ -41,12 +41,19 @@ export const clientOptions = {
     description: 'on: the management port is encrypted with the same certificate',
     ...oneOf(['on', 'off']),
   },
+  tlsProxy: {
+    flag: 'tls-proxy',
+    argument: 'on|off',
+    defaultValue: 'off',
+    description: 'on: a proxy in front ends TLS, so credentials may arrive without it',
+    ...oneOf(['on', 'off']),
+  },
   access: {
     flag: 'access',
     argument: 'FILE',
     defaultValue: undefined,
     defaultText: 'everybody on this machine',
-    description: `authentication and authorization rules (YAML); ${EVERYBODY}: no authentication`,
+    description: `authentication and authorization rules (YAML); ${GENERATED}: random passwords; ${EVERYBODY}: none`,
     ...text,
   },
   allowedHosts: {

@@ -52,7 +52,7 @@ export interface AccessSettings {
   readonly groups?: Readonly<Record<string, readonly string[]>> | undefined;
   readonly tokens?: TokenSettings | undefined;
   readonly signIn?: SignInSettings | undefined;
-  /** Whether a scrape without credentials gets the metrics of processes. Undefined: unless tenants or rules keep callers apart. */
+  /** Whether a scrape without credentials gets the metrics of processes. Undefined: it does not. */
   readonly publicMetrics?: boolean | undefined;
   /** The rules without the permission `tasks`. */
   readonly rules: readonly AccessRule[];

@@ -10,18 +10,23 @@ import { type AccessSettings, readAccessFile } from './access-file.ts';
 export class FileAccess extends Access {
   readonly #files: ReloadedFiles<AccessSettings>;
 
-  /** Throws an Error that names the place and the cure if the file cannot be used. */
-  constructor(path: string, timers: Timers, log: Logger) {
-    const first = readAccessFile(path);
+  /** Throws an Error that names the place and the cure if the file cannot be used. `hasTlsProxy`: see `--tls-proxy`. */
+  constructor(path: string, timers: Timers, log: Logger, hasTlsProxy: boolean) {
+    const load = (): AccessSettings => {
+      const settings = readAccessFile(path);
+      if (settings.signIn?.isEncrypted !== false || hasTlsProxy) return settings;
+      throw new Error(
+        `--access ${path}: people would sign in at ${settings.signIn.url} without TLS, so others on the network could take over their sessions: use https in 'url' of 'signIn'`,
+      );
+    };
+    const first = load();
     // A controlled clock would change when tokens expire.
     super(first, systemClock, log, timers);
     const files = [path, ...(first.signIn?.secretFiles ?? [])];
-    this.#files = new ReloadedFiles({ subject: 'the access file', files, load: () => readAccessFile(path), timers, log });
+    this.#files = new ReloadedFiles({ subject: 'the access file', files, load, timers, log });
     const use = (settings: AccessSettings): void => {
       this.replace(settings);
       void this.fetchKeys();
-      if (settings.signIn?.isEncrypted === false)
-        log.warn({ url: settings.signIn.url }, 'people sign in without TLS, so others on the network can take over their sessions');
     };
     use(this.#files.value);
     this.#files.onChange(use);

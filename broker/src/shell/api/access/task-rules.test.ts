@@ -16,7 +16,6 @@ import { onBehalfOfText } from '../../gateway/service/authorization/on-behalf-of
 import { type Operation, operations } from '../../gateway/service/operations.ts';
 import { operationOf } from '../grpc/guarded-services.ts';
 import { brokerPages } from '../management/management.ts';
-import { areProcessMetricsPublic } from '../management/public-metrics.ts';
 import { apis } from '../rest/api.ts';
 import { servedBy } from '../rest/operation.ts';
 import { Access } from './access.ts';
@@ -245,7 +244,10 @@ test('the permission allows no row of the table of operations, no management pag
     const response = await fetch(`http://${fleet.brokers[0]?.managementAddress}${path}`, { method, headers: as('cleo') });
     expect([line, response.status]).toEqual([line, 403]);
   }
-  expect(areProcessMetricsPublic({ ...settings, rules: [] }, false)).toBe(false);
+  const metricsFor = async (name: string): Promise<string> =>
+    await (await fetch(`http://${fleet.brokers[0]?.managementAddress}/metrics`, { headers: as(name) })).text();
+  expect(await metricsFor('ada')).toContain('process="');
+  expect(await metricsFor('cleo')).not.toContain('process="');
 });
 
 test("a cluster does not widen its rule with `tasks` for what a proxy's other rules allow", () => {

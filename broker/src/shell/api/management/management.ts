@@ -21,8 +21,9 @@ import { answerCluster } from './cluster-page.ts';
 import { answerExporterChange, answerExporters } from './exporters-page.ts';
 import { answerHealth } from './health-page.ts';
 import { answerJson, type ManagementView, type PageRequest, type ProcessView } from './page-request.ts';
-import { areProcessMetricsPublic } from './public-metrics.ts';
 import { answerRecords } from './records-page.ts';
+
+const LOOPBACK = /^(::ffff:)?127\.0\.0\.1$|^::1$/;
 
 /** A running management server. */
 export interface Management {
@@ -105,6 +106,11 @@ async function callerOf(request: IncomingMessage, operation: Operation, view: Pr
   if (isOpen && !isScrape) return undefined;
   const { authorization } = request.headers;
   const isAnonymous = isOpen && (authorization === undefined || showsProcesses(undefined, view));
+  if (!isAnonymous && view.isUnprotected === true && !LOOPBACK.test(request.socket.localAddress ?? ''))
+    return refuse(
+      status.PERMISSION_DENIED,
+      'the management port has no TLS, so it takes credentials only at 127.0.0.1: start with --management-tls on, or with --tls-proxy on if a proxy in front ends TLS',
+    );
   const found = isAnonymous
     ? undefined
     : await view.access?.identify({ authorization, certificateName: certificateNameOf(request.socket) });
@@ -114,8 +120,8 @@ async function callerOf(request: IncomingMessage, operation: Operation, view: Pr
 }
 
 /** Metrics are about all tenants and processes, so a caller needs a rule without limits for those that name them. */
-function showsProcesses(caller: Caller | undefined, { access, isMultiTenant = false }: ProcessView): boolean {
-  if (access === undefined || areProcessMetricsPublic(access.settings, isMultiTenant)) return true;
+function showsProcesses(caller: Caller | undefined, { access }: ProcessView): boolean {
+  if (access === undefined || access.settings.publicMetrics === true) return true;
   return caller !== undefined && caller.grant(operations.processMetrics).limits === undefined;
 }
 

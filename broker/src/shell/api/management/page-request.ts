@@ -44,7 +44,8 @@ export interface ProcessView {
   readonly access?: Access | undefined;
   /** Further names by which browsers may call the server. */
   readonly allowedHosts?: readonly string[];
-  readonly isMultiTenant?: boolean;
+  /** Whether credentials for this port would cross a network without TLS. They are then accepted only on loopback. */
+  readonly isUnprotected?: boolean;
   readonly clock: Clock;
   readonly log?: Logger;
 }

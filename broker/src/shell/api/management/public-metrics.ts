@@ -1,15 +1,8 @@
 /** What a scrape without credentials may see of the metrics. */
 import type { Registry } from '@prometheus-io/client';
-import type { AccessSettings } from '../access/access-file.ts';
 
 /** Labels that name a process or a job type. */
 const PRIVATE_LABELS: ReadonlySet<string> = new Set(['process', 'type']);
-
-/** Whether the names of processes and job types are for everybody who reaches the port. */
-export function areProcessMetricsPublic({ publicMetrics, rules, taskRules }: AccessSettings, isMultiTenant: boolean): boolean {
-  const isUnlimited = rules.every(({ processes, tenants }) => processes === undefined && tenants === undefined);
-  return publicMetrics ?? (!isMultiTenant && isUnlimited && taskRules === undefined);
-}
 
 /** Writes metrics in the text format of Prometheus. Without `showsProcesses`, those that name one are not even collected. */
 export async function metricsText(registry: Registry, showsProcesses: boolean): Promise<string> {
