@@ -73,6 +73,9 @@ final class Operations {
     var strand = operation(label);
     var first = unique(label, EntryKind.ENTRY_KIND_STEP, call.name(), call.key());
     var name = first.name();
+    if (call.discardsFuture()) {
+      throw refuse(JobFailure.refused(first.label(), DiscardedFutures.PROBLEM), false);
+    }
     if (old != null && locked(() -> old.isUnmarkedTry(first, nextPause(name)))) {
       throw refuse(JobFailure.refused(first.label(), OldJournal.FEWER_ATTEMPTS), true);
     }

@@ -1,5 +1,7 @@
 package dev.millrace;
 
+import java.io.Serializable;
+
 /**
  * What the code of a durable step gets. Its thread is interrupted when it has to stop.
  *
@@ -19,21 +21,23 @@ public record Step(String id) {
 
   /**
    * The code of a step without a result. It must wait for its own work: call {@code join()} on a
-   * future.
+   * future. The worker refuses a lambda or method reference that ends with a future, and this type
+   * is {@code Serializable} only so that it can find that code.
    */
   @FunctionalInterface
-  public interface Action {
+  public interface Action extends Serializable {
     /** Does the work. */
     void run(Step step) throws Exception;
   }
 
   /**
-   * Takes back a finished step. It runs at least once, and must wait for its own work.
+   * Takes back a finished step. It runs at least once, and must wait for its own work, as an {@link
+   * Action} must.
    *
    * @param <T> the type of the step's result
    */
   @FunctionalInterface
-  public interface Undo<T> {
+  public interface Undo<T> extends Serializable {
     /** Does the work. It has an idempotency key of its own. What it throws fails the attempt. */
     void run(Step step, T result) throws Exception;
   }

@@ -8,6 +8,7 @@ import dev.millrace.StepFailed;
 import dev.millrace.StepOptions;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -109,6 +110,51 @@ class StepHabitsTest {
           return null;
         });
     one.assertEffects(List.of(7L), List.of(7L));
+  }
+
+  private CompletableFuture<Void> send() {
+    return CompletableFuture.runAsync(() -> seen.add("sent"));
+  }
+
+  @Test
+  void refusesAStepThatDiscardsItsFutureBeforeItRuns() {
+    one.deploy(
+        job -> {
+          job.step("mail", step -> send());
+          return note(job, "next");
+        });
+    one.assertNoResult("Wait for it with join()");
+    assertEquals(List.of(), seen);
+  }
+
+  @Test
+  void refusesAnUndoThatDiscardsItsFutureBeforeItsStepRuns() {
+    one.deploy(
+        job ->
+            job.step(
+                "hold",
+                Boolean.class,
+                StepOptions.once(),
+                _ -> seen.add("hold"),
+                (_, _) -> send()));
+    one.assertNoResult("Wait for it with join()");
+    assertEquals(List.of(), seen);
+  }
+
+  @Test
+  void refusesAFutureAsAResult() {
+    one.deploy(job -> job.step("mail", Object.class, step -> send()));
+    one.assertNoResult("is no result yet");
+  }
+
+  @Test
+  void aStepThatJoinsItsFutureEndsAfterIt() {
+    one.deploy(
+        job -> {
+          job.step("mail", step -> send().join());
+          return note(job, "next");
+        });
+    one.assertEffects("sent", "next");
   }
 
   @Test
