@@ -23,6 +23,9 @@ const (
 	sleepKind = millracepb.EntryKind_ENTRY_KIND_SLEEP
 	waitKind  = millracepb.EntryKind_ENTRY_KIND_WAIT
 	callKind  = millracepb.EntryKind_ENTRY_KIND_CALL
+
+	// noJournalMemory is how long steps are refused without running after Unimplemented. Zeebe 8.10 has lease tokens, but no journal.
+	noJournalMemory = time.Minute
 )
 
 var errNoJournal = errors.New("expected a broker with a journal for durable steps, but this one has none. " +
@@ -201,6 +204,7 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 		}
 	}
 	if errors.Is(err, millrace.Unimplemented) {
+		h.session.noJournalUntil.Store(time.Now().Add(noJournalMemory).UnixMilli())
 		err = errNoJournal
 	}
 	return answer, sent, err

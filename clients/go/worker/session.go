@@ -51,6 +51,8 @@ type session struct {
 
 	// working is the number of jobs whose handler has not ended.
 	working atomic.Int64
+	// noJournalUntil is the time until which the broker counts as one without a journal, ms since 1970.
+	noJournalUntil atomic.Int64
 
 	mu   sync.Mutex
 	held map[int64]*heldJob

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"time"
 	"unicode/utf8"
 
 	"millrace.dev/clients/go/millracepb"
@@ -110,7 +111,7 @@ func isOnLane() bool {
 // misnamed returns why no operation can be made with this name, or nil.
 func (e *execution) misnamed(name string) error {
 	switch h := e.journal.held; {
-	case !e.task.isDry && h.delivery().GetJobLeaseToken() == "":
+	case !e.task.isDry && (h.delivery().GetJobLeaseToken() == "" || time.Now().UnixMilli() < h.session.noJournalUntil.Load()):
 		return errNoJournal
 	case name == "" || name == patchPrefix || !utf8.ValidString(name) || utf8.RuneCountInString(name) > nameMax:
 		return fmt.Errorf("expected a name of 1 to %d characters in UTF-8, but got %.300q", nameMax, name)

@@ -38,6 +38,11 @@ async function callAll({ name, job, inputs, concurrency, key }, ctx) {
   return outcomes.map(({ value, reason }) => (reason ? { error: reason.type ?? reason.name } : { result: value }));
 }
 
+async function race(branches, job, ctx) {
+  const operands = branches.map(([first]) => (first.op === 'ctxAll' ? () => act(first, job, ctx) : act(first, job, ctx)));
+  return Number((await ctx.race({ ...operands })).winner);
+}
+
 async function runStep({ name, gate, fail, url, resumes }, job, ctx, { id, signal }) {
   const { at = 0 } = job.variables;
   if (resumes) ctx.progress({ at: at + 1 });
@@ -70,7 +75,7 @@ function act(action, job, ctx) {
   if (op === 'all') return Promise.all(branches.map((_, index) => branch(index)));
   if (op === 'race') return Promise.race(branches.map((_, index) => branch(index).then(() => index)));
   if (op === 'ctxAll') return ctx.all(branches.map((_, index) => () => branch(index)));
-  if (op === 'ctxRace') return ctx.race({ ...branches.map(([first]) => act(first, job, ctx)) }).then(({ winner }) => Number(winner));
+  if (op === 'ctxRace') return race(branches, job, ctx);
   if (op === 'throw') throw new Error(name);
   if (op === 'attempt') return job.attempt;
   if (op === 'log') return ctx.log.info(name);

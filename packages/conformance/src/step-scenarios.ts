@@ -173,13 +173,14 @@ const errors: Scenario = {
 const names: Scenario = {
   ...WITH_JOURNAL,
   name: 'steps-names',
-  shows: 'tells steps of one name apart by their keys, and refuses a step or wait that repeats without one',
+  shows: 'tells steps of one name apart by their keys, and refuses a step or wait that repeats without one, even after a lost race',
   judge: judgeBy(async (harness) => {
     const { gate, open } = gateOf(harness, 'twin');
     const loop = new PlannedJob(harness, [step('page', { key: 'a' }), step('page', { key: 'b' }), { op: 'fail' }, step('page')]);
     const twins = new PlannedJob(harness, [all(step('twin', { gate }), step('twin', { gate }))]);
     const again = new PlannedJob(harness, [wait('reply', 0), wait('reply', 0)]);
-    for (const job of [loop, again]) await job.ended();
+    const lost = new PlannedJob(harness, [race(wait('reply'), sleep('limit', 0)), step('between'), wait('reply', 0)]);
+    for (const job of [loop, again, lost]) await job.ended();
     // A worker may let the first step end before it refuses the job.
     await harness.waitUntil(() => twins.hasEnded, UNSEEN_MS);
     open();
@@ -189,6 +190,7 @@ const names: Scenario = {
       ['the runs of the step', await runsOf(harness, 'page'), [3]],
       refusalOf('two steps at a time', twins, 'twin'),
       refusalOf('a second wait', again, 'reply'),
+      refusalOf('a wait after a lost race', lost, 'reply'),
     ];
   }),
 };
@@ -222,6 +224,7 @@ const racing: Scenario = {
   judge: judgeBy(async (harness) => {
     const [early, late] = [sleep('early'), sleep('late', 2 * HOUR_MS)];
     const orders = [race(early, late), race(late, early)].map((one) => new PlannedJob(harness, [one, { op: 'fail' }]));
+    const nested = new PlannedJob(harness, [race(late, all(early, sleep('soon', 1.5 * HOUR_MS))), { op: 'fail' }]);
     const { gate } = gateOf(harness, 'never');
     const slow = new PlannedJob(harness, [race(step('slow', { gate }), sleep('limit', 0)), step('after')]);
     for (const job of orders) {
@@ -229,12 +232,17 @@ const racing: Scenario = {
       // So each replay finds all entries settled.
       job.journal.advance(2 * HOUR_MS);
     }
-    for (const job of [...orders, slow]) await job.ended();
+    await nested.parked(0);
+    // A branch with several operations wins when a worker has recorded its end, so the other must not be due yet.
+    nested.journal.advance(1.5 * HOUR_MS);
+    for (const job of [...orders, nested, slow]) await job.ended();
     return [
       ...orders.flatMap((job, winner): Expectation[] => [
         ['the values of a race of sleeps', job.values, [winner, null]],
         ['its journal', job.entries, ['sleep early#1', 'sleep late#1!']],
       ]),
+      ['the values of a race whose winner has branches', nested.values, [1, null]],
+      ['its sleeps', nested.entries.filter((entry) => entry.startsWith('sleep')), ['sleep early#1', 'sleep soon#1', 'sleep late#1!']],
       ['the values of a race with a step', slow.values, [1, slow.idOf('after')]],
       ['its journal', slow.entries, ['sleep limit#1', 'step after#1']],
     ];
@@ -294,11 +302,11 @@ const noJournal: Scenario = {
   judge: judgeBy(async (harness) => {
     const first = new PlannedJob(harness, [step('first', { caught: true }), step('never')]);
     await first.ended();
-    const second = new PlannedJob(harness, [step('second', { caught: true }), step('never')]);
+    const second = new PlannedJob(harness, [step('never', { caught: true })]);
     await second.ended();
     return [
-      refusalOf('the first job', first, 'journal'),
-      refusalOf('the next job', second, 'journal'),
+      refusalOf('the first job', first, 'journal', 'Millrace broker'),
+      refusalOf('the next job', second, 'journal', 'Millrace broker'),
       ['the runs of later steps', await runsOf(harness, 'never'), [0]],
     ];
   }),

@@ -31,10 +31,15 @@ const RESUME_MS_MAX = 600_000;
 const PARK_DELAY_MS_MAX = 3_600_000;
 /** Added to twice the time for which a handler was idle, in milliseconds. */
 const PARK_MARGIN_MS = 100;
+/** After UNIMPLEMENTED, steps are refused for so long without running, in milliseconds. Zeebe 8.10 has lease tokens, but no journal. */
+const UNSUPPORTED_MS = 60_000;
 
 const NO_JOURNAL =
   'Expected a broker that keeps journals for durable steps, but this one has none. Use a Millrace broker, ' +
   'or take ctx.step, ctx.sleep, ctx.waitFor and ctx.call out of the handler';
+
+/** When each gateway last answered UNIMPLEMENTED. */
+const unsupportedAtMs = new WeakMap<object, number>();
 
 export function idOf({ kind, name, occurrence }: Pick<JournalEntry, 'kind' | 'name' | 'occurrence'>): string {
   return `${kind}:${occurrence}:${name}`;
@@ -116,8 +121,9 @@ export class Journal {
   constructor(parts: JournalParts, headersJson: string) {
     this.#parts = parts;
     this.hasStepCheckpoint = headersJson.includes(CHECKPOINT_HEADER);
-    const { gateway, lease } = parts;
-    if (lease.token === undefined || gateway.writeJournal === undefined) this.refusal = new NonRetryable(NO_JOURNAL);
+    const { gateway, lease, timing } = parts;
+    const isUnsupported = timing.now() - (unsupportedAtMs.get(gateway) ?? Number.NEGATIVE_INFINITY) < UNSUPPORTED_MS;
+    if (lease.token === undefined || gateway.writeJournal === undefined || isUnsupported) this.refusal = new NonRetryable(NO_JOURNAL);
     else this.merge(headersJson);
     this.#isMade = true;
   }
@@ -392,6 +398,7 @@ export class Journal {
 
   #refuse(error: unknown): undefined {
     const isUnsupported = asGatewayError(error).status === 'UNIMPLEMENTED';
+    if (isUnsupported) unsupportedAtMs.set(this.#parts.gateway, this.#parts.timing.now());
     this.refusal = new NonRetryable(isUnsupported ? NO_JOURNAL : `The broker refused to write the journal: ${messageOf(error)}`);
   }
 }

@@ -110,7 +110,9 @@ func (a action) act(ctx context.Context, job *worker.Job) (any, error) {
 	case "ctxRace":
 		branches := a.branches(job, make([][]any, len(a.Branches)))
 		for index, branch := range branches {
-			branches[index] = worker.Single(branch)
+			if a.Branches[index][0].Op != "ctxAll" {
+				branches[index] = worker.Single(branch)
+			}
 		}
 		return worker.Race(ctx, branches...)
 	case "throw":

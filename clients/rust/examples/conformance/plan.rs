@@ -138,9 +138,13 @@ async fn call_all(job: &Job<Wish>, name: &str, action: &Action) -> Value {
 async fn race(job: &Job<Wish>, action: &Action) -> Result<Value, JobError> {
     let operands = action.branches.iter().cloned().enumerate().map(|(index, branch)| {
         let job = job.clone();
-        (index.to_string(), async move { follow(&job, &branch).await.map(|_| index.into()) })
+        (index.to_string(), branch[0].op == "ctxAll", async move { follow(&job, &branch).await.map(|_| index.into()) })
     });
-    operands.fold(job.race().detached(), |race, (label, operand)| race.operation(label, operand)).await
+    let mut race = job.race().detached();
+    for (label, is_function, operand) in operands {
+        race = if is_function { race.branch(label, operand) } else { race.operation(label, operand) };
+    }
+    race.await
 }
 
 /// What `try_join!` and `select!` do, for any number of branches.

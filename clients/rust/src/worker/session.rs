@@ -51,6 +51,8 @@ pub(super) struct State {
     pub(super) is_quick: Vec<bool>,
     /// The signals of handlers that go on although their attempts have ended.
     pub(super) abandoned: Vec<WeakSignal>,
+    /// When the broker last said that it keeps no journals.
+    pub(super) no_journal_at: Option<Instant>,
     /// The warnings that were logged, with their job types.
     pub(super) warned: HashSet<(usize, String)>,
     is_turn_awaited: bool,
@@ -92,6 +94,7 @@ impl Session {
             working: 0,
             is_quick: vec![false; tasks.len()],
             abandoned: Vec::new(),
+            no_journal_at: None,
             warned: HashSet::new(),
             is_turn_awaited: false,
         };

@@ -6,6 +6,7 @@ import copy
 import logging
 import math
 from typing import TYPE_CHECKING, Any
+from weakref import WeakKeyDictionary
 
 from google.protobuf.message import DecodeError, Message
 
@@ -61,10 +62,14 @@ _PARK_DELAY_MAX = 3_600.0
 """The broker accepts no longer park delay, in seconds."""
 _PARK_MARGIN = 0.1
 """Added to twice the time for which a handler was idle, in seconds."""
+_UNSUPPORTED_FOR = 60.0
+"""Seconds without steps after UNIMPLEMENTED. Zeebe 8.10 has lease tokens, but no journal."""
 _NO_JOURNAL = (
     "Expected a broker that keeps journals for durable steps, but this one has none. Use a "
     "Millrace broker, or take step, sleep, wait_for and call out of the handler"
 )
+
+_unsupported_until: WeakKeyDictionary[Runner, float] = WeakKeyDictionary()
 
 
 class Journal:
@@ -107,7 +112,8 @@ class Journal:
         """That outcome only says that this worker cannot account for the journal."""
         self.on_change: Callable[[], None] = lambda: None
         """Tells the latest run that a write has ended."""
-        if not held.wire.jobLeaseToken:
+        runner = held.runner
+        if not held.wire.jobLeaseToken or runner.now() < _unsupported_until.get(runner, -math.inf):
             self.refusal = Failed(_NO_JOURNAL)
         self.merge()
 
@@ -384,8 +390,10 @@ class Journal:
 
     def _refuse(self, error: MillraceError) -> None:
         reason = f"The broker refused to write the journal: {error.reason}"
-        is_unknown = error.code == "UNIMPLEMENTED"
-        self.refusal = Failed(_NO_JOURNAL) if is_unknown else Failed(reason, retries=INCIDENT)
+        self.refusal = Failed(reason, retries=INCIDENT)
+        if error.code == "UNIMPLEMENTED":
+            _unsupported_until[self._held.runner] = self._held.runner.now() + _UNSUPPORTED_FOR
+            self.refusal = Failed(_NO_JOURNAL)
 
 
 def journal_of(held: HeldJob) -> Journal | None:

@@ -44,6 +44,8 @@ const RESUME_TIMEOUT: Duration = Duration::from_secs(600);
 const PARK_DELAY_MAX: Duration = Duration::from_secs(3_600);
 /// Added to twice the time for which a handler was idle.
 const PARK_MARGIN: Duration = Duration::from_millis(100);
+/// After UNIMPLEMENTED, steps are refused for so long without running. Zeebe 8.10 has lease tokens, but no journal.
+const UNSUPPORTED_FOR: Duration = Duration::from_secs(60);
 
 const NO_JOURNAL: &str = "expected a broker that keeps journals for durable steps, but this one has none. Use a Millrace broker, \
     or take steps, sleeps, waits and calls out of the handler";
@@ -244,7 +246,9 @@ pub(in crate::worker) fn is_refusal(error: &Error) -> bool {
 impl Session {
     /// Why this job can have no journal.
     pub(super) fn journal_problem(&self, claim: &Claim) -> Option<String> {
-        self.lock().claimed(claim).is_some_and(|held| held.token.is_none()).then(|| NO_JOURNAL.to_owned())
+        let mut state = self.lock();
+        let is_unsupported = state.no_journal_at.is_some_and(|at| at.elapsed() < UNSUPPORTED_FOR);
+        (is_unsupported || state.claimed(claim).is_some_and(|held| held.token.is_none())).then(|| NO_JOURNAL.to_owned())
     }
 
     /// A write has a task of its own, so a handler that is dropped leaves no call behind that could overtake a later one.
@@ -309,6 +313,7 @@ impl Session {
                     continue;
                 }
                 Err(error) if error.code() == Code::Unimplemented => {
+                    self.lock().no_journal_at = Some(Instant::now());
                     claim.journal().lock().refusal = Some(NO_JOURNAL.to_owned());
                 }
                 Err(error) if is_refusal(&error) => {

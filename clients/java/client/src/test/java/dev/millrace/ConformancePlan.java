@@ -239,7 +239,13 @@ record ConformancePlan(List<Action> plan, String planFile) {
             var values = follow(job, branch);
             return action.isRace() ? index : values;
           };
-      branches.add("ctxRace".equals(action.op) ? Operand.single(code) : code);
+      if ("ctxRace".equals(action.op)) {
+        var isFunction = "ctxAll".equals(branch.getFirst().op);
+        branches.add(
+            isFunction ? Operand.function(String.valueOf(index), code) : Operand.single(code));
+      } else {
+        branches.add(code);
+      }
     }
     return branches;
   }
