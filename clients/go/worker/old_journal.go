@@ -34,6 +34,8 @@ type oldJournal struct {
 	failing, caught, confirming []*request
 	// thrown are the last tries whose failures the handler has got.
 	thrown []*request
+	// place is behind the entry that the handler got last. A loop in another order leads it back.
+	place int
 	// hasOldWay: a patch has answered false, so a new run takes another path.
 	hasOldWay bool
 	// newRunProblem is the first mistake of the handler that only an old journal allows.
@@ -50,7 +52,7 @@ func (o *oldJournal) tolerate(problem error) {
 // unreadFrom leaves out the entries before a position. The handler has passed them, so they are those of removed steps.
 func (o *oldJournal) unreadFrom(position int) (keys []entryKey) {
 	for key := range o.unread {
-		if at := o.journal.position(key); at < 0 || at >= position {
+		if at := o.journal.position(key); at < 0 || at >= min(position, o.place) {
 			keys = append(keys, key)
 		}
 	}
@@ -91,8 +93,9 @@ func (k entryKey) split() (family entryKey, item string) {
 	return entryKey{kind: k.kind, name: k.name}, ""
 }
 
+// hasFamily ignores the kind, because the pause between two tries has the name of its step.
 func (o *oldJournal) hasFamily(family entryKey) bool {
-	isMember := func(key entryKey) bool { own, _ := key.split(); return own == family }
+	isMember := func(key entryKey) bool { own, _ := key.split(); return own.name == family.name }
 	return slices.ContainsFunc(o.journal.open, isMember) ||
 		slices.ContainsFunc(o.journal.settled, func(entry *millracepb.JournalEntry) bool { return isMember(keyOf(entry)) })
 }
@@ -199,7 +202,7 @@ func (o *oldJournal) confirm() {
 func (o *oldJournal) act() bool {
 	if len(o.failing) > 0 {
 		q := o.failing[0]
-		o.given = len(o.journal.settled)
+		o.given, o.place = len(o.journal.settled), len(o.journal.settled)
 		o.failing, o.caught, q.position = o.failing[1:], append(o.caught, q), o.given
 		if o.waiting[q.key] == q {
 			o.resolve(q, q.entries[0].GetStep())

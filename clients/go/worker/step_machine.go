@@ -264,6 +264,9 @@ func (r *execution) handOver() {
 		return
 	}
 	r.ready, r.given = r.ready[1:], max(r.given, q.position+1)
+	if r.old != nil {
+		r.old.place = q.position + 1
+	}
 	if isLast {
 		r.isLive.Store(true)
 	}

@@ -116,7 +116,12 @@ export class Execution {
     if (this.#ending) return 'ending';
     if (this.#ready.length > 0) return 'replaying';
     if (this.undoing) return 'undoing';
-    return this.#unread.isEmpty ? 'running' : 'unaccounted';
+    return this.#unread.isEmpty || this.#onlyAddsItems ? 'running' : 'unaccounted';
+  }
+
+  get #onlyAddsItems(): boolean {
+    const { old } = this;
+    return old !== undefined && this.#waiting.size > 0 && this.#waiting.values().every(({ entry }) => old.isFurtherItem(entry));
   }
 
   /** Whether the code of a step or of an undo runs. */
@@ -301,6 +306,7 @@ export class Execution {
     this.#ready.pop();
     this.given = Math.max(this.given, position + 1);
     this.isPastJournal ||= isLast;
+    this.old?.returnTo(position);
     // A step or call without an entry may be one of the unread ones under another name.
     if (this.old && !this.#new.some((one) => this.#waiting.has(idOf(one.entry)) && (one.run || one.entry.kind === 'call')))
       this.old.pass(position);

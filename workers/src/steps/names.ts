@@ -44,6 +44,12 @@ export function entryName(kind: string, name: unknown, key?: unknown): string {
   throw new RangeError(`Expected name and key to have at most ${NAME_LENGTH_MAX - 2} whole characters together. Use a hash as key`);
 }
 
+/** The opposite of {@link entryName}. */
+export function splitName(whole: string): { readonly base: string; readonly key?: string } {
+  const at = whole.endsWith(']') ? whole.indexOf('[') : -1;
+  return at < 0 ? { base: whole } : { base: whole.slice(0, at), key: whole.slice(at + 1, -1) };
+}
+
 /** A step that stands for something that has become of the entry at this position, such as its undo. */
 export function sequelOf(name: string, what: string, position: number): Identity {
   const suffix = ` (${what})`;

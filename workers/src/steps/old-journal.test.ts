@@ -242,9 +242,10 @@ describe('a checkpoint', () => {
 
   test('at which a loop begins is named even if the handler does not get as far as saving it', async () => {
     const run = await oldRun([step('page[0]')], { next: 1 });
-    const end = await run.serve(
-      async (ctx, { variables, effect }) => void (await ctx.step('page', effect, { key: Number(variables['next']) })),
-    );
+    const end = await run.serve(async (ctx, { variables, effect }) => {
+      for (let key = Number(variables['next']); key < 1; key++) await ctx.step('page', effect, { key });
+      await ctx.step('ship', effect);
+    });
     expect([end, run.effects]).toMatchObject([handedBack(/first item, never at a checkpoint/), []]);
   });
 

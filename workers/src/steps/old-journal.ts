@@ -6,7 +6,7 @@ import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import { failureOf, isError } from '../job/errors.ts';
 import { asDeparture, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { idOf, type Journal } from './journal.ts';
-import { type Identity, SEALED_PREFIX, sequelOf } from './names.ts';
+import { type Identity, SEALED_PREFIX, sequelOf, splitName } from './names.ts';
 import type { StepEntry } from './step-code.ts';
 import { retryMarkOf, StepFailed } from './step-failed.ts';
 import type { UnreadEntries } from './unread-entries.ts';
@@ -64,8 +64,23 @@ export class OldJournal {
   pass(position: number): void {
     for (; this.#passed < position; this.#passed += 1) {
       const entry = this.#journal.settled[this.#passed] as JournalEntry;
-      if (!entry.name.startsWith(SEALED_PREFIX) && !(this.#isDry && entry.hasUndo)) this.#unread.take(idOf(entry));
+      if (!entry.name.startsWith(SEALED_PREFIX) && !(this.#isDry && entry.hasUndo)) this.#unread.skip(idOf(entry));
     }
+  }
+
+  /** A loop in another order may lead back to this position. The entries beyond it then lie ahead again. */
+  returnTo(position: number): void {
+    for (const entry of this.#journal.settled.slice(position, this.#passed)) this.#unread.add(entry);
+    this.#passed = Math.min(this.#passed, position);
+  }
+
+  /** A loop with keys may come in another order, so the unread entries of other items say nothing about this one. */
+  isFurtherItem({ name }: Identity): boolean {
+    const { base, key } = splitName(name);
+    const { settled, open } = this.#journal;
+    if (key === undefined || this.#unread.hasPatch) return false;
+    const isPassed = this.#unread.some((entry) => entry.name === base || splitName(entry.name).key === key);
+    return !isPassed && [...settled, ...open].some((entry) => splitName(entry.name).base === base);
   }
 
   /** Only `true` is recorded. A `false` stays, because the later entries that show it stay. */
@@ -104,6 +119,7 @@ export class OldJournal {
 
   /** The handler gets a failure that the journal lacks. Unless it goes on, the next attempt of the job runs the step again. */
   withhold(entry: StepEntry): void {
+    this.pass(this.#journal.settled.length);
     this.#journal.unrecorded.delete(idOf(entry));
     this.#unwritten.set(entry, this.#journal.settled.length + this.#unwritten.size);
   }

@@ -26,6 +26,10 @@ export class UnreadEntries {
     return [...this.#entries.values()].some(isPatch);
   }
 
+  some(isMeant: (entry: JournalEntry) => boolean): boolean {
+    return this.#entries.values().some(isMeant);
+  }
+
   add(entry: JournalEntry): void {
     const id = idOf(entry);
     if (!this.#asked.has(id) && !isOptional(entry)) this.#entries.set(id, entry);
@@ -35,6 +39,11 @@ export class UnreadEntries {
   take(id: string): boolean {
     this.#asked.add(id);
     return this.#entries.delete(id);
+  }
+
+  /** The handler need not ask for an entry, unless it is added again. */
+  skip(id: string): void {
+    this.#entries.delete(id);
   }
 
   /** Says what is missing, and what to do about it. */

@@ -13,6 +13,39 @@
   plan: [{ step: pay, key: c }, { step: pay, key: b }, { step: pay, key: a }]
   expect: { state: handed back, error: patched, effects: '' }
 
+- case: in an old journal, a loop with keys may come in another order
+  event: new use
+  next: running
+  old: step pay[a]:1, step mail[a]:1, step pay[b]:1
+  answers: { 'pay[c]:1': [503] }
+  plan:
+    - { step: pay, key: c, attempts: 2, backoffMs: 10 }
+    - { step: mail, key: c }
+    - { step: pay, key: a }
+    - { step: mail, key: a }
+    - { step: pay, key: d }
+    - { step: pay, key: b }
+    - { step: mail, key: b }
+    - step: close
+  expect:
+    state: completed
+    effects: 'pay[c]:1, pay[c]:1, mail[c]:1, pay[d]:1, mail[b]:1, close:1'
+    value: ['pay[c]:1', 'mail[c]:1', 'old pay[a]:1', 'old mail[a]:1', 'pay[d]:1', 'old pay[b]:1', 'mail[b]:1', 'close:1']
+
+- case: in an old journal, another order does not hide a renamed step
+  event: check refuses
+  next: ending
+  old: step pay[a]:1, step mail[a]:1
+  plan: [{ step: pay, key: b }, { step: notify, key: b }, { step: pay, key: a }, { step: notify, key: a }]
+  expect: { state: stopped, error: patched, effects: 'pay[b]:1, notify[b]:1' }
+
+- case: in an old journal, a step that is renamed beside another does not run twice
+  event: check refuses
+  next: ending
+  old: step mail:1, step pay:1
+  plan: [ctxAll: [[step: notify], [step: pay]]]
+  expect: { state: stopped, error: patched, effects: '' }
+
 - case: the first entry wins a race
   event: settled use
   next: replaying

@@ -115,7 +115,6 @@ class _OldExecution(Execution):
         """Last failures that are not written. The handler has the first if `_is_thrown`."""
         self._is_thrown = False
         self._reported = 0
-        self._is_reordered = False
         self._written: tuple[int, pb.NewEntry] | None = None
         """A failure that the handler has gone on from, and where a replay must find it."""
         self.timed_out: dict[EntryId, EntryId] = {}
@@ -191,10 +190,10 @@ class _OldExecution(Execution):
 
     def _departs(self) -> bool:
         """Let a loop with keys come in another order, unless a patch lies ahead."""
-        if self.unread and not self._is_reordered:
-            fresh = [one.id for one in self._new if not one.result.done()]
-            self._is_reordered = bool(fresh) and all(map(self._is_further_item, fresh))
-        return bool(self.unread) and not self._is_reordered
+        if not self.unread:
+            return False
+        waiting = [use for use, one in self._waiting.items() if not one.result.done()]
+        return not (waiting and all(map(self._is_further_item, waiting)))
 
     def _is_further_item(self, use: EntryId) -> bool:
         bare, bracket, key = use.name.partition("[")
@@ -224,8 +223,10 @@ class _OldExecution(Execution):
 
     def _hand_over(self) -> None:
         position, count = self._ready[0][0], len(self._ready)
+        # A step or call without an entry may be one of the unread ones under another name.
+        has_new = any(one.id.kind in {STEP, CALL} and not one.result.done() for one in self._new)
         super()._hand_over()
-        if len(self._ready) < count:
+        if len(self._ready) < count and (position < self.unread.place or not has_new):
             self.unread.place = position
 
     def _begin(self) -> None:

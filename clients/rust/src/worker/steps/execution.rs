@@ -58,7 +58,7 @@ impl Execution {
         self.seen = journal.settled.len();
     }
 
-    fn note(&mut self, entry: &JournalEntry) {
+    pub(super) fn note(&mut self, entry: &JournalEntry) {
         let is_optional =
             is_internal(entry) || (entry.name.starts_with(PATCH_PREFIX) && [DEPRECATED_PATCH, OLD_WAY].contains(&&*entry.value));
         if !is_optional && !self.asked.contains(&id_of(entry)) {

@@ -32,7 +32,7 @@ const CHECKPOINT: &str = "the worker refused a checkpoint between steps, because
 pub(super) struct OldJournal {
     /// The position behind the entry that the handler got last.
     place: usize,
-    /// How many entries the handler has passed, in whatever order.
+    /// The entries before this position are optional.
     passed: usize,
     /// The positions of the failures after which the handler has asked only for earlier entries.
     unhandled: Vec<usize>,
@@ -138,8 +138,15 @@ impl Run {
     /// The entries that the handler has passed may belong to removed steps. A new step beside them may be one under another name.
     fn pass_old_entries(&mut self, journal: &Entries) {
         let Some(old) = &mut self.old else { return };
+        // A loop in another order leads back, and the entries beyond that place then lie ahead again.
+        while old.passed > old.place {
+            old.passed -= 1;
+            if !is_mark(&journal.settled[old.passed]) {
+                self.execution.note(&journal.settled[old.passed]);
+            }
+        }
         let new = self.requests.values().filter(|request| matches!(request.stage, Stage::Held) && journal.position(&request.id).is_none());
-        let end = new.map(|request| request.origin.began_after).min().unwrap_or(self.given).max(old.passed);
+        let end = new.map(|request| request.origin.began_after).min().unwrap_or(old.place).clamp(old.passed, old.place);
         for entry in &journal.settled[std::mem::replace(&mut old.passed, end)..end] {
             self.execution.unread.remove(&id_of(entry));
         }

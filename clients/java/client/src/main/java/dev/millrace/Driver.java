@@ -68,7 +68,7 @@ final class Driver {
       execution.strands.give(execution.strands.root);
     } else if (execution.undoing != null) {
       execution.endWith(End.UNFIT, execution.undoing.refusal());
-    } else if (!execution.unread.isEmpty()) {
+    } else if (execution.departs()) {
       execution.endWith(End.UNFIT, JobFailure.refused("the run", execution.describeUnread()));
     } else if (session.options.isDry) {
       execution.endWith(End.GIVEN_BACK, null);

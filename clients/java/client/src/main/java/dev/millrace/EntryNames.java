@@ -48,6 +48,17 @@ final class EntryNames {
     return whole;
   }
 
+  /** A name without its key. */
+  static String baseOf(String name) {
+    var at = name.endsWith("]") ? name.indexOf('[') : -1;
+    return at < 0 ? name : name.substring(0, at);
+  }
+
+  /** The key of a name in its brackets, or the empty text. */
+  static String itemOf(String name) {
+    return name.substring(baseOf(name).length());
+  }
+
   private static boolean isValid(String name) {
     return name != null
         && !name.isEmpty()

@@ -1,5 +1,6 @@
 package dev.millrace;
 
+import dev.millrace.contract.v1.EntryKind;
 import dev.millrace.contract.v1.JournalEntry;
 import dev.millrace.contract.v1.NewEntry;
 import java.util.ArrayList;
@@ -121,6 +122,14 @@ final class Execution {
     } catch (IllegalArgumentException | CodecException e) {
       endWith(End.REFUSED, JobFailure.refused("the journal", e));
     }
+  }
+
+  /** Whether the idle handler has left the way that its journal shows. */
+  boolean departs() {
+    return !unread.isEmpty()
+        && (old == null
+            || waiting.isEmpty()
+            || !waiting.keySet().stream().allMatch(old::isFurtherItem));
   }
 
   String describeUnread() {
@@ -340,7 +349,12 @@ final class Execution {
     ready.pollFirstEntry();
     given = Math.max(given, first.getKey() + 1);
     if (old != null) {
-      old.pass(first.getKey());
+      old.returnTo(first.getKey());
+      // A step or call without an entry may be one of the unread ones under another name.
+      if (fresh.stream()
+          .noneMatch(one -> one.isStep() || one.id.kind() == EntryKind.ENTRY_KIND_CALL)) {
+        old.pass(first.getKey());
+      }
     }
     isCaughtUp |= isLast;
     strands.give(first.getValue().strand);

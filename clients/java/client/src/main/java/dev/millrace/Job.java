@@ -329,7 +329,7 @@ public final class Job {
 
   /**
    * This job for one item of a loop. Its steps, sleeps, waits, calls and enqueues are found by name
-   * and key, so the loop may come in any order. The keys of nested loops are joined by {@code /}.
+   * and key. Each replay needs the same order. The keys of nested loops are joined by {@code /}.
    *
    * @param key a non-empty text, a number, UUID, enum or date that is the same in each replay
    * @throws JobFailure a permanent one, for any other key

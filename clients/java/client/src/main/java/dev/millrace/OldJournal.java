@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Reads a journal of format 0 for one execution; see "Old journals" in docs/reference/steps.md. In
@@ -70,9 +71,29 @@ final class OldJournal {
       var entry = entries.get(passed).entry();
       // A check reports a removed step whose undo a cancellation would need.
       if (!entry.getHasUndo() || !journal.session.options.isDry) {
-        unread.take(Entries.Id.of(entry));
+        unread.skip(Entries.Id.of(entry));
       }
     }
+  }
+
+  /** A loop in another order may lead back to this position. Later entries then lie ahead again. */
+  void returnTo(int position) {
+    var entries = journal.entries();
+    for (; passed > 0 && entries.get(passed - 1).position() > position; passed--) {
+      unread.add(entries.get(passed - 1).entry());
+    }
+  }
+
+  /** A loop with keys may come in another order, so the entries of other items say nothing. */
+  boolean isFurtherItem(Entries.Id id) {
+    var base = EntryNames.baseOf(id.name());
+    var item = EntryNames.itemOf(id.name());
+    var settled = journal.entries().stream().map(one -> Entries.Id.of(one.entry()));
+    return !item.isEmpty()
+        && !unread.hasPatch()
+        && !unread.hasName(name -> name.equals(base) || item.equals(EntryNames.itemOf(name)))
+        && Stream.concat(settled, journal.open.stream())
+            .anyMatch(known -> base.equals(EntryNames.baseOf(known.name())));
   }
 
   /** A false answer has no entry. It shows in the entries with which the run went on. */

@@ -4,6 +4,7 @@ import dev.millrace.contract.v1.JournalEntry;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** The entries that the handler has not asked for. With one, it cannot account for the journal. */
 final class UnreadEntries {
@@ -36,6 +37,10 @@ final class UnreadEntries {
     return unread.contains(id);
   }
 
+  boolean hasName(Predicate<String> isMeant) {
+    return unread.stream().map(Entries.Id::name).anyMatch(isMeant);
+  }
+
   boolean isAsked(Entries.Id id) {
     return asked.contains(id);
   }
@@ -44,6 +49,11 @@ final class UnreadEntries {
   boolean take(Entries.Id id) {
     asked.add(id);
     return unread.remove(id);
+  }
+
+  /** The handler need not ask for an entry, unless it is added again. */
+  void skip(Entries.Id id) {
+    unread.remove(id);
   }
 
   /** Says what is missing, and what to do about it. */
