@@ -13,6 +13,8 @@ const CRASHES_MAX = 4;
 const ATTEMPTS = 100;
 const SHORT_MS = 20;
 const NEVER_MS = 3_600_000;
+/** Each conformance worker has it in the error of a crash. */
+const CRASH_TEXT = 'asked to';
 const DEED = /e\d+ of item \d+/g;
 
 export interface EditedEnd {
@@ -33,7 +35,7 @@ export async function runSeeds(stage: Stage, command: string, all: readonly numb
 }
 
 /** A handler that crashes before it has read a patch hands its run back, too, but only once. */
-const isUnfit = (run: Run): boolean => standingOf(run) === 'handed back' && !run.error?.includes('asked to');
+const isUnfit = (run: Run): boolean => standingOf(run) === 'handed back' && !run.error?.includes(CRASH_TEXT);
 
 /** What the loops of a version do, in order. */
 const tasksOf = (loops: Version) =>
@@ -115,7 +117,7 @@ class EditedRun {
 
   #crash(): Answer {
     this.#crashes += 1;
-    return { status: 503 };
+    return { status: 503, body: CRASH_TEXT };
   }
 
   #begin(edits: number): Answer {

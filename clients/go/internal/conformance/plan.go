@@ -155,7 +155,7 @@ func get(ctx context.Context, url string) (string, error) {
 	case http.StatusGone:
 		return "", worker.Permanent(errors.New(answer.Status))
 	}
-	return "", errors.New(answer.Status)
+	return "", errors.New(answer.Status + ": " + string(body))
 }
 
 func (a action) step(ctx context.Context, job *worker.Job, name string) (any, error) {
