@@ -2,6 +2,7 @@
 
 use std::error::Error as StdError;
 use std::fmt;
+use std::iter::successors;
 use std::time::Duration;
 
 use tonic::{Code, ConnectError, Status};
@@ -117,12 +118,12 @@ impl Error {
     }
 
     pub(crate) fn from_status(status: Status, method: &'static str) -> Self {
-        let mut error = Self::with_details(status.code(), method, status.message().to_owned(), status.details());
-        let mut cause = status.source();
-        while let Some(one) = cause {
-            error.unsent |= one.is::<ConnectError>();
-            cause = one.source();
-        }
+        let causes = || successors(status.source(), |&cause| cause.source());
+        // For a connection that has closed or broken, tonic has other codes than gRPC's UNAVAILABLE.
+        let is_lost = matches!(status.code(), Code::Cancelled | Code::Unknown) && causes().any(|cause| cause.is::<hyper::Error>());
+        let code = if is_lost { Code::Unavailable } else { status.code() };
+        let mut error = Self::with_details(code, method, status.message().to_owned(), status.details());
+        error.unsent = causes().any(|cause| cause.is::<ConnectError>());
         error.source = Some(Box::new(status));
         error
     }
@@ -140,5 +141,29 @@ impl fmt::Display for Error {
 impl StdError for Error {
     fn source(&self) -> Option<&(dyn StdError + 'static)> {
         self.source.as_deref().map(|cause| cause as _)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hyper::client::conn::http1::handshake;
+    use hyper_util::rt::TokioIo;
+    use tokio::net::{TcpListener, TcpStream};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_closed_connection_is_unavailable_and_a_cancellation_is_not() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let socket = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        let (mut sender, connection) = handshake::<_, String>(TokioIo::new(socket)).await.unwrap();
+        drop(connection);
+        let closed = sender.send_request(hyper::Request::default()).await.unwrap_err();
+
+        let lost = Error::from_status(Status::from_error(closed.into()), "GetResult");
+        let cancelled = Error::from_status(Status::cancelled("by the gateway"), "GetResult");
+
+        assert_eq!((lost.code, lost.retryable, lost.unsent), (Code::Unavailable, true, false));
+        assert_eq!((cancelled.code, cancelled.retryable), (Code::Cancelled, false));
     }
 }
