@@ -202,7 +202,8 @@ async def test_a_rerun_takes_the_place_of_a_failure(old: OldRun) -> None:
     assert (await old.end(handler), old.keys) == ("pay:1", ["pay:1"])
 
 
-async def test_a_manual_retry_repeats_a_step_after_its_clean_up(old: OldRun) -> None:
+@pytest.mark.parametrize("ending", ["incident", "fail"])
+async def test_a_manual_retry_repeats_a_step_after_its_clean_up(old: OldRun, ending: str) -> None:
     async def handler(job: Job[Any]) -> str:
         await job.sleep("rest", DAY)
         try:
@@ -211,8 +212,11 @@ async def test_a_manual_retry_repeats_a_step_after_its_clean_up(old: OldRun) -> 
             await job.step("clean", old.effect)
             raise
 
-    await old.begin(slept("rest"), on_exhausted="incident")
-    assert "'pay' failed: down" in await old.end(handler)
+    await old.begin(slept("rest"), on_exhausted=ending)
+    assert "'pay' failed: down. The failure is in the journal" in await old.end(handler)
+    stopped = await old.client.runs.get(old.run)
+    assert stopped is not None
+    assert stopped.has_incident
     await old.client.runs.retry(old.run)
     assert (await old.end(handler), old.keys) == ("pay:1", ["pay:1", "clean:1", "pay:1"])
 

@@ -63,6 +63,9 @@ _KEY_ADDED = (
     "The journal has it without a key, so it would run twice. Pass "
     "key=item.id if await job.patched('keys', key='all') else None"
 )
+_STORED_FAILURE = (
+    "The failure is in the journal, because another step followed it. A retry runs it again"
+)
 _TIME_LIMIT = (
     "The journal says that a time limit of asyncio has cancelled it. Remove that limit, pass "
     "timeout to it, and handle its time-out in the same way"
@@ -115,6 +118,7 @@ class _OldExecution(Execution):
         """Last failures that are not written. The handler has the first if `_is_thrown`."""
         self._is_thrown = False
         self._reported = 0
+        self._stored_failure: Failed | None = None
         self._written: tuple[int, pb.NewEntry] | None = None
         """A failure that the handler has gone on from, and where a replay must find it."""
         self.timed_out: dict[EntryId, EntryId] = {}
@@ -138,12 +142,14 @@ class _OldExecution(Execution):
             self.unread.take(id_of(entry))
         return mark is not None
 
-    def mark_rerun(self, position: int) -> None:
-        """Let a manual retry repeat the step whose failure has this position."""
+    def mark_rerun(self, position: int, failure: str) -> None:
+        """Stop the run, and let a manual retry repeat the step whose failure has this position."""
         _, name, occurrence = _rerun_mark(position)
         mark = pb.NewEntry(name=name, occurrence=occurrence, sleep=pb.SleepEntry(duration_ms=0))
         if self.undoing is None and not self.unread:
             self._unsent.append(mark)
+            # What followed the failure may have taken earlier steps back, so a person decides.
+            self._stored_failure = stopped("to end the run", f"{failure}. {_STORED_FAILURE}")
 
     def stop(self, failure: Failed) -> None:
         """Hand the run back. Any thread may call this."""
@@ -181,7 +187,7 @@ class _OldExecution(Execution):
     def handler_ended(
         self, refusal: Failed | None, failed: EntryId | None, *, has_result: bool
     ) -> None:
-        super().handler_ended(refusal, None, has_result=has_result)
+        super().handler_ended(refusal or self._stored_failure, None, has_result=has_result)
         if has_result and refusal is None:
             self._withheld.clear()
 
@@ -366,7 +372,7 @@ class OldOperations(Operations):
             failure.__cause__, error.__cause__ = error, self._raised[step]
             return failure
         if position is not None and step in self._single_tries and error.type != "NonRetryable":
-            self._execution.mark_rerun(position)
+            self._execution.mark_rerun(position, f"Step {error.step!r} failed: {error}")
         return super()._as_final(error)
 
 
