@@ -41,10 +41,10 @@ test('retry says what is done, and what waits for which partition', { timeout: 1
   // Until the new replica has copied the history, the other broker answers for it.
   const localAnswers = vi.spyOn(LocalAnswers.prototype, 'ask');
   await vi.waitFor(async () => {
-    await millrace('incidents');
+    localAnswers.mockClear();
+    expect((await millrace('incidents')).text).toContain(`${keys.length} incidents`);
     expect(localAnswers.mock.calls.map(([partitions]) => partitions)).toContainEqual([1, 2]);
   }, PATIENT);
-  await expect.poll(async () => (await millrace('incidents')).text, PATIENT).toContain(`${keys.length} incidents`);
   await cluster.stopBroker(1);
   await expect.poll(() => leaderlessPartitions(client), PATIENT).toEqual([2]);
 
