@@ -58,7 +58,7 @@ export function featureLevels({ min, max }: LevelRange, types: Declarations = va
 }
 
 /** The levels of this build. The first change of what is stored or sent after a release raises `max`. */
-export const LEVELS: FeatureLevels = featureLevels({ min: 5, max: 5 });
+export const LEVELS: FeatureLevels = featureLevels({ min: 5, max: 6 });
 
 /** Says why a feature cannot be used at a level, and what helps. */
 export function levelProblem({ name, level }: Feature, inForce: number): string {
