@@ -31,6 +31,8 @@ async function oldCluster(brokers: number): Promise<Cluster<Broker>> {
 
 const replicasOf = ({ brokers }: Cluster<Broker>): readonly Partition[] => brokers.flatMap((broker) => broker?.partitions ?? []);
 const levelsOf = (cluster: Cluster<Broker>): readonly unknown[] => replicasOf(cluster).map((replica) => replica.status().level);
+/** A single broker finalizes its upgrade when it starts. */
+const raisedLevels = (brokers: number): readonly number[] => Array(brokers).fill(brokers === 1 ? LEVELS.max : LEVELS.min);
 
 async function create(leader: Partition, n: number): Promise<bigint> {
   const value = processInstanceCreation.codec.complete({ bpmnProcessId: 'service-task', variables: JSON.stringify({ n }) });
@@ -53,7 +55,7 @@ test.each([1, 3])('after a crash of %i old brokers, no answered key names anothe
   await old.stopAll();
 
   await upgraded.startAll();
-  await expect.poll(() => levelsOf(upgraded), SOON).toEqual(old.nodes.map(() => LEVELS.min));
+  await expect.poll(() => levelsOf(upgraded), SOON).toEqual(raisedLevels(brokers));
   const client = connect(upgraded.brokers[0], { deadline: '30s' });
   await client.createInstance({ processId: 'service-task', variables: { n: 4 } });
   const jobs = await Array.fromAsync(client.activateJobs({ type: 'work', max: 10, lease: '1m' }));
@@ -72,7 +74,7 @@ test.each([1, 3])('after a stop, %i brokers raise the level without a command, a
   onTestFinished(() => upgraded.stop());
   for (const node of old.nodes) cpSync(old.dataDir(node), upgraded.dataDir(node), { recursive: true });
   await upgraded.startAll();
-  await expect.poll(() => levelsOf(upgraded), SOON).toEqual(old.nodes.map(() => LEVELS.min));
+  await expect.poll(() => levelsOf(upgraded), SOON).toEqual(raisedLevels(brokers));
   await connect(upgraded.brokers[0], { deadline: '30s' }).createInstance({ processId: 'service-task' });
 });
 
