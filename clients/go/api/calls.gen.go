@@ -670,7 +670,7 @@ func (client Client) ListJobLimits(ctx context.Context, request ListJobLimitsReq
 }
 
 // ReportProgress writes them to the history of the job. The job and its variables stay as they are. A repeated call
-// adds its lines again.
+// adds its lines again, unless it has an Offset.
 //
 // Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
 // INVALID_ARGUMENT without a lease token, or for a number below 0 or above 2^53 - 1.
@@ -1037,7 +1037,7 @@ func (client Client) PauseSchedule(ctx context.Context, request PauseScheduleReq
 	return pauseScheduleResponseFrom(c, answer), nil
 }
 
-// ResumeSchedule ends a pause. Missed decides about the times that have passed in it. Safe to repeat.
+// ResumeSchedule ends a pause. The times that have passed in it start only with Missed ALL. Safe to repeat.
 func (client Client) ResumeSchedule(ctx context.Context, request ResumeScheduleRequest) (ResumeScheduleResponse, error) {
 	c := client.converter(ctx)
 	w, answer := request.toWire(c), &millracepb.ResumeScheduleResponse{}
@@ -1737,7 +1737,7 @@ func (client Client) ListJobDeliveries(ctx context.Context, request ListJobDeliv
 // once and in order. Of states and progress the present ones come, so a short one can be left out. A
 // key may also be that of a process instance. It needs the permission to read.
 //
-// Errors: NOT_FOUND; OUT_OF_RANGE when output behind After is not kept any more.
+// Errors: NOT_FOUND; OUT_OF_RANGE when output that the reader lacks is not kept any more.
 //
 // It reconnects, and continues where it was. An error ends it.
 func (client Client) FollowRun(ctx context.Context, request FollowRunRequest) iter.Seq2[RunEvent, error] {

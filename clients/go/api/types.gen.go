@@ -245,16 +245,20 @@ const (
 
 	// The other run is canceled.
 	ScheduleOverlapReplace ScheduleOverlap = "replace"
+
+	// It waits behind a run that is being retried. Behind one that waits for a worker, Missed decides.
+	// Otherwise it does not start.
+	ScheduleOverlapAuto ScheduleOverlap = "auto"
 )
 
-// ScheduleMissed: what happens to the times that have passed in an outage or a pause.
+// ScheduleMissed: what happens to the times that have passed in an outage. Those of a pause start only with ALL.
 type ScheduleMissed string
 
 const (
 	// The latest one starts.
 	ScheduleMissedOnce ScheduleMissed = "once"
 
-	// None starts. Outside of a pause, a time may be a minute late.
+	// None starts. A time may be a minute late.
 	ScheduleMissedSkip ScheduleMissed = "skip"
 
 	// The latest 100 start, as in a backfill.
@@ -435,6 +439,9 @@ const (
 
 	// Name and data are those that the handler has emitted.
 	RunEventKindOutput RunEventKind = "output"
+
+	// The name is "discard". The code that has emitted Part runs again, so a reader drops that output.
+	RunEventKindDiscard RunEventKind = "discard"
 )
 
 // CancelProcessInstanceRequest is the instance to cancel.
@@ -1906,6 +1913,10 @@ type PublishMessageOnceRequest struct {
 	// Makes the command safe to repeat. Unlike with a message id, the second command is answered with OK.
 	// Default: a random id for a call, and for each item of a batch.
 	RequestID string
+
+	// true, and the message has no time to live: if nothing takes it, it is buffered for an hour, but only
+	// for the runs and instances that are open now. It starts no process later. Default: it is dropped.
+	BufferForOpen *bool
 }
 
 // PublishMessageOnceResponse is the message was published.
@@ -2635,6 +2646,10 @@ type ReportProgressRequest struct {
 
 	// How many lines the worker has dropped. Default: 0.
 	DroppedLines uint32
+
+	// How many lines, sent or dropped, the earlier calls with this lease token had. A call whose offset
+	// the broker has passed adds no lines. Default (absent): the call is not safe to repeat.
+	Offset *uint32
 }
 
 // ReportProgressResponse is the report is written.
@@ -3493,7 +3508,7 @@ type ScheduleSettings struct {
 	// UTC. Default (empty): {}.
 	Variables any
 
-	// Default: SKIP.
+	// Default: AUTO.
 	Overlap ScheduleOverlap
 
 	// Default: ONCE.
@@ -6254,7 +6269,8 @@ type FollowRunRequest struct {
 	// Required.
 	Ref RunRef
 
-	// The Cursor of the last event that the reader has. Default (empty): from the oldest kept output.
+	// The Cursor of the last event that the reader has, or "tail" for the oldest output that is still
+	// kept. Default (empty): from the first output.
 	After string
 }
 
@@ -6277,9 +6293,11 @@ type RunEvent struct {
 	// The step that has emitted it. Absent outside of steps.
 	Step string
 
-	// Of output: from 1. It is higher when the code that emits runs again, so that a reader can start
-	// over.
+	// Of output: from 1. It is higher after a discard, and for each further job of a process instance.
 	Execution *int32
+
+	// Of output and discards: names what one try of a step has emitted, or the code between two steps.
+	Part *int32
 }
 
 // FollowRunResponse is the next events of a run. One without events keeps an idle stream open.
@@ -6303,6 +6321,10 @@ type WatchRunsRequest struct {
 	// The Cursor of the last change that the reader has. Changes of the same millisecond come again.
 	// Default (empty): it begins with the runs that have not ended.
 	After string
+
+	// true: runs that leave the states of the filter, or are deleted, come with Removed. Default: they
+	// do not come.
+	WithRemovals *bool
 }
 
 // RunChange is a run that has changed.
@@ -6312,8 +6334,12 @@ type RunChange struct {
 	// The After with which a stream continues behind this change.
 	Cursor string
 
-	// As in a list.
+	// As in a list. Of a deleted run, only the key, the type and the tenant.
 	Run Run
+
+	// true: the run does not match any more. After a reconnection, it may be one that the reader never
+	// had.
+	Removed bool
 }
 
 // WatchRunsResponse is the next changes. One without changes keeps an idle stream open.

@@ -119,6 +119,7 @@ var scheduleOverlapNames = enum[millracepb.ScheduleOverlap, ScheduleOverlap]{
 	{2, ScheduleOverlapAllow},
 	{3, ScheduleOverlapQueue},
 	{4, ScheduleOverlapReplace},
+	{5, ScheduleOverlapAuto},
 }
 
 var scheduleMissedNames = enum[millracepb.ScheduleMissed, ScheduleMissed]{
@@ -208,6 +209,7 @@ var runEventKindNames = enum[millracepb.RunEventKind, RunEventKind]{
 	{1, RunEventKindState},
 	{2, RunEventKindProgress},
 	{3, RunEventKindOutput},
+	{4, RunEventKindDiscard},
 }
 
 func (m CancelProcessInstanceRequest) toWire(c converter) *gatewaypb.CancelProcessInstanceRequest {
@@ -814,6 +816,9 @@ func (m CreateProcessInstancesRequest) toWire(c converter) *millracepb.CreatePro
 func (m PublishMessageOnceRequest) toWire(c converter) *millracepb.PublishMessageRequest {
 	w := &millracepb.PublishMessageRequest{}
 	w.RequestId = m.RequestID
+	if m.BufferForOpen != nil {
+		w.BufferForOpen = Ptr(*m.BufferForOpen)
+	}
 	c.keys = append(c.keys, w.GetRequestId())
 	w.Message = m.Message.toWire(c)
 	return w
@@ -1095,6 +1100,9 @@ func (m ReportProgressRequest) toWire(c converter) *millracepb.ReportProgressReq
 		w.Lines = append(w.Lines, item.toWire(c))
 	}
 	w.DroppedLines = m.DroppedLines
+	if m.Offset != nil {
+		w.Offset = Ptr(*m.Offset)
+	}
 	return w
 }
 
@@ -2107,6 +2115,9 @@ func (m WatchRunsRequest) toWire(c converter) *millracepb.WatchRunsRequest {
 	w := &millracepb.WatchRunsRequest{}
 	w.Filter = m.Filter.toWire(c)
 	w.After = m.After
+	if m.WithRemovals != nil {
+		w.WithRemovals = Ptr(*m.WithRemovals)
+	}
 	return w
 }
 
@@ -3888,6 +3899,9 @@ func runEventFrom(c converter, w *millracepb.RunEvent) (m RunEvent) {
 	if has(w, "execution") {
 		m.Execution = Ptr(w.GetExecution())
 	}
+	if has(w, "part") {
+		m.Part = Ptr(w.GetPart())
+	}
 	return m
 }
 
@@ -3902,6 +3916,7 @@ func followRunResponseFrom(c converter, w *millracepb.FollowRunResponse) (m Foll
 func runChangeFrom(c converter, w *millracepb.RunChange) (m RunChange) {
 	m.Cursor = w.GetCursor()
 	m.Run = runFrom(c, w.GetRun())
+	m.Removed = w.GetRemoved()
 	return m
 }
 

@@ -413,7 +413,10 @@ type PublishMessageRequest struct {
 	Message *gatewaypb.PublishMessageRequest `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
 	// Makes the command safe to repeat. Unlike with a message id, the second command is answered with
 	// OK. Default (empty): it is not safe.
-	RequestId     string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// true, and the message has no time to live: if nothing takes it, it is buffered for an hour, but only for
+	// the runs and instances that are open now. It starts no process later. Default: it is dropped.
+	BufferForOpen *bool `protobuf:"varint,3,opt,name=buffer_for_open,json=bufferForOpen,proto3,oneof" json:"buffer_for_open,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -460,6 +463,13 @@ func (x *PublishMessageRequest) GetRequestId() string {
 		return x.RequestId
 	}
 	return ""
+}
+
+func (x *PublishMessageRequest) GetBufferForOpen() bool {
+	if x != nil && x.BufferForOpen != nil {
+		return *x.BufferForOpen
+	}
+	return false
 }
 
 // The message was published.
@@ -1998,11 +2008,13 @@ const file_millrace_v1_commands_proto_rawDesc = "" +
 	"\binstance\x18\x03 \x01(\v2*.millrace.v1.CreateProcessInstanceResponseH\x00R\binstance\x88\x01\x01\x12*\n" +
 	"\x0estatus_details\x18\x04 \x01(\fH\x01R\rstatusDetails\x88\x01\x01B\v\n" +
 	"\t_instanceB\x11\n" +
-	"\x0f_status_details\"y\n" +
+	"\x0f_status_details\"\xba\x01\n" +
 	"\x15PublishMessageRequest\x12A\n" +
 	"\amessage\x18\x01 \x01(\v2'.gateway_protocol.PublishMessageRequestR\amessage\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\"\xac\x01\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12+\n" +
+	"\x0fbuffer_for_open\x18\x03 \x01(\bH\x00R\rbufferForOpen\x88\x01\x01B\x12\n" +
+	"\x10_buffer_for_open\"\xac\x01\n" +
 	"\x16PublishMessageResponse\x12\x1f\n" +
 	"\vmessage_key\x18\x01 \x01(\x03R\n" +
 	"messageKey\x12\x1b\n" +
@@ -2249,6 +2261,7 @@ func file_millrace_v1_commands_proto_init() {
 	}
 	file_millrace_v1_position_proto_init()
 	file_millrace_v1_commands_proto_msgTypes[4].OneofWrappers = []any{}
+	file_millrace_v1_commands_proto_msgTypes[5].OneofWrappers = []any{}
 	file_millrace_v1_commands_proto_msgTypes[11].OneofWrappers = []any{}
 	file_millrace_v1_commands_proto_msgTypes[22].OneofWrappers = []any{}
 	file_millrace_v1_commands_proto_msgTypes[26].OneofWrappers = []any{}

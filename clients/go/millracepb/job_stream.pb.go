@@ -1021,7 +1021,9 @@ type ReportProgressOutcome struct {
 	// As in ReportProgressRequest.
 	Lines []*LogLine `protobuf:"bytes,2,rep,name=lines,proto3" json:"lines,omitempty"`
 	// As in ReportProgressRequest.
-	DroppedLines  uint32 `protobuf:"varint,3,opt,name=dropped_lines,json=droppedLines,proto3" json:"dropped_lines,omitempty"`
+	DroppedLines uint32 `protobuf:"varint,3,opt,name=dropped_lines,json=droppedLines,proto3" json:"dropped_lines,omitempty"`
+	// As in ReportProgressRequest.
+	Offset        *uint32 `protobuf:"varint,4,opt,name=offset,proto3,oneof" json:"offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1073,6 +1075,13 @@ func (x *ReportProgressOutcome) GetLines() []*LogLine {
 func (x *ReportProgressOutcome) GetDroppedLines() uint32 {
 	if x != nil {
 		return x.DroppedLines
+	}
+	return 0
+}
+
+func (x *ReportProgressOutcome) GetOffset() uint32 {
+	if x != nil && x.Offset != nil {
+		return *x.Offset
 	}
 	return 0
 }
@@ -2091,12 +2100,14 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\x14_operation_referenceB\x0e\n" +
 	"\f_lease_tokenB\x10\n" +
 	"\x0e_write_journalB\x12\n" +
-	"\x10_report_progress\"\xb0\x01\n" +
+	"\x10_report_progress\"\xd8\x01\n" +
 	"\x15ReportProgressOutcome\x129\n" +
 	"\bprogress\x18\x01 \x01(\v2\x18.millrace.v1.JobProgressH\x00R\bprogress\x88\x01\x01\x12*\n" +
 	"\x05lines\x18\x02 \x03(\v2\x14.millrace.v1.LogLineR\x05lines\x12#\n" +
-	"\rdropped_lines\x18\x03 \x01(\rR\fdroppedLinesB\v\n" +
-	"\t_progress\"\xad\x01\n" +
+	"\rdropped_lines\x18\x03 \x01(\rR\fdroppedLines\x12\x1b\n" +
+	"\x06offset\x18\x04 \x01(\rH\x01R\x06offset\x88\x01\x01B\v\n" +
+	"\t_progressB\t\n" +
+	"\a_offset\"\xad\x01\n" +
 	"\x13WriteJournalOutcome\x12\x14\n" +
 	"\x05known\x18\x01 \x01(\rR\x05known\x12/\n" +
 	"\aentries\x18\x02 \x03(\v2\x15.millrace.v1.NewEntryR\aentries\x12\x12\n" +

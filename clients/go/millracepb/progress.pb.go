@@ -94,7 +94,10 @@ type ReportProgressRequest struct {
 	// In the order in which they were written. The broker drops all but the last 100, and counts them.
 	Lines []*LogLine `protobuf:"bytes,4,rep,name=lines,proto3" json:"lines,omitempty"`
 	// How many lines the worker has dropped. Default: 0.
-	DroppedLines  uint32 `protobuf:"varint,5,opt,name=dropped_lines,json=droppedLines,proto3" json:"dropped_lines,omitempty"`
+	DroppedLines uint32 `protobuf:"varint,5,opt,name=dropped_lines,json=droppedLines,proto3" json:"dropped_lines,omitempty"`
+	// How many lines, sent or dropped, the earlier calls with this lease token had. A call whose offset the
+	// broker has passed adds no lines. Default (absent): the call is not safe to repeat.
+	Offset        *uint32 `protobuf:"varint,6,opt,name=offset,proto3,oneof" json:"offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -160,6 +163,13 @@ func (x *ReportProgressRequest) GetLines() []*LogLine {
 func (x *ReportProgressRequest) GetDroppedLines() uint32 {
 	if x != nil {
 		return x.DroppedLines
+	}
+	return 0
+}
+
+func (x *ReportProgressRequest) GetOffset() uint32 {
+	if x != nil && x.Offset != nil {
+		return *x.Offset
 	}
 	return 0
 }
@@ -507,15 +517,17 @@ var File_millrace_v1_progress_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_progress_proto_rawDesc = "" +
 	"\n" +
-	"\x1amillrace/v1/progress.proto\x12\vmillrace.v1\"\xea\x01\n" +
+	"\x1amillrace/v1/progress.proto\x12\vmillrace.v1\"\x92\x02\n" +
 	"\x15ReportProgressRequest\x12\x17\n" +
 	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n" +
 	"\vlease_token\x18\x02 \x01(\tR\n" +
 	"leaseToken\x129\n" +
 	"\bprogress\x18\x03 \x01(\v2\x18.millrace.v1.JobProgressH\x00R\bprogress\x88\x01\x01\x12*\n" +
 	"\x05lines\x18\x04 \x03(\v2\x14.millrace.v1.LogLineR\x05lines\x12#\n" +
-	"\rdropped_lines\x18\x05 \x01(\rR\fdroppedLinesB\v\n" +
-	"\t_progress\"\x18\n" +
+	"\rdropped_lines\x18\x05 \x01(\rR\fdroppedLines\x12\x1b\n" +
+	"\x06offset\x18\x06 \x01(\rH\x01R\x06offset\x88\x01\x01B\v\n" +
+	"\t_progressB\t\n" +
+	"\a_offset\"\x18\n" +
 	"\x16ReportProgressResponse\"Q\n" +
 	"\vJobProgress\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\x03R\x04done\x12\x14\n" +

@@ -33,7 +33,7 @@ const (
 // Takes the progress and the log lines of jobs. It needs the permission to work on jobs.
 type ProgressClient interface {
 	// Writes them to the history of the job. The job and its variables stay as they are. A repeated call
-	// adds its lines again.
+	// adds its lines again, unless it has an `offset`.
 	//
 	// Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
 	// INVALID_ARGUMENT without a lease token, or for a number below 0 or above 2^53 - 1.
@@ -80,7 +80,7 @@ func (c *progressClient) EmitOutput(ctx context.Context, in *EmitOutputRequest, 
 // Takes the progress and the log lines of jobs. It needs the permission to work on jobs.
 type ProgressServer interface {
 	// Writes them to the history of the job. The job and its variables stay as they are. A repeated call
-	// adds its lines again.
+	// adds its lines again, unless it has an `offset`.
 	//
 	// Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
 	// INVALID_ARGUMENT without a lease token, or for a number below 0 or above 2^53 - 1.

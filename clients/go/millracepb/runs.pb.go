@@ -113,6 +113,8 @@ const (
 	RunEventKind_RUN_EVENT_KIND_PROGRESS RunEventKind = 2
 	// Name and data are those that the handler has emitted.
 	RunEventKind_RUN_EVENT_KIND_OUTPUT RunEventKind = 3
+	// The name is "discard". The code that has emitted `part` runs again, so a reader drops that output.
+	RunEventKind_RUN_EVENT_KIND_DISCARD RunEventKind = 4
 )
 
 // Enum value maps for RunEventKind.
@@ -122,12 +124,14 @@ var (
 		1: "RUN_EVENT_KIND_STATE",
 		2: "RUN_EVENT_KIND_PROGRESS",
 		3: "RUN_EVENT_KIND_OUTPUT",
+		4: "RUN_EVENT_KIND_DISCARD",
 	}
 	RunEventKind_value = map[string]int32{
 		"RUN_EVENT_KIND_UNSPECIFIED": 0,
 		"RUN_EVENT_KIND_STATE":       1,
 		"RUN_EVENT_KIND_PROGRESS":    2,
 		"RUN_EVENT_KIND_OUTPUT":      3,
+		"RUN_EVENT_KIND_DISCARD":     4,
 	}
 )
 
@@ -2176,7 +2180,8 @@ type FollowRunRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
 	Ref *RunRef `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
-	// The `cursor` of the last event that the reader has. Default (empty): from the oldest kept output.
+	// The `cursor` of the last event that the reader has, or "tail" for the oldest output that is still kept.
+	// Default (empty): from the first output.
 	After         string `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2294,8 +2299,10 @@ type RunEvent struct {
 	Data string `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
 	// The step that has emitted it. Absent outside of steps.
 	Step *string `protobuf:"bytes,5,opt,name=step,proto3,oneof" json:"step,omitempty"`
-	// Of output: from 1. It is higher when the code that emits runs again, so that a reader can start over.
-	Execution     *int32 `protobuf:"varint,6,opt,name=execution,proto3,oneof" json:"execution,omitempty"`
+	// Of output: from 1. It is higher after a discard, and for each further job of a process instance.
+	Execution *int32 `protobuf:"varint,6,opt,name=execution,proto3,oneof" json:"execution,omitempty"`
+	// Of output and discards: names what one try of a step has emitted, or the code between two steps.
+	Part          *int32 `protobuf:"varint,7,opt,name=part,proto3,oneof" json:"part,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2372,6 +2379,13 @@ func (x *RunEvent) GetExecution() int32 {
 	return 0
 }
 
+func (x *RunEvent) GetPart() int32 {
+	if x != nil && x.Part != nil {
+		return *x.Part
+	}
+	return 0
+}
+
 // The runs to watch.
 type WatchRunsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2379,7 +2393,9 @@ type WatchRunsRequest struct {
 	Filter *RunFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
 	// The `cursor` of the last change that the reader has. Changes of the same millisecond come again.
 	// Default (empty): it begins with the runs that have not ended.
-	After         string `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	After string `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	// true: runs that leave the states of the filter, or are deleted, come with `removed`. Default: they do not come.
+	WithRemovals  *bool `protobuf:"varint,3,opt,name=with_removals,json=withRemovals,proto3,oneof" json:"with_removals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2426,6 +2442,13 @@ func (x *WatchRunsRequest) GetAfter() string {
 		return x.After
 	}
 	return ""
+}
+
+func (x *WatchRunsRequest) GetWithRemovals() bool {
+	if x != nil && x.WithRemovals != nil {
+		return *x.WithRemovals
+	}
+	return false
 }
 
 // The next changes. One without changes keeps an idle stream open.
@@ -2488,8 +2511,10 @@ type RunChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The `after` with which a stream continues behind this change.
 	Cursor string `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	// As in a list.
-	Run           *Run `protobuf:"bytes,2,opt,name=run,proto3" json:"run,omitempty"`
+	// As in a list. Of a deleted run, only the key, the type and the tenant.
+	Run *Run `protobuf:"bytes,2,opt,name=run,proto3" json:"run,omitempty"`
+	// true: the run does not match any more. After a reconnection, it may be one that the reader never had.
+	Removed       *bool `protobuf:"varint,3,opt,name=removed,proto3,oneof" json:"removed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2536,6 +2561,13 @@ func (x *RunChange) GetRun() *Run {
 		return x.Run
 	}
 	return nil
+}
+
+func (x *RunChange) GetRemoved() bool {
+	if x != nil && x.Removed != nil {
+		return *x.Removed
+	}
+	return false
 }
 
 var File_millrace_v1_runs_proto protoreflect.FileDescriptor
@@ -2722,26 +2754,33 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x05after\x18\x02 \x01(\tR\x05after\"Z\n" +
 	"\x11FollowRunResponse\x12-\n" +
 	"\x06events\x18\x01 \x03(\v2\x15.millrace.v1.RunEventR\x06events\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xcc\x01\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xee\x01\n" +
 	"\bRunEvent\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12-\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x19.millrace.v1.RunEventKindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
 	"\x04data\x18\x04 \x01(\tR\x04data\x12\x17\n" +
 	"\x04step\x18\x05 \x01(\tH\x00R\x04step\x88\x01\x01\x12!\n" +
-	"\texecution\x18\x06 \x01(\x05H\x01R\texecution\x88\x01\x01B\a\n" +
+	"\texecution\x18\x06 \x01(\x05H\x01R\texecution\x88\x01\x01\x12\x17\n" +
+	"\x04part\x18\a \x01(\x05H\x02R\x04part\x88\x01\x01B\a\n" +
 	"\x05_stepB\f\n" +
 	"\n" +
-	"_execution\"X\n" +
+	"_executionB\a\n" +
+	"\x05_part\"\x94\x01\n" +
 	"\x10WatchRunsRequest\x12.\n" +
 	"\x06filter\x18\x01 \x01(\v2\x16.millrace.v1.RunFilterR\x06filter\x12\x14\n" +
-	"\x05after\x18\x02 \x01(\tR\x05after\"]\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\x12(\n" +
+	"\rwith_removals\x18\x03 \x01(\bH\x00R\fwithRemovals\x88\x01\x01B\x10\n" +
+	"\x0e_with_removals\"]\n" +
 	"\x11WatchRunsResponse\x120\n" +
 	"\achanges\x18\x01 \x03(\v2\x16.millrace.v1.RunChangeR\achanges\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"G\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"r\n" +
 	"\tRunChange\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\"\n" +
-	"\x03run\x18\x02 \x01(\v2\x10.millrace.v1.RunR\x03run*\xe1\x01\n" +
+	"\x03run\x18\x02 \x01(\v2\x10.millrace.v1.RunR\x03run\x12\x1d\n" +
+	"\aremoved\x18\x03 \x01(\bH\x00R\aremoved\x88\x01\x01B\n" +
+	"\n" +
+	"\b_removed*\xe1\x01\n" +
 	"\bRunState\x12\x19\n" +
 	"\x15RUN_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11RUN_STATE_DELAYED\x10\x01\x12\x15\n" +
@@ -2751,12 +2790,13 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x12RUN_STATE_RETRYING\x10\x05\x12\x17\n" +
 	"\x13RUN_STATE_COMPLETED\x10\x06\x12\x14\n" +
 	"\x10RUN_STATE_FAILED\x10\a\x12\x16\n" +
-	"\x12RUN_STATE_CANCELED\x10\b*\x80\x01\n" +
+	"\x12RUN_STATE_CANCELED\x10\b*\x9c\x01\n" +
 	"\fRunEventKind\x12\x1e\n" +
 	"\x1aRUN_EVENT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14RUN_EVENT_KIND_STATE\x10\x01\x12\x1b\n" +
 	"\x17RUN_EVENT_KIND_PROGRESS\x10\x02\x12\x19\n" +
-	"\x15RUN_EVENT_KIND_OUTPUT\x10\x032\xbe\b\n" +
+	"\x15RUN_EVENT_KIND_OUTPUT\x10\x03\x12\x1a\n" +
+	"\x16RUN_EVENT_KIND_DISCARD\x10\x042\xbe\b\n" +
 	"\x04Runs\x12A\n" +
 	"\x06GetRun\x12\x1a.millrace.v1.GetRunRequest\x1a\x1b.millrace.v1.GetRunResponse\x12J\n" +
 	"\tCancelRun\x12\x1d.millrace.v1.CancelRunRequest\x1a\x1e.millrace.v1.CancelRunResponse\x12G\n" +
@@ -2915,6 +2955,8 @@ func file_millrace_v1_runs_proto_init() {
 	file_millrace_v1_runs_proto_msgTypes[16].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[26].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[32].OneofWrappers = []any{}
+	file_millrace_v1_runs_proto_msgTypes[33].OneofWrappers = []any{}
+	file_millrace_v1_runs_proto_msgTypes[35].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,

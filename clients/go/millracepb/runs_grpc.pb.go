@@ -95,7 +95,7 @@ type RunsClient interface {
 	// and in order. Of states and progress the present ones come, so a short one can be left out. A key may
 	// also be that of a process instance. It needs the permission to read.
 	//
-	// Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
+	// Errors: NOT_FOUND; OUT_OF_RANGE when output that the reader lacks is not kept any more.
 	FollowRun(ctx context.Context, in *FollowRunRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowRunResponse], error)
 	// Streams the matching runs that have not ended, and then each one whose state, attempt or progress
 	// changes. A short state can be left out. It needs the permission to read.
@@ -326,7 +326,7 @@ type RunsServer interface {
 	// and in order. Of states and progress the present ones come, so a short one can be left out. A key may
 	// also be that of a process instance. It needs the permission to read.
 	//
-	// Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
+	// Errors: NOT_FOUND; OUT_OF_RANGE when output that the reader lacks is not kept any more.
 	FollowRun(*FollowRunRequest, grpc.ServerStreamingServer[FollowRunResponse]) error
 	// Streams the matching runs that have not ended, and then each one whose state, attempt or progress
 	// changes. A short state can be left out. It needs the permission to read.

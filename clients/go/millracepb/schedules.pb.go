@@ -30,7 +30,7 @@ const (
 type ScheduleOverlap int32
 
 const (
-	// The same as SKIP.
+	// The same as AUTO.
 	ScheduleOverlap_SCHEDULE_OVERLAP_UNSPECIFIED ScheduleOverlap = 0
 	// The time does not start.
 	ScheduleOverlap_SCHEDULE_OVERLAP_SKIP ScheduleOverlap = 1
@@ -40,6 +40,9 @@ const (
 	ScheduleOverlap_SCHEDULE_OVERLAP_QUEUE ScheduleOverlap = 3
 	// The other run is canceled.
 	ScheduleOverlap_SCHEDULE_OVERLAP_REPLACE ScheduleOverlap = 4
+	// It waits behind a run that is being retried. Behind one that waits for a worker, `missed` decides.
+	// Otherwise it does not start.
+	ScheduleOverlap_SCHEDULE_OVERLAP_AUTO ScheduleOverlap = 5
 )
 
 // Enum value maps for ScheduleOverlap.
@@ -50,6 +53,7 @@ var (
 		2: "SCHEDULE_OVERLAP_ALLOW",
 		3: "SCHEDULE_OVERLAP_QUEUE",
 		4: "SCHEDULE_OVERLAP_REPLACE",
+		5: "SCHEDULE_OVERLAP_AUTO",
 	}
 	ScheduleOverlap_value = map[string]int32{
 		"SCHEDULE_OVERLAP_UNSPECIFIED": 0,
@@ -57,6 +61,7 @@ var (
 		"SCHEDULE_OVERLAP_ALLOW":       2,
 		"SCHEDULE_OVERLAP_QUEUE":       3,
 		"SCHEDULE_OVERLAP_REPLACE":     4,
+		"SCHEDULE_OVERLAP_AUTO":        5,
 	}
 )
 
@@ -87,7 +92,7 @@ func (ScheduleOverlap) EnumDescriptor() ([]byte, []int) {
 	return file_millrace_v1_schedules_proto_rawDescGZIP(), []int{0}
 }
 
-// What happens to the times that have passed in an outage or a pause.
+// What happens to the times that have passed in an outage. Those of a pause start only with ALL.
 type ScheduleMissed int32
 
 const (
@@ -95,7 +100,7 @@ const (
 	ScheduleMissed_SCHEDULE_MISSED_UNSPECIFIED ScheduleMissed = 0
 	// The latest one starts.
 	ScheduleMissed_SCHEDULE_MISSED_ONCE ScheduleMissed = 1
-	// None starts. Outside of a pause, a time may be a minute late.
+	// None starts. A time may be a minute late.
 	ScheduleMissed_SCHEDULE_MISSED_SKIP ScheduleMissed = 2
 	// The latest 100 start, as in a backfill.
 	ScheduleMissed_SCHEDULE_MISSED_ALL ScheduleMissed = 3
@@ -228,7 +233,7 @@ type ScheduleSettings struct {
 	// JSON text of an object, at most 65,536 characters. Each run also gets `scheduledAt`: its time as
 	// ISO 8601 text in UTC. Default (empty): `{}`.
 	Variables string `protobuf:"bytes,7,opt,name=variables,proto3" json:"variables,omitempty"`
-	// Default: SKIP.
+	// Default: AUTO.
 	Overlap ScheduleOverlap `protobuf:"varint,8,opt,name=overlap,proto3,enum=millrace.v1.ScheduleOverlap" json:"overlap,omitempty"`
 	// Default: ONCE.
 	Missed ScheduleMissed `protobuf:"varint,9,opt,name=missed,proto3,enum=millrace.v1.ScheduleMissed" json:"missed,omitempty"`
@@ -1865,13 +1870,14 @@ const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\ttenant_id\x18\x02 \x01(\tR\btenantId\"2\n" +
 	"\x16RemoveScheduleResponse\x12\x18\n" +
-	"\aremoved\x18\x01 \x01(\bR\aremoved*\xa4\x01\n" +
+	"\aremoved\x18\x01 \x01(\bR\aremoved*\xbf\x01\n" +
 	"\x0fScheduleOverlap\x12 \n" +
 	"\x1cSCHEDULE_OVERLAP_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15SCHEDULE_OVERLAP_SKIP\x10\x01\x12\x1a\n" +
 	"\x16SCHEDULE_OVERLAP_ALLOW\x10\x02\x12\x1a\n" +
 	"\x16SCHEDULE_OVERLAP_QUEUE\x10\x03\x12\x1c\n" +
-	"\x18SCHEDULE_OVERLAP_REPLACE\x10\x04*~\n" +
+	"\x18SCHEDULE_OVERLAP_REPLACE\x10\x04\x12\x19\n" +
+	"\x15SCHEDULE_OVERLAP_AUTO\x10\x05*~\n" +
 	"\x0eScheduleMissed\x12\x1f\n" +
 	"\x1bSCHEDULE_MISSED_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SCHEDULE_MISSED_ONCE\x10\x01\x12\x18\n" +

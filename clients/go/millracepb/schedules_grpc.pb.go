@@ -52,7 +52,7 @@ type SchedulesClient interface {
 	ListSchedules(ctx context.Context, in *ListSchedulesRequest, opts ...grpc.CallOption) (*ListSchedulesResponse, error)
 	// Stops the times of a schedule, and drops those that wait. Runs go on. Safe to repeat.
 	PauseSchedule(ctx context.Context, in *PauseScheduleRequest, opts ...grpc.CallOption) (*PauseScheduleResponse, error)
-	// Ends a pause. `missed` decides about the times that have passed in it. Safe to repeat.
+	// Ends a pause. The times that have passed in it start only with `missed` ALL. Safe to repeat.
 	ResumeSchedule(ctx context.Context, in *ResumeScheduleRequest, opts ...grpc.CallOption) (*ResumeScheduleResponse, error)
 	// Starts a run now, also in a pause. `overlap` applies.
 	//
@@ -176,7 +176,7 @@ type SchedulesServer interface {
 	ListSchedules(context.Context, *ListSchedulesRequest) (*ListSchedulesResponse, error)
 	// Stops the times of a schedule, and drops those that wait. Runs go on. Safe to repeat.
 	PauseSchedule(context.Context, *PauseScheduleRequest) (*PauseScheduleResponse, error)
-	// Ends a pause. `missed` decides about the times that have passed in it. Safe to repeat.
+	// Ends a pause. The times that have passed in it start only with `missed` ALL. Safe to repeat.
 	ResumeSchedule(context.Context, *ResumeScheduleRequest) (*ResumeScheduleResponse, error)
 	// Starts a run now, also in a pause. `overlap` applies.
 	//

@@ -414,25 +414,27 @@ unknown: A value of a newer broker. It cannot be sent.
 """
 
 
-ScheduleOverlap = Literal["unspecified", "skip", "allow", "queue", "replace", "unknown"]
+ScheduleOverlap = Literal["unspecified", "skip", "allow", "queue", "replace", "auto", "unknown"]
 """What happens at a time while the run before has not ended. A run with an incident holds no time up,
 and a time that comes during a backfill waits for it.
 
-unspecified: The same as SKIP.
+unspecified: The same as AUTO.
 skip: The time does not start.
 allow: It starts beside the other run.
 queue: It waits. With 100 times waiting, it is skipped.
 replace: The other run is canceled.
+auto: It waits behind a run that is being retried. Behind one that waits for a worker, `missed` decides.
+    Otherwise it does not start.
 unknown: A value of a newer broker. It cannot be sent.
 """
 
 
 ScheduleMissed = Literal["unspecified", "once", "skip", "all", "unknown"]
-"""What happens to the times that have passed in an outage or a pause.
+"""What happens to the times that have passed in an outage. Those of a pause start only with ALL.
 
 unspecified: The same as ONCE.
 once: The latest one starts.
-skip: None starts. Outside of a pause, a time may be a minute late.
+skip: None starts. A time may be a minute late.
 all: The latest 100 start, as in a backfill.
 unknown: A value of a newer broker. It cannot be sent.
 """
@@ -549,13 +551,14 @@ unknown: A value of a newer broker. It cannot be sent.
 """
 
 
-RunEventKind = Literal["unspecified", "state", "progress", "output", "unknown"]
+RunEventKind = Literal["unspecified", "state", "progress", "output", "discard", "unknown"]
 """What an event of a run tells.
 
 unspecified: No kind.
 state: The name is the state in small letters, and the data has `hasEnded`.
 progress: The name is "progress", and the data has `done`, and perhaps `of` and `message`.
 output: Name and data are those that the handler has emitted.
+discard: The name is "discard". The code that has emitted `part` runs again, so a reader drops that output.
 unknown: A value of a newer broker. It cannot be sent.
 """
 
@@ -2271,7 +2274,7 @@ class ScheduleSettings:
     UTC. Default (empty): `{}`.
     """
     overlap: ScheduleOverlap = "unspecified"
-    """Default: SKIP."""
+    """Default: AUTO."""
     missed: ScheduleMissed = "unspecified"
     """Default: ONCE."""
     jitter: timedelta = timedelta(0)
@@ -3912,9 +3915,9 @@ class RunEvent:
     step: str | None = None
     """The step that has emitted it. Absent outside of steps."""
     execution: int | None = None
-    """Of output: from 1. It is higher when the code that emits runs again, so that a reader can start
-    over.
-    """
+    """Of output: from 1. It is higher after a discard, and for each further job of a process instance."""
+    part: int | None = None
+    """Of output and discards: names what one try of a step has emitted, or the code between two steps."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -3934,7 +3937,11 @@ class RunChange:
     cursor: str
     """The `after` with which a stream continues behind this change."""
     run: Run
-    """As in a list."""
+    """As in a list. Of a deleted run, only the key, the type and the tenant."""
+    removed: bool | None = None
+    """True: the run does not match any more. After a reconnection, it may be one that the reader never
+    had.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -4570,6 +4577,7 @@ class Api:
         message: PublishMessageRequest,
         *,
         request_id: str | None = None,
+        buffer_for_open: bool | None = None,
     ) -> PublishMessageOnceResponse:
         """Publishes a message.
 
@@ -4579,8 +4587,10 @@ class Api:
             message: The message, as in the gateway contract. Required.
             request_id: Makes the command safe to repeat. Unlike with a message id, the second command is answered with OK.
                 Default: a random id for a call, and for each item of a batch.
+            buffer_for_open: True, and the message has no time to live: if nothing takes it, it is buffered for an hour, but only
+                for the runs and instances that are open now. It starts no process later. Default: it is dropped.
         """
-        return await self._caller.call(_CALL_PUBLISH_MESSAGE_ONCE, message, request_id)
+        return await self._caller.call(_CALL_PUBLISH_MESSAGE_ONCE, message, request_id, buffer_for_open)
 
     async def correlate_message(
         self,
@@ -4938,9 +4948,10 @@ class Api:
         progress: JobProgress | None = None,
         lines: Sequence[LogLine] = (),
         dropped_lines: int | None = None,
+        offset: int | None = None,
     ) -> None:
         """Writes them to the history of the job. The job and its variables stay as they are. A repeated call
-        adds its lines again.
+        adds its lines again, unless it has an `offset`.
 
         Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
         INVALID_ARGUMENT without a lease token, or for a number below 0 or above 2^53 - 1.
@@ -4951,8 +4962,10 @@ class Api:
             progress: The latest progress. Default: it stays as it is.
             lines: In the order in which they were written. The broker drops all but the last 100, and counts them.
             dropped_lines: How many lines the worker has dropped. Default: 0.
+            offset: How many lines, sent or dropped, the earlier calls with this lease token had. A call whose offset
+                the broker has passed adds no lines. Default (absent): the call is not safe to repeat.
         """
-        return await self._caller.call(_CALL_REPORT_PROGRESS, job_key, lease_token, progress, lines, dropped_lines)
+        return await self._caller.call(_CALL_REPORT_PROGRESS, job_key, lease_token, progress, lines, dropped_lines, offset)
 
     async def emit_output(
         self,
@@ -5426,7 +5439,7 @@ class Api:
         *,
         tenant_id: str | None = None,
     ) -> ResumeScheduleResponse:
-        """Ends a pause. `missed` decides about the times that have passed in it. Safe to repeat.
+        """Ends a pause. The times that have passed in it start only with `missed` ALL. Safe to repeat.
 
         Args:
             id: Its id.
@@ -6422,7 +6435,7 @@ class Api:
         once and in order. Of states and progress the present ones come, so a short one can be left out. A
         key may also be that of a process instance. It needs the permission to read.
 
-        Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
+        Errors: NOT_FOUND; OUT_OF_RANGE when output that the reader lacks is not kept any more.
 
         It reconnects, and continues where it was.
         """
@@ -6433,13 +6446,14 @@ class Api:
         *,
         filter: RunFilter | None = None,
         after: str | None = None,
+        with_removals: bool | None = None,
     ) -> AsyncIterator[RunChange]:
         """Streams the matching runs that have not ended, and then each one whose state, attempt or progress
         changes. A short state can be left out. It needs the permission to read.
 
         It reconnects, and continues where it was.
         """
-        return self._caller.stream(_CALL_WATCH_RUNS, "changes", filter, after)
+        return self._caller.stream(_CALL_WATCH_RUNS, "changes", filter, after, with_removals)
 
 
 _PARTITION_BROKER_ROLE = {0: "leader", 1: "follower", 2: "inactive"}
@@ -6454,7 +6468,7 @@ _IF_EXISTS = {0: "unspecified", 1: "keep", 2: "replace", 3: "fail", 4: "after"}
 _RESULT_STATE = {0: "unspecified", 1: "running", 2: "completed", 3: "canceled", 4: "incident", 5: "failed"}
 _LOG_LEVEL = {0: "unspecified", 1: "info", 2: "warn", 3: "error"}
 _RUN_STATE = {0: "unspecified", 1: "delayed", 2: "waiting", 3: "running", 4: "sleeping", 5: "retrying", 6: "completed", 7: "failed", 8: "canceled"}
-_SCHEDULE_OVERLAP = {0: "unspecified", 1: "skip", 2: "allow", 3: "queue", 4: "replace"}
+_SCHEDULE_OVERLAP = {0: "unspecified", 1: "skip", 2: "allow", 3: "queue", 4: "replace", 5: "auto"}
 _SCHEDULE_MISSED = {0: "unspecified", 1: "once", 2: "skip", 3: "all"}
 _SCHEDULE_RUN_STATE = {0: "unspecified", 1: "running", 2: "incident", 3: "completed", 4: "canceled", 5: "not_started"}
 _JOB_PHASE = {0: "unspecified", 1: "waiting", 2: "running", 3: "sleeping", 4: "backing_off", 5: "stopped"}
@@ -6465,7 +6479,7 @@ _MESSAGE_STATE = {0: "unspecified", 1: "buffered", 2: "expired"}
 _MESSAGE_SUBSCRIPTION_STATE = {0: "unspecified", 1: "created", 2: "correlated", 3: "deleted", 4: "migrated"}
 _DECISION_INSTANCE_STATE = {0: "unspecified", 1: "evaluated", 2: "failed"}
 _SUSPENSION_KIND = {0: "unspecified", 1: "process_instance", 2: "process", 3: "job_type"}
-_RUN_EVENT_KIND = {0: "unspecified", 1: "state", 2: "progress", 3: "output"}
+_RUN_EVENT_KIND = {0: "unspecified", 1: "state", 2: "progress", 3: "output", 4: "discard"}
 _STRING_LIST = Shape(
     StringList,
     Field("values", "values", "scalar", "list"),
@@ -8114,6 +8128,7 @@ _RUN_EVENT = Shape(
     Field("data", "data", "variables", "plain"),
     Field("step", "step", "scalar", "optional"),
     Field("execution", "execution", "scalar", "optional"),
+    Field("part", "part", "scalar", "optional"),
 )
 _FOLLOW_RUN_RESPONSE = Shape(
     FollowRunResponse,
@@ -8124,6 +8139,7 @@ _RUN_CHANGE = Shape(
     RunChange,
     Field("cursor", "cursor", "scalar", "plain"),
     Field("run", "run", _RUN, "required"),
+    Field("removed", "removed", "scalar", "optional"),
 )
 _WATCH_RUNS_RESPONSE = Shape(
     WatchRunsResponse,
@@ -8449,6 +8465,7 @@ _CALL_PUBLISH_MESSAGE_ONCE: Call[PublishMessageOnceResponse] = Call(
     (
         Field("message", "message", _PUBLISH_MESSAGE_REQUEST, "required"),
         Field("request_id", "request_id", "scalar", "plain"),
+        Field("buffer_for_open", "buffer_for_open", "scalar", "optional"),
     ),
     _PUBLISH_MESSAGE_ONCE_RESPONSE,
     is_idempotent=True,
@@ -8645,6 +8662,7 @@ _CALL_REPORT_PROGRESS: Call[None] = Call(
         Field("progress", "progress", _JOB_PROGRESS, "optional"),
         Field("lines", "lines", _LOG_LINE, "list"),
         Field("dropped_lines", "dropped_lines", "scalar", "plain"),
+        Field("offset", "offset", "scalar", "optional"),
     ),
     None,
 )
@@ -9312,6 +9330,7 @@ _CALL_WATCH_RUNS: Call[WatchRunsResponse] = Call(
     (
         Field("filter", "filter", _RUN_FILTER, "implied"),
         Field("after", "after", "scalar", "plain"),
+        Field("with_removals", "with_removals", "scalar", "optional"),
     ),
     _WATCH_RUNS_RESPONSE,
 )

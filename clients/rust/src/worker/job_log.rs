@@ -203,7 +203,7 @@ impl Claim {
         let Some(session) = self.session.upgrade() else { return };
         let Some(lease_token) = session.lock().claimed(self).and_then(|held| held.token.clone()) else { return };
         let count = dropped_lines.saturating_add(lines.len() as u32);
-        let request = wire::ReportProgressRequest { job_key: self.key, lease_token, progress, lines, dropped_lines };
+        let request = wire::ReportProgressRequest { job_key: self.key, lease_token, progress, lines, dropped_lines, offset: None };
         let call = session.client.once(rpcs::REPORT_PROGRESS, request);
         let code = match timeout(SEND_TIMEOUT, call).await {
             Ok(Ok(_)) => return,

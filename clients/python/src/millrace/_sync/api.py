@@ -633,6 +633,7 @@ class SyncApi:
         message: PublishMessageRequest,
         *,
         request_id: str | None = None,
+        buffer_for_open: bool | None = None,
     ) -> PublishMessageOnceResponse:
         """Publishes a message.
 
@@ -642,8 +643,10 @@ class SyncApi:
             message: The message, as in the gateway contract. Required.
             request_id: Makes the command safe to repeat. Unlike with a message id, the second command is answered with OK.
                 Default: a random id for a call, and for each item of a batch.
+            buffer_for_open: True, and the message has no time to live: if nothing takes it, it is buffered for an hour, but only
+                for the runs and instances that are open now. It starts no process later. Default: it is dropped.
         """
-        return _run(self._inner.publish_message_once(message, request_id=request_id))
+        return _run(self._inner.publish_message_once(message, request_id=request_id, buffer_for_open=buffer_for_open))
 
     def correlate_message(
         self,
@@ -1001,9 +1004,10 @@ class SyncApi:
         progress: JobProgress | None = None,
         lines: Sequence[LogLine] = (),
         dropped_lines: int | None = None,
+        offset: int | None = None,
     ) -> None:
         """Writes them to the history of the job. The job and its variables stay as they are. A repeated call
-        adds its lines again.
+        adds its lines again, unless it has an `offset`.
 
         Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
         INVALID_ARGUMENT without a lease token, or for a number below 0 or above 2^53 - 1.
@@ -1014,8 +1018,10 @@ class SyncApi:
             progress: The latest progress. Default: it stays as it is.
             lines: In the order in which they were written. The broker drops all but the last 100, and counts them.
             dropped_lines: How many lines the worker has dropped. Default: 0.
+            offset: How many lines, sent or dropped, the earlier calls with this lease token had. A call whose offset
+                the broker has passed adds no lines. Default (absent): the call is not safe to repeat.
         """
-        return _run(self._inner.report_progress(job_key, lease_token, progress=progress, lines=lines, dropped_lines=dropped_lines))
+        return _run(self._inner.report_progress(job_key, lease_token, progress=progress, lines=lines, dropped_lines=dropped_lines, offset=offset))
 
     def emit_output(
         self,
@@ -1489,7 +1495,7 @@ class SyncApi:
         *,
         tenant_id: str | None = None,
     ) -> ResumeScheduleResponse:
-        """Ends a pause. `missed` decides about the times that have passed in it. Safe to repeat.
+        """Ends a pause. The times that have passed in it start only with `missed` ALL. Safe to repeat.
 
         Args:
             id: Its id.
@@ -2485,7 +2491,7 @@ class SyncApi:
         once and in order. Of states and progress the present ones come, so a short one can be left out. A
         key may also be that of a process instance. It needs the permission to read.
 
-        Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
+        Errors: NOT_FOUND; OUT_OF_RANGE when output that the reader lacks is not kept any more.
 
         It reconnects, and continues where it was.
         """
@@ -2496,10 +2502,11 @@ class SyncApi:
         *,
         filter: RunFilter | None = None,
         after: str | None = None,
+        with_removals: bool | None = None,
     ) -> Iterator[RunChange]:
         """Streams the matching runs that have not ended, and then each one whose state, attempt or progress
         changes. A short state can be left out. It needs the permission to read.
 
         It reconnects, and continues where it was.
         """
-        return _iterate(self._inner.watch_runs(filter=filter, after=after))
+        return _iterate(self._inner.watch_runs(filter=filter, after=after, with_removals=with_removals))

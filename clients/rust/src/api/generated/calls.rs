@@ -446,7 +446,7 @@ impl<'a> Api<'a> {
     }
 
     /// Writes them to the history of the job. The job and its variables stay as they are. A repeated call
-    /// adds its lines again.
+    /// adds its lines again, unless it has an `offset`.
     ///
     /// Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
     /// INVALID_ARGUMENT without a lease token, or for a number below 0 or above 2^53 - 1.
@@ -709,7 +709,7 @@ impl<'a> Api<'a> {
         self.send(rpc, request).await
     }
 
-    /// Ends a pause. `missed` decides about the times that have passed in it. Safe to repeat.
+    /// Ends a pause. The times that have passed in it start only with `missed` ALL. Safe to repeat.
     pub async fn resume_schedule(self, request: ResumeScheduleRequest) -> Result<ResumeScheduleResponse, Error> {
         let rpc = rpcs::RESUME_SCHEDULE;
         self.send(rpc, request).await
@@ -1192,7 +1192,7 @@ impl<'a> Api<'a> {
     /// once and in order. Of states and progress the present ones come, so a short one can be left out. A
     /// key may also be that of a process instance. It needs the permission to read.
     ///
-    /// Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
+    /// Errors: NOT_FOUND; OUT_OF_RANGE when output that the reader lacks is not kept any more.
     ///
     /// It reconnects, and continues where it was.
     pub fn follow_run(self, request: FollowRunRequest) -> Items<'a, RunEvent> {

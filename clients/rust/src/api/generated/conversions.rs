@@ -342,6 +342,7 @@ impl IntoWire<i32> for ScheduleOverlap {
             Self::Allow => 2,
             Self::Queue => 3,
             Self::Replace => 4,
+            Self::Auto => 5,
             Self::Unrecognized(number) => number,
         })
     }
@@ -355,6 +356,7 @@ impl FromWire<i32> for ScheduleOverlap {
             2 => Self::Allow,
             3 => Self::Queue,
             4 => Self::Replace,
+            5 => Self::Auto,
             _ => Self::Unrecognized(wire),
         }
     }
@@ -631,6 +633,7 @@ impl IntoWire<i32> for RunEventKind {
             Self::State => 1,
             Self::Progress => 2,
             Self::Output => 3,
+            Self::Discard => 4,
             Self::Unrecognized(number) => number,
         })
     }
@@ -643,6 +646,7 @@ impl FromWire<i32> for RunEventKind {
             1 => Self::State,
             2 => Self::Progress,
             3 => Self::Output,
+            4 => Self::Discard,
             _ => Self::Unrecognized(wire),
         }
     }
@@ -2076,6 +2080,7 @@ impl IntoWire<contract::millrace::v1::PublishMessageRequest> for PublishMessageO
         Ok(contract::millrace::v1::PublishMessageRequest {
             message: Some(self.message.into_wire()?),
             request_id: self.request_id,
+            buffer_for_open: self.buffer_for_open,
             ..Default::default()
         })
     }
@@ -2753,6 +2758,7 @@ impl IntoWire<contract::millrace::v1::ReportProgressRequest> for ReportProgressR
             progress: self.progress.into_wire()?,
             lines: self.lines.into_wire()?,
             dropped_lines: self.dropped_lines,
+            offset: self.offset,
             ..Default::default()
         })
     }
@@ -5906,6 +5912,7 @@ impl FromWire<contract::millrace::v1::RunEvent> for RunEvent {
             data: FromWire::from_wire(wire.data),
             step: wire.step,
             execution: wire.execution,
+            part: wire.part,
         }
     }
 }
@@ -5936,6 +5943,7 @@ impl IntoWire<contract::millrace::v1::WatchRunsRequest> for WatchRunsRequest {
         Ok(contract::millrace::v1::WatchRunsRequest {
             filter: self.filter.into_wire()?,
             after: self.after,
+            with_removals: self.with_removals,
             ..Default::default()
         })
     }
@@ -5952,6 +5960,7 @@ impl FromWire<contract::millrace::v1::RunChange> for RunChange {
         Self {
             cursor: wire.cursor,
             run: FromWire::from_wire(wire.run.unwrap_or_default()),
+            removed: wire.removed,
         }
     }
 }

@@ -238,7 +238,7 @@ pub enum RunState {
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum ScheduleOverlap {
-    /// The same as SKIP.
+    /// The same as AUTO.
     #[default]
     Unspecified,
     /// The time does not start.
@@ -249,11 +249,14 @@ pub enum ScheduleOverlap {
     Queue,
     /// The other run is canceled.
     Replace,
+    /// It waits behind a run that is being retried. Behind one that waits for a worker, `missed` decides.
+    /// Otherwise it does not start.
+    Auto,
     /// A value of a newer broker.
     Unrecognized(i32),
 }
 
-/// What happens to the times that have passed in an outage or a pause.
+/// What happens to the times that have passed in an outage. Those of a pause start only with ALL.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum ScheduleMissed {
@@ -262,7 +265,7 @@ pub enum ScheduleMissed {
     Unspecified,
     /// The latest one starts.
     Once,
-    /// None starts. Outside of a pause, a time may be a minute late.
+    /// None starts. A time may be a minute late.
     Skip,
     /// The latest 100 start, as in a backfill.
     All,
@@ -460,6 +463,8 @@ pub enum RunEventKind {
     Progress,
     /// Name and data are those that the handler has emitted.
     Output,
+    /// The name is "discard". The code that has emitted `part` runs again, so a reader drops that output.
+    Discard,
     /// A value of a newer broker.
     Unrecognized(i32),
 }
@@ -3119,6 +3124,9 @@ pub struct PublishMessageOnceRequest {
     /// Makes the command safe to repeat. Unlike with a message id, the second command is answered with OK.
     /// Default: a random id for a call, and for each item of a batch.
     pub request_id: String,
+    /// true, and the message has no time to live: if nothing takes it, it is buffered for an hour, but only
+    /// for the runs and instances that are open now. It starts no process later. Default: it is dropped.
+    pub buffer_for_open: Option<bool>,
 }
 
 impl PublishMessageOnceRequest {
@@ -3127,6 +3135,7 @@ impl PublishMessageOnceRequest {
         Self {
             message: message,
             request_id: Default::default(),
+            buffer_for_open: Default::default(),
         }
     }
 
@@ -3135,6 +3144,14 @@ impl PublishMessageOnceRequest {
     #[must_use]
     pub fn request_id(mut self, request_id: impl Into<String>) -> Self {
         self.request_id = request_id.into();
+        self
+    }
+
+    /// true, and the message has no time to live: if nothing takes it, it is buffered for an hour, but only
+    /// for the runs and instances that are open now. It starts no process later. Default: it is dropped.
+    #[must_use]
+    pub fn buffer_for_open(mut self, buffer_for_open: bool) -> Self {
+        self.buffer_for_open = Some(buffer_for_open);
         self
     }
 }
@@ -4468,6 +4485,9 @@ pub struct ReportProgressRequest {
     pub lines: Vec<LogLine>,
     /// How many lines the worker has dropped. Default: 0.
     pub dropped_lines: u32,
+    /// How many lines, sent or dropped, the earlier calls with this lease token had. A call whose offset
+    /// the broker has passed adds no lines. Default (absent): the call is not safe to repeat.
+    pub offset: Option<u32>,
 }
 
 impl ReportProgressRequest {
@@ -4479,6 +4499,7 @@ impl ReportProgressRequest {
             progress: Default::default(),
             lines: Default::default(),
             dropped_lines: Default::default(),
+            offset: Default::default(),
         }
     }
 
@@ -4500,6 +4521,14 @@ impl ReportProgressRequest {
     #[must_use]
     pub fn dropped_lines(mut self, dropped_lines: u32) -> Self {
         self.dropped_lines = dropped_lines;
+        self
+    }
+
+    /// How many lines, sent or dropped, the earlier calls with this lease token had. A call whose offset
+    /// the broker has passed adds no lines. Default (absent): the call is not safe to repeat.
+    #[must_use]
+    pub fn offset(mut self, offset: u32) -> Self {
+        self.offset = Some(offset);
         self
     }
 }
@@ -5938,7 +5967,7 @@ pub struct ScheduleSettings {
     /// An object, at most 65,536 characters. Each run also gets `scheduledAt`: its time as ISO 8601 text in
     /// UTC. Default (empty): `{}`.
     pub variables: Json,
-    /// Default: SKIP.
+    /// Default: AUTO.
     pub overlap: ScheduleOverlap,
     /// Default: ONCE.
     pub missed: ScheduleMissed,
@@ -6020,7 +6049,7 @@ impl ScheduleSettings {
         self
     }
 
-    /// Default: SKIP.
+    /// Default: AUTO.
     #[must_use]
     pub fn overlap(mut self, overlap: ScheduleOverlap) -> Self {
         self.overlap = overlap;
@@ -10244,7 +10273,8 @@ pub struct ListJobDeliveriesResponse {
 pub struct FollowRunRequest {
     /// Required.
     pub r#ref: RunRef,
-    /// The `cursor` of the last event that the reader has. Default (empty): from the oldest kept output.
+    /// The `cursor` of the last event that the reader has, or "tail" for the oldest output that is still
+    /// kept. Default (empty): from the first output.
     pub after: String,
 }
 
@@ -10257,7 +10287,8 @@ impl FollowRunRequest {
         }
     }
 
-    /// The `cursor` of the last event that the reader has. Default (empty): from the oldest kept output.
+    /// The `cursor` of the last event that the reader has, or "tail" for the oldest output that is still
+    /// kept. Default (empty): from the first output.
     #[must_use]
     pub fn after(mut self, after: impl Into<String>) -> Self {
         self.after = after.into();
@@ -10279,9 +10310,10 @@ pub struct RunEvent {
     pub data: Json,
     /// The step that has emitted it. Absent outside of steps.
     pub step: Option<String>,
-    /// Of output: from 1. It is higher when the code that emits runs again, so that a reader can start
-    /// over.
+    /// Of output: from 1. It is higher after a discard, and for each further job of a process instance.
     pub execution: Option<i32>,
+    /// Of output and discards: names what one try of a step has emitted, or the code between two steps.
+    pub part: Option<i32>,
 }
 
 /// The next events of a run. One without events keeps an idle stream open.
@@ -10303,6 +10335,9 @@ pub struct WatchRunsRequest {
     /// The `cursor` of the last change that the reader has. Changes of the same millisecond come again.
     /// Default (empty): it begins with the runs that have not ended.
     pub after: String,
+    /// true: runs that leave the states of the filter, or are deleted, come with `removed`. Default: they
+    /// do not come.
+    pub with_removals: Option<bool>,
 }
 
 impl WatchRunsRequest {
@@ -10325,6 +10360,14 @@ impl WatchRunsRequest {
         self.after = after.into();
         self
     }
+
+    /// true: runs that leave the states of the filter, or are deleted, come with `removed`. Default: they
+    /// do not come.
+    #[must_use]
+    pub fn with_removals(mut self, with_removals: bool) -> Self {
+        self.with_removals = Some(with_removals);
+        self
+    }
 }
 
 /// A run that has changed.
@@ -10333,8 +10376,11 @@ impl WatchRunsRequest {
 pub struct RunChange {
     /// The `after` with which a stream continues behind this change.
     pub cursor: String,
-    /// As in a list.
+    /// As in a list. Of a deleted run, only the key, the type and the tenant.
     pub run: Run,
+    /// true: the run does not match any more. After a reconnection, it may be one that the reader never
+    /// had.
+    pub removed: Option<bool>,
 }
 
 /// The next changes. One without changes keeps an idle stream open.

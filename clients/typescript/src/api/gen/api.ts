@@ -434,7 +434,7 @@ export interface Api {
   readonly listJobLimits: (request?: Api.ListJobLimitsRequest, options?: CallOptions) => Promise<Api.ListJobLimitsResponse>;
   /**
    * Writes them to the history of the job. The job and its variables stay as they are. A repeated call
-   * adds its lines again.
+   * adds its lines again, unless it has an `offset`.
    *
    * Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
    * INVALID_ARGUMENT without a lease token, or for a number below 0 or above 2^53 - 1.
@@ -619,7 +619,7 @@ export interface Api {
    */
   readonly pauseSchedule: (request: Api.PauseScheduleRequest, options?: CallOptions) => Promise<Api.PauseScheduleResponse>;
   /**
-   * Ends a pause. `missed` decides about the times that have passed in it. Safe to repeat.
+   * Ends a pause. The times that have passed in it start only with `missed` ALL. Safe to repeat.
    *
    * It is retried after an unknown outcome.
    */
@@ -964,7 +964,7 @@ export interface Api {
    * once and in order. Of states and progress the present ones come, so a short one can be left out. A
    * key may also be that of a process instance. It needs the permission to read.
    *
-   * Errors: NOT_FOUND; OUT_OF_RANGE when output behind `after` is not kept any more.
+   * Errors: NOT_FOUND; OUT_OF_RANGE when output that the reader lacks is not kept any more.
    *
    * It reconnects, and continues where it was. `signal` ends the loop without an error.
    */
@@ -1120,21 +1120,22 @@ export declare namespace Api {
    * What happens at a time while the run before has not ended. A run with an incident holds no time up,
    * and a time that comes during a backfill waits for it.
    *
-   * - 'unspecified': The same as SKIP.
+   * - 'unspecified': The same as AUTO.
    * - 'skip': The time does not start.
    * - 'allow': It starts beside the other run.
    * - 'queue': It waits. With 100 times waiting, it is skipped.
    * - 'replace': The other run is canceled.
+   * - 'auto': It waits behind a run that is being retried. Behind one that waits for a worker, `missed` decides. Otherwise it does not start.
    * - 'unrecognized': A value of a newer broker. It cannot be sent.
    */
-  export type ScheduleOverlap = 'unspecified' | 'skip' | 'allow' | 'queue' | 'replace' | 'unrecognized';
+  export type ScheduleOverlap = 'unspecified' | 'skip' | 'allow' | 'queue' | 'replace' | 'auto' | 'unrecognized';
 
   /**
-   * What happens to the times that have passed in an outage or a pause.
+   * What happens to the times that have passed in an outage. Those of a pause start only with ALL.
    *
    * - 'unspecified': The same as ONCE.
    * - 'once': The latest one starts.
-   * - 'skip': None starts. Outside of a pause, a time may be a minute late.
+   * - 'skip': None starts. A time may be a minute late.
    * - 'all': The latest 100 start, as in a backfill.
    * - 'unrecognized': A value of a newer broker. It cannot be sent.
    */
@@ -1258,9 +1259,10 @@ export declare namespace Api {
    * - 'state': The name is the state in small letters, and the data has `hasEnded`.
    * - 'progress': The name is "progress", and the data has `done`, and perhaps `of` and `message`.
    * - 'output': Name and data are those that the handler has emitted.
+   * - 'discard': The name is "discard". The code that has emitted `part` runs again, so a reader drops that output.
    * - 'unrecognized': A value of a newer broker. It cannot be sent.
    */
-  export type RunEventKind = 'unspecified' | 'state' | 'progress' | 'output' | 'unrecognized';
+  export type RunEventKind = 'unspecified' | 'state' | 'progress' | 'output' | 'discard' | 'unrecognized';
 
   /** The instance to cancel. */
   export interface CancelProcessInstanceRequest {
@@ -2288,6 +2290,11 @@ export declare namespace Api {
      * Default: a random id for a call, and for each item of a batch.
      */
     readonly requestId?: string | undefined;
+    /**
+     * true, and the message has no time to live: if nothing takes it, it is buffered for an hour, but only
+     * for the runs and instances that are open now. It starts no process later. Default: it is dropped.
+     */
+    readonly bufferForOpen?: boolean | undefined;
   }
 
   /** The message was published. */
@@ -2912,6 +2919,11 @@ export declare namespace Api {
     readonly lines?: readonly LogLine[] | undefined;
     /** How many lines the worker has dropped. Default: 0. */
     readonly droppedLines?: number | undefined;
+    /**
+     * How many lines, sent or dropped, the earlier calls with this lease token had. A call whose offset
+     * the broker has passed adds no lines. Default (absent): the call is not safe to repeat.
+     */
+    readonly offset?: number | undefined;
   }
 
   /** The report is written. */
@@ -3551,7 +3563,7 @@ export declare namespace Api {
      * UTC. Default (empty): `{}`.
      */
     readonly variables?: object | undefined;
-    /** Default: SKIP. */
+    /** Default: AUTO. */
     readonly overlap?: ScheduleOverlap | undefined;
     /** Default: ONCE. */
     readonly missed?: ScheduleMissed | undefined;
@@ -3606,7 +3618,7 @@ export declare namespace Api {
      * UTC. Default (empty): `{}`.
      */
     readonly variables: Variables;
-    /** Default: SKIP. */
+    /** Default: AUTO. */
     readonly overlap: ScheduleOverlap;
     /** Default: ONCE. */
     readonly missed: ScheduleMissed;
@@ -5598,7 +5610,10 @@ export declare namespace Api {
   export interface FollowRunRequest {
     /** Required. */
     readonly ref: RunRef;
-    /** The `cursor` of the last event that the reader has. Default (empty): from the oldest kept output. */
+    /**
+     * The `cursor` of the last event that the reader has, or "tail" for the oldest output that is still
+     * kept. Default (empty): from the first output.
+     */
     readonly after?: string | undefined;
   }
 
@@ -5614,11 +5629,10 @@ export declare namespace Api {
     readonly data: Variables;
     /** The step that has emitted it. Absent outside of steps. */
     readonly step?: string | undefined;
-    /**
-     * Of output: from 1. It is higher when the code that emits runs again, so that a reader can start
-     * over.
-     */
+    /** Of output: from 1. It is higher after a discard, and for each further job of a process instance. */
     readonly execution?: number | undefined;
+    /** Of output and discards: names what one try of a step has emitted, or the code between two steps. */
+    readonly part?: number | undefined;
   }
 
   /** The next events of a run. One without events keeps an idle stream open. */
@@ -5638,14 +5652,24 @@ export declare namespace Api {
      * Default (empty): it begins with the runs that have not ended.
      */
     readonly after?: string | undefined;
+    /**
+     * true: runs that leave the states of the filter, or are deleted, come with `removed`. Default: they
+     * do not come.
+     */
+    readonly withRemovals?: boolean | undefined;
   }
 
   /** A run that has changed. */
   export interface RunChange {
     /** The `after` with which a stream continues behind this change. */
     readonly cursor: string;
-    /** As in a list. */
+    /** As in a list. Of a deleted run, only the key, the type and the tenant. */
     readonly run: Run;
+    /**
+     * true: the run does not match any more. After a reconnection, it may be one that the reader never
+     * had.
+     */
+    readonly removed?: boolean | undefined;
   }
 
   /** The next changes. One without changes keeps an idle stream open. */

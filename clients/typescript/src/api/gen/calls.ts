@@ -30,7 +30,7 @@ const IfExists = enumOf({ unspecified: 0, keep: 1, replace: 2, fail: 3, after: 4
 const ResultState = enumOf({ unspecified: 0, running: 1, completed: 2, canceled: 3, incident: 4, failed: 5 });
 const LogLevel = enumOf({ unspecified: 0, info: 1, warn: 2, error: 3 });
 const RunState = enumOf({ unspecified: 0, delayed: 1, waiting: 2, running: 3, sleeping: 4, retrying: 5, completed: 6, failed: 7, canceled: 8 });
-const ScheduleOverlap = enumOf({ unspecified: 0, skip: 1, allow: 2, queue: 3, replace: 4 });
+const ScheduleOverlap = enumOf({ unspecified: 0, skip: 1, allow: 2, queue: 3, replace: 4, auto: 5 });
 const ScheduleMissed = enumOf({ unspecified: 0, once: 1, skip: 2, all: 3 });
 const ScheduleRunState = enumOf({ unspecified: 0, running: 1, incident: 2, completed: 3, canceled: 4, notStarted: 5 });
 const JobPhase = enumOf({ unspecified: 0, waiting: 1, running: 2, sleeping: 3, backingOff: 4, stopped: 5 });
@@ -41,7 +41,7 @@ const MessageState = enumOf({ unspecified: 0, buffered: 1, expired: 2 });
 const MessageSubscriptionState = enumOf({ unspecified: 0, created: 1, correlated: 2, deleted: 3, migrated: 4 });
 const DecisionInstanceState = enumOf({ unspecified: 0, evaluated: 1, failed: 2 });
 const SuspensionKind = enumOf({ unspecified: 0, processInstance: 1, process: 2, jobType: 3 });
-const RunEventKind = enumOf({ unspecified: 0, state: 1, progress: 2, output: 3 });
+const RunEventKind = enumOf({ unspecified: 0, state: 1, progress: 2, output: 3, discard: 4 });
 
 const CancelProcessInstanceRequest: MessageShape = {
   processInstanceKey: { value: VALUES.key, isRequired: true },
@@ -566,6 +566,7 @@ const CreateProcessInstancesResponse: MessageShape = {
 const PublishMessageOnceRequest: MessageShape = {
   message: { message: PublishMessageRequest, hasPresence: true, isRequired: true },
   requestId: { value: VALUES.string },
+  bufferForOpen: { value: VALUES.bool, hasPresence: true },
 };
 const PublishMessageOnceResponse: MessageShape = {
   messageKey: { value: VALUES.key },
@@ -809,6 +810,7 @@ const ReportProgressRequest: MessageShape = {
   progress: { message: JobProgress, hasPresence: true },
   lines: { message: LogLine, isList: true },
   droppedLines: { value: VALUES.uint32 },
+  offset: { value: VALUES.uint32, hasPresence: true },
 };
 const ReportProgressResponse: MessageShape = {
 };
@@ -2064,6 +2066,7 @@ const RunEvent: MessageShape = {
   data: { value: VALUES.variables },
   step: { value: VALUES.string, hasPresence: true },
   execution: { value: VALUES.int32, hasPresence: true },
+  part: { value: VALUES.int32, hasPresence: true },
 };
 const FollowRunResponse: MessageShape = {
   events: { message: RunEvent, isList: true },
@@ -2072,10 +2075,12 @@ const FollowRunResponse: MessageShape = {
 const WatchRunsRequest: MessageShape = {
   filter: { message: RunFilter, hasPresence: true, isSentEmpty: true },
   after: { value: VALUES.string },
+  withRemovals: { value: VALUES.bool, hasPresence: true },
 };
 const RunChange: MessageShape = {
   cursor: { value: VALUES.string },
   run: { message: Run, hasPresence: true, isRequired: true },
+  removed: { value: VALUES.bool, hasPresence: true },
 };
 const WatchRunsResponse: MessageShape = {
   changes: { message: RunChange, isList: true },

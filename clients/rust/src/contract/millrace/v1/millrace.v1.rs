@@ -1055,6 +1055,10 @@ pub struct ReportProgressRequest {
     /// How many lines the worker has dropped. Default: 0.
     #[prost(uint32, tag="5")]
     pub dropped_lines: u32,
+    /// How many lines, sent or dropped, the earlier calls with this lease token had. A call whose offset the
+    /// broker has passed adds no lines. Default (absent): the call is not safe to repeat.
+    #[prost(uint32, optional, tag="6")]
+    pub offset: ::core::option::Option<u32>,
 }
 /// The report is written.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3629,6 +3633,10 @@ pub struct PublishMessageRequest {
     /// OK. Default (empty): it is not safe.
     #[prost(string, tag="2")]
     pub request_id: ::prost::alloc::string::String,
+    /// true, and the message has no time to live: if nothing takes it, it is buffered for an hour, but only for
+    /// the runs and instances that are open now. It starts no process later. Default: it is dropped.
+    #[prost(bool, optional, tag="3")]
+    pub buffer_for_open: ::core::option::Option<bool>,
 }
 /// The message was published.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -4595,6 +4603,9 @@ pub struct ReportProgressOutcome {
     /// As in ReportProgressRequest.
     #[prost(uint32, tag="3")]
     pub dropped_lines: u32,
+    /// As in ReportProgressRequest.
+    #[prost(uint32, optional, tag="4")]
+    pub offset: ::core::option::Option<u32>,
 }
 /// Does what WriteJournal (journal.proto) does, with the key and the lease token of the outcome. It is
 /// safe to repeat, and its records carry no operation reference.
@@ -6215,7 +6226,8 @@ pub struct FollowRunRequest {
     /// Required.
     #[prost(message, optional, tag="1")]
     pub r#ref: ::core::option::Option<RunRef>,
-    /// The `cursor` of the last event that the reader has. Default (empty): from the oldest kept output.
+    /// The `cursor` of the last event that the reader has, or "tail" for the oldest output that is still kept.
+    /// Default (empty): from the first output.
     #[prost(string, tag="2")]
     pub after: ::prost::alloc::string::String,
 }
@@ -6247,9 +6259,12 @@ pub struct RunEvent {
     /// The step that has emitted it. Absent outside of steps.
     #[prost(string, optional, tag="5")]
     pub step: ::core::option::Option<::prost::alloc::string::String>,
-    /// Of output: from 1. It is higher when the code that emits runs again, so that a reader can start over.
+    /// Of output: from 1. It is higher after a discard, and for each further job of a process instance.
     #[prost(int32, optional, tag="6")]
     pub execution: ::core::option::Option<i32>,
+    /// Of output and discards: names what one try of a step has emitted, or the code between two steps.
+    #[prost(int32, optional, tag="7")]
+    pub part: ::core::option::Option<i32>,
 }
 /// The runs to watch.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6261,6 +6276,9 @@ pub struct WatchRunsRequest {
     /// Default (empty): it begins with the runs that have not ended.
     #[prost(string, tag="2")]
     pub after: ::prost::alloc::string::String,
+    /// true: runs that leave the states of the filter, or are deleted, come with `removed`. Default: they do not come.
+    #[prost(bool, optional, tag="3")]
+    pub with_removals: ::core::option::Option<bool>,
 }
 /// The next changes. One without changes keeps an idle stream open.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -6278,9 +6296,12 @@ pub struct RunChange {
     /// The `after` with which a stream continues behind this change.
     #[prost(string, tag="1")]
     pub cursor: ::prost::alloc::string::String,
-    /// As in a list.
+    /// As in a list. Of a deleted run, only the key, the type and the tenant.
     #[prost(message, optional, tag="2")]
     pub run: ::core::option::Option<Run>,
+    /// true: the run does not match any more. After a reconnection, it may be one that the reader never had.
+    #[prost(bool, optional, tag="3")]
+    pub removed: ::core::option::Option<bool>,
 }
 /// Where a run stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -6351,6 +6372,8 @@ pub enum RunEventKind {
     Progress = 2,
     /// Name and data are those that the handler has emitted.
     Output = 3,
+    /// The name is "discard". The code that has emitted `part` runs again, so a reader drops that output.
+    Discard = 4,
 }
 impl RunEventKind {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -6363,6 +6386,7 @@ impl RunEventKind {
             Self::State => "RUN_EVENT_KIND_STATE",
             Self::Progress => "RUN_EVENT_KIND_PROGRESS",
             Self::Output => "RUN_EVENT_KIND_OUTPUT",
+            Self::Discard => "RUN_EVENT_KIND_DISCARD",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -6372,6 +6396,7 @@ impl RunEventKind {
             "RUN_EVENT_KIND_STATE" => Some(Self::State),
             "RUN_EVENT_KIND_PROGRESS" => Some(Self::Progress),
             "RUN_EVENT_KIND_OUTPUT" => Some(Self::Output),
+            "RUN_EVENT_KIND_DISCARD" => Some(Self::Discard),
             _ => None,
         }
     }
@@ -6402,7 +6427,7 @@ pub struct ScheduleSettings {
     /// ISO 8601 text in UTC. Default (empty): `{}`.
     #[prost(string, tag="7")]
     pub variables: ::prost::alloc::string::String,
-    /// Default: SKIP.
+    /// Default: AUTO.
     #[prost(enumeration="ScheduleOverlap", tag="8")]
     pub overlap: i32,
     /// Default: ONCE.
@@ -6718,7 +6743,7 @@ pub struct RemoveScheduleResponse {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
 pub enum ScheduleOverlap {
-    /// The same as SKIP.
+    /// The same as AUTO.
     Unspecified = 0,
     /// The time does not start.
     Skip = 1,
@@ -6728,6 +6753,9 @@ pub enum ScheduleOverlap {
     Queue = 3,
     /// The other run is canceled.
     Replace = 4,
+    /// It waits behind a run that is being retried. Behind one that waits for a worker, `missed` decides.
+    /// Otherwise it does not start.
+    Auto = 5,
 }
 impl ScheduleOverlap {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -6741,6 +6769,7 @@ impl ScheduleOverlap {
             Self::Allow => "SCHEDULE_OVERLAP_ALLOW",
             Self::Queue => "SCHEDULE_OVERLAP_QUEUE",
             Self::Replace => "SCHEDULE_OVERLAP_REPLACE",
+            Self::Auto => "SCHEDULE_OVERLAP_AUTO",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -6751,11 +6780,12 @@ impl ScheduleOverlap {
             "SCHEDULE_OVERLAP_ALLOW" => Some(Self::Allow),
             "SCHEDULE_OVERLAP_QUEUE" => Some(Self::Queue),
             "SCHEDULE_OVERLAP_REPLACE" => Some(Self::Replace),
+            "SCHEDULE_OVERLAP_AUTO" => Some(Self::Auto),
             _ => None,
         }
     }
 }
-/// What happens to the times that have passed in an outage or a pause.
+/// What happens to the times that have passed in an outage. Those of a pause start only with ALL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
 pub enum ScheduleMissed {
@@ -6763,7 +6793,7 @@ pub enum ScheduleMissed {
     Unspecified = 0,
     /// The latest one starts.
     Once = 1,
-    /// None starts. Outside of a pause, a time may be a minute late.
+    /// None starts. A time may be a minute late.
     Skip = 2,
     /// The latest 100 start, as in a backfill.
     All = 3,

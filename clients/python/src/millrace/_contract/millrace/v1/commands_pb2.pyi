@@ -68,12 +68,14 @@ class CreateProcessInstancesResult(_message.Message):
     def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., instance: _Optional[_Union[CreateProcessInstanceResponse, _Mapping]] = ..., status_details: _Optional[bytes] = ...) -> None: ...
 
 class PublishMessageRequest(_message.Message):
-    __slots__ = ("message", "request_id")
+    __slots__ = ("message", "request_id", "buffer_for_open")
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    BUFFER_FOR_OPEN_FIELD_NUMBER: _ClassVar[int]
     message: _gateway_pb2.PublishMessageRequest
     request_id: str
-    def __init__(self, message: _Optional[_Union[_gateway_pb2.PublishMessageRequest, _Mapping]] = ..., request_id: _Optional[str] = ...) -> None: ...
+    buffer_for_open: bool
+    def __init__(self, message: _Optional[_Union[_gateway_pb2.PublishMessageRequest, _Mapping]] = ..., request_id: _Optional[str] = ..., buffer_for_open: bool = ...) -> None: ...
 
 class PublishMessageResponse(_message.Message):
     __slots__ = ("message_key", "tenant_id", "repeated", "positions")

@@ -135,14 +135,16 @@ class Outcome(_message.Message):
     def __init__(self, job_key: _Optional[int] = ..., complete: _Optional[_Union[CompleteOutcome, _Mapping]] = ..., fail: _Optional[_Union[FailOutcome, _Mapping]] = ..., throw_error: _Optional[_Union[ThrowErrorOutcome, _Mapping]] = ..., give_back: _Optional[_Union[GiveBackOutcome, _Mapping]] = ..., extend_lease: _Optional[_Union[ExtendLeaseOutcome, _Mapping]] = ..., operation_reference: _Optional[int] = ..., lease_token: _Optional[str] = ..., write_journal: _Optional[_Union[WriteJournalOutcome, _Mapping]] = ..., report_progress: _Optional[_Union[ReportProgressOutcome, _Mapping]] = ...) -> None: ...
 
 class ReportProgressOutcome(_message.Message):
-    __slots__ = ("progress", "lines", "dropped_lines")
+    __slots__ = ("progress", "lines", "dropped_lines", "offset")
     PROGRESS_FIELD_NUMBER: _ClassVar[int]
     LINES_FIELD_NUMBER: _ClassVar[int]
     DROPPED_LINES_FIELD_NUMBER: _ClassVar[int]
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
     progress: _progress_pb2.JobProgress
     lines: _containers.RepeatedCompositeFieldContainer[_progress_pb2.LogLine]
     dropped_lines: int
-    def __init__(self, progress: _Optional[_Union[_progress_pb2.JobProgress, _Mapping]] = ..., lines: _Optional[_Iterable[_Union[_progress_pb2.LogLine, _Mapping]]] = ..., dropped_lines: _Optional[int] = ...) -> None: ...
+    offset: int
+    def __init__(self, progress: _Optional[_Union[_progress_pb2.JobProgress, _Mapping]] = ..., lines: _Optional[_Iterable[_Union[_progress_pb2.LogLine, _Mapping]]] = ..., dropped_lines: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
 
 class WriteJournalOutcome(_message.Message):
     __slots__ = ("known", "entries", "park", "marks")

@@ -18,18 +18,20 @@ LOG_LEVEL_WARN: LogLevel
 LOG_LEVEL_ERROR: LogLevel
 
 class ReportProgressRequest(_message.Message):
-    __slots__ = ("job_key", "lease_token", "progress", "lines", "dropped_lines")
+    __slots__ = ("job_key", "lease_token", "progress", "lines", "dropped_lines", "offset")
     JOB_KEY_FIELD_NUMBER: _ClassVar[int]
     LEASE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     PROGRESS_FIELD_NUMBER: _ClassVar[int]
     LINES_FIELD_NUMBER: _ClassVar[int]
     DROPPED_LINES_FIELD_NUMBER: _ClassVar[int]
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
     job_key: int
     lease_token: str
     progress: JobProgress
     lines: _containers.RepeatedCompositeFieldContainer[LogLine]
     dropped_lines: int
-    def __init__(self, job_key: _Optional[int] = ..., lease_token: _Optional[str] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ..., lines: _Optional[_Iterable[_Union[LogLine, _Mapping]]] = ..., dropped_lines: _Optional[int] = ...) -> None: ...
+    offset: int
+    def __init__(self, job_key: _Optional[int] = ..., lease_token: _Optional[str] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ..., lines: _Optional[_Iterable[_Union[LogLine, _Mapping]]] = ..., dropped_lines: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
 
 class ReportProgressResponse(_message.Message):
     __slots__ = ()

@@ -26,6 +26,7 @@ class RunEventKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     RUN_EVENT_KIND_STATE: _ClassVar[RunEventKind]
     RUN_EVENT_KIND_PROGRESS: _ClassVar[RunEventKind]
     RUN_EVENT_KIND_OUTPUT: _ClassVar[RunEventKind]
+    RUN_EVENT_KIND_DISCARD: _ClassVar[RunEventKind]
 RUN_STATE_UNSPECIFIED: RunState
 RUN_STATE_DELAYED: RunState
 RUN_STATE_WAITING: RunState
@@ -39,6 +40,7 @@ RUN_EVENT_KIND_UNSPECIFIED: RunEventKind
 RUN_EVENT_KIND_STATE: RunEventKind
 RUN_EVENT_KIND_PROGRESS: RunEventKind
 RUN_EVENT_KIND_OUTPUT: RunEventKind
+RUN_EVENT_KIND_DISCARD: RunEventKind
 
 class RunRef(_message.Message):
     __slots__ = ("key", "type", "id", "tenant_id")
@@ -377,28 +379,32 @@ class FollowRunResponse(_message.Message):
     def __init__(self, events: _Optional[_Iterable[_Union[RunEvent, _Mapping]]] = ..., cursor: _Optional[str] = ...) -> None: ...
 
 class RunEvent(_message.Message):
-    __slots__ = ("cursor", "kind", "name", "data", "step", "execution")
+    __slots__ = ("cursor", "kind", "name", "data", "step", "execution", "part")
     CURSOR_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
     STEP_FIELD_NUMBER: _ClassVar[int]
     EXECUTION_FIELD_NUMBER: _ClassVar[int]
+    PART_FIELD_NUMBER: _ClassVar[int]
     cursor: str
     kind: RunEventKind
     name: str
     data: str
     step: str
     execution: int
-    def __init__(self, cursor: _Optional[str] = ..., kind: _Optional[_Union[RunEventKind, str]] = ..., name: _Optional[str] = ..., data: _Optional[str] = ..., step: _Optional[str] = ..., execution: _Optional[int] = ...) -> None: ...
+    part: int
+    def __init__(self, cursor: _Optional[str] = ..., kind: _Optional[_Union[RunEventKind, str]] = ..., name: _Optional[str] = ..., data: _Optional[str] = ..., step: _Optional[str] = ..., execution: _Optional[int] = ..., part: _Optional[int] = ...) -> None: ...
 
 class WatchRunsRequest(_message.Message):
-    __slots__ = ("filter", "after")
+    __slots__ = ("filter", "after", "with_removals")
     FILTER_FIELD_NUMBER: _ClassVar[int]
     AFTER_FIELD_NUMBER: _ClassVar[int]
+    WITH_REMOVALS_FIELD_NUMBER: _ClassVar[int]
     filter: RunFilter
     after: str
-    def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., after: _Optional[str] = ...) -> None: ...
+    with_removals: bool
+    def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., after: _Optional[str] = ..., with_removals: bool = ...) -> None: ...
 
 class WatchRunsResponse(_message.Message):
     __slots__ = ("changes", "cursor")
@@ -409,9 +415,11 @@ class WatchRunsResponse(_message.Message):
     def __init__(self, changes: _Optional[_Iterable[_Union[RunChange, _Mapping]]] = ..., cursor: _Optional[str] = ...) -> None: ...
 
 class RunChange(_message.Message):
-    __slots__ = ("cursor", "run")
+    __slots__ = ("cursor", "run", "removed")
     CURSOR_FIELD_NUMBER: _ClassVar[int]
     RUN_FIELD_NUMBER: _ClassVar[int]
+    REMOVED_FIELD_NUMBER: _ClassVar[int]
     cursor: str
     run: Run
-    def __init__(self, cursor: _Optional[str] = ..., run: _Optional[_Union[Run, _Mapping]] = ...) -> None: ...
+    removed: bool
+    def __init__(self, cursor: _Optional[str] = ..., run: _Optional[_Union[Run, _Mapping]] = ..., removed: bool = ...) -> None: ...

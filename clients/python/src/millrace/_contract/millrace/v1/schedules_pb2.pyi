@@ -14,6 +14,7 @@ class ScheduleOverlap(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     SCHEDULE_OVERLAP_ALLOW: _ClassVar[ScheduleOverlap]
     SCHEDULE_OVERLAP_QUEUE: _ClassVar[ScheduleOverlap]
     SCHEDULE_OVERLAP_REPLACE: _ClassVar[ScheduleOverlap]
+    SCHEDULE_OVERLAP_AUTO: _ClassVar[ScheduleOverlap]
 
 class ScheduleMissed(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
@@ -35,6 +36,7 @@ SCHEDULE_OVERLAP_SKIP: ScheduleOverlap
 SCHEDULE_OVERLAP_ALLOW: ScheduleOverlap
 SCHEDULE_OVERLAP_QUEUE: ScheduleOverlap
 SCHEDULE_OVERLAP_REPLACE: ScheduleOverlap
+SCHEDULE_OVERLAP_AUTO: ScheduleOverlap
 SCHEDULE_MISSED_UNSPECIFIED: ScheduleMissed
 SCHEDULE_MISSED_ONCE: ScheduleMissed
 SCHEDULE_MISSED_SKIP: ScheduleMissed

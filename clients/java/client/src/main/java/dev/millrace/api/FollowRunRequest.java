@@ -26,7 +26,10 @@ public final class FollowRunRequest {
     return this;
   }
 
-  /** The {@code cursor} of the last event that the reader has. Default (empty): from the oldest kept output. */
+  /**
+   * The {@code cursor} of the last event that the reader has, or "tail" for the oldest output that is still
+   * kept. Default (empty): from the first output.
+   */
   public FollowRunRequest after(String value) {
     this.after = value;
     return this;

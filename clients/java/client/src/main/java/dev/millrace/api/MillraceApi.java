@@ -1370,7 +1370,7 @@ public final class MillraceApi {
 
   /**
    * Writes them to the history of the job. The job and its variables stay as they are. A repeated call
-   * adds its lines again.
+   * adds its lines again, unless it has an {@code offset}.
    *
    * <p>Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
    * INVALID_ARGUMENT without a lease token, or for a number below 0 or above 2^53 - 1.
@@ -1383,7 +1383,7 @@ public final class MillraceApi {
 
   /**
    * Writes them to the history of the job. The job and its variables stay as they are. A repeated call
-   * adds its lines again.
+   * adds its lines again, unless it has an {@code offset}.
    *
    * <p>Errors: NOT_FOUND when the job does not exist any more, or another attempt has begun;
    * INVALID_ARGUMENT without a lease token, or for a number below 0 or above 2^53 - 1.
@@ -2222,7 +2222,7 @@ public final class MillraceApi {
   }
 
   /**
-   * Ends a pause. {@code missed} decides about the times that have passed in it. Safe to repeat.
+   * Ends a pause. The times that have passed in it start only with {@code missed} ALL. Safe to repeat.
    *
    * @throws MillraceException if the call fails
    */
@@ -2231,7 +2231,7 @@ public final class MillraceApi {
   }
 
   /**
-   * Ends a pause. {@code missed} decides about the times that have passed in it. Safe to repeat.
+   * Ends a pause. The times that have passed in it start only with {@code missed} ALL. Safe to repeat.
    *
    * @throws MillraceException if the call fails
    */
@@ -4017,7 +4017,7 @@ public final class MillraceApi {
    * once and in order. Of states and progress the present ones come, so a short one can be left out. A
    * key may also be that of a process instance. It needs the permission to read.
    *
-   * <p>Errors: NOT_FOUND; OUT_OF_RANGE when output behind {@code after} is not kept any more.
+   * <p>Errors: NOT_FOUND; OUT_OF_RANGE when output that the reader lacks is not kept any more.
    *
    * <p>It reconnects, and continues where it was. Close the stream if you do not read it to its end.
    *
@@ -4036,7 +4036,7 @@ public final class MillraceApi {
    * once and in order. Of states and progress the present ones come, so a short one can be left out. A
    * key may also be that of a process instance. It needs the permission to read.
    *
-   * <p>Errors: NOT_FOUND; OUT_OF_RANGE when output behind {@code after} is not kept any more.
+   * <p>Errors: NOT_FOUND; OUT_OF_RANGE when output that the reader lacks is not kept any more.
    *
    * <p>It reconnects, and continues where it was. Close the stream if you do not read it to its end.
    *

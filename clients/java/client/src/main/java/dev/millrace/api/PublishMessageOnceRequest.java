@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 public final class PublishMessageOnceRequest {
   private PublishMessageRequest message;
   private String requestId;
+  private Boolean bufferForOpen;
 
   /** Makes one in which nothing is set. */
   public PublishMessageOnceRequest() {}
@@ -35,10 +36,22 @@ public final class PublishMessageOnceRequest {
     return this;
   }
 
+  /**
+   * true, and the message has no time to live: if nothing takes it, it is buffered for an hour, but only
+   * for the runs and instances that are open now. It starts no process later. Default: it is dropped.
+   */
+  public PublishMessageOnceRequest bufferForOpen(boolean value) {
+    this.bufferForOpen = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.PublishMessageRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.PublishMessageRequest.newBuilder();
     if (this.requestId != null) {
       wire.setRequestId(this.requestId);
+    }
+    if (this.bufferForOpen != null) {
+      wire.setBufferForOpen(this.bufferForOpen);
     }
     var coded = calls.withKeys(wire.getRequestId());
     ApiCalls.require(this.message, "message of PublishMessageOnceRequest");
@@ -47,7 +60,7 @@ public final class PublishMessageOnceRequest {
   }
 
   private Object[] fieldValues() {
-    return new Object[] {message, requestId};
+    return new Object[] {message, requestId, bufferForOpen};
   }
 
   @Override
@@ -62,6 +75,6 @@ public final class PublishMessageOnceRequest {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("PublishMessageOnceRequest", "message requestId", fieldValues());
+    return ApiCalls.describe("PublishMessageOnceRequest", "message requestId bufferForOpen", fieldValues());
   }
 }

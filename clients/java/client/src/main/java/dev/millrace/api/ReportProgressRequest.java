@@ -14,6 +14,7 @@ public final class ReportProgressRequest {
   private JobProgress progress;
   private List<LogLine> lines;
   private Integer droppedLines;
+  private Integer offset;
 
   /** Makes one in which nothing is set. */
   public ReportProgressRequest() {}
@@ -67,6 +68,15 @@ public final class ReportProgressRequest {
     return this;
   }
 
+  /**
+   * How many lines, sent or dropped, the earlier calls with this lease token had. A call whose offset
+   * the broker has passed adds no lines. Default (absent): the call is not safe to repeat.
+   */
+  public ReportProgressRequest offset(int value) {
+    this.offset = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.ReportProgressRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.ReportProgressRequest.newBuilder();
     ApiCalls.require(this.jobKey, "jobKey of ReportProgressRequest");
@@ -82,11 +92,14 @@ public final class ReportProgressRequest {
     if (this.droppedLines != null) {
       wire.setDroppedLines(this.droppedLines);
     }
+    if (this.offset != null) {
+      wire.setOffset(this.offset);
+    }
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {jobKey, leaseToken, progress, lines, droppedLines};
+    return new Object[] {jobKey, leaseToken, progress, lines, droppedLines, offset};
   }
 
   @Override
@@ -101,6 +114,6 @@ public final class ReportProgressRequest {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("ReportProgressRequest", "jobKey leaseToken progress lines droppedLines", fieldValues());
+    return ApiCalls.describe("ReportProgressRequest", "jobKey leaseToken progress lines droppedLines offset", fieldValues());
   }
 }

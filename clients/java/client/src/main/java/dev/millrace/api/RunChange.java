@@ -5,16 +5,19 @@ import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import dev.millrace.ApiCalls;
 import java.util.Arrays;
+import java.util.Optional;
 
 /** A run that has changed. */
 @JsonAutoDetect(fieldVisibility = Visibility.ANY, getterVisibility = Visibility.NONE, isGetterVisibility = Visibility.NONE)
 public final class RunChange {
   private final String cursor;
   private final Run run;
+  private final Boolean removed;
 
   RunChange(dev.millrace.contract.v1.RunChange wire, ApiCalls calls) {
     this.cursor = wire.getCursor();
     this.run = new Run(wire.getRun(), calls);
+    this.removed = wire.hasRemoved() ? wire.getRemoved() : null;
   }
 
   /** The {@code after} with which a stream continues behind this change. */
@@ -22,13 +25,21 @@ public final class RunChange {
     return this.cursor;
   }
 
-  /** As in a list. */
+  /** As in a list. Of a deleted run, only the key, the type and the tenant. */
   public Run run() {
     return this.run;
   }
 
+  /**
+   * true: the run does not match any more. After a reconnection, it may be one that the reader never
+   * had.
+   */
+  public Optional<Boolean> removed() {
+    return Optional.ofNullable(this.removed);
+  }
+
   private Object[] fieldValues() {
-    return new Object[] {cursor, run};
+    return new Object[] {cursor, run, removed};
   }
 
   @Override
@@ -43,6 +54,6 @@ public final class RunChange {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("RunChange", "cursor run", fieldValues());
+    return ApiCalls.describe("RunChange", "cursor run removed", fieldValues());
   }
 }

@@ -17,6 +17,7 @@ public final class RunEvent {
   private final Payload data;
   private final String step;
   private final Integer execution;
+  private final Integer part;
 
   RunEvent(dev.millrace.contract.v1.RunEvent wire, ApiCalls calls) {
     this.cursor = wire.getCursor();
@@ -25,6 +26,7 @@ public final class RunEvent {
     this.data = calls.readVariables(wire.getData());
     this.step = wire.hasStep() ? wire.getStep() : null;
     this.execution = wire.hasExecution() ? wire.getExecution() : null;
+    this.part = wire.hasPart() ? wire.getPart() : null;
   }
 
   /** The {@code after} with which a stream continues behind this event. */
@@ -52,16 +54,18 @@ public final class RunEvent {
     return Optional.ofNullable(this.step);
   }
 
-  /**
-   * Of output: from 1. It is higher when the code that emits runs again, so that a reader can start
-   * over.
-   */
+  /** Of output: from 1. It is higher after a discard, and for each further job of a process instance. */
   public Optional<Integer> execution() {
     return Optional.ofNullable(this.execution);
   }
 
+  /** Of output and discards: names what one try of a step has emitted, or the code between two steps. */
+  public Optional<Integer> part() {
+    return Optional.ofNullable(this.part);
+  }
+
   private Object[] fieldValues() {
-    return new Object[] {cursor, kind, name, data, step, execution};
+    return new Object[] {cursor, kind, name, data, step, execution, part};
   }
 
   @Override
@@ -76,6 +80,6 @@ public final class RunEvent {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("RunEvent", "cursor kind name data step execution", fieldValues());
+    return ApiCalls.describe("RunEvent", "cursor kind name data step execution part", fieldValues());
   }
 }

@@ -13,6 +13,8 @@ public enum RunEventKind {
   PROGRESS,
   /** Name and data are those that the handler has emitted. */
   OUTPUT,
+  /** The name is "discard". The code that has emitted {@code part} runs again, so a reader drops that output. */
+  DISCARD,
   /** A value of a newer broker. It cannot be sent. */
   UNRECOGNIZED;
 
@@ -22,6 +24,7 @@ public enum RunEventKind {
       case 1 -> STATE;
       case 2 -> PROGRESS;
       case 3 -> OUTPUT;
+      case 4 -> DISCARD;
       default -> UNRECOGNIZED;
     };
   }
@@ -32,6 +35,7 @@ public enum RunEventKind {
       case STATE -> 1;
       case PROGRESS -> 2;
       case OUTPUT -> 3;
+      case DISCARD -> 4;
       case UNRECOGNIZED -> throw ApiCalls.invalid("a known RunEventKind, but got UNRECOGNIZED");
     };
   }

@@ -3,13 +3,13 @@ package dev.millrace.api;
 
 import dev.millrace.ApiCalls;
 
-/** What happens to the times that have passed in an outage or a pause. */
+/** What happens to the times that have passed in an outage. Those of a pause start only with ALL. */
 public enum ScheduleMissed {
   /** The same as ONCE. */
   UNSPECIFIED,
   /** The latest one starts. */
   ONCE,
-  /** None starts. Outside of a pause, a time may be a minute late. */
+  /** None starts. A time may be a minute late. */
   SKIP,
   /** The latest 100 start, as in a backfill. */
   ALL,

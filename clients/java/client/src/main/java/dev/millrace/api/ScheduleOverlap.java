@@ -8,7 +8,7 @@ import dev.millrace.ApiCalls;
  * and a time that comes during a backfill waits for it.
  */
 public enum ScheduleOverlap {
-  /** The same as SKIP. */
+  /** The same as AUTO. */
   UNSPECIFIED,
   /** The time does not start. */
   SKIP,
@@ -18,6 +18,11 @@ public enum ScheduleOverlap {
   QUEUE,
   /** The other run is canceled. */
   REPLACE,
+  /**
+   * It waits behind a run that is being retried. Behind one that waits for a worker, {@code missed} decides.
+   * Otherwise it does not start.
+   */
+  AUTO,
   /** A value of a newer broker. It cannot be sent. */
   UNRECOGNIZED;
 
@@ -28,6 +33,7 @@ public enum ScheduleOverlap {
       case 2 -> ALLOW;
       case 3 -> QUEUE;
       case 4 -> REPLACE;
+      case 5 -> AUTO;
       default -> UNRECOGNIZED;
     };
   }
@@ -39,6 +45,7 @@ public enum ScheduleOverlap {
       case ALLOW -> 2;
       case QUEUE -> 3;
       case REPLACE -> 4;
+      case AUTO -> 5;
       case UNRECOGNIZED -> throw ApiCalls.invalid("a known ScheduleOverlap, but got UNRECOGNIZED");
     };
   }

@@ -150,12 +150,12 @@ public final class ScheduleSettings {
     return this;
   }
 
-  /** Default: SKIP. */
+  /** Default: AUTO. */
   public ScheduleOverlap overlap() {
     return this.overlap == null ? ScheduleOverlap.fromWire(0) : this.overlap;
   }
 
-  /** Default: SKIP. */
+  /** Default: AUTO. */
   public ScheduleSettings overlap(ScheduleOverlap value) {
     this.overlap = value;
     return this;

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 public final class WatchRunsRequest {
   private RunFilter filter;
   private String after;
+  private Boolean withRemovals;
 
   /** Makes one in which nothing is set. */
   public WatchRunsRequest() {}
@@ -35,17 +36,29 @@ public final class WatchRunsRequest {
     return this;
   }
 
+  /**
+   * true: runs that leave the states of the filter, or are deleted, come with {@code removed}. Default: they
+   * do not come.
+   */
+  public WatchRunsRequest withRemovals(boolean value) {
+    this.withRemovals = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.WatchRunsRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.WatchRunsRequest.newBuilder();
     wire.setFilter((this.filter == null ? new RunFilter() : this.filter).toWire(calls).build());
     if (this.after != null) {
       wire.setAfter(this.after);
     }
+    if (this.withRemovals != null) {
+      wire.setWithRemovals(this.withRemovals);
+    }
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {filter, after};
+    return new Object[] {filter, after, withRemovals};
   }
 
   @Override
@@ -60,6 +73,6 @@ public final class WatchRunsRequest {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("WatchRunsRequest", "filter after", fieldValues());
+    return ApiCalls.describe("WatchRunsRequest", "filter after withRemovals", fieldValues());
   }
 }
