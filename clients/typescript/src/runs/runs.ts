@@ -72,15 +72,18 @@ export interface Run<Out = Variables, Given = Variables> extends RunSummary<Out>
 export interface RunEvent {
   /** As `after`, it continues behind this event. */
   readonly cursor: string;
-  readonly kind: 'state' | 'progress' | 'output';
-  /** The state, 'progress', or the name of the output. */
+  /** `discard`: the code that has emitted `part` runs again, so drop that output. */
+  readonly kind: 'state' | 'progress' | 'output' | 'discard';
+  /** The state, 'progress', 'discard', or the name of the output. */
   readonly name: string;
   /** `{ hasEnded }` of a state, `{ done, of, message }` of progress, or what the handler has emitted. */
   readonly data: Variables;
   /** The step that has emitted it. */
   readonly step?: string | undefined;
-  /** Of output: from 1. When it rises within a step, that step has begun again, so drop what it had emitted before. */
+  /** Of output: from 1. It is higher after a discard, and for each further job of a process instance. */
   readonly execution?: number | undefined;
+  /** Of output and discards: names what one try of a step has emitted, or the code between two steps. */
+  readonly part?: number | undefined;
 }
 
 /** The options of `runs.send`. */
