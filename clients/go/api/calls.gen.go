@@ -822,11 +822,13 @@ func (client Client) CancelRun(ctx context.Context, request CancelRunRequest) (C
 }
 
 // RetryRun offers a delayed or retrying run now, and gives one with an incident its attempts again. One that
-// has ended starts again with a new key, to which the old one leads: a failed one behind the steps of
-// its journal, any other from the beginning. In other states nothing changes.
+// has ended as failed goes on behind the steps of its journal, with a new key to which the old one
+// leads. A completed or canceled one runs again only with FromStep, or through RetryRunWith. In
+// other states nothing changes.
 //
-// Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION
-// for a called run that has ended, and when it cannot go on from FromStep.
+// Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended, or has superseded it;
+// FAILED_PRECONDITION for a completed or canceled run, for a called run that has ended, and when it
+// cannot go on from FromStep.
 func (client Client) RetryRun(ctx context.Context, request RetryRunRequest) (RetryRunResponse, error) {
 	c := client.converter(ctx)
 	w, answer := request.toWire(c), &millracepb.RetryRunResponse{}
@@ -836,7 +838,8 @@ func (client Client) RetryRun(ctx context.Context, request RetryRunRequest) (Ret
 	return retryRunResponseFrom(c, answer), nil
 }
 
-// RetryRunWith does RetryRun with a new input, or only from given states.
+// RetryRunWith does RetryRun with a new input, or only from given states. Either lets a completed or canceled run
+// start over.
 //
 // Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
 // run is waiting, running, sleeping or being undone.

@@ -2285,6 +2285,10 @@ type JobOptions struct {
 	// value has the member millrace:kind, and the limit of failed runs never drops the run. 0, or absent
 	// on the wire: none of that holds. Default: 2027.
 	Edition *int32
+
+	// true: the program has not chosen FailWhenExhausted. A run in a sequence then gets an incident,
+	// and the definition of a worker may choose otherwise.
+	EndIsDefault *bool
 }
 
 // RunTags is the tags of a run.
@@ -2319,7 +2323,7 @@ type EnqueueJobRequest struct {
 	// How long the id stays taken after the end of the run. Default (absent): 24 hours.
 	KeepID *time.Duration
 
-	// Time until workers get the job. Default: 0.
+	// Time until workers get the job. It must end before the year 10000. Default: 0.
 	Delay time.Duration
 
 	// Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
@@ -2356,7 +2360,7 @@ type EnqueueJobRequest struct {
 	Queue *string
 
 	// true: the cluster remembers the request id for 24 hours, together with the type, the id and the
-	// sequence. It must be one that the caller keeps.
+	// sequence. It must be one that the caller keeps. A repeat with another input gets INVALID_ARGUMENT.
 	LastingRequest *bool
 
 	// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
@@ -3052,6 +3056,10 @@ type RunRef struct {
 
 	// With an id. Default: "<default>". A client that has a tenant sends it by default.
 	TenantID string
+
+	// With an id: the sequence of the run. It needs the history. Default (absent): a run in no sequence,
+	// or else the only open run with this id in any sequence.
+	Sequence *string
 }
 
 // GetRunRequest is the run to get.
@@ -3230,7 +3238,7 @@ type RetryRunWithRequest struct {
 	// input stays.
 	Input any
 
-	// The run must be in one of these states. Default (empty): in any.
+	// The run must be in one of these states. Default (empty): as in RetryRun.
 	IfStates []RunState
 }
 

@@ -968,6 +968,9 @@ func (m JobOptions) toWire(c converter) *millracepb.JobOptions {
 		w.KeepFailedMs = Ptr(milliseconds[int64](c, *m.KeepFailed))
 	}
 	w.Edition = Ptr(valueOr(m.Edition, 2027))
+	if m.EndIsDefault != nil {
+		w.EndIsDefault = Ptr(*m.EndIsDefault)
+	}
 	return w
 }
 
@@ -1235,6 +1238,9 @@ func (m RunRef) toWire(c converter) *millracepb.RunRef {
 	w.Type = m.Type
 	w.Id = m.ID
 	w.TenantId = c.Tenant(m.TenantID)
+	if m.Sequence != nil {
+		w.Sequence = Ptr(*m.Sequence)
+	}
 	return w
 }
 
@@ -1266,6 +1272,7 @@ func (m RetryRunWithRequest) toWire(c converter) *millracepb.RetryRunWithRequest
 	}
 	c.keys = append(c.keys, w.GetRef().GetId())
 	c.tenantID = w.GetRef().GetTenantId()
+	c.keys = append(c.keys, w.GetRef().GetSequence())
 	if m.Input != nil {
 		w.Input = Ptr(c.encode(m.Input))
 	}
@@ -1349,6 +1356,7 @@ func (m SendToRunRequest) toWire(c converter) *millracepb.SendToRunRequest {
 	}
 	c.keys = append(c.keys, w.GetRef().GetId())
 	c.tenantID = w.GetRef().GetTenantId()
+	c.keys = append(c.keys, w.GetRef().GetSequence())
 	c.keys = append(c.keys, w.GetName())
 	c.keys = append(c.keys, w.GetRequestId())
 	w.Data = c.encode(m.Data)
@@ -2629,6 +2637,9 @@ func jobOptionsFrom(c converter, w *millracepb.JobOptions) (m JobOptions) {
 	}
 	if has(w, "edition") {
 		m.Edition = Ptr(w.GetEdition())
+	}
+	if has(w, "end_is_default") {
+		m.EndIsDefault = Ptr(w.GetEndIsDefault())
 	}
 	return m
 }

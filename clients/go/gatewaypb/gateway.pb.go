@@ -721,9 +721,12 @@ type ActivatedJob struct {
 	// With `runEnqueuedAt`: the queue of the run, if it is in one.
 	RunQueue *string `protobuf:"bytes,1004,opt,name=runQueue,proto3,oneof" json:"runQueue,omitempty"`
 	// With `runEnqueuedAt`: the format of the run's input and result, as `edition` of millrace.v1.JobOptions.
-	RunEdition    *int32 `protobuf:"varint,1005,opt,name=runEdition,proto3,oneof" json:"runEdition,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RunEdition *int32 `protobuf:"varint,1005,opt,name=runEdition,proto3,oneof" json:"runEdition,omitempty"`
+	// With `runEnqueuedAt`: the options that the run's caller has left unset, as a sum of 1 for the attempts,
+	// 2 for the backoff and 4 for the end. See `definition` of millrace.v1.FailOutcome.
+	RunUnsetOptions *int32 `protobuf:"varint,1010,opt,name=runUnsetOptions,proto3,oneof" json:"runUnsetOptions,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ActivatedJob) Reset() {
@@ -927,6 +930,13 @@ func (x *ActivatedJob) GetRunQueue() string {
 func (x *ActivatedJob) GetRunEdition() int32 {
 	if x != nil && x.RunEdition != nil {
 		return *x.RunEdition
+	}
+	return 0
+}
+
+func (x *ActivatedJob) GetRunUnsetOptions() int32 {
+	if x != nil && x.RunUnsetOptions != nil {
+		return *x.RunUnsetOptions
 	}
 	return 0
 }
@@ -5809,7 +5819,7 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\ftenantFilter\x18\a \x01(\x0e2\x1e.gateway_protocol.TenantFilterR\ftenantFilter\x12!\n" +
 	"\twithLease\x18\b \x01(\bH\x00R\twithLease\x88\x01\x01B\f\n" +
 	"\n" +
-	"_withLease\"\x8e\v\n" +
+	"_withLease\"\xd2\v\n" +
 	"\fActivatedJob\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12.\n" +
@@ -5838,7 +5848,8 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\brunQueue\x18\xec\a \x01(\tH\x06R\brunQueue\x88\x01\x01\x12$\n" +
 	"\n" +
 	"runEdition\x18\xed\a \x01(\x05H\aR\n" +
-	"runEdition\x88\x01\x01\"^\n" +
+	"runEdition\x88\x01\x01\x12.\n" +
+	"\x0frunUnsetOptions\x18\xf2\a \x01(\x05H\bR\x0frunUnsetOptions\x88\x01\x01\"^\n" +
 	"\aJobKind\x12\x10\n" +
 	"\fBPMN_ELEMENT\x10\x00\x12\x16\n" +
 	"\x12EXECUTION_LISTENER\x10\x01\x12\x11\n" +
@@ -5865,7 +5876,8 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\f_runAttemptsB\x18\n" +
 	"\x16_runFailsWhenExhaustedB\v\n" +
 	"\t_runQueueB\r\n" +
-	"\v_runEdition\"\xdf\x03\n" +
+	"\v_runEditionB\x12\n" +
+	"\x10_runUnsetOptions\"\xdf\x03\n" +
 	"\x12UserTaskProperties\x12\x1b\n" +
 	"\x06action\x18\x01 \x01(\tH\x00R\x06action\x88\x01\x01\x12\x1f\n" +
 	"\bassignee\x18\x02 \x01(\tH\x01R\bassignee\x88\x01\x01\x12(\n" +

@@ -241,6 +241,7 @@ func (o JobOptions) typed() *api.JobOptions {
 	return &api.JobOptions{
 		Attempts: unlessZero(o.Attempts), BackoffFrom: unlessZero(o.Backoff.From), BackoffTo: unlessZero(o.Backoff.To), Priority: o.Priority,
 		FailWhenExhausted: new(o.OnExhausted != ExhaustedIncident), KeepCompleted: kept(o.KeepCompleted), KeepFailed: kept(o.KeepFailed),
+		EndIsDefault: unlessZero(o.OnExhausted == 0),
 	}
 }
 

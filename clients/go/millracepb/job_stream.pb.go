@@ -80,7 +80,7 @@ func (x JobsRevoked_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use JobsRevoked_Reason.Descriptor instead.
 func (JobsRevoked_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{22, 0}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{23, 0}
 }
 
 // A message from the worker.
@@ -1230,7 +1230,10 @@ type FailOutcome struct {
 	Variables string `protobuf:"bytes,4,opt,name=variables,proto3" json:"variables,omitempty"`
 	// Where the handler failed, as its language prints it, with the causes. The web page shows it.
 	// It is cut after 10,000 characters. Default: none.
-	StackTrace    *string `protobuf:"bytes,5,opt,name=stack_trace,json=stackTrace,proto3,oneof" json:"stack_trace,omitempty"`
+	StackTrace *string `protobuf:"bytes,5,opt,name=stack_trace,json=stackTrace,proto3,oneof" json:"stack_trace,omitempty"`
+	// What the worker's definition of the job sets. The run takes over those of its `runUnsetOptions`, from
+	// this failure on. Default: nothing.
+	Definition    *DefinedOptions `protobuf:"bytes,6,opt,name=definition,proto3,oneof" json:"definition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1300,6 +1303,86 @@ func (x *FailOutcome) GetStackTrace() string {
 	return ""
 }
 
+func (x *FailOutcome) GetDefinition() *DefinedOptions {
+	if x != nil {
+		return x.Definition
+	}
+	return nil
+}
+
+// Options of a job definition, as in JobOptions. Absent: the definition does not set it.
+type DefinedOptions struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At least 1. A worker that sends it counts with at most so many `retries` of the job.
+	Attempts *int32 `protobuf:"varint,1,opt,name=attempts,proto3,oneof" json:"attempts,omitempty"`
+	// The wait after the first failure, ms.
+	BackoffFromMs *int64 `protobuf:"varint,2,opt,name=backoff_from_ms,json=backoffFromMs,proto3,oneof" json:"backoff_from_ms,omitempty"`
+	// The longest wait after a failure, ms.
+	BackoffToMs *int64 `protobuf:"varint,3,opt,name=backoff_to_ms,json=backoffToMs,proto3,oneof" json:"backoff_to_ms,omitempty"`
+	// Whether the run ends as failed after its last attempt.
+	FailWhenExhausted *bool `protobuf:"varint,4,opt,name=fail_when_exhausted,json=failWhenExhausted,proto3,oneof" json:"fail_when_exhausted,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *DefinedOptions) Reset() {
+	*x = DefinedOptions{}
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DefinedOptions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DefinedOptions) ProtoMessage() {}
+
+func (x *DefinedOptions) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DefinedOptions.ProtoReflect.Descriptor instead.
+func (*DefinedOptions) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *DefinedOptions) GetAttempts() int32 {
+	if x != nil && x.Attempts != nil {
+		return *x.Attempts
+	}
+	return 0
+}
+
+func (x *DefinedOptions) GetBackoffFromMs() int64 {
+	if x != nil && x.BackoffFromMs != nil {
+		return *x.BackoffFromMs
+	}
+	return 0
+}
+
+func (x *DefinedOptions) GetBackoffToMs() int64 {
+	if x != nil && x.BackoffToMs != nil {
+		return *x.BackoffToMs
+	}
+	return 0
+}
+
+func (x *DefinedOptions) GetFailWhenExhausted() bool {
+	if x != nil && x.FailWhenExhausted != nil {
+		return *x.FailWhenExhausted
+	}
+	return false
+}
+
 // Throws a BPMN error at the element of the job.
 type ThrowErrorOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1315,7 +1398,7 @@ type ThrowErrorOutcome struct {
 
 func (x *ThrowErrorOutcome) Reset() {
 	*x = ThrowErrorOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1410,7 @@ func (x *ThrowErrorOutcome) String() string {
 func (*ThrowErrorOutcome) ProtoMessage() {}
 
 func (x *ThrowErrorOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1423,7 @@ func (x *ThrowErrorOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThrowErrorOutcome.ProtoReflect.Descriptor instead.
 func (*ThrowErrorOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{13}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ThrowErrorOutcome) GetCode() string {
@@ -1374,7 +1457,7 @@ type GiveBackOutcome struct {
 
 func (x *GiveBackOutcome) Reset() {
 	*x = GiveBackOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1386,7 +1469,7 @@ func (x *GiveBackOutcome) String() string {
 func (*GiveBackOutcome) ProtoMessage() {}
 
 func (x *GiveBackOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1399,7 +1482,7 @@ func (x *GiveBackOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GiveBackOutcome.ProtoReflect.Descriptor instead.
 func (*GiveBackOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{14}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{15}
 }
 
 // Extends the lease. FAILED_PRECONDITION when the job has none.
@@ -1413,7 +1496,7 @@ type ExtendLeaseOutcome struct {
 
 func (x *ExtendLeaseOutcome) Reset() {
 	*x = ExtendLeaseOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1425,7 +1508,7 @@ func (x *ExtendLeaseOutcome) String() string {
 func (*ExtendLeaseOutcome) ProtoMessage() {}
 
 func (x *ExtendLeaseOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1438,7 +1521,7 @@ func (x *ExtendLeaseOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendLeaseOutcome.ProtoReflect.Descriptor instead.
 func (*ExtendLeaseOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{15}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ExtendLeaseOutcome) GetLeaseMs() int64 {
@@ -1460,7 +1543,7 @@ type Unsubscribe struct {
 
 func (x *Unsubscribe) Reset() {
 	*x = Unsubscribe{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1472,7 +1555,7 @@ func (x *Unsubscribe) String() string {
 func (*Unsubscribe) ProtoMessage() {}
 
 func (x *Unsubscribe) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1485,7 +1568,7 @@ func (x *Unsubscribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsubscribe.ProtoReflect.Descriptor instead.
 func (*Unsubscribe) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{16}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Unsubscribe) GetSubscription() uint32 {
@@ -1523,7 +1606,7 @@ type Subscribed struct {
 
 func (x *Subscribed) Reset() {
 	*x = Subscribed{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1535,7 +1618,7 @@ func (x *Subscribed) String() string {
 func (*Subscribed) ProtoMessage() {}
 
 func (x *Subscribed) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1548,7 +1631,7 @@ func (x *Subscribed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscribed.ProtoReflect.Descriptor instead.
 func (*Subscribed) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{17}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Subscribed) GetSubscription() uint32 {
@@ -1631,7 +1714,7 @@ type JobBatch struct {
 
 func (x *JobBatch) Reset() {
 	*x = JobBatch{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1643,7 +1726,7 @@ func (x *JobBatch) String() string {
 func (*JobBatch) ProtoMessage() {}
 
 func (x *JobBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1656,7 +1739,7 @@ func (x *JobBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobBatch.ProtoReflect.Descriptor instead.
 func (*JobBatch) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{18}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *JobBatch) GetSubscription() uint32 {
@@ -1705,7 +1788,7 @@ type ResultBatch struct {
 
 func (x *ResultBatch) Reset() {
 	*x = ResultBatch{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1717,7 +1800,7 @@ func (x *ResultBatch) String() string {
 func (*ResultBatch) ProtoMessage() {}
 
 func (x *ResultBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1730,7 +1813,7 @@ func (x *ResultBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultBatch.ProtoReflect.Descriptor instead.
 func (*ResultBatch) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{19}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ResultBatch) GetBatch() uint64 {
@@ -1787,7 +1870,7 @@ type OutcomeResult struct {
 
 func (x *OutcomeResult) Reset() {
 	*x = OutcomeResult{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1799,7 +1882,7 @@ func (x *OutcomeResult) String() string {
 func (*OutcomeResult) ProtoMessage() {}
 
 func (x *OutcomeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1812,7 +1895,7 @@ func (x *OutcomeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeResult.ProtoReflect.Descriptor instead.
 func (*OutcomeResult) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{20}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *OutcomeResult) GetJobKey() int64 {
@@ -1870,7 +1953,7 @@ type CreditReturned struct {
 
 func (x *CreditReturned) Reset() {
 	*x = CreditReturned{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[21]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1882,7 +1965,7 @@ func (x *CreditReturned) String() string {
 func (*CreditReturned) ProtoMessage() {}
 
 func (x *CreditReturned) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[21]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1895,7 +1978,7 @@ func (x *CreditReturned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditReturned.ProtoReflect.Descriptor instead.
 func (*CreditReturned) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{21}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CreditReturned) GetSubscription() uint32 {
@@ -1926,7 +2009,7 @@ type JobsRevoked struct {
 
 func (x *JobsRevoked) Reset() {
 	*x = JobsRevoked{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[22]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1938,7 +2021,7 @@ func (x *JobsRevoked) String() string {
 func (*JobsRevoked) ProtoMessage() {}
 
 func (x *JobsRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[22]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1951,7 +2034,7 @@ func (x *JobsRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobsRevoked.ProtoReflect.Descriptor instead.
 func (*JobsRevoked) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{22}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *JobsRevoked) GetJobKeys() []int64 {
@@ -1982,7 +2065,7 @@ type DrainNotice struct {
 
 func (x *DrainNotice) Reset() {
 	*x = DrainNotice{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[23]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1994,7 +2077,7 @@ func (x *DrainNotice) String() string {
 func (*DrainNotice) ProtoMessage() {}
 
 func (x *DrainNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[23]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2007,7 +2090,7 @@ func (x *DrainNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNotice.ProtoReflect.Descriptor instead.
 func (*DrainNotice) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{23}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DrainNotice) GetGraceMs() int64 {
@@ -2117,7 +2200,7 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\x0fCompleteOutcome\x12\x1c\n" +
 	"\tvariables\x18\x01 \x01(\tR\tvariables\x128\n" +
 	"\x06result\x18\x02 \x01(\v2\x1b.gateway_protocol.JobResultH\x00R\x06result\x88\x01\x01B\t\n" +
-	"\a_result\"\xb4\x01\n" +
+	"\a_result\"\x85\x02\n" +
 	"\vFailOutcome\x12\x18\n" +
 	"\aretries\x18\x01 \x01(\x05R\aretries\x12\x1d\n" +
 	"\n" +
@@ -2125,8 +2208,21 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
 	"\tvariables\x18\x04 \x01(\tR\tvariables\x12$\n" +
 	"\vstack_trace\x18\x05 \x01(\tH\x00R\n" +
-	"stackTrace\x88\x01\x01B\x0e\n" +
-	"\f_stack_trace\"_\n" +
+	"stackTrace\x88\x01\x01\x12@\n" +
+	"\n" +
+	"definition\x18\x06 \x01(\v2\x1b.millrace.v1.DefinedOptionsH\x01R\n" +
+	"definition\x88\x01\x01B\x0e\n" +
+	"\f_stack_traceB\r\n" +
+	"\v_definition\"\x87\x02\n" +
+	"\x0eDefinedOptions\x12\x1f\n" +
+	"\battempts\x18\x01 \x01(\x05H\x00R\battempts\x88\x01\x01\x12+\n" +
+	"\x0fbackoff_from_ms\x18\x02 \x01(\x03H\x01R\rbackoffFromMs\x88\x01\x01\x12'\n" +
+	"\rbackoff_to_ms\x18\x03 \x01(\x03H\x02R\vbackoffToMs\x88\x01\x01\x123\n" +
+	"\x13fail_when_exhausted\x18\x04 \x01(\bH\x03R\x11failWhenExhausted\x88\x01\x01B\v\n" +
+	"\t_attemptsB\x12\n" +
+	"\x10_backoff_from_msB\x10\n" +
+	"\x0e_backoff_to_msB\x16\n" +
+	"\x14_fail_when_exhausted\"_\n" +
 	"\x11ThrowErrorOutcome\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1c\n" +
@@ -2204,7 +2300,7 @@ func file_millrace_v1_job_stream_proto_rawDescGZIP() []byte {
 }
 
 var file_millrace_v1_job_stream_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_millrace_v1_job_stream_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_millrace_v1_job_stream_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_millrace_v1_job_stream_proto_goTypes = []any{
 	(JobsRevoked_Reason)(0),        // 0: millrace.v1.JobsRevoked.Reason
 	(*WorkRequest)(nil),            // 1: millrace.v1.WorkRequest
@@ -2220,67 +2316,69 @@ var file_millrace_v1_job_stream_proto_goTypes = []any{
 	(*WriteJournalOutcome)(nil),    // 11: millrace.v1.WriteJournalOutcome
 	(*CompleteOutcome)(nil),        // 12: millrace.v1.CompleteOutcome
 	(*FailOutcome)(nil),            // 13: millrace.v1.FailOutcome
-	(*ThrowErrorOutcome)(nil),      // 14: millrace.v1.ThrowErrorOutcome
-	(*GiveBackOutcome)(nil),        // 15: millrace.v1.GiveBackOutcome
-	(*ExtendLeaseOutcome)(nil),     // 16: millrace.v1.ExtendLeaseOutcome
-	(*Unsubscribe)(nil),            // 17: millrace.v1.Unsubscribe
-	(*Subscribed)(nil),             // 18: millrace.v1.Subscribed
-	(*JobBatch)(nil),               // 19: millrace.v1.JobBatch
-	(*ResultBatch)(nil),            // 20: millrace.v1.ResultBatch
-	(*OutcomeResult)(nil),          // 21: millrace.v1.OutcomeResult
-	(*CreditReturned)(nil),         // 22: millrace.v1.CreditReturned
-	(*JobsRevoked)(nil),            // 23: millrace.v1.JobsRevoked
-	(*DrainNotice)(nil),            // 24: millrace.v1.DrainNotice
-	(gatewaypb.TenantFilter)(0),    // 25: gateway_protocol.TenantFilter
-	(*JobProgress)(nil),            // 26: millrace.v1.JobProgress
-	(*LogLine)(nil),                // 27: millrace.v1.LogLine
-	(*NewEntry)(nil),               // 28: millrace.v1.NewEntry
-	(*StepMarks)(nil),              // 29: millrace.v1.StepMarks
-	(*gatewaypb.JobResult)(nil),    // 30: gateway_protocol.JobResult
-	(*gatewaypb.ActivatedJob)(nil), // 31: gateway_protocol.ActivatedJob
-	(*PositionToken)(nil),          // 32: millrace.v1.PositionToken
-	(*WriteJournalResponse)(nil),   // 33: millrace.v1.WriteJournalResponse
+	(*DefinedOptions)(nil),         // 14: millrace.v1.DefinedOptions
+	(*ThrowErrorOutcome)(nil),      // 15: millrace.v1.ThrowErrorOutcome
+	(*GiveBackOutcome)(nil),        // 16: millrace.v1.GiveBackOutcome
+	(*ExtendLeaseOutcome)(nil),     // 17: millrace.v1.ExtendLeaseOutcome
+	(*Unsubscribe)(nil),            // 18: millrace.v1.Unsubscribe
+	(*Subscribed)(nil),             // 19: millrace.v1.Subscribed
+	(*JobBatch)(nil),               // 20: millrace.v1.JobBatch
+	(*ResultBatch)(nil),            // 21: millrace.v1.ResultBatch
+	(*OutcomeResult)(nil),          // 22: millrace.v1.OutcomeResult
+	(*CreditReturned)(nil),         // 23: millrace.v1.CreditReturned
+	(*JobsRevoked)(nil),            // 24: millrace.v1.JobsRevoked
+	(*DrainNotice)(nil),            // 25: millrace.v1.DrainNotice
+	(gatewaypb.TenantFilter)(0),    // 26: gateway_protocol.TenantFilter
+	(*JobProgress)(nil),            // 27: millrace.v1.JobProgress
+	(*LogLine)(nil),                // 28: millrace.v1.LogLine
+	(*NewEntry)(nil),               // 29: millrace.v1.NewEntry
+	(*StepMarks)(nil),              // 30: millrace.v1.StepMarks
+	(*gatewaypb.JobResult)(nil),    // 31: gateway_protocol.JobResult
+	(*gatewaypb.ActivatedJob)(nil), // 32: gateway_protocol.ActivatedJob
+	(*PositionToken)(nil),          // 33: millrace.v1.PositionToken
+	(*WriteJournalResponse)(nil),   // 34: millrace.v1.WriteJournalResponse
 }
 var file_millrace_v1_job_stream_proto_depIdxs = []int32{
 	3,  // 0: millrace.v1.WorkRequest.subscribe:type_name -> millrace.v1.Subscribe
 	6,  // 1: millrace.v1.WorkRequest.credit:type_name -> millrace.v1.Credit
 	7,  // 2: millrace.v1.WorkRequest.delivery_ack:type_name -> millrace.v1.DeliveryAck
 	8,  // 3: millrace.v1.WorkRequest.outcomes:type_name -> millrace.v1.OutcomeBatch
-	17, // 4: millrace.v1.WorkRequest.unsubscribe:type_name -> millrace.v1.Unsubscribe
-	18, // 5: millrace.v1.WorkResponse.subscribed:type_name -> millrace.v1.Subscribed
-	19, // 6: millrace.v1.WorkResponse.jobs:type_name -> millrace.v1.JobBatch
-	20, // 7: millrace.v1.WorkResponse.results:type_name -> millrace.v1.ResultBatch
-	22, // 8: millrace.v1.WorkResponse.credit_returned:type_name -> millrace.v1.CreditReturned
-	23, // 9: millrace.v1.WorkResponse.revoked:type_name -> millrace.v1.JobsRevoked
-	24, // 10: millrace.v1.WorkResponse.drain:type_name -> millrace.v1.DrainNotice
-	25, // 11: millrace.v1.Subscribe.tenant_filter:type_name -> gateway_protocol.TenantFilter
+	18, // 4: millrace.v1.WorkRequest.unsubscribe:type_name -> millrace.v1.Unsubscribe
+	19, // 5: millrace.v1.WorkResponse.subscribed:type_name -> millrace.v1.Subscribed
+	20, // 6: millrace.v1.WorkResponse.jobs:type_name -> millrace.v1.JobBatch
+	21, // 7: millrace.v1.WorkResponse.results:type_name -> millrace.v1.ResultBatch
+	23, // 8: millrace.v1.WorkResponse.credit_returned:type_name -> millrace.v1.CreditReturned
+	24, // 9: millrace.v1.WorkResponse.revoked:type_name -> millrace.v1.JobsRevoked
+	25, // 10: millrace.v1.WorkResponse.drain:type_name -> millrace.v1.DrainNotice
+	26, // 11: millrace.v1.Subscribe.tenant_filter:type_name -> gateway_protocol.TenantFilter
 	5,  // 12: millrace.v1.Subscribe.pool:type_name -> millrace.v1.PoolMembership
 	4,  // 13: millrace.v1.Subscribe.attempts:type_name -> millrace.v1.AttemptRules
 	9,  // 14: millrace.v1.OutcomeBatch.outcomes:type_name -> millrace.v1.Outcome
 	12, // 15: millrace.v1.Outcome.complete:type_name -> millrace.v1.CompleteOutcome
 	13, // 16: millrace.v1.Outcome.fail:type_name -> millrace.v1.FailOutcome
-	14, // 17: millrace.v1.Outcome.throw_error:type_name -> millrace.v1.ThrowErrorOutcome
-	15, // 18: millrace.v1.Outcome.give_back:type_name -> millrace.v1.GiveBackOutcome
-	16, // 19: millrace.v1.Outcome.extend_lease:type_name -> millrace.v1.ExtendLeaseOutcome
+	15, // 17: millrace.v1.Outcome.throw_error:type_name -> millrace.v1.ThrowErrorOutcome
+	16, // 18: millrace.v1.Outcome.give_back:type_name -> millrace.v1.GiveBackOutcome
+	17, // 19: millrace.v1.Outcome.extend_lease:type_name -> millrace.v1.ExtendLeaseOutcome
 	11, // 20: millrace.v1.Outcome.write_journal:type_name -> millrace.v1.WriteJournalOutcome
 	10, // 21: millrace.v1.Outcome.report_progress:type_name -> millrace.v1.ReportProgressOutcome
-	26, // 22: millrace.v1.ReportProgressOutcome.progress:type_name -> millrace.v1.JobProgress
-	27, // 23: millrace.v1.ReportProgressOutcome.lines:type_name -> millrace.v1.LogLine
-	28, // 24: millrace.v1.WriteJournalOutcome.entries:type_name -> millrace.v1.NewEntry
-	29, // 25: millrace.v1.WriteJournalOutcome.marks:type_name -> millrace.v1.StepMarks
-	30, // 26: millrace.v1.CompleteOutcome.result:type_name -> gateway_protocol.JobResult
-	31, // 27: millrace.v1.JobBatch.jobs:type_name -> gateway_protocol.ActivatedJob
-	21, // 28: millrace.v1.ResultBatch.results:type_name -> millrace.v1.OutcomeResult
-	32, // 29: millrace.v1.ResultBatch.positions:type_name -> millrace.v1.PositionToken
-	33, // 30: millrace.v1.OutcomeResult.journal:type_name -> millrace.v1.WriteJournalResponse
-	0,  // 31: millrace.v1.JobsRevoked.reason:type_name -> millrace.v1.JobsRevoked.Reason
-	1,  // 32: millrace.v1.JobStream.Work:input_type -> millrace.v1.WorkRequest
-	2,  // 33: millrace.v1.JobStream.Work:output_type -> millrace.v1.WorkResponse
-	33, // [33:34] is the sub-list for method output_type
-	32, // [32:33] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	27, // 22: millrace.v1.ReportProgressOutcome.progress:type_name -> millrace.v1.JobProgress
+	28, // 23: millrace.v1.ReportProgressOutcome.lines:type_name -> millrace.v1.LogLine
+	29, // 24: millrace.v1.WriteJournalOutcome.entries:type_name -> millrace.v1.NewEntry
+	30, // 25: millrace.v1.WriteJournalOutcome.marks:type_name -> millrace.v1.StepMarks
+	31, // 26: millrace.v1.CompleteOutcome.result:type_name -> gateway_protocol.JobResult
+	14, // 27: millrace.v1.FailOutcome.definition:type_name -> millrace.v1.DefinedOptions
+	32, // 28: millrace.v1.JobBatch.jobs:type_name -> gateway_protocol.ActivatedJob
+	22, // 29: millrace.v1.ResultBatch.results:type_name -> millrace.v1.OutcomeResult
+	33, // 30: millrace.v1.ResultBatch.positions:type_name -> millrace.v1.PositionToken
+	34, // 31: millrace.v1.OutcomeResult.journal:type_name -> millrace.v1.WriteJournalResponse
+	0,  // 32: millrace.v1.JobsRevoked.reason:type_name -> millrace.v1.JobsRevoked.Reason
+	1,  // 33: millrace.v1.JobStream.Work:input_type -> millrace.v1.WorkRequest
+	2,  // 34: millrace.v1.JobStream.Work:output_type -> millrace.v1.WorkResponse
+	34, // [34:35] is the sub-list for method output_type
+	33, // [33:34] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_job_stream_proto_init() }
@@ -2320,9 +2418,10 @@ func file_millrace_v1_job_stream_proto_init() {
 	file_millrace_v1_job_stream_proto_msgTypes[10].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[11].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[12].OneofWrappers = []any{}
-	file_millrace_v1_job_stream_proto_msgTypes[17].OneofWrappers = []any{}
-	file_millrace_v1_job_stream_proto_msgTypes[19].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[13].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[18].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[20].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[21].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -2331,7 +2430,7 @@ func file_millrace_v1_job_stream_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_job_stream_proto_rawDesc), len(file_millrace_v1_job_stream_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   24,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -176,7 +176,10 @@ type JobOptions struct {
 	// The format of the run's values. 2027: bytes in the input are Base64, a result that is nothing or one
 	// value has the member `millrace:kind`, and the limit of failed runs never drops the run. 0, or absent
 	// on the wire: none of that holds.
-	Edition       *int32 `protobuf:"varint,8,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
+	Edition *int32 `protobuf:"varint,8,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
+	// true: the program has not chosen `fail_when_exhausted`. A run in a sequence then gets an incident, and
+	// the definition of a worker may choose otherwise.
+	EndIsDefault  *bool `protobuf:"varint,9,opt,name=end_is_default,json=endIsDefault,proto3,oneof" json:"end_is_default,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -267,6 +270,13 @@ func (x *JobOptions) GetEdition() int32 {
 	return 0
 }
 
+func (x *JobOptions) GetEndIsDefault() bool {
+	if x != nil && x.EndIsDefault != nil {
+		return *x.EndIsDefault
+	}
+	return false
+}
+
 // The tags of a run.
 type RunTags struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -329,7 +339,7 @@ type EnqueueJobRequest struct {
 	Id string `protobuf:"bytes,5,opt,name=id,proto3" json:"id,omitempty"`
 	// How long the id stays taken after the end of the run, ms. Default (absent): 24 hours.
 	KeepIdMs *int64 `protobuf:"varint,6,opt,name=keep_id_ms,json=keepIdMs,proto3,oneof" json:"keep_id_ms,omitempty"`
-	// Time until workers get the job, ms. Default: 0.
+	// Time until workers get the job, ms. It must end before the year 10000. Default: 0.
 	DelayMs int64 `protobuf:"varint,7,opt,name=delay_ms,json=delayMs,proto3" json:"delay_ms,omitempty"`
 	// Needs an id. The job waits at least so long, ms. While it waits, a call with its id and a debounce
 	// replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
@@ -357,7 +367,7 @@ type EnqueueJobRequest struct {
 	// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
 	Queue *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
 	// true: the cluster remembers the request id for 24 hours, together with the type, the id and the sequence.
-	// It must be one that the caller keeps.
+	// It must be one that the caller keeps. A repeat with another input gets INVALID_ARGUMENT.
 	LastingRequest *bool `protobuf:"varint,17,opt,name=lasting_request,json=lastingRequest,proto3,oneof" json:"lasting_request,omitempty"`
 	// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or disk
 	// space then admits it within the allowance of accepted work. Default (absent): it is new work.
@@ -1035,7 +1045,7 @@ var File_millrace_v1_jobs_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\n" +
-	"\x16millrace/v1/jobs.proto\x12\vmillrace.v1\x1a\x1amillrace/v1/position.proto\"\xcf\x03\n" +
+	"\x16millrace/v1/jobs.proto\x12\vmillrace.v1\x1a\x1amillrace/v1/position.proto\"\x8d\x04\n" +
 	"\n" +
 	"JobOptions\x12\x1f\n" +
 	"\battempts\x18\x01 \x01(\x05H\x00R\battempts\x88\x01\x01\x12+\n" +
@@ -1045,7 +1055,8 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x13fail_when_exhausted\x18\x05 \x01(\bH\x03R\x11failWhenExhausted\x88\x01\x01\x12/\n" +
 	"\x11keep_completed_ms\x18\x06 \x01(\x03H\x04R\x0fkeepCompletedMs\x88\x01\x01\x12)\n" +
 	"\x0ekeep_failed_ms\x18\a \x01(\x03H\x05R\fkeepFailedMs\x88\x01\x01\x12\x1d\n" +
-	"\aedition\x18\b \x01(\x05H\x06R\aedition\x88\x01\x01B\v\n" +
+	"\aedition\x18\b \x01(\x05H\x06R\aedition\x88\x01\x01\x12)\n" +
+	"\x0eend_is_default\x18\t \x01(\bH\aR\fendIsDefault\x88\x01\x01B\v\n" +
 	"\t_attemptsB\x12\n" +
 	"\x10_backoff_from_msB\x10\n" +
 	"\x0e_backoff_to_msB\x16\n" +
@@ -1053,7 +1064,8 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x12_keep_completed_msB\x11\n" +
 	"\x0f_keep_failed_msB\n" +
 	"\n" +
-	"\b_edition\"!\n" +
+	"\b_editionB\x11\n" +
+	"\x0f_end_is_default\"!\n" +
 	"\aRunTags\x12\x16\n" +
 	"\x06values\x18\x01 \x03(\tR\x06values\"\xd6\x06\n" +
 	"\x11EnqueueJobRequest\x12\x12\n" +

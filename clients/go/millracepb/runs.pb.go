@@ -172,7 +172,10 @@ type RunRef struct {
 	// Of several runs with this id, the newest is meant.
 	Id string `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
 	// With an id. Default: "<default>".
-	TenantId      string `protobuf:"bytes,4,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	TenantId string `protobuf:"bytes,4,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	// With an id: the sequence of the run. It needs the history. Default (absent): a run in no sequence, or
+	// else the only open run with this id in any sequence.
+	Sequence      *string `protobuf:"bytes,5,opt,name=sequence,proto3,oneof" json:"sequence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -231,6 +234,13 @@ func (x *RunRef) GetId() string {
 func (x *RunRef) GetTenantId() string {
 	if x != nil {
 		return x.TenantId
+	}
+	return ""
+}
+
+func (x *RunRef) GetSequence() string {
+	if x != nil && x.Sequence != nil {
+		return *x.Sequence
 	}
 	return ""
 }
@@ -1039,7 +1049,7 @@ type RetryRunWithRequest struct {
 	// JSON text of an object, which replaces the whole input. Finished steps keep their results.
 	// Default (absent): the input stays.
 	Input *string `protobuf:"bytes,3,opt,name=input,proto3,oneof" json:"input,omitempty"`
-	// The run must be in one of these states. Default (empty): in any.
+	// The run must be in one of these states. Default (empty): as in RetryRun.
 	IfStates      []RunState `protobuf:"varint,4,rep,packed,name=if_states,json=ifStates,proto3,enum=millrace.v1.RunState" json:"if_states,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2574,12 +2584,14 @@ var File_millrace_v1_runs_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\n" +
-	"\x16millrace/v1/runs.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\x1a\x19millrace/v1/journal.proto\"[\n" +
+	"\x16millrace/v1/runs.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\x1a\x19millrace/v1/journal.proto\"\x89\x01\n" +
 	"\x06RunRef\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n" +
-	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\x84\b\n" +
+	"\ttenant_id\x18\x04 \x01(\tR\btenantId\x12\x1f\n" +
+	"\bsequence\x18\x05 \x01(\tH\x00R\bsequence\x88\x01\x01B\v\n" +
+	"\t_sequence\"\x84\b\n" +
 	"\x03Run\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
@@ -2946,6 +2958,7 @@ func file_millrace_v1_runs_proto_init() {
 	}
 	file_millrace_v1_jobs_proto_init()
 	file_millrace_v1_journal_proto_init()
+	file_millrace_v1_runs_proto_msgTypes[0].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[1].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[4].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[5].OneofWrappers = []any{}

@@ -50,13 +50,16 @@ type RunsClient interface {
 	// and also frees the id of one that has ended.
 	CancelRun(ctx context.Context, in *CancelRunRequest, opts ...grpc.CallOption) (*CancelRunResponse, error)
 	// Offers a delayed or retrying run now, and gives one with an incident its attempts again. One that has
-	// ended starts again with a new key, to which the old one leads: a failed one behind the steps of its
-	// journal, any other from the beginning. In other states nothing changes.
+	// ended as failed goes on behind the steps of its journal, with a new key to which the old one leads.
+	// A completed or canceled one runs again only with `from_step`, or through RetryRunWith. In other states
+	// nothing changes.
 	//
-	// Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION for
-	// a called run that has ended, and when it cannot go on from `from_step`.
+	// Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended, or has superseded it;
+	// FAILED_PRECONDITION for a completed or canceled run, for a called run that has ended, and when it
+	// cannot go on from `from_step`.
 	RetryRun(ctx context.Context, in *RetryRunRequest, opts ...grpc.CallOption) (*RetryRunResponse, error)
-	// Does RetryRun with a new input, or only from given states.
+	// Does RetryRun with a new input, or only from given states. Either lets a completed or canceled run
+	// start over.
 	//
 	// Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the run
 	// is waiting, running, sleeping or being undone.
@@ -281,13 +284,16 @@ type RunsServer interface {
 	// and also frees the id of one that has ended.
 	CancelRun(context.Context, *CancelRunRequest) (*CancelRunResponse, error)
 	// Offers a delayed or retrying run now, and gives one with an incident its attempts again. One that has
-	// ended starts again with a new key, to which the old one leads: a failed one behind the steps of its
-	// journal, any other from the beginning. In other states nothing changes.
+	// ended as failed goes on behind the steps of its journal, with a new key to which the old one leads.
+	// A completed or canceled one runs again only with `from_step`, or through RetryRunWith. In other states
+	// nothing changes.
 	//
-	// Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION for
-	// a called run that has ended, and when it cannot go on from `from_step`.
+	// Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended, or has superseded it;
+	// FAILED_PRECONDITION for a completed or canceled run, for a called run that has ended, and when it
+	// cannot go on from `from_step`.
 	RetryRun(context.Context, *RetryRunRequest) (*RetryRunResponse, error)
-	// Does RetryRun with a new input, or only from given states.
+	// Does RetryRun with a new input, or only from given states. Either lets a completed or canceled run
+	// start over.
 	//
 	// Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the run
 	// is waiting, running, sleeping or being undone.

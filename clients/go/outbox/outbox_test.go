@@ -71,7 +71,7 @@ func (tx *recordingTx) ExecContext(_ context.Context, _ string, values ...any) (
 func TestAnIDGoesWithASequence(t *testing.T) {
 	tx := &recordingTx{}
 	_, err := outbox.SQL(tx).Enqueue(t.Context(), millrace.EnqueueRequest{Type: "mail", ID: "a", Sequence: "s"})
-	if err != nil || !slices.Equal(tx.options, []any{`{"id":"a","onExhausted":"fail","edition":2027,"sequence":"s"}`}) {
+	if err != nil || !slices.Equal(tx.options, []any{`{"id":"a","edition":2027,"sequence":"s"}`}) {
 		t.Errorf("expected a row with both, but got %v, %v", tx.options, err)
 	}
 }

@@ -53,10 +53,12 @@ async def test_an_empty_list_does_not_widen_a_bulk_call(broker: TestBroker) -> N
             with pytest.raises(MillraceError, match="at least one value in 'tags'"):
                 await call(filter=wide)
         assert (await client.api.count_runs(filter=wide)).delayed == 1
-    empties: list[Any] = [[], set(), iter([]), ""]
+    empties: list[Any] = [[], (), None, set(), iter([]), ""]
     for tags in empties:
         with pytest.raises(MillraceError, match="at least one value in 'tags'"):
             await broker.client.api.delete_runs_all(api.RunFilter(types=["wide"], tags=tags))
+    with pytest.raises(MillraceError, match="at least one value in 'queue'"):
+        await broker.client.api.cancel_runs_all(api.RunFilter(types=["wide"], queue=None))
     assert await broker.client.runs.get(run) is not None
 
 

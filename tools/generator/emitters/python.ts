@@ -16,7 +16,7 @@ from collections.abc import AsyncIterator, Sequence
 from datetime import datetime, timedelta
 from typing import Any, Literal
 
-from millrace._caller import Call, Caller, Field, Shape, items_of, sum_of
+from millrace._caller import LEFT_OUT, Call, Caller, Field, Shape, items_of, sum_of
 from millrace._connection import Method
 from millrace._time import Duration
 from millrace._values import Record`;
@@ -38,7 +38,7 @@ export const emitter: Emitter = {
     const blocks = [
       [HEAD, ...wireImports(model), '', '__all__ = [', ...indented(names.map((name) => `"${name}",`)), ']'],
       ...model.enums.map(literal),
-      ...classes.map(dataclass),
+      ...classes.map((message) => dataclass(message, model.calls)),
       [
         API_HEAD,
         ...indented(model.calls.flatMap((call) => [...method(call), ...iterator(call), ...bulkMethod(call)])),
@@ -67,8 +67,11 @@ function literal({ name, doc, values }: Enum): string[] {
   return [`${name} = Literal[${[...words].join(', ')}]`, ...docstring([...doc, '', ...meanings])];
 }
 
-function dataclass(message: Message): string[] {
-  const attributes = message.fields.flatMap((field) => [attribute(field, message), ...docstring(field.doc)]);
+function dataclass(message: Message, calls: readonly Call[]): string[] {
+  // A bulk call must tell a condition that was left out from one whose value is missing.
+  const isFilter = calls.some(({ selection }) => selection?.filter === message);
+  const declared = (field: Field) => (isFilter ? attribute(field, message).replace(/ = .*/, ' = LEFT_OUT') : attribute(field, message));
+  const attributes = message.fields.flatMap((field) => [declared(field), ...docstring(field.doc)]);
   // Without a docstring, `dataclass` makes one from the signature at each import.
   const doc = docstring(message.doc.length > 0 ? message.doc : [`\`${message.wire.path.join('.')}\` of the contract.`]);
   return ['@dataclasses.dataclass(frozen=True, kw_only=True)', `class ${message.name}:`, ...indented([...doc, '', ...attributes])];

@@ -26,6 +26,13 @@ if TYPE_CHECKING:
     from millrace.codec import Codec
 
 
+class _LeftOut(tuple[()]):
+    """The default of each condition of a filter, unlike a None or () that a program passes."""
+
+    __slots__ = ()
+
+
+LEFT_OUT: Any = _LeftOut()
 _EPOCH = datetime.fromtimestamp(0, UTC)
 _MATCHED = frozenset(
     {"id", "business_id", "message_id", "request_id", "correlation_key", "error_code"}
@@ -76,7 +83,7 @@ class Call[R]:
     wait: tuple[str, int] | None = None
     """The field that is added to the deadline, and the milliseconds for which its 0 stands."""
     has_selection: bool = False
-    """Of a bulk call: an empty list in its filter is refused."""
+    """Of a bulk call: None or an empty list in its filter is refused."""
 
 
 @dataclass
@@ -103,6 +110,8 @@ class _Request:
     ) -> None:
         for one in fields:
             value: Any = values.get(one.name)
+            if value.__class__ is _LeftOut and one.form != "list":
+                value = None
             is_implied = one.form == "implied" or (one.implied_by and values.get(one.implied_by))
             if value is None and is_implied and isinstance(one.kind, Shape):
                 value = one.kind.kind()
@@ -153,11 +162,11 @@ def filled[R](wire: R, shape: Shape, value: object) -> R:
     return wire
 
 
-def _check_lists(filter: Any, wire: Any) -> None:
-    """On the wire an empty list is no condition, so it would widen a bulk call."""
+def _check_conditions(filter: Any, wire: Any) -> None:
+    """On the wire None and an empty list are no condition, so they would widen a bulk call."""
     for name, given in vars(filter).items():
-        # An empty tuple is the default. Only the message tells whether an iterator was empty.
-        if given is not None and given != () and getattr(wire, name, None) == []:
+        # Only the message tells whether an iterator was empty.
+        if not isinstance(given, _LeftOut) and (given is None or getattr(wire, name, None) == []):
             raise invalid_argument(
                 f"Expected at least one value in {name!r}, but it is empty, which matches every "
                 "run. Skip the call, or leave the condition out"
@@ -238,7 +247,7 @@ class Caller:
         request = _Request(lambda: connection.settings.tenant_id)
         request.fill(wire, call.parameters, values, _Command())
         if call.has_selection and values.get("filter") is not None:
-            _check_lists(values["filter"], wire.filter)
+            _check_conditions(values["filter"], wire.filter)
         for holder, one, value, command in request.variables:
             plain = in_standard_form(value, has_codec=self._codec is not None)
             coded = await encoded(plain, self._codec, connection, command.tenant(), *command.keys)

@@ -9,7 +9,7 @@ from collections.abc import AsyncIterator, Sequence
 from datetime import datetime, timedelta
 from typing import Any, Literal
 
-from millrace._caller import Call, Caller, Field, Shape, items_of, sum_of
+from millrace._caller import LEFT_OUT, Call, Caller, Field, Shape, items_of, sum_of
 from millrace._connection import Method
 from millrace._time import Duration
 from millrace._values import Record
@@ -1539,6 +1539,10 @@ class JobOptions:
     value has the member `millrace:kind`, and the limit of failed runs never drops the run. 0, or absent
     on the wire: none of that holds. Default: 2027.
     """
+    end_is_default: bool | None = None
+    """True: the program has not chosen `fail_when_exhausted`. A run in a sequence then gets an incident,
+    and the definition of a worker may choose otherwise.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -1570,7 +1574,7 @@ class EnqueueJobRequest:
     keep_id: Duration | None = None
     """How long the id stays taken after the end of the run. Default (absent): 24 hours."""
     delay: Duration | None = None
-    """Time until workers get the job. Default: 0."""
+    """Time until workers get the job. It must end before the year 10000. Default: 0."""
     debounce: Duration | None = None
     """Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
     replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
@@ -1602,7 +1606,7 @@ class EnqueueJobRequest:
     """
     lasting_request: bool | None = None
     """True: the cluster remembers the request id for 24 hours, together with the type, the id and the
-    sequence. It must be one that the caller keeps.
+    sequence. It must be one that the caller keeps. A repeat with another input gets INVALID_ARGUMENT.
     """
     caller_job_key: int | None = None
     """For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
@@ -2019,6 +2023,10 @@ class RunRef:
     """Of several runs with this id, the newest is meant."""
     tenant_id: str | None = None
     """With an id. Default: "<default>". A client that has a tenant sends it by default."""
+    sequence: str | None = None
+    """With an id: the sequence of the run. It needs the history. Default (absent): a run in no sequence,
+    or else the only open run with this id in any sequence.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2151,17 +2159,17 @@ class DeleteRunResponse:
 class RunFilter:
     """Selects runs. All conditions must hold, and an empty field is none."""
 
-    types: Sequence[str] = ()
+    types: Sequence[str] = LEFT_OUT
     """Any of these job types, at most 1,000."""
-    states: Sequence[RunState] = ()
+    states: Sequence[RunState] = LEFT_OUT
     """Any of these states."""
-    tags: Sequence[str] = ()
+    tags: Sequence[str] = LEFT_OUT
     """All of these tags, at most 10."""
-    before: datetime | None = None
+    before: datetime | None = LEFT_OUT
     """Enqueued before this time."""
-    tenant_id: str | None = None
+    tenant_id: str | None = LEFT_OUT
     """Default: "<default>". A client that has a tenant sends it by default."""
-    queue: str | None = None
+    queue: str | None = LEFT_OUT
     """In this queue. An empty name matches no run."""
 
 
@@ -4838,7 +4846,7 @@ class Api:
             id: At most 256 characters. While a run of this type and tenant has the id, a call gets that run and
                 starts nothing. Default (empty): none.
             keep_id: How long the id stays taken after the end of the run. Default (absent): 24 hours.
-            delay: Time until workers get the job. Default: 0.
+            delay: Time until workers get the job. It must end before the year 10000. Default: 0.
             debounce: Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
                 replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
                 run that follows it. Default: 0, no debounce.
@@ -4855,7 +4863,7 @@ class Api:
             queue: The runs of a queue share a limit and a suspension, which are set as those of the job type
                 `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
             lasting_request: True: the cluster remembers the request id for 24 hours, together with the type, the id and the
-                sequence. It must be one that the caller keeps.
+                sequence. It must be one that the caller keeps. A repeat with another input gets INVALID_ARGUMENT.
             caller_job_key: For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
                 disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
             caller_lease_token: The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
@@ -5156,11 +5164,13 @@ class Api:
         from_step: str | None = None,
     ) -> RetryRunResponse:
         """Offers a delayed or retrying run now, and gives one with an incident its attempts again. One that
-        has ended starts again with a new key, to which the old one leads: a failed one behind the steps of
-        its journal, any other from the beginning. In other states nothing changes.
+        has ended as failed goes on behind the steps of its journal, with a new key to which the old one
+        leads. A completed or canceled one runs again only with `from_step`, or through RetryRunWith. In
+        other states nothing changes.
 
-        Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION
-        for a called run that has ended, and when it cannot go on from `from_step`.
+        Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended, or has superseded it;
+        FAILED_PRECONDITION for a completed or canceled run, for a called run that has ended, and when it
+        cannot go on from `from_step`.
 
         Args:
             ref: Required.
@@ -5176,7 +5186,8 @@ class Api:
         input: Record | None = None,
         if_states: Sequence[RunState] = (),
     ) -> RetryRunWithResponse:
-        """Does RetryRun with a new input, or only from given states.
+        """Does RetryRun with a new input, or only from given states. Either lets a completed or canceled run
+        start over.
 
         Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
         run is waiting, running, sleeping or being undone.
@@ -5186,7 +5197,7 @@ class Api:
             from_step: As in RetryRunRequest.
             input: An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
                 input stays.
-            if_states: The run must be in one of these states. Default (empty): in any.
+            if_states: The run must be in one of these states. Default (empty): as in RetryRun.
         """
         return await self._caller.call(_CALL_RETRY_RUN_WITH, ref, from_step, input, if_states)
 
@@ -6981,6 +6992,7 @@ _JOB_OPTIONS = Shape(
     Field("keep_completed", "keep_completed_ms", "duration", "optional"),
     Field("keep_failed", "keep_failed_ms", "duration", "optional"),
     Field("edition", "edition", "scalar", "optional", 2027),
+    Field("end_is_default", "end_is_default", "scalar", "optional"),
 )
 _RUN_TAGS = Shape(
     RunTags,
@@ -7202,6 +7214,7 @@ _RUN_REF = Shape(
     Field("type", "type", "scalar", "plain"),
     Field("id", "id", "scalar", "plain"),
     Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("sequence", "sequence", "scalar", "optional"),
 )
 _RUN_PROGRESS = Shape(
     RunProgress,

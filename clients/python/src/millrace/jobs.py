@@ -366,6 +366,7 @@ def options_of(job: JobOptions) -> api.JobOptions:
         keep_completed=checked_delta("keep_completed", job.keep_completed),
         keep_failed=checked_delta("keep_failed", job.keep_failed),
         edition=FORMAT,
+        end_is_default=job.on_exhausted is None or None,
     )
 
 

@@ -63,6 +63,7 @@ impl Options {
             keep_completed_ms: self.keep_completed.map(millis),
             keep_failed_ms: self.keep_failed.map(millis),
             edition: Some(if self.is_old { 0 } else { FORMAT.into() }),
+            end_is_default: self.on_exhausted.is_none().then_some(true),
         }
     }
 }

@@ -54,7 +54,7 @@ impl Client {
         if job.id.is_empty() || job.debounce_ms > 0 {
             return Err(Error::invalid(format!("expected a job with an id and without a debounce, but '{}' is none", job.r#type)));
         }
-        let run = wire::RunRef { key: 0, r#type: job.r#type.clone(), id: job.id.clone(), tenant_id: job.tenant_id.clone() };
+        let run = wire::RunRef { r#type: job.r#type.clone(), id: job.id.clone(), tenant_id: job.tenant_id.clone(), ..Default::default() };
         let sent = self.send_message(run, name, Variables::of(data), Some(job)).await?;
         let mut run = JobRun::with_key(sent.key);
         run.repeated = !sent.enqueued;

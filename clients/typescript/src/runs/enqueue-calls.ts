@@ -337,7 +337,8 @@ function ifExistsToWire(own: EnqueueOptions, defaults: EnqueueOptions): IfExists
 
 /** The end is always explicit, because the wire takes an absent one for an incident. */
 export function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions, format = FORMAT): JobOptions {
-  const onExhausted = own.onExhausted ?? defaults.onExhausted ?? (format === 0 ? 'incident' : 'fail');
+  const chosen = own.onExhausted ?? defaults.onExhausted;
+  const onExhausted = chosen ?? (format === 0 ? 'incident' : 'fail');
   const backoff = merged('backoff', own.backoff, defaults.backoff);
   const keep = merged('keep', own.keep, defaults.keep);
   return {
@@ -349,6 +350,7 @@ export function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions, 
     keepCompletedMs: msOf(keep?.completed),
     keepFailedMs: msOf(keep?.failed),
     edition: format,
+    endIsDefault: chosen === undefined || undefined,
   };
 }
 

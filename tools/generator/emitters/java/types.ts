@@ -47,25 +47,27 @@ export function enumClass({ name, doc, values }: Enum): string[] {
 
 export function messageClass(message: Message, calls: readonly Call[]): string[] {
   const { name, fields, isSent, isReceived } = message;
+  const isFilter = calls.some(({ selection }) => selection?.filter === message);
   const members = [
+    isFilter ? ['private final java.util.SortedSet<String> nulls = new java.util.TreeSet<>();'] : [],
     fields.map((field) => `private ${isSent ? '' : 'final '}${storedType(field)} ${memberName(field.name)};`),
     isSent ? ['/** Makes one in which nothing is set. */', `public ${name}() {}`] : [],
     isReceived ? block(`${name}(${wireClass(message.wire)} wire, ApiCalls calls)`, fields.map(reading)) : [],
-    ...fields.flatMap((field) => [isReceived ? getter(message, field) : [], ...(isSent ? setters(message, field) : [])]),
+    ...fields.flatMap((field) => [isReceived ? getter(message, field) : [], ...(isSent ? setters(message, field, isFilter) : [])]),
     isSent ? toWire(message) : [],
-    emptyList(message, calls),
+    emptyList(message, calls, isFilter),
     ...valueMethods(message),
   ];
   return [...javadoc(message.doc), ...(isReceived ? [AS_JSON] : []), ...block(`public final class ${name}`, spaced(members))];
 }
 
-/** For a bulk call's request and its filter: names a list that was set, but is empty. */
-function emptyList(message: Message, calls: readonly Call[]): string[] {
+/** For a bulk call's request and its filter: names a condition that was set to null, or to an empty list. */
+function emptyList(message: Message, calls: readonly Call[], isFilter: boolean): string[] {
   const filter = calls.find(({ request }) => request === message)?.selection?.field;
   if (filter) return block('String emptyList()', [`return ${own(filter)} == null ? null : ${own(filter)}.emptyList();`]);
-  if (!calls.some(({ selection }) => selection?.filter === message)) return [];
+  if (!isFilter) return [];
   const named = (list: Field) => block(`if (${own(list)} != null && ${own(list)}.isEmpty())`, [`return "${memberName(list.name)}";`]);
-  return block('String emptyList()', [...message.fields.filter(({ isList }) => isList).flatMap(named), 'return null;']);
+  return block('String emptyList()', [...message.fields.filter(({ isList }) => isList).flatMap(named), 'return nulls.isEmpty() ? null : nulls.first();']);
 }
 
 function reading(field: Field): string {
@@ -86,7 +88,7 @@ function getter({ isSent }: Message, field: Field): string[] {
   return [...javadoc(field.doc), ...block(`public ${shown} ${memberName(field.name)}()`, [`return ${result};`])];
 }
 
-function setters(message: Message, field: Field): string[][] {
+function setters(message: Message, field: Field, isFilter: boolean): string[][] {
   const name = memberName(field.name);
   const { type, boxed } = javaValue(field.type);
   const rivals = message.fields.filter((other) => other !== field && field.oneof !== undefined && other.oneof === field.oneof);
@@ -109,7 +111,8 @@ function setters(message: Message, field: Field): string[][] {
   if (field.isList) return [setter(`Collection<${boxed}> values`, 'List.copyOf(values)'), setter(`${boxed}... values`, 'List.of(values)')];
   const inPlace =
     field.type.kind === 'message' ? setter(`Consumer<${type}> settings`, `new ${type}()`, `settings.accept(${own(field)});`) : [];
-  return [setter(`${type} value`, 'value'), inPlace];
+  const noted = isFilter ? [`nulls.remove("${name}");`, ...block('if (value == null)', [`nulls.add("${name}");`])] : [];
+  return [setter(`${type} value`, 'value', ...noted), inPlace];
 }
 
 const isCoded = ({ type }: Field): boolean => type.kind === 'variables' || (type.kind === 'message' && type.message.hasVariables);

@@ -894,7 +894,7 @@ class SyncApi:
             id: At most 256 characters. While a run of this type and tenant has the id, a call gets that run and
                 starts nothing. Default (empty): none.
             keep_id: How long the id stays taken after the end of the run. Default (absent): 24 hours.
-            delay: Time until workers get the job. Default: 0.
+            delay: Time until workers get the job. It must end before the year 10000. Default: 0.
             debounce: Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
                 replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
                 run that follows it. Default: 0, no debounce.
@@ -911,7 +911,7 @@ class SyncApi:
             queue: The runs of a queue share a limit and a suspension, which are set as those of the job type
                 `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
             lasting_request: True: the cluster remembers the request id for 24 hours, together with the type, the id and the
-                sequence. It must be one that the caller keeps.
+                sequence. It must be one that the caller keeps. A repeat with another input gets INVALID_ARGUMENT.
             caller_job_key: For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
                 disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
             caller_lease_token: The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
@@ -1212,11 +1212,13 @@ class SyncApi:
         from_step: str | None = None,
     ) -> RetryRunResponse:
         """Offers a delayed or retrying run now, and gives one with an incident its attempts again. One that
-        has ended starts again with a new key, to which the old one leads: a failed one behind the steps of
-        its journal, any other from the beginning. In other states nothing changes.
+        has ended as failed goes on behind the steps of its journal, with a new key to which the old one
+        leads. A completed or canceled one runs again only with `from_step`, or through RetryRunWith. In
+        other states nothing changes.
 
-        Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION
-        for a called run that has ended, and when it cannot go on from `from_step`.
+        Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended, or has superseded it;
+        FAILED_PRECONDITION for a completed or canceled run, for a called run that has ended, and when it
+        cannot go on from `from_step`.
 
         Args:
             ref: Required.
@@ -1232,7 +1234,8 @@ class SyncApi:
         input: Record | None = None,
         if_states: Sequence[RunState] = (),
     ) -> RetryRunWithResponse:
-        """Does RetryRun with a new input, or only from given states.
+        """Does RetryRun with a new input, or only from given states. Either lets a completed or canceled run
+        start over.
 
         Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
         run is waiting, running, sleeping or being undone.
@@ -1242,7 +1245,7 @@ class SyncApi:
             from_step: As in RetryRunRequest.
             input: An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
                 input stays.
-            if_states: The run must be in one of these states. Default (empty): in any.
+            if_states: The run must be in one of these states. Default (empty): as in RetryRun.
         """
         return _run(self._inner.retry_run_with(ref, from_step=from_step, input=input, if_states=if_states))
 

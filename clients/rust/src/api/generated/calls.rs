@@ -550,17 +550,20 @@ impl<'a> Api<'a> {
     }
 
     /// Offers a delayed or retrying run now, and gives one with an incident its attempts again. One that
-    /// has ended starts again with a new key, to which the old one leads: a failed one behind the steps of
-    /// its journal, any other from the beginning. In other states nothing changes.
+    /// has ended as failed goes on behind the steps of its journal, with a new key to which the old one
+    /// leads. A completed or canceled one runs again only with `from_step`, or through RetryRunWith. In
+    /// other states nothing changes.
     ///
-    /// Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION
-    /// for a called run that has ended, and when it cannot go on from `from_step`.
+    /// Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended, or has superseded it;
+    /// FAILED_PRECONDITION for a completed or canceled run, for a called run that has ended, and when it
+    /// cannot go on from `from_step`.
     pub async fn retry_run(self, request: RetryRunRequest) -> Result<RetryRunResponse, Error> {
         let rpc = rpcs::RETRY_RUN;
         self.send(rpc, request).await
     }
 
-    /// Does RetryRun with a new input, or only from given states.
+    /// Does RetryRun with a new input, or only from given states. Either lets a completed or canceled run
+    /// start over.
     ///
     /// Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
     /// run is waiting, running, sleeping or being undone.

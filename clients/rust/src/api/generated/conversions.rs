@@ -2432,6 +2432,7 @@ impl IntoWire<contract::millrace::v1::JobOptions> for JobOptions {
             keep_completed_ms: self.keep_completed.into_wire()?,
             keep_failed_ms: self.keep_failed.into_wire()?,
             edition: self.edition.or(Some(2027)),
+            end_is_default: self.end_is_default,
             ..Default::default()
         })
     }
@@ -2448,6 +2449,7 @@ impl FromWire<contract::millrace::v1::JobOptions> for JobOptions {
             keep_completed: FromWire::from_wire(wire.keep_completed_ms),
             keep_failed: FromWire::from_wire(wire.keep_failed_ms),
             edition: Some(wire.edition.unwrap_or_default()),
+            end_is_default: wire.end_is_default,
         }
     }
 }
@@ -3127,6 +3129,7 @@ impl IntoWire<contract::millrace::v1::RunRef> for RunRef {
             r#type: self.r#type,
             id: self.id,
             tenant_id: self.tenant_id,
+            sequence: self.sequence,
             ..Default::default()
         })
     }
@@ -3136,6 +3139,7 @@ impl Visit for RunRef {
     fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
         parts.tenant(&mut self.tenant_id);
         self.id.visit(parts);
+        self.sequence.visit(parts);
     }
 }
 

@@ -3774,6 +3774,9 @@ pub struct JobOptions {
     /// value has the member `millrace:kind`, and the limit of failed runs never drops the run. 0, or absent
     /// on the wire: none of that holds. Default: 2027.
     pub edition: Option<i32>,
+    /// true: the program has not chosen `fail_when_exhausted`. A run in a sequence then gets an incident,
+    /// and the definition of a worker may choose otherwise.
+    pub end_is_default: Option<bool>,
 }
 
 impl JobOptions {
@@ -3842,6 +3845,14 @@ impl JobOptions {
         self.edition = Some(edition);
         self
     }
+
+    /// true: the program has not chosen `fail_when_exhausted`. A run in a sequence then gets an incident,
+    /// and the definition of a worker may choose otherwise.
+    #[must_use]
+    pub fn end_is_default(mut self, end_is_default: bool) -> Self {
+        self.end_is_default = Some(end_is_default);
+        self
+    }
 }
 
 /// The tags of a run.
@@ -3884,7 +3895,7 @@ pub struct EnqueueJobRequest {
     pub id: String,
     /// How long the id stays taken after the end of the run. Default (absent): 24 hours.
     pub keep_id: Option<Duration>,
-    /// Time until workers get the job. Default: 0.
+    /// Time until workers get the job. It must end before the year 10000. Default: 0.
     pub delay: Duration,
     /// Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
     /// replaces its input and options, and the wait begins anew. Once it has started, such a call adds one
@@ -3911,7 +3922,7 @@ pub struct EnqueueJobRequest {
     /// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
     pub queue: Option<String>,
     /// true: the cluster remembers the request id for 24 hours, together with the type, the id and the
-    /// sequence. It must be one that the caller keeps.
+    /// sequence. It must be one that the caller keeps. A repeat with another input gets INVALID_ARGUMENT.
     pub lasting_request: Option<bool>,
     /// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
     /// disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
@@ -3984,7 +3995,7 @@ impl EnqueueJobRequest {
         self
     }
 
-    /// Time until workers get the job. Default: 0.
+    /// Time until workers get the job. It must end before the year 10000. Default: 0.
     #[must_use]
     pub fn delay(mut self, delay: Duration) -> Self {
         self.delay = delay;
@@ -4061,7 +4072,7 @@ impl EnqueueJobRequest {
     }
 
     /// true: the cluster remembers the request id for 24 hours, together with the type, the id and the
-    /// sequence. It must be one that the caller keeps.
+    /// sequence. It must be one that the caller keeps. A repeat with another input gets INVALID_ARGUMENT.
     #[must_use]
     pub fn lasting_request(mut self, lasting_request: bool) -> Self {
         self.lasting_request = Some(lasting_request);
@@ -5211,6 +5222,9 @@ pub struct RunRef {
     pub id: String,
     /// With an id. Default: `"<default>"`. A client that has a tenant sends it by default.
     pub tenant_id: String,
+    /// With an id: the sequence of the run. It needs the history. Default (absent): a run in no sequence,
+    /// or else the only open run with this id in any sequence.
+    pub sequence: Option<String>,
 }
 
 impl RunRef {
@@ -5244,6 +5258,14 @@ impl RunRef {
     #[must_use]
     pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
         self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// With an id: the sequence of the run. It needs the history. Default (absent): a run in no sequence,
+    /// or else the only open run with this id in any sequence.
+    #[must_use]
+    pub fn sequence(mut self, sequence: impl Into<String>) -> Self {
+        self.sequence = Some(sequence.into());
         self
     }
 }
@@ -5429,7 +5451,7 @@ pub struct RetryRunWithRequest {
     /// An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
     /// input stays.
     pub input: Option<Json>,
-    /// The run must be in one of these states. Default (empty): in any.
+    /// The run must be in one of these states. Default (empty): as in RetryRun.
     pub if_states: Vec<RunState>,
 }
 
@@ -5459,7 +5481,7 @@ impl RetryRunWithRequest {
         self
     }
 
-    /// The run must be in one of these states. Default (empty): in any.
+    /// The run must be in one of these states. Default (empty): as in RetryRun.
     #[must_use]
     pub fn if_states(mut self, if_states: impl IntoIterator<Item = RunState>) -> Self {
         self.if_states = if_states.into_iter().collect();

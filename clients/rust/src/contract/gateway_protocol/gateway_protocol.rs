@@ -143,6 +143,10 @@ pub struct ActivatedJob {
     /// With `runEnqueuedAt`: the format of the run's input and result, as `edition` of millrace.v1.JobOptions.
     #[prost(int32, optional, tag="1005")]
     pub run_edition: ::core::option::Option<i32>,
+    /// With `runEnqueuedAt`: the options that the run's caller has left unset, as a sum of 1 for the attempts,
+    /// 2 for the backoff and 4 for the end. See `definition` of millrace.v1.FailOutcome.
+    #[prost(int32, optional, tag="1010")]
+    pub run_unset_options: ::core::option::Option<i32>,
 }
 /// Nested message and enum types in `ActivatedJob`.
 pub mod activated_job {

@@ -226,6 +226,7 @@ impl JobError {
                     message: shortened(message),
                     variables: String::new(),
                     stack_trace: Some(shortened(trace)),
+                    definition: None,
                 })
             }
         }

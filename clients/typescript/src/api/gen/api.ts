@@ -514,17 +514,20 @@ export interface Api {
   readonly cancelRun: (request: Api.CancelRunRequest, options?: CallOptions) => Promise<Api.CancelRunResponse>;
   /**
    * Offers a delayed or retrying run now, and gives one with an incident its attempts again. One that
-   * has ended starts again with a new key, to which the old one leads: a failed one behind the steps of
-   * its journal, any other from the beginning. In other states nothing changes.
+   * has ended as failed goes on behind the steps of its journal, with a new key to which the old one
+   * leads. A completed or canceled one runs again only with `fromStep`, or through RetryRunWith. In
+   * other states nothing changes.
    *
-   * Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION
-   * for a called run that has ended, and when it cannot go on from `fromStep`.
+   * Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended, or has superseded it;
+   * FAILED_PRECONDITION for a completed or canceled run, for a called run that has ended, and when it
+   * cannot go on from `fromStep`.
    *
    * It is retried only if it certainly had no effect.
    */
   readonly retryRun: (request: Api.RetryRunRequest, options?: CallOptions) => Promise<Api.RetryRunResponse>;
   /**
-   * Does RetryRun with a new input, or only from given states.
+   * Does RetryRun with a new input, or only from given states. Either lets a completed or canceled run
+   * start over.
    *
    * Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
    * run is waiting, running, sleeping or being undone.
@@ -2570,6 +2573,11 @@ export declare namespace Api {
      * on the wire: none of that holds. Default: 2027.
      */
     readonly edition?: number | undefined;
+    /**
+     * true: the program has not chosen `failWhenExhausted`. A run in a sequence then gets an incident,
+     * and the definition of a worker may choose otherwise.
+     */
+    readonly endIsDefault?: boolean | undefined;
   }
 
   /** How a job is tried. */
@@ -2611,6 +2619,11 @@ export declare namespace Api {
      * on the wire: none of that holds. Default: 2027.
      */
     readonly edition?: number | undefined;
+    /**
+     * true: the program has not chosen `failWhenExhausted`. A run in a sequence then gets an incident,
+     * and the definition of a worker may choose otherwise.
+     */
+    readonly endIsDefault?: boolean | undefined;
   }
 
   /** The tags of a run. */
@@ -2639,7 +2652,7 @@ export declare namespace Api {
     readonly id?: string | undefined;
     /** How long the id stays taken after the end of the run. Default (absent): 24 hours. */
     readonly keepId?: Duration | undefined;
-    /** Time until workers get the job. Default: 0. */
+    /** Time until workers get the job. It must end before the year 10000. Default: 0. */
     readonly delay?: Duration | undefined;
     /**
      * Needs an id. The job waits at least so long. While it waits, a call with its id and a debounce
@@ -2677,7 +2690,7 @@ export declare namespace Api {
     readonly queue?: string | undefined;
     /**
      * true: the cluster remembers the request id for 24 hours, together with the type, the id and the
-     * sequence. It must be one that the caller keeps.
+     * sequence. It must be one that the caller keeps. A repeat with another input gets INVALID_ARGUMENT.
      */
     readonly lastingRequest?: boolean | undefined;
     /**
@@ -3217,6 +3230,11 @@ export declare namespace Api {
     readonly id?: string | undefined;
     /** With an id. Default: "<default>". A client that has a tenant sends it by default. */
     readonly tenantId?: string | undefined;
+    /**
+     * With an id: the sequence of the run. It needs the history. Default (absent): a run in no sequence,
+     * or else the only open run with this id in any sequence.
+     */
+    readonly sequence?: string | undefined;
   }
 
   /** The run to get. */
@@ -3347,7 +3365,7 @@ export declare namespace Api {
      * input stays.
      */
     readonly input?: object | undefined;
-    /** The run must be in one of these states. Default (empty): in any. */
+    /** The run must be in one of these states. Default (empty): as in RetryRun. */
     readonly ifStates?: readonly RunState[] | undefined;
   }
 

@@ -691,6 +691,7 @@ const JobOptions: MessageShape = {
   keepCompleted: { value: VALUES.duration, wireName: 'keepCompletedMs', hasPresence: true },
   keepFailed: { value: VALUES.duration, wireName: 'keepFailedMs', hasPresence: true },
   edition: { value: VALUES.int32, defaultValue: 2027, hasPresence: true },
+  endIsDefault: { value: VALUES.bool, hasPresence: true },
 };
 const RunTags: MessageShape = {
   values: { value: VALUES.string, isList: true },
@@ -950,6 +951,7 @@ const RunRef: MessageShape = {
   type: { value: VALUES.string },
   id: { value: VALUES.string },
   tenantId: { value: VALUES.string, isTenant: true },
+  sequence: { value: VALUES.string, hasPresence: true },
 };
 const GetRunRequest: MessageShape = {
   ref: { message: RunRef, hasPresence: true, isRequired: true },

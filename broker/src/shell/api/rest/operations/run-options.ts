@@ -12,9 +12,10 @@ export const endMembers = {
 type EndMembers = { readonly [Name in keyof typeof endMembers]: ReturnType<(typeof endMembers)[Name]['read']> };
 
 /** The end is always explicit, because the wire takes an absent one for an incident. */
-export function endToWire({ onExhausted = 'fail', keepCompletedMs, keepFailedMs }: EndMembers): Omit<JobOptions, 'priority'> {
+export function endToWire({ onExhausted, keepCompletedMs, keepFailedMs }: EndMembers): Omit<JobOptions, 'priority'> {
   const [completed, failed] = [keepCompletedMs, keepFailedMs].map((ms) => (ms === undefined ? undefined : BigInt(ms)));
-  return { failWhenExhausted: onExhausted === 'fail', keepCompletedMs: completed, keepFailedMs: failed, edition: EDITION };
+  const end = { failWhenExhausted: onExhausted !== 'incident', endIsDefault: onExhausted === undefined };
+  return { ...end, keepCompletedMs: completed, keepFailedMs: failed, edition: EDITION };
 }
 
 export function jobOptionsToJson({ attempts, priority, failWhenExhausted, edition: _format, ...times }: JobOptions): object {

@@ -141,6 +141,8 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   if (request.atMs !== undefined) all.atMs = Math.max(0, Number(request.atMs));
   if (request.debounceMaxMs !== undefined) all.debounceMaxMs = durationMs(request.debounceMaxMs);
   if (isLatestWinning(request)) Object.assign(all, { ifExists: 'AFTER', latestWins: true });
+  // The retry of a run that has ended would come after the later runs of its sequence.
+  if (request.sequence !== undefined && request.options?.endIsDefault === true) all.failsWhenExhausted = false;
   if (request.sequence !== undefined && id !== '')
     all.inSequence = { id, idScope: scopeInSequence(processId, id), ifExists: all.ifExists, runKey: -1n };
   if (request.sequence !== undefined)

@@ -83,7 +83,7 @@ class StreamActivatedJobsRequest(_message.Message):
     def __init__(self, type: _Optional[str] = ..., worker: _Optional[str] = ..., timeout: _Optional[int] = ..., fetchVariable: _Optional[_Iterable[str]] = ..., tenantIds: _Optional[_Iterable[str]] = ..., tenantFilter: _Optional[_Union[TenantFilter, str]] = ..., withLease: bool = ...) -> None: ...
 
 class ActivatedJob(_message.Message):
-    __slots__ = ("key", "type", "processInstanceKey", "bpmnProcessId", "processDefinitionVersion", "processDefinitionKey", "elementId", "elementInstanceKey", "customHeaders", "worker", "retries", "deadline", "variables", "tenantId", "userTask", "kind", "listenerEventType", "tags", "jobLeaseToken", "runEnqueuedAt", "runId", "runAttempts", "runFailsWhenExhausted", "runQueue", "runEdition")
+    __slots__ = ("key", "type", "processInstanceKey", "bpmnProcessId", "processDefinitionVersion", "processDefinitionKey", "elementId", "elementInstanceKey", "customHeaders", "worker", "retries", "deadline", "variables", "tenantId", "userTask", "kind", "listenerEventType", "tags", "jobLeaseToken", "runEnqueuedAt", "runId", "runAttempts", "runFailsWhenExhausted", "runQueue", "runEdition", "runUnsetOptions")
     class JobKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = ()
         BPMN_ELEMENT: _ClassVar[ActivatedJob.JobKind]
@@ -141,6 +141,7 @@ class ActivatedJob(_message.Message):
     RUNFAILSWHENEXHAUSTED_FIELD_NUMBER: _ClassVar[int]
     RUNQUEUE_FIELD_NUMBER: _ClassVar[int]
     RUNEDITION_FIELD_NUMBER: _ClassVar[int]
+    RUNUNSETOPTIONS_FIELD_NUMBER: _ClassVar[int]
     key: int
     type: str
     processInstanceKey: int
@@ -166,7 +167,8 @@ class ActivatedJob(_message.Message):
     runFailsWhenExhausted: bool
     runQueue: str
     runEdition: int
-    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., processInstanceKey: _Optional[int] = ..., bpmnProcessId: _Optional[str] = ..., processDefinitionVersion: _Optional[int] = ..., processDefinitionKey: _Optional[int] = ..., elementId: _Optional[str] = ..., elementInstanceKey: _Optional[int] = ..., customHeaders: _Optional[str] = ..., worker: _Optional[str] = ..., retries: _Optional[int] = ..., deadline: _Optional[int] = ..., variables: _Optional[str] = ..., tenantId: _Optional[str] = ..., userTask: _Optional[_Union[UserTaskProperties, _Mapping]] = ..., kind: _Optional[_Union[ActivatedJob.JobKind, str]] = ..., listenerEventType: _Optional[_Union[ActivatedJob.ListenerEventType, str]] = ..., tags: _Optional[_Iterable[str]] = ..., jobLeaseToken: _Optional[str] = ..., runEnqueuedAt: _Optional[int] = ..., runId: _Optional[str] = ..., runAttempts: _Optional[int] = ..., runFailsWhenExhausted: bool = ..., runQueue: _Optional[str] = ..., runEdition: _Optional[int] = ...) -> None: ...
+    runUnsetOptions: int
+    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., processInstanceKey: _Optional[int] = ..., bpmnProcessId: _Optional[str] = ..., processDefinitionVersion: _Optional[int] = ..., processDefinitionKey: _Optional[int] = ..., elementId: _Optional[str] = ..., elementInstanceKey: _Optional[int] = ..., customHeaders: _Optional[str] = ..., worker: _Optional[str] = ..., retries: _Optional[int] = ..., deadline: _Optional[int] = ..., variables: _Optional[str] = ..., tenantId: _Optional[str] = ..., userTask: _Optional[_Union[UserTaskProperties, _Mapping]] = ..., kind: _Optional[_Union[ActivatedJob.JobKind, str]] = ..., listenerEventType: _Optional[_Union[ActivatedJob.ListenerEventType, str]] = ..., tags: _Optional[_Iterable[str]] = ..., jobLeaseToken: _Optional[str] = ..., runEnqueuedAt: _Optional[int] = ..., runId: _Optional[str] = ..., runAttempts: _Optional[int] = ..., runFailsWhenExhausted: bool = ..., runQueue: _Optional[str] = ..., runEdition: _Optional[int] = ..., runUnsetOptions: _Optional[int] = ...) -> None: ...
 
 class UserTaskProperties(_message.Message):
     __slots__ = ("action", "assignee", "candidateGroups", "candidateUsers", "changedAttributes", "dueDate", "followUpDate", "formKey", "priority", "userTaskKey")

@@ -4655,6 +4655,26 @@ pub struct FailOutcome {
     /// It is cut after 10,000 characters. Default: none.
     #[prost(string, optional, tag="5")]
     pub stack_trace: ::core::option::Option<::prost::alloc::string::String>,
+    /// What the worker's definition of the job sets. The run takes over those of its `runUnsetOptions`, from
+    /// this failure on. Default: nothing.
+    #[prost(message, optional, tag="6")]
+    pub definition: ::core::option::Option<DefinedOptions>,
+}
+/// Options of a job definition, as in JobOptions. Absent: the definition does not set it.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DefinedOptions {
+    /// At least 1. A worker that sends it counts with at most so many `retries` of the job.
+    #[prost(int32, optional, tag="1")]
+    pub attempts: ::core::option::Option<i32>,
+    /// The wait after the first failure, ms.
+    #[prost(int64, optional, tag="2")]
+    pub backoff_from_ms: ::core::option::Option<i64>,
+    /// The longest wait after a failure, ms.
+    #[prost(int64, optional, tag="3")]
+    pub backoff_to_ms: ::core::option::Option<i64>,
+    /// Whether the run ends as failed after its last attempt.
+    #[prost(bool, optional, tag="4")]
+    pub fail_when_exhausted: ::core::option::Option<bool>,
 }
 /// Throws a BPMN error at the element of the job.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4906,6 +4926,10 @@ pub struct JobOptions {
     /// on the wire: none of that holds.
     #[prost(int32, optional, tag="8")]
     pub edition: ::core::option::Option<i32>,
+    /// true: the program has not chosen `fail_when_exhausted`. A run in a sequence then gets an incident, and
+    /// the definition of a worker may choose otherwise.
+    #[prost(bool, optional, tag="9")]
+    pub end_is_default: ::core::option::Option<bool>,
 }
 /// The tags of a run.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4936,7 +4960,7 @@ pub struct EnqueueJobRequest {
     /// How long the id stays taken after the end of the run, ms. Default (absent): 24 hours.
     #[prost(int64, optional, tag="6")]
     pub keep_id_ms: ::core::option::Option<i64>,
-    /// Time until workers get the job, ms. Default: 0.
+    /// Time until workers get the job, ms. It must end before the year 10000. Default: 0.
     #[prost(int64, tag="7")]
     pub delay_ms: i64,
     /// Needs an id. The job waits at least so long, ms. While it waits, a call with its id and a debounce
@@ -4974,7 +4998,7 @@ pub struct EnqueueJobRequest {
     #[prost(string, optional, tag="16")]
     pub queue: ::core::option::Option<::prost::alloc::string::String>,
     /// true: the cluster remembers the request id for 24 hours, together with the type, the id and the sequence.
-    /// It must be one that the caller keeps.
+    /// It must be one that the caller keeps. A repeat with another input gets INVALID_ARGUMENT.
     #[prost(bool, optional, tag="17")]
     pub lasting_request: ::core::option::Option<bool>,
     /// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or disk
@@ -5812,6 +5836,10 @@ pub struct RunRef {
     /// With an id. Default: "<default>".
     #[prost(string, tag="4")]
     pub tenant_id: ::prost::alloc::string::String,
+    /// With an id: the sequence of the run. It needs the history. Default (absent): a run in no sequence, or
+    /// else the only open run with this id in any sequence.
+    #[prost(string, optional, tag="5")]
+    pub sequence: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// One run. Times are ms since the epoch.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -5999,7 +6027,7 @@ pub struct RetryRunWithRequest {
     /// Default (absent): the input stays.
     #[prost(string, optional, tag="3")]
     pub input: ::core::option::Option<::prost::alloc::string::String>,
-    /// The run must be in one of these states. Default (empty): in any.
+    /// The run must be in one of these states. Default (empty): as in RetryRun.
     #[prost(enumeration="RunState", repeated, tag="4")]
     pub if_states: ::prost::alloc::vec::Vec<i32>,
 }

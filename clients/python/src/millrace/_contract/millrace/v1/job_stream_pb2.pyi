@@ -167,18 +167,32 @@ class CompleteOutcome(_message.Message):
     def __init__(self, variables: _Optional[str] = ..., result: _Optional[_Union[_gateway_pb2.JobResult, _Mapping]] = ...) -> None: ...
 
 class FailOutcome(_message.Message):
-    __slots__ = ("retries", "backoff_ms", "message", "variables", "stack_trace")
+    __slots__ = ("retries", "backoff_ms", "message", "variables", "stack_trace", "definition")
     RETRIES_FIELD_NUMBER: _ClassVar[int]
     BACKOFF_MS_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     VARIABLES_FIELD_NUMBER: _ClassVar[int]
     STACK_TRACE_FIELD_NUMBER: _ClassVar[int]
+    DEFINITION_FIELD_NUMBER: _ClassVar[int]
     retries: int
     backoff_ms: int
     message: str
     variables: str
     stack_trace: str
-    def __init__(self, retries: _Optional[int] = ..., backoff_ms: _Optional[int] = ..., message: _Optional[str] = ..., variables: _Optional[str] = ..., stack_trace: _Optional[str] = ...) -> None: ...
+    definition: DefinedOptions
+    def __init__(self, retries: _Optional[int] = ..., backoff_ms: _Optional[int] = ..., message: _Optional[str] = ..., variables: _Optional[str] = ..., stack_trace: _Optional[str] = ..., definition: _Optional[_Union[DefinedOptions, _Mapping]] = ...) -> None: ...
+
+class DefinedOptions(_message.Message):
+    __slots__ = ("attempts", "backoff_from_ms", "backoff_to_ms", "fail_when_exhausted")
+    ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
+    BACKOFF_FROM_MS_FIELD_NUMBER: _ClassVar[int]
+    BACKOFF_TO_MS_FIELD_NUMBER: _ClassVar[int]
+    FAIL_WHEN_EXHAUSTED_FIELD_NUMBER: _ClassVar[int]
+    attempts: int
+    backoff_from_ms: int
+    backoff_to_ms: int
+    fail_when_exhausted: bool
+    def __init__(self, attempts: _Optional[int] = ..., backoff_from_ms: _Optional[int] = ..., backoff_to_ms: _Optional[int] = ..., fail_when_exhausted: bool = ...) -> None: ...
 
 class ThrowErrorOutcome(_message.Message):
     __slots__ = ("code", "message", "variables")

@@ -36,7 +36,7 @@ RESULT_STATE_INCIDENT: ResultState
 RESULT_STATE_FAILED: ResultState
 
 class JobOptions(_message.Message):
-    __slots__ = ("attempts", "backoff_from_ms", "backoff_to_ms", "priority", "fail_when_exhausted", "keep_completed_ms", "keep_failed_ms", "edition")
+    __slots__ = ("attempts", "backoff_from_ms", "backoff_to_ms", "priority", "fail_when_exhausted", "keep_completed_ms", "keep_failed_ms", "edition", "end_is_default")
     ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
     BACKOFF_FROM_MS_FIELD_NUMBER: _ClassVar[int]
     BACKOFF_TO_MS_FIELD_NUMBER: _ClassVar[int]
@@ -45,6 +45,7 @@ class JobOptions(_message.Message):
     KEEP_COMPLETED_MS_FIELD_NUMBER: _ClassVar[int]
     KEEP_FAILED_MS_FIELD_NUMBER: _ClassVar[int]
     EDITION_FIELD_NUMBER: _ClassVar[int]
+    END_IS_DEFAULT_FIELD_NUMBER: _ClassVar[int]
     attempts: int
     backoff_from_ms: int
     backoff_to_ms: int
@@ -53,7 +54,8 @@ class JobOptions(_message.Message):
     keep_completed_ms: int
     keep_failed_ms: int
     edition: int
-    def __init__(self, attempts: _Optional[int] = ..., backoff_from_ms: _Optional[int] = ..., backoff_to_ms: _Optional[int] = ..., priority: _Optional[int] = ..., fail_when_exhausted: bool = ..., keep_completed_ms: _Optional[int] = ..., keep_failed_ms: _Optional[int] = ..., edition: _Optional[int] = ...) -> None: ...
+    end_is_default: bool
+    def __init__(self, attempts: _Optional[int] = ..., backoff_from_ms: _Optional[int] = ..., backoff_to_ms: _Optional[int] = ..., priority: _Optional[int] = ..., fail_when_exhausted: bool = ..., keep_completed_ms: _Optional[int] = ..., keep_failed_ms: _Optional[int] = ..., edition: _Optional[int] = ..., end_is_default: bool = ...) -> None: ...
 
 class RunTags(_message.Message):
     __slots__ = ("values",)

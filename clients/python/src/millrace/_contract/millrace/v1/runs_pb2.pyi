@@ -43,16 +43,18 @@ RUN_EVENT_KIND_OUTPUT: RunEventKind
 RUN_EVENT_KIND_DISCARD: RunEventKind
 
 class RunRef(_message.Message):
-    __slots__ = ("key", "type", "id", "tenant_id")
+    __slots__ = ("key", "type", "id", "tenant_id", "sequence")
     KEY_FIELD_NUMBER: _ClassVar[int]
     TYPE_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    SEQUENCE_FIELD_NUMBER: _ClassVar[int]
     key: int
     type: str
     id: str
     tenant_id: str
-    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ...) -> None: ...
+    sequence: str
+    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., sequence: _Optional[str] = ...) -> None: ...
 
 class Run(_message.Message):
     __slots__ = ("key", "type", "id", "tenant_id", "state", "attempt", "tags", "sequence", "input", "result", "error", "has_incident", "progress", "enqueued_at_ms", "due_at_ms", "ended_at_ms", "changed_at_ms", "caller_key", "queue", "undoing", "unread_messages", "started_at_ms", "waiting_for", "outputs")

@@ -18,8 +18,11 @@ final class Defaults {
   }
 
   static JobOptions fill(JobOptions options) {
-    var fails = !options.hasFailWhenExhausted() || options.getFailWhenExhausted();
-    return options.toBuilder().setFailWhenExhausted(fails).setEdition(FORMAT).build();
+    var filled = options.toBuilder().setEdition(FORMAT);
+    if (!options.hasFailWhenExhausted()) {
+      filled.setFailWhenExhausted(true).setEndIsDefault(true);
+    }
+    return filled.build();
   }
 
   /** For a job that the handler of an old journal enqueues. It has format 0, and its defaults. */

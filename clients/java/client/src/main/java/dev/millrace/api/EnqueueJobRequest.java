@@ -75,7 +75,7 @@ public final class EnqueueJobRequest {
     return this;
   }
 
-  /** Time until workers get the job. Default: 0. */
+  /** Time until workers get the job. It must end before the year 10000. Default: 0. */
   public EnqueueJobRequest delay(Duration value) {
     this.delay = value;
     return this;
@@ -167,7 +167,7 @@ public final class EnqueueJobRequest {
 
   /**
    * true: the cluster remembers the request id for 24 hours, together with the type, the id and the
-   * sequence. It must be one that the caller keeps.
+   * sequence. It must be one that the caller keeps. A repeat with another input gets INVALID_ARGUMENT.
    */
   public EnqueueJobRequest lastingRequest(boolean value) {
     this.lastingRequest = value;

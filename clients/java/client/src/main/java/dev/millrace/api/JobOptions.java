@@ -19,6 +19,7 @@ public final class JobOptions {
   private Duration keepCompleted;
   private Duration keepFailed;
   private Integer edition;
+  private Boolean endIsDefault;
 
   /** Makes one in which nothing is set. */
   public JobOptions() {}
@@ -32,6 +33,7 @@ public final class JobOptions {
     this.keepCompleted = wire.hasKeepCompletedMs() ? Duration.ofMillis(wire.getKeepCompletedMs()) : null;
     this.keepFailed = wire.hasKeepFailedMs() ? Duration.ofMillis(wire.getKeepFailedMs()) : null;
     this.edition = wire.getEdition();
+    this.endIsDefault = wire.hasEndIsDefault() ? wire.getEndIsDefault() : null;
   }
 
   /** How often the job is tried, at least 1. Default (absent): 20. */
@@ -148,6 +150,23 @@ public final class JobOptions {
     return this;
   }
 
+  /**
+   * true: the program has not chosen {@code failWhenExhausted}. A run in a sequence then gets an incident,
+   * and the definition of a worker may choose otherwise.
+   */
+  public Optional<Boolean> endIsDefault() {
+    return Optional.ofNullable(this.endIsDefault);
+  }
+
+  /**
+   * true: the program has not chosen {@code failWhenExhausted}. A run in a sequence then gets an incident,
+   * and the definition of a worker may choose otherwise.
+   */
+  public JobOptions endIsDefault(boolean value) {
+    this.endIsDefault = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.JobOptions.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.JobOptions.newBuilder();
     if (this.attempts != null) {
@@ -170,11 +189,14 @@ public final class JobOptions {
       wire.setKeepFailedMs(this.keepFailed.toMillis());
     }
     wire.setEdition(this.edition == null ? 2027 : this.edition);
+    if (this.endIsDefault != null) {
+      wire.setEndIsDefault(this.endIsDefault);
+    }
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {attempts, backoffFrom, backoffTo, priority, failWhenExhausted, keepCompleted, keepFailed, edition};
+    return new Object[] {attempts, backoffFrom, backoffTo, priority, failWhenExhausted, keepCompleted, keepFailed, edition, endIsDefault};
   }
 
   @Override
@@ -189,6 +211,6 @@ public final class JobOptions {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("JobOptions", "attempts backoffFrom backoffTo priority failWhenExhausted keepCompleted keepFailed edition", fieldValues());
+    return ApiCalls.describe("JobOptions", "attempts backoffFrom backoffTo priority failWhenExhausted keepCompleted keepFailed edition endIsDefault", fieldValues());
   }
 }

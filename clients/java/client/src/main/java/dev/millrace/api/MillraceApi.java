@@ -1746,11 +1746,13 @@ public final class MillraceApi {
 
   /**
    * Offers a delayed or retrying run now, and gives one with an incident its attempts again. One that
-   * has ended starts again with a new key, to which the old one leads: a failed one behind the steps of
-   * its journal, any other from the beginning. In other states nothing changes.
+   * has ended as failed goes on behind the steps of its journal, with a new key to which the old one
+   * leads. A completed or canceled one runs again only with {@code fromStep}, or through RetryRunWith. In
+   * other states nothing changes.
    *
-   * <p>Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION
-   * for a called run that has ended, and when it cannot go on from {@code fromStep}.
+   * <p>Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended, or has superseded it;
+   * FAILED_PRECONDITION for a completed or canceled run, for a called run that has ended, and when it
+   * cannot go on from {@code fromStep}.
    *
    * @throws MillraceException if the call fails
    */
@@ -1760,11 +1762,13 @@ public final class MillraceApi {
 
   /**
    * Offers a delayed or retrying run now, and gives one with an incident its attempts again. One that
-   * has ended starts again with a new key, to which the old one leads: a failed one behind the steps of
-   * its journal, any other from the beginning. In other states nothing changes.
+   * has ended as failed goes on behind the steps of its journal, with a new key to which the old one
+   * leads. A completed or canceled one runs again only with {@code fromStep}, or through RetryRunWith. In
+   * other states nothing changes.
    *
-   * <p>Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION
-   * for a called run that has ended, and when it cannot go on from {@code fromStep}.
+   * <p>Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended, or has superseded it;
+   * FAILED_PRECONDITION for a completed or canceled run, for a called run that has ended, and when it
+   * cannot go on from {@code fromStep}.
    *
    * @throws MillraceException if the call fails
    */
@@ -1775,7 +1779,8 @@ public final class MillraceApi {
   }
 
   /**
-   * Does RetryRun with a new input, or only from given states.
+   * Does RetryRun with a new input, or only from given states. Either lets a completed or canceled run
+   * start over.
    *
    * <p>Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
    * run is waiting, running, sleeping or being undone.
@@ -1787,7 +1792,8 @@ public final class MillraceApi {
   }
 
   /**
-   * Does RetryRun with a new input, or only from given states.
+   * Does RetryRun with a new input, or only from given states. Either lets a completed or canceled run
+   * start over.
    *
    * <p>Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
    * run is waiting, running, sleeping or being undone.

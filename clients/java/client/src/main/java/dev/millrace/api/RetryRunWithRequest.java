@@ -46,13 +46,13 @@ public final class RetryRunWithRequest {
     return this;
   }
 
-  /** The run must be in one of these states. Default (empty): in any. */
+  /** The run must be in one of these states. Default (empty): as in RetryRun. */
   public RetryRunWithRequest ifStates(Collection<RunState> values) {
     this.ifStates = List.copyOf(values);
     return this;
   }
 
-  /** The run must be in one of these states. Default (empty): in any. */
+  /** The run must be in one of these states. Default (empty): as in RetryRun. */
   public RetryRunWithRequest ifStates(RunState... values) {
     this.ifStates = List.of(values);
     return this;
@@ -68,7 +68,7 @@ public final class RetryRunWithRequest {
     if (this.ifStates != null) {
       wire.addAllIfStatesValue(this.ifStates.stream().map(each -> each.toWire()).toList());
     }
-    var coded = calls.withKeys(wire.getRef().getId());
+    var coded = calls.withKeys(wire.getRef().getId(), wire.getRef().getSequence());
     if (this.input != null) {
       wire.setInput(coded.writeVariables(this.input));
     }

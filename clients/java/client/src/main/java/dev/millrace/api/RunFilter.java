@@ -9,6 +9,8 @@ import java.util.List;
 
 /** Selects runs. All conditions must hold, and an empty field is none. */
 public final class RunFilter {
+  private final java.util.SortedSet<String> nulls = new java.util.TreeSet<>();
+
   private List<String> types;
   private List<RunState> states;
   private List<String> tags;
@@ -58,18 +60,30 @@ public final class RunFilter {
   /** Enqueued before this time. */
   public RunFilter before(Instant value) {
     this.before = value;
+    nulls.remove("before");
+    if (value == null) {
+      nulls.add("before");
+    }
     return this;
   }
 
   /** Default: "&#60;default&#62;". A client that has a tenant sends it by default. */
   public RunFilter tenantId(String value) {
     this.tenantId = value;
+    nulls.remove("tenantId");
+    if (value == null) {
+      nulls.add("tenantId");
+    }
     return this;
   }
 
   /** In this queue. An empty name matches no run. */
   public RunFilter queue(String value) {
     this.queue = value;
+    nulls.remove("queue");
+    if (value == null) {
+      nulls.add("queue");
+    }
     return this;
   }
 
@@ -105,7 +119,7 @@ public final class RunFilter {
     if (this.tags != null && this.tags.isEmpty()) {
       return "tags";
     }
-    return null;
+    return nulls.isEmpty() ? null : nulls.first();
   }
 
   private Object[] fieldValues() {

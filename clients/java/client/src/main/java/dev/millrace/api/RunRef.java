@@ -10,6 +10,7 @@ public final class RunRef {
   private String type;
   private String id;
   private String tenantId;
+  private String sequence;
 
   /** Makes one in which nothing is set. */
   public RunRef() {}
@@ -38,6 +39,15 @@ public final class RunRef {
     return this;
   }
 
+  /**
+   * With an id: the sequence of the run. It needs the history. Default (absent): a run in no sequence,
+   * or else the only open run with this id in any sequence.
+   */
+  public RunRef sequence(String value) {
+    this.sequence = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.RunRef.Builder toWire(ApiCalls outer) {
     var calls = outer.forTenant(this.tenantId);
     var wire = dev.millrace.contract.v1.RunRef.newBuilder();
@@ -51,11 +61,14 @@ public final class RunRef {
       wire.setId(this.id);
     }
     calls.tenant().ifPresent(wire::setTenantId);
+    if (this.sequence != null) {
+      wire.setSequence(this.sequence);
+    }
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {key, type, id, tenantId};
+    return new Object[] {key, type, id, tenantId, sequence};
   }
 
   @Override
@@ -70,6 +83,6 @@ public final class RunRef {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("RunRef", "key type id tenantId", fieldValues());
+    return ApiCalls.describe("RunRef", "key type id tenantId sequence", fieldValues());
   }
 }

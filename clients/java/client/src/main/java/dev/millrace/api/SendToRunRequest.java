@@ -92,7 +92,7 @@ public final class SendToRunRequest {
     if (this.nameUnderEdition != null) {
       wire.setNameUnderEdition(this.nameUnderEdition);
     }
-    var coded = calls.withKeys(wire.getRef().getId(), wire.getName(), wire.getRequestId());
+    var coded = calls.withKeys(wire.getRef().getId(), wire.getRef().getSequence(), wire.getName(), wire.getRequestId());
     if (this.data != null) {
       wire.setData(coded.writeVariables(this.data));
     }
