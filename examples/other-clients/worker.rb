@@ -25,7 +25,7 @@ class Steps
   def initialize(job)
     headers = JSON.parse(job.customHeaders)
     @job = job
-    @job_id = headers.fetch('millrace:jobId', job.key)
+    @job_id = job.has_jobId? ? job.jobId : headers.fetch('millrace:jobId', job.key)
     @settled = Millrace::V1::JournalState.decode(headers.fetch('millrace:journal', '').unpack1('m')).settled.to_a
     @uses = Hash.new(0)
   end

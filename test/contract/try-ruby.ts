@@ -42,7 +42,7 @@ try {
   await grpcCalls(broker.address)(CommandsService.advanceClock, { durationMs: 1_000n, whenIdle });
   worker.kill('SIGKILL');
   await once(worker, 'close');
-  assert.match(printed, /^reserve \d+:reserve:1\n$/);
+  assert.match(printed, /^reserve \d+-\w+:reserve:1\n$/);
 
   worker = startWorker();
   await client.publishMessage({ name: 'approved', correlationKey: 'ada' });
@@ -51,7 +51,7 @@ try {
   await assert.rejects(client.result((await client.enqueue(TYPE, {}, { attempts: 1 })).key), /key not found/);
   worker.kill('SIGTERM');
   assert.deepEqual(await once(worker, 'close', { signal: AbortSignal.timeout(60_000) }), [0, null]);
-  assert.match(printed, /^reserve (\d+):reserve:1\ncapture \1:capture:1\n$/);
+  assert.match(printed, /^reserve (\d+-\w+):reserve:1\ncapture \1:capture:1\n$/);
   console.log('The Ruby worker has run each step once, across a sleep, a wait and a kill.');
 } finally {
   worker?.kill('SIGKILL');

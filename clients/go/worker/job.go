@@ -79,7 +79,7 @@ func hasStoredBackoff(wire *gatewaypb.ActivatedJob) bool {
 // that uses a retry and with each lost lease. Only Millrace counts; otherwise it is 1.
 func (j *Job) Attempt() int { return max(1, j.attemptNumber) }
 
-// ID returns the idempotency key of the job: its first Key in decimal digits. Unlike Key, it stays the
+// ID returns the idempotency key of the job, an opaque text that differs between installations. Unlike Key, it stays the
 // same when the process instance moves to another partition or cluster.
 func (j *Job) ID() string {
 	if j.id != "" {

@@ -42,9 +42,10 @@ const deleteEarly = around<'PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATE'>(
 
 /** The target takes an offer that the source has taken, and whose answer is late. */
 const noOfferNumber = around<'INSTANCE_MOVE', 'IMPORT'>(instanceMoveCommands, 'IMPORT', (p, command, sound) => {
-  const { rowsOfLevel5: rows } = command.value;
+  const field = command.value.rowsOfLevel6.elements.length > 0 ? 'rowsOfLevel6' : 'rowsOfLevel5';
+  const rows = command.value[field];
   const subscriptions = rows.subscriptions.map(({ key, value }) => ({ key, value: { ...value, offer: 0 } }));
-  return sound(p, { ...command, value: { ...command.value, rowsOfLevel5: { ...rows, subscriptions } } });
+  return sound(p, { ...command, value: { ...command.value, [field]: { ...rows, subscriptions } } });
 });
 
 /** The rows have been sent, so the job is still open at the target. */

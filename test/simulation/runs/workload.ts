@@ -171,13 +171,13 @@ export class Workload implements Part {
   }
 
   /** An outcome is sent once. If it is lost, the job comes again after its lease. */
-  async #work({ key: jobKey, processInstanceKey, variables, customHeaders, retries }: ActivatedJob): Promise<void> {
+  async #work({ key: jobKey, processInstanceKey, variables, customHeaders, retries, jobId: id }: ActivatedJob): Promise<void> {
     const { random } = this.#world;
-    const jobId = (JSON.parse(customHeaders) as Record<string, string>)[JOB_ID_HEADER] ?? String(jobKey);
+    const jobId = id ?? (JSON.parse(customHeaders) as Record<string, string>)[JOB_ID_HEADER] ?? String(jobKey);
     this.#client.tell(`gets ${variables} as job ${jobKey}`);
     const work = JSON.parse(variables) as Work;
     const run = this.#model.delivered(work, jobId, this.#client.nowMs);
-    this.#world.mark(jobId === String(jobKey) ? 'delivered' : 'deliveredAfterMove');
+    this.#world.mark(jobId.startsWith(String(jobKey)) ? 'delivered' : 'deliveredAfterMove');
     if (this.#phase === 'busy') {
       await this.#client.pause(JOB_MS_MAX ** random.fraction());
       if (random.fraction() < FAILURE_SHARE)

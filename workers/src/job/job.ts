@@ -15,7 +15,7 @@ export type Variables = { readonly [name: string]: unknown };
 /** One job, leased to this worker. Keys are strings of digits, as the client takes them. */
 export interface Job<V = Variables> {
   readonly key: JobKey;
-  /** The idempotency key: the job's first key, which stays when its instance moves. Only a job that a test has made can lack it. */
+  /** The idempotency key: an opaque text that never changes, and differs between installations. Only a job that a test has made can lack it. */
   readonly id?: string;
   /** Job type of its element. */
   readonly type: string;

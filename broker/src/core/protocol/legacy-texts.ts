@@ -66,6 +66,11 @@ export function saysGivenBack(errorMessage: string): boolean {
   return errorMessage === GIVEN_BACK;
 }
 
+/** A target of a move that cannot read the rows, because its level is lower, answers as if the move had been called off. */
+export function saysCalledOff(reason: string): boolean {
+  return reason === 'the move was called off';
+}
+
 // The history keeps only the text of an incident and of a failed item of a batch operation.
 
 export const ENDED_BEFORE_MOVE = 'it has ended or left before its turn';

@@ -98,7 +98,7 @@ class Job[V: Mapping[str, Any]](Steps):
 
     @property
     def id(self) -> str:
-        """Idempotency key of the job: its first key in decimal digits.
+        """Idempotency key of the job, an opaque text that differs between installations.
 
         It stays the same when the job comes again, also from another partition or cluster.
         """

@@ -93,7 +93,7 @@ impl<T> Job<T> {
         Job::<()>::default().with(variables)
     }
 
-    /// The idempotency key of the job: its first key in decimal digits. It stays the same when the job
+    /// The idempotency key of the job, an opaque text that differs between installations. It stays the same when the job
     /// comes again, also from another partition or cluster.
     pub fn id(&self) -> String {
         self.id.clone().unwrap_or_else(|| self.key.to_string())

@@ -52,7 +52,7 @@ export interface RunOfJob {
 /** A job that this program holds until `deadline`. */
 export interface Job<V extends object = Variables> {
   readonly key: JobKey;
-  /** The idempotency key: the job's first key, which stays when its instance moves. Only a job that a test has made can lack it. */
+  /** The idempotency key: an opaque text that never changes, and differs between installations. Only a job that a test has made can lack it. */
   readonly id?: string;
   /** Job type in the model. */
   readonly type: string;
@@ -137,7 +137,7 @@ export function jobFromWire<V extends object = Variables>(wire: WireJob): Job<V>
 export interface JobHeaders {
   /** The headers of the model. */
   readonly headers: Readonly<Record<string, string>>;
-  /** The first key of a job that has moved. */
+  /** The idempotency key, if the headers have it. */
   readonly id: string | undefined;
   /** The number of the attempt, from 1. */
   readonly attempt: number;
@@ -186,6 +186,7 @@ class WireBackedJob<V extends object> implements Job<V> {
   readonly runFailsWhenExhausted: boolean | undefined;
   readonly runEdition: number | undefined;
   readonly runQueue: string | undefined;
+  readonly #id: string | undefined;
   #variables: V | undefined;
   #headers: JobHeaders | undefined;
 
@@ -217,6 +218,7 @@ class WireBackedJob<V extends object> implements Job<V> {
     this.runFailsWhenExhausted = wire.runFailsWhenExhausted;
     this.runQueue = wire.runQueue;
     this.runEdition = wire.runEdition;
+    this.#id = wire.jobId;
   }
 
   get variables(): V {
@@ -229,7 +231,7 @@ class WireBackedJob<V extends object> implements Job<V> {
   }
 
   get id(): string {
-    return (this.headersJson.includes('millrace:') && this.#split().id) || this.key;
+    return this.#id ?? ((this.headersJson.includes('millrace:') && this.#split().id) || this.key);
   }
 
   get attempt(): number {

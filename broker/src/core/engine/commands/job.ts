@@ -17,7 +17,7 @@ import { contextOf, failure } from '../lifecycle/element-context.ts';
 import { countGiveBack, offerGivenBack } from '../lifecycle/given-back.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
-import { announceJob, NO_RETRIES, revokeJob } from '../lifecycle/jobs.ts';
+import { announceJob, endedJob, NO_RETRIES, revokeJob } from '../lifecycle/jobs.ts';
 import { withdrawEntries } from '../lifecycle/journal.ts';
 import { instanceCalledByJob, throwToJob } from '../lifecycle/journal-calls.ts';
 import { isOfEndedAttempt, refuseStaleLease, tokenAfterAttempt } from '../lifecycle/lease-tokens.ts';
@@ -77,7 +77,8 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
   if (dropsOutcome(p, command, row) || holdOutcome(context, command, row.value)) return undefined;
   withdrawEntries(p, command.key);
   const unread = unreadInput(p, command.key, row.value);
-  const completed = job.codec.copy(row.value);
+  // A completed run goes on under its id only from one of its steps.
+  const completed = job.codec.copy(p.state.journals.of(command.key).size > 0 ? endedJob(p, command.key, row.value) : row.value);
   completed.variables = variables;
   completed.result = result;
   completed.attempt = lastAttempt(row);
@@ -335,7 +336,7 @@ function cancelJobCommand(p: Processing, command: Command): Rejection | undefine
   if (isProblem(row)) return row;
   revokeJob(p, command.key, row);
   withdrawEntries(p, command.key);
-  p.answer(p.emit('JOB', 'CANCELED', command.key, row.value));
+  p.answer(p.emit('JOB', 'CANCELED', command.key, endedJob(p, command.key, row.value)));
   return undefined;
 }
 
@@ -376,7 +377,7 @@ export function throwJobError(p: Processing, command: RecordOf<'JOB'>): Rejectio
   )
     return yieldForUndo(p, command, row);
   withdrawEntries(p, command.key);
-  p.answer(p.emit('JOB', 'ERROR_THROWN', command.key, thrown));
+  p.answer(p.emit('JOB', 'ERROR_THROWN', command.key, endedJob(p, command.key, thrown)));
   if (caught !== undefined) triggerEvent(caught.context, caught.event, variables);
   if (called !== undefined) throwToJob(p, called, errorCode, failureMessage, variables);
   return undefined;

@@ -1,11 +1,11 @@
 /** Keeps a run that ends as failed in the state, and processes the commands of FAILED_RUN. See the README. */
 import { jobTypeOfProcess } from '../../protocol/job-definition.ts';
-import { counterOfKey, wireKey } from '../../protocol/key.ts';
+import { jobIdOf } from '../../protocol/job-id.ts';
+import { counterOfKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import { sharesTexts } from '../../protocol/text-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type FailedRun } from '../../protocol/values/failed-run.ts';
-import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
 import { jobOptions, RUN_KEEP_MS_MIN } from '../../protocol/values/job-options.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
 import { sharedList } from '../lifecycle/claims.ts';
@@ -44,7 +44,7 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
   const run = openRun(p, key);
   if (run?.job === undefined || run.instance.parentProcessInstanceKey >= 0) return;
   const { failedRunKeepMs = KEEP_MS_DEFAULT, partition } = p.config;
-  const { tenantId, bpmnProcessId, priority, backoffFromMs, backoffToMs, customHeaders, wasCutOff, run: own } = run.job.value;
+  const { tenantId, bpmnProcessId, priority, backoffFromMs, backoffToMs, wasCutOff, run: own } = run.job.value;
   const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, edition } = own;
   const keeps = { keepIdMs, keepCompletedMs, keepFailedMs, edition };
   const view = { ...viewOfRun(p, run, false), state: 'FAILED', error, isUndoing: false } as const;
@@ -59,7 +59,7 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
     endedAt: p.nowMs,
     expiresAt: p.nowMs + Math.max(RUN_KEEP_MS_MIN, keepFailedMs < 0 ? failedRunKeepMs : Math.min(keepFailedMs, failedRunKeepMs)),
     options: jobOptions.complete({ attempts, priority, backoffFromMs, backoffToMs, failsWhenExhausted, ...keeps }),
-    jobId: customHeaders[JOB_ID_HEADER] ?? String(wireKey(partition, run.jobKey)),
+    jobId: jobIdOf(partition, run.jobKey, run.job.value),
     wasCutOff,
     isSuperseded: isOutdated || hasOpenSuccessor(p, id, view, key),
     isOutdated,

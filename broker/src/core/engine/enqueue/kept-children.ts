@@ -3,11 +3,10 @@
  * KEPT_CHILD until its handler moves on, and the call that runs again takes them over.
  */
 import { documentOfVariables } from '../../protocol/document.ts';
+import { jobIdOf } from '../../protocol/job-id.ts';
 import { callOfKeptChild, keptChildName, outcomeMarks } from '../../protocol/kept-child.ts';
-import { wireKey } from '../../protocol/key.ts';
 import { isProblem, type Problem } from '../../protocol/problem.ts';
 import { utf8Length } from '../../protocol/text-encoding.ts';
-import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
 import { CUT_OFF, journalEntry, type keptEntry } from '../../protocol/values/journal.ts';
 import type { Settlement } from '../lifecycle/journal.ts';
 import { awaitingEntry } from '../lifecycle/journal-calls.ts';
@@ -71,7 +70,7 @@ export function keepChild(p: Processing, child: ElementInstanceRow, jobKey: numb
   if (keptChildBytes > KEPT_BYTES_MAX) return;
   const { value: job } = p.state.jobs.get(jobKey) as JobRow;
   const isUndone = needsUndo(p, jobKey);
-  const jobId = job.customHeaders[JOB_ID_HEADER] ?? String(wireKey(p.config.partition, jobKey));
+  const jobId = jobIdOf(p.config.partition, jobKey, job);
   const least: KeptChild = { target: job.bpmnProcessId, ...(!isUndone && { jobId }) };
   const whole = JSON.stringify(isUndone ? least : { ...least, ...progressOf(p, jobKey, job) });
   const value = keptChildBytes + utf8Length(whole) <= JOURNAL_BYTES_MAX ? whole : JSON.stringify(least);

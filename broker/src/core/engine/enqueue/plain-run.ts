@@ -48,7 +48,7 @@ export function startPlainRun(
   start: RunStart,
 ): void {
   const plan = planOf(p, creation.processDefinitionKey, options, start);
-  const job = newJob(plan, creation, JOB_TASK_ID, p.nextKey());
+  const job = newJob(p, plan, creation, JOB_TASK_ID, p.nextKey());
   job.tags = creation.tags;
   Object.assign(job, membersOf(p, options, start));
   const { key } = p.emitWhole('PLAIN_RUN', 'STARTED', p.nextKey(), { job, creation, input, inputCount, resultKey: -1 });

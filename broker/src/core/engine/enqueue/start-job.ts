@@ -1,9 +1,9 @@
 /** Starts the instance of an enqueued job. */
 import { isJobDefinition, JOB_TASK_ID, jobProcessId } from '../../protocol/job-definition.ts';
+import { partsOfJobId } from '../../protocol/job-id.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
 import { hasRunDefaults, type JobOptions, type RunOptions, runOptions } from '../../protocol/values/job-options.ts';
 import { contextOf, type ElementContext, valueInScope } from '../lifecycle/element-context.ts';
 import { createJob, type JobPlan } from '../lifecycle/jobs.ts';
@@ -96,7 +96,7 @@ export function membersOf(p: Processing, options: JobOptions, { id = '', jobId }
   return {
     enqueuedAt: p.nowMs,
     run: { ...run, hasRestarted: true },
-    customHeaders: { [JOB_ID_HEADER]: jobId },
+    ...partsOfJobId(jobId, p.state.partition.level),
   };
 }
 

@@ -2,14 +2,16 @@
 
 import type { Scope } from '../../feel/expression.ts';
 import type { JobDefinition } from '../../model/executable.ts';
+import { JOB_ID_SALT_LEVEL, JOB_ID_SALTS, jobIdOf } from '../../protocol/job-id.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import type { StoredBackoff } from '../../protocol/stored-backoff.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { job } from '../../protocol/values/job.ts';
+import { JOB_ID_HEADER, job } from '../../protocol/values/job.ts';
 import { integerOf, scopeOf, stringOf } from '../expressions.ts';
 import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
+import { randomNumbersOf } from '../random-numbers.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { bindingText, boundVersion } from './bound-version.ts';
 import { type ElementContext, type Failure, failure } from './element-context.ts';
@@ -69,7 +71,7 @@ export function planJob(context: ElementContext, definition: JobDefinition): Job
  */
 export function createJob(context: ElementContext, plan: JobPlan, members?: Partial<Value<'JOB'>>): void {
   const { p, instance } = context;
-  const value = newJob(plan, instance, instance.elementId, context.key);
+  const value = newJob(p, plan, instance, instance.elementId, context.key);
   value.tags = p.state.creations.get(instance.processInstanceKey)?.value.tags ?? [];
   if (members !== undefined) Object.assign(value, members);
   offerNewJob(p, p.emitWhole('JOB', 'CREATED', p.nextKey(), value).key, value, plan);
@@ -77,7 +79,13 @@ export function createJob(context: ElementContext, plan: JobPlan, members?: Part
 
 type Owner = Pick<ElementContext['instance'], 'bpmnProcessId' | 'version' | 'processDefinitionKey' | 'processInstanceKey' | 'tenantId'>;
 
-export function newJob(plan: JobPlan, instance: Owner, elementId: string, elementInstanceKey: number): ReturnType<typeof job.codec.copy> {
+export function newJob(
+  p: Processing,
+  plan: JobPlan,
+  instance: Owner,
+  elementId: string,
+  elementInstanceKey: number,
+): ReturnType<typeof job.codec.copy> {
   const value = job.codec.copy(job.codec.initial);
   value.type = plan.type;
   value.retries = plan.retries;
@@ -92,7 +100,23 @@ export function newJob(plan: JobPlan, instance: Owner, elementId: string, elemen
   value.elementId = elementId;
   value.elementInstanceKey = elementInstanceKey;
   value.tenantId = instance.tenantId;
+  if (p.state.partition.level >= JOB_ID_SALT_LEVEL) value.idSalt = saltOf(p.command.randomBytes);
   return value;
+}
+
+let lastSalt: { readonly randomBytes: Uint8Array | undefined; readonly salt: number } = { randomBytes: undefined, salt: 0 };
+
+/** Keys tell the jobs of a batch of commands apart, so one draw serves them all. No command has the position 0. */
+function saltOf(randomBytes: Uint8Array | undefined): number {
+  if (randomBytes !== lastSalt.randomBytes)
+    lastSalt = { randomBytes, salt: randomBytes === undefined ? 0 : Math.floor(randomNumbersOf(0, randomBytes)() * JOB_ID_SALTS) };
+  return lastSalt.salt;
+}
+
+/** The job for the event that ends it. That of a run gets its whole id as a header, which the history keeps for a retry. */
+export function endedJob(p: Processing, key: number, value: Value<'JOB'>): Value<'JOB'> {
+  if (value.enqueuedAt < 0 || value.idSalt === 0) return value;
+  return { ...value, customHeaders: { [JOB_ID_HEADER]: jobIdOf(p.config.partition, key, value) }, idSalt: 0 };
 }
 
 /** Puts a job that was just created under its limit, and offers it when its plan says so. */
@@ -129,7 +153,7 @@ export function cancelJob(p: Processing, jobKey: number): void {
   if (job === undefined) return;
   revokeJob(p, jobKey, job);
   withdrawEntries(p, jobKey);
-  p.emit('JOB', 'CANCELED', jobKey, job.value);
+  p.emit('JOB', 'CANCELED', jobKey, endedJob(p, jobKey, job.value));
   const incidentKey = p.state.incidents.ofJob(jobKey);
   const incident = incidentKey === undefined ? undefined : p.state.incidents.get(incidentKey);
   if (incidentKey !== undefined && incident !== undefined) p.emit('INCIDENT', 'RESOLVED', incidentKey, incident.value);

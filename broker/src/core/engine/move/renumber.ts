@@ -23,7 +23,7 @@ export function renumber(rows: InstanceRows, nextKey: () => number): { readonly 
 }
 
 /**
- * Gives the jobs that move for the first time their key at `source` as their id. Both ends of a move call it, because the other
+ * Gives the jobs that move for the first time their key at `source` as the first key of their id. Both ends of a move call it, because the other
  * one may run an older build.
  */
 export function withJobIds(rows: InstanceRows, source: number): InstanceRows {

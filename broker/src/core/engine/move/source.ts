@@ -1,5 +1,7 @@
 /** A move at its source: the instance is frozen and sent, and then ends here or runs again. */
+
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
+import { saysCalledOff } from '../../protocol/legacy-texts.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { instanceMove } from '../../protocol/values/instance-move.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
@@ -98,7 +100,7 @@ export function continueMove(p: Processing, { key, value: due }: Command): undef
 export function concludeMove(p: Processing, { key, value: verdict }: Command): undefined {
   const row = p.state.moves.departures.get(key);
   if (row === undefined || row.phase === 'WAITING' || row.phase === 'SETTLED') return;
-  if (row.phase === 'SEALED' && verdict.obstacle !== 'NONE') return refuse(p, row, obstacle(verdict.obstacle, verdict.reason));
+  if (row.phase === 'SEALED' && verdict.obstacle !== 'NONE') return refuse(p, row, obstacleOf(p, row.value, verdict));
   if (row.phase === 'SEALED') leave(p, row, verdict);
   if (verdict.isSettled && verdict.returnedJobs.length === row.value.returnedJobs.length)
     settle(p, row.value, verdict.needs.members === row.value.needs.members);
@@ -167,12 +169,27 @@ function askTarget(p: Processing, move: Move, withRows: boolean): undefined {
   const request = {
     ...(withRows ? { ...move, rows } : { moveKey, keys }),
     // Clusters are upgraded one at a time. One of an old release finds no rows, and refuses the instance.
-    ...(withRows && clusterId !== clusterIdOf(p.config) && { rows: NO_ROWS, rowsOfLevel5: rows }),
+    ...(withRows && clusterId !== clusterIdOf(p.config) && { rows: NO_ROWS, [`rowsOfLevel${levelOf(p, move)}`]: rows }),
     processInstanceKey: -1,
     firstUnsettled,
     returnedJobs: returnsForTarget(move),
   };
   p.send(partitionIn(clusterId - clusterIdOf(p.config), partitionId), 'INSTANCE_MOVE', 'IMPORT', -1, request);
+}
+
+/** The feature level that another cluster needs to read the rows. */
+function levelOf(p: Processing, move: Move): 5 | 6 {
+  return p.levels.above(5, { valueType: 'INSTANCE_MOVE', intent: 'IMPORT', value: move }) === undefined ? 5 : 6;
+}
+
+/** A target that cannot read the rows answers as if the move had been called off. */
+function obstacleOf(p: Processing, move: Move, verdict: Move): Obstacle {
+  const isUnread = move.obstacle === 'NONE' && saysCalledOff(verdict.reason) && move.clusterId !== clusterIdOf(p.config);
+  if (!isUnread || levelOf(p, move) === 5) return obstacle(verdict.obstacle, verdict.reason);
+  return obstacle(
+    'NO_TARGET',
+    `cluster ${move.clusterId} did not take it. It needs feature level 6 there: upgrade that cluster, and run 'millrace admin finalize'`,
+  );
 }
 
 function refuse(p: Processing, { phase, value, sinceMs }: DepartureRow, refusal: Obstacle, subscribe = reopenSubscriptions): undefined {

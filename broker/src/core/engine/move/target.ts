@@ -30,7 +30,7 @@ export function importInstance(p: Processing, { value: request }: RecordOf<'INST
 }
 
 function decide(p: Processing, sent: Move): Move {
-  const field = (['rowsOfLevel5', 'rowsOfLevel4', 'rowsOfLevel3'] as const).find((name) => !isEmpty(sent[name]));
+  const field = (['rowsOfLevel6', 'rowsOfLevel5', 'rowsOfLevel4', 'rowsOfLevel3'] as const).find((name) => !isEmpty(sent[name]));
   const request = field === undefined ? sent : { ...sent, rows: sent[field], [field]: sent.rows };
   const { moveKey, firstUnsettled } = request;
   const refusal = isEmpty(request.rows) ? CANCELED : targetObstacle(p, request);

@@ -119,6 +119,7 @@ export const instanceMove = valueType({
     rowsOfLevel3: since(3, newerRows),
     rowsOfLevel4: since(4, newerRows),
     rowsOfLevel5: since(5, newerRows),
+    rowsOfLevel6: since(6, newerRows),
   },
 });
 

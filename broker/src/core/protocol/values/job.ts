@@ -41,7 +41,7 @@ const jobResult = shape({
   isCancelRemainingInstances: flag(),
 });
 
-/** The header in which a job that has moved has its id: its first key. The id of any other job is its key. */
+/** In the state, a job that has moved or continues a failed run has its first key in this header. Fenced attempts get the whole id in it. */
 export const JOB_ID_HEADER = 'millrace:jobId';
 
 /** Ends the lease token of an outcome whose attempt has ended inside a step. Zeebe's FailJob, which all workers may use, has no field for that. */
@@ -100,6 +100,8 @@ export const jobFields = {
   inStep: since(5, flag()),
   /** Of a parked job: when a step that has failed is tried again. */
   stepDueAt: since(5, int(-1)),
+  /** The random part of its id; see `job-id.ts`. */
+  idSalt: since(6, int()),
 };
 
 /** JOB: a unit of work for a worker, from its creation to its outcome. */

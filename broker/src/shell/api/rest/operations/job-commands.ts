@@ -1,7 +1,7 @@
 /** Commands for jobs: activate, complete, fail, throw an error and update. */
 import { type JobResult, TenantFilter, type UserTaskProperties } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
+import { JOB_ID_HEADER, JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
 import { completeJob } from '../../../gateway/service/commands/complete-job.ts';
 import { updateJob } from '../../../gateway/service/commands/element-commands.ts';
 import { failJob } from '../../../gateway/service/commands/fail-job.ts';
@@ -80,6 +80,8 @@ const activatedJob = object({
   businessId: nullable(text),
   priority: integer,
   jobLeaseToken: nullable(text),
+  /** Ours. */
+  jobId: text,
 });
 
 /** Sends waiting jobs of a type, or waits until there are some. */
@@ -183,6 +185,7 @@ function writeJob(value: JobDetails): string {
     physicalTenantId: 'default',
     priority: value.priority,
     jobLeaseToken: value.jobLeaseToken ?? null,
+    jobId: value.jobId ?? (JSON.parse(value.customHeaders) as Record<string, string>)[JOB_ID_HEADER] ?? String(value.key),
   });
 }
 

@@ -1,6 +1,6 @@
 /** Projects jobs, user tasks and timers. */
 import type { RecordOf } from '../../../../core/protocol/record.ts';
-import { isUntried, JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
+import { isUntried, JOB_ID_HEADER, JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
 import { BACKING_OFF, JOB_STATES, PARKED_JOB, UNPARKED_JOB, USER_TASK_STATES } from '../collections.ts';
 import { dateMs } from '../date-text.ts';
 import { change } from '../statements.ts';
@@ -153,6 +153,7 @@ export function jobFailed(tables: Tables, { position, intent, value, timestampMs
 
 function jobEnded(tables: Tables, { key, value, timestampMs }: RecordOf<'JOB'>, state: JobState): void {
   tables.jobs.change(key, { state: JOB_STATES.indexOf(state), worker: value.worker, ended: timestampMs });
+  if (value.customHeaders[JOB_ID_HEADER] !== undefined) tables.jobs.change(key, { headers: jsonOrNull(value.customHeaders) });
 }
 
 /** A backoff or a delay has ended. */

@@ -2,6 +2,7 @@
 import { ActivatedJob } from '@millrace/proto/gateway';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { jobIdOf } from '../../../../core/protocol/job-id.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
@@ -29,7 +30,7 @@ const values = fc.record({
   processDefinitionKey: counter,
   elementId: text,
   elementInstanceKey: counter,
-  customHeaders: fc.record({ 'io.camunda.zeebe:assignee': text }, { requiredKeys: [] }),
+  customHeaders: fc.record({ 'io.camunda.zeebe:assignee': text, 'millrace:jobId': counter.map(String) }, { requiredKeys: [] }),
   worker: text,
   retries: int32,
   deadline: counter,
@@ -39,6 +40,7 @@ const values = fc.record({
   jobListenerEventType: fc.constantFrom(...LISTENER_EVENT_TYPES),
   tags: fc.array(text),
   leaseToken: text,
+  idSalt: fc.oneof(fc.constant(0), counter),
   lostLeasesMax: fc.integer({ min: -1, max: 3 }),
   enqueuedAt: fc.oneof(fc.constant(-1), counter),
   run: fc
@@ -66,6 +68,9 @@ test('the generated decoder reads each field of a job, and the contract has no f
         runQueue: value.run.queue || undefined,
       };
       expect(decoded).toEqual({ ...expected, ...(hasRun && run) });
+      const headers = JSON.parse(decoded.customHeaders) as Record<string, string>;
+      expect(decoded.jobId ?? headers['millrace:jobId'] ?? String(decoded.key)).toBe(jobIdOf(own, key, job.value));
+      expect(headers).toMatchObject(value.lostLeasesMax < 0 ? value.customHeaders : {});
       for (const [field, read] of Object.entries(decoded)) if (String(read) !== String(unwritten.get(field))) unwritten.delete(field);
     }),
     { numRuns: 200 },

@@ -4,7 +4,8 @@
  */
 import { UserTaskProperties } from '@millrace/proto/gateway';
 import { ByteWriter } from '../../../../core/protocol/bytes.ts';
-import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
+import { jobIdOf } from '../../../../core/protocol/job-id.ts';
+import { JOB_ID_HEADER, JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
 import type { ActivatedJob } from '../../../partition/replica/partition.ts';
 import { userTaskProperties } from './user-task-properties.ts';
 
@@ -38,6 +39,7 @@ const RUN_ATTEMPTS = [0xd0, 0x3e] as const;
 const RUN_FAILS_WHEN_EXHAUSTED = [0xd8, 0x3e] as const;
 const RUN_QUEUE = [0xe2, 0x3e] as const;
 const RUN_EDITION = [0xe8, 0x3e] as const;
+const JOB_ID = [0xf2, 0x3e] as const;
 
 /** Partition numbers that become part of the keys of a job. */
 export interface JobOrigin {
@@ -57,7 +59,8 @@ export function jobBytes(job: ActivatedJob, origin: JobOrigin): Buffer {
   return Buffer.from(scratch.view(0, scratch.length));
 }
 
-function writeJob(out: ByteWriter, { key, value }: ActivatedJob, origin: JobOrigin): void {
+function writeJob(out: ByteWriter, job: ActivatedJob, origin: JobOrigin): void {
+  const { key, value } = job;
   writeKey(out, TAG.key, origin.partition, key);
   writeText(out, TAG.type, value.type);
   writeKey(out, TAG.processInstanceKey, origin.partition, value.processInstanceKey);
@@ -66,7 +69,8 @@ function writeJob(out: ByteWriter, { key, value }: ActivatedJob, origin: JobOrig
   writeKey(out, TAG.processDefinitionKey, origin.deployment, value.processDefinitionKey);
   writeText(out, TAG.elementId, value.elementId);
   writeKey(out, TAG.elementInstanceKey, origin.partition, value.elementInstanceKey);
-  writeText(out, TAG.customHeaders, headersText(value.customHeaders));
+  const { customHeaders, jobId } = headersAndId(job, origin);
+  writeText(out, TAG.customHeaders, customHeaders);
   writeText(out, TAG.worker, value.worker);
   writeInt32(out, TAG.retries, value.retries);
   out.byte(TAG.deadline);
@@ -87,6 +91,10 @@ function writeJob(out: ByteWriter, { key, value }: ActivatedJob, origin: JobOrig
     out.byte(TAGS[1]);
     out.text(tag);
   }
+  if (jobId !== undefined) {
+    out.byte(JOB_ID[0]);
+    writeText(out, JOB_ID[1], jobId);
+  }
   if (value.leaseToken === '') return;
   out.byte(LEASE_TOKEN[0]);
   writeText(out, LEASE_TOKEN[1], value.leaseToken);
@@ -104,10 +112,24 @@ function writeJob(out: ByteWriter, { key, value }: ActivatedJob, origin: JobOrig
   writeText(out, RUN_QUEUE[1], value.run.queue);
 }
 
+/** Fenced attempts get the id as a header, which SDKs of all releases read. Zeebe's clients get the headers that they expect. */
+export function headersAndId({ key, value }: ActivatedJob, { partition }: JobOrigin): { customHeaders: string; jobId: string | undefined } {
+  const text = headersText(value.customHeaders);
+  if (value.idSalt === 0) return { customHeaders: text, jobId: undefined };
+  const jobId = jobIdOf(partition, key, value);
+  if (value.lostLeasesMax < 0) return { customHeaders: text, jobId };
+  // Joining texts is faster, and an id has nothing to escape.
+  const customHeaders =
+    JOB_ID_HEADER in value.customHeaders
+      ? JSON.stringify({ ...value.customHeaders, [JOB_ID_HEADER]: jobId })
+      : `{"${JOB_ID_HEADER}":"${jobId}"${text === '{}' ? '' : ','}${text.slice(1)}`;
+  return { customHeaders, jobId: undefined };
+}
+
 /** The jobs of a batch often share their headers. */
 let lastHeaders = { headers: {}, text: '{}' };
 
-export function headersText(headers: Readonly<Record<string, string>>): string {
+function headersText(headers: Readonly<Record<string, string>>): string {
   if (headers === lastHeaders.headers) return lastHeaders.text;
   for (const _ in headers) return (lastHeaders = { headers, text: JSON.stringify(headers) }).text;
   return '{}';

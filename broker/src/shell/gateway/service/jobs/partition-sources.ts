@@ -6,7 +6,7 @@ import type { PartitionList } from '../../../partition/replica/partition-list.ts
 import { CommandBatch } from '../command-batch.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { giveBackJob } from './give-back.ts';
-import { headersText, type JobOrigin, jobBytes } from './job-bytes.ts';
+import { headersAndId, type JobOrigin, jobBytes } from './job-bytes.ts';
 import { JobOrders } from './job-order.ts';
 import type { JobDetails, JobSource, JobSources, SourceSubscription } from './job-source.ts';
 import { userTaskProperties } from './user-task-properties.ts';
@@ -71,7 +71,7 @@ class PartitionSource implements JobSource<ActivatedJob> {
       processDefinitionKey: wireKey(deployment, value.processDefinitionKey),
       elementId: value.elementId,
       elementInstanceKey: wireKey(partition, value.elementInstanceKey),
-      customHeaders: headersText(value.customHeaders),
+      ...headersAndId({ key, value }, this.#origin),
       worker: value.worker,
       retries: value.retries,
       deadline: BigInt(value.deadline),

@@ -109,8 +109,8 @@ public final class Job {
   }
 
   /**
-   * The idempotency key of the job: its first key in decimal digits. It stays the same when the job
-   * comes again, also from another partition or cluster.
+   * The idempotency key of the job, an opaque text that differs between installations. It stays the
+   * same when the job comes again, also from another partition or cluster.
    */
   public String id() {
     var id = header(wire, json, ID_HEADER);
