@@ -196,10 +196,9 @@ ${comparedText(feel)}
 Where Zeebe 8.6 and the newest FEEL engine (feel-engine 1.22.1) differ, Millrace does what the newest engine
 does. Random expressions are compared with that engine, too ([how](../test/conformance/feel/README.md)).
 
-**Large numbers in variables.** Variables are stored as JSON in the same way as in Zeebe. A whole number
-beyond 64 bits keeps only its lower 64 bits (\`10**20\` becomes 7766279631452241920), and other numbers become
-the nearest double. Unlike in Zeebe, a variable such as \`6.02e23\` keeps its value while it is only passed on.
-If every digit counts, store a string: \`string(10**20)\`.
+**Large numbers in variables.** FEEL reads and stores numbers with all their digits, whereas Zeebe keeps the lower
+64 bits of a whole number and the nearest double of any other. Only a result that fills all 34 digits, such as that of
+\`1 / 3\`, is stored as the nearest double. To keep more of its digits, round it: \`decimal(1 / 3, 30)\`.
 
 ## DMN
 

@@ -2,6 +2,7 @@
 
 import { Envelope } from './envelope.ts';
 import { MEMBER_LEVELS } from './levels.ts';
+import { SCALE_MAX } from './limits.ts';
 import type { Node } from './node.ts';
 import { type FeelNumber, toIndex } from './number.ts';
 import type { Code, CompilePart, Env, Run } from './run.ts';
@@ -32,7 +33,7 @@ function entryAt(run: Run, context: FeelContext, name: string): FeelValue {
     return run.warn('NO_CONTEXT_ENTRY_FOUND', `No context entry found with key '${name}'. Available keys: ${names.join(', ')}`);
   }
   if (kindOf(value) === 'unreadable' && !(value instanceof Envelope))
-    run.fail(`Expected entry '${name}' to fit into 64 bits, but it does not`);
+    run.fail(`Expected entry '${name}' to have at most ${SCALE_MAX} digits, but it has more`);
   return value;
 }
 

@@ -5,6 +5,7 @@ import { compileFor, compileQuantified } from './compile-loop.ts';
 import { compileFilter, compilePath } from './compile-path.ts';
 import { compileIn, compileInputTests, INPUT_NAME } from './compile-test.ts';
 import { Envelope } from './envelope.ts';
+import { SCALE_MAX } from './limits.ts';
 import { declaredNames } from './names.ts';
 import type { ComparisonOperator, Entry, Node, RangeNode } from './node.ts';
 import { calculate, compare, expectBoolean, negate } from './operation.ts';
@@ -95,7 +96,7 @@ function compileName(name: string): Code {
     if (value === undefined && name === INPUT_NAME) return env.run.fail("Expected an input value for '?', but there is none");
     if (value === undefined) return env.run.warn('NO_VARIABLE_FOUND', `No variable found with name '${name}'`);
     if (kindOf(value) === 'unreadable' && !(value instanceof Envelope))
-      env.run.fail(`Expected variable '${name}' to fit into 64 bits, but it does not`);
+      env.run.fail(`Expected variable '${name}' to have at most ${SCALE_MAX} digits, but it has more`);
     return value;
   };
 }

@@ -16,8 +16,8 @@ const variables = new Map<string, FeelValue>([
   ['name', 'Ada'],
   ['list', fromJson('[1,2,3]')],
   ['people', fromJson('[{"name":"Ada","age":36},{"name":"Bob","age":17}]')],
-  ['huge', fromJson('9223372036854775808')],
-  ['nested', fromJson('{"huge":18446744073709551615}')],
+  ['huge', fromJson('1e9999')],
+  ['nested', fromJson('{"huge":1e9999}')],
 ]);
 const scope: Scope = { lookup: (name) => variables.get(name) };
 
@@ -241,8 +241,8 @@ describe('failures and bounds', () => {
     ['0 ** -1', "error: Expected '0 ** -1' to be a number, but it is none"],
     ['x.f()', "error: Expected context but found '5'"],
     ['?', "error: Expected an input value for '?', but there is none"],
-    ['huge', "error: Expected variable 'huge' to fit into 64 bits, but it does not"],
-    ['nested.huge', "error: Expected entry 'huge' to fit into 64 bits, but it does not"],
+    ['huge', "error: Expected variable 'huge' to have at most 6176 digits, but it has more"],
+    ['nested.huge', "error: Expected entry 'huge' to have at most 6176 digits, but it has more"],
     ['date and time(@"2024-01-01T00:00:00", "Nowhere")', "error: Expected a time zone, but 'Nowhere' is none"],
   ])('%s', (text, failure) => {
     expect(jsonOf(text)).toBe(failure);

@@ -1,6 +1,8 @@
 /** Reading and writing JSON. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { isProblem } from '../protocol/problem.ts';
+import { compileExpression } from './expression.ts';
 import { fromJson, parseJson, toJson } from './json.ts';
 import { JSON_DEPTH_MAX } from './limits.ts';
 import { feelString } from './text.ts';
@@ -65,9 +67,28 @@ test.each([
   expect(feelString(fromJson(json))).toBe(text);
 });
 
-test('a number beyond 64 bits is only passed on', () => {
-  expect(fromJson('9223372036854775808')).toEqual({ kind: 'unreadable', json: '9223372036854775808' });
-  expect(toJson(fromJson('[18446744073709551615]'))).toBe('[18446744073709551615]');
+test.each(['18446744073709551615', '1234.123456789012345678', '0.1234567890123456789012345678901234', '1e400', '-1e-400', '1e9999'])(
+  '%s is passed on with all its digits',
+  (text) => expect(toJson(fromJson(`[${text}]`))).toBe(`[${text}]`),
+);
+
+test.each([
+  ['10 * 10**18', '10000000000000000000'],
+  ['-(2**100)', '-1267650600228229401496703205376'],
+  ['10**400', '1.000000000000000000000000000000000E+400'],
+  ['wei + 1', '10000000000000000001'],
+  ['amount + 0.01', '1234.133456789012345678'],
+  ['amount > 1234.123456789012345677', 'true'],
+  ['{copy: [amount]}', '{"copy":[1234.123456789012345678]}'],
+  ['from json("0.10000000000000000001")', '0.10000000000000000001'],
+  ['1 / 3', '0.3333333333333333'],
+  ['[1, 2][4294967297]', 'null'],
+])('%s is stored as %s', (text, stored) => {
+  const variables = new Map(Object.entries({ wei: fromJson('10000000000000000000'), amount: fromJson('1234.123456789012345678') }));
+  const expression = compileExpression(text);
+  const clock = { nowMs: 0, zone: 'Z', random: () => 0 };
+  const result = isProblem(expression) ? expression : expression.evaluate({ lookup: (name) => variables.get(name) }, clock);
+  expect(isProblem(result) ? result.problem : toJson(result.value)).toBe(stored);
 });
 
 test('objects of a list keep their own names, however many they share with the one before', async () => {

@@ -6,15 +6,10 @@
 import { formatDay } from './calendar.ts';
 import { formatDaysDurationJson, formatMonthsDurationJson } from './duration.ts';
 import { ENVELOPE_MEMBER, Envelope, envelopeFields } from './envelope.ts';
+import { numberFromJson, numberLength, numberToJson } from './json-number.ts';
 import { JSON_DEPTH_MAX } from './limits.ts';
-import { type FeelNumber, isWhole, numberFromBigint, numberFromDouble, toBigint, toDouble } from './number.ts';
 import { formatDateTimeJson, formatTimeJson } from './temporal.ts';
 import { contextOf, type FeelContext, type FeelValue, isList, isNumber } from './value.ts';
-
-const INT64_MAX = 2n ** 63n - 1n;
-const INT64_MIN = -(2n ** 63n);
-/** Doubles beyond 64 bits that were read from variables. A mapping or a loop that only passes one on must not change it. */
-const largeDoubles = new WeakSet<object>();
 
 /**
  * Reads a JSON text. Invalid JSON, and values nested deeper than {@link JSON_DEPTH_MAX}, become
@@ -32,7 +27,7 @@ export function fromVariable(jsonText: string): FeelValue {
 
 /** The value of a JSON text, or undefined if it is not valid JSON. */
 export function parseJson(jsonText: string, hasEnvelopes = false): FeelValue | undefined {
-  const reader = new Reader(jsonText, numberFromJson, hasEnvelopes);
+  const reader = new Reader(jsonText, numberOrUnreadable, hasEnvelopes);
   const value = reader.value(0);
   if (value === undefined) return undefined;
   reader.blanks();
@@ -40,12 +35,12 @@ export function parseJson(jsonText: string, hasEnvelopes = false): FeelValue | u
 }
 
 /**
- * Reads the first value of a text for the function `from json`. Whole numbers keep all their
- * digits, and text after the value is ignored. Undefined if the text does not begin with a JSON
+ * Reads the first value of a text for the function `from json`. Text
+ * after the value is ignored. Undefined if the text does not begin with a JSON
  * value.
  */
 export function firstJsonValue(text: string): FeelValue | undefined {
-  const reader = new Reader(text, exactNumber);
+  const reader = new Reader(text, numberOrNull);
   const value = reader.value(0);
   // A number or a word must be followed by white space.
   const isOpenEnded = value === null || typeof value === 'boolean' || (value !== undefined && isNumber(value));
@@ -246,26 +241,12 @@ class Reader {
   }
 }
 
-/**
- * Reads whole numbers of 64 bits exactly. Larger ones can only be passed on. All other numbers are
- * doubles, as in records.
- */
-function numberFromJson(text: string): FeelValue {
-  if (text.length < 16) {
-    const small = Number(text);
-    if (Number.isInteger(small) && !/[.eE]/.test(text)) return small + 0;
-  } else if (/^-?\d+$/.test(text)) {
-    const whole = BigInt(text);
-    return whole > INT64_MAX || whole < INT64_MIN ? { kind: 'unreadable', json: text } : numberFromBigint(whole);
-  }
-  const double = Number(text);
-  const number = numberFromDouble(double);
-  if (typeof number === 'object' && Math.abs(double) >= 2 ** 63) largeDoubles.add(number);
-  return number ?? { kind: 'unreadable', json: text };
+function numberOrUnreadable(text: string): FeelValue {
+  return numberFromJson(text) ?? { kind: 'unreadable', json: text };
 }
 
-function exactNumber(text: string): FeelValue {
-  return /^-?\d+$/.test(text) ? numberFromBigint(BigInt(text)) : (numberFromDouble(Number(text)) ?? null);
+function numberOrNull(text: string): FeelValue {
+  return numberFromJson(text) ?? null;
 }
 
 /** A value that contains no others. */
@@ -327,34 +308,12 @@ function contextToJson(context: FeelContext, depth: number, single: (value: Sing
 }
 
 /**
- * Writes whole numbers as 64-bit integers and keeps only their lower 64 bits, as Zeebe does. Other numbers become
- * the nearest double, and so do those that were read as one.
- */
-function numberToJson(n: FeelNumber): string {
-  if (typeof n === 'number') return String(n);
-  if (isWhole(n) && !largeDoubles.has(n)) return String(BigInt.asIntN(64, toBigint(n)));
-  return doubleToJson(toDouble(n));
-}
-
-/**
- * The shortest digits of a double. Numbers from 0.001 to ten million are written without an
- * exponent, others with one: `1.0E-4`.
- */
-function doubleToJson(n: number): string {
-  const size = Math.abs(n);
-  if (size >= 1e-3 && size < 1e7) return Number.isInteger(n) ? `${n}.0` : String(n);
-  if (n === 0) return '0.0';
-  const [mantissa = '0', exponent = '0'] = n.toExponential().split('e');
-  return `${mantissa.includes('.') ? mantissa : `${mantissa}.0`}E${Number(exponent)}`;
-}
-
-/**
  * Texts up to this length are counted without their escapes, because the search would cost too
  * much. UTF-16 units.
  */
 const SHORT_LENGTH = 256;
 
-/** Estimated length of a number, date or duration. */
+/** Estimated length of a date or duration. */
 const SCALAR_LENGTH = 24;
 
 /**
@@ -369,7 +328,7 @@ export function jsonLength(value: FeelValue, max: number): number {
 function left(value: FeelValue, room: number, depth: number): number {
   if (typeof value === 'string') return room - textLength(value, room);
   if (value === null || typeof value !== 'object') return room - 5;
-  if (isNumber(value)) return room - SCALAR_LENGTH;
+  if (isNumber(value)) return room - numberLength(value);
   if (depth >= JSON_DEPTH_MAX) return room - 4;
   if (isList(value)) {
     let rest = room - 2;

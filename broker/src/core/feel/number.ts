@@ -25,6 +25,7 @@ import { powerOfDoubles } from './power.ts';
  */
 export type FeelNumber = number | Decimal;
 
+const INDEX_MAX = 2 ** 31 - 1;
 const SAFE_INTEGER_MAX = BigInt(Number.MAX_SAFE_INTEGER);
 
 /** The number as a JavaScript number, if that is possible. */
@@ -164,10 +165,9 @@ export function toDouble(n: FeelNumber): number {
   return Number(`${coefficient}e${-scale}`);
 }
 
-/** The whole part as a 32-bit integer. Larger numbers wrap around, as indexes do in Java. */
+/** The whole part as a 32-bit integer. A larger number becomes the largest, so it never wraps around to a valid position. */
 export function toIndex(n: FeelNumber): number {
-  if (typeof n === 'number') return n | 0;
-  return Number(BigInt.asIntN(32, toBigint(n)));
+  return Math.max(-INDEX_MAX, Math.min(INDEX_MAX, typeof n === 'number' ? n : Number(toBigint(n))));
 }
 
 /** The number rounded to `scale` decimal places. */

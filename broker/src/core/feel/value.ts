@@ -36,7 +36,7 @@ export interface FeelRange {
 }
 
 /**
- * A number of a JSON text that has more than 64 bits, or an envelope of the codec. It can be passed on, but an evaluation that
+ * A number of a JSON text that has thousands of digits, or an envelope of the codec. It can be passed on, but an evaluation that
  * reads it fails.
  */
 export interface Unreadable {
