@@ -37,8 +37,8 @@ test.each([
   [{ sequential: true }, 60, ['hands on only']],
   [{ sequential: true, shared: ['total'] }, 60, []],
   [{ sequential: true, shared: [] }, 0, []],
-  [{}, 30, ["compute 'total' without the changes of the others"]],
-  [{ shared: ['total'] }, 30, ['Set sequential: true']],
+  [{ lostUpdates: 'warn' }, 30, ["compute 'total' without the changes of the others"]],
+  [{ shared: ['total'], lostUpdates: 'warn' }, 30, ['Set sequential: true']],
   [{ shared: [] }, 0, []],
 ])('a loop with %j sums up to %i', async (options, total, texts) => {
   expect(await run(sum(options), { total: 0 })).toEqual({ total });
@@ -89,8 +89,24 @@ test("a parallel branch with an error exit is refused, and with 'warn' only warn
   expect(() => define(body, { endlessJoins: true })).toThrow("Expected endlessJoins to be 'warn' or 'refuse'");
 });
 
-test('a total that an inner loop shares with parallel passes causes a warning', async () => {
+test('a total that parallel passes would lose is refused, also if an inner loop shares it', () => {
+  expect(() => define(sum({}))).toThrow("'each' is parallel, so a pass may compute 'total'");
+  expect(() => define(sum({ shared: ['total'] }))).toThrow(RangeError);
+  expect(() => define(sum({ lostUpdates: true }))).toThrow("to be 'warn' or 'refuse'");
   const inner = sum({ sequential: true, shared: ['total'] });
-  await run((flow) => flow.forEach('outer', { collection: '=[1, 2]', element: 'row', shared: ['total'] }, inner as never), { total: 0 });
-  expect(warnings).toEqual([expect.stringContaining("'outer' is parallel")]);
+  const outer = { collection: '=[1, 2]', element: 'row', shared: ['total'] } as const;
+  expect(() => define((flow) => flow.forEach('outer', outer, inner as never))).toThrow("'outer' is parallel");
+});
+
+test('a parallel pass may update a variable that it has set itself, and use its name in a string', async () => {
+  const body: Body = (flow) =>
+    flow.forEach('each', { ...EACH, output: { element: 'price', collection: 'prices' } }, (pass) =>
+      pass
+        .scriptTask('label', { expression: '"state " + string(item)', resultVariable: 'state' })
+        .scriptTask('begin', { expression: 'item', resultVariable: 'net' })
+        .scriptTask('double', { expression: 'net * 2', resultVariable: 'net' })
+        .scriptTask('keep', { expression: 'net', resultVariable: 'price' }),
+    );
+  expect(await run(body, {})).toEqual({ prices: [20, 40, 60] });
+  expect(warnings).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /** The typed builder: each method returns a new flow with one more step. */
 
 import * as events from './event-steps.ts';
-import { warnOfUnsharedVariables } from './loop-variables.ts';
+import { checkLoopVariables } from './loop-variables.ts';
 import type {
   CallOptions,
   CompensateOptions,
@@ -114,7 +114,7 @@ export class Flow<V, J> implements Built<V, J> {
     body: Branch<With<V, Record<E, ItemOf<V, C>>>, After, Jobs>,
   ): Activity<With<V, Record<NoInfer<Out>, unknown[]>>, J | Jobs, V> {
     const step = { element: make.multiInstance(id, options), body: stepsOf(body, id) };
-    warnOfUnsharedVariables(id, options, step.body);
+    checkLoopVariables(id, options, step.body);
     return this.#activity(step);
   }
 

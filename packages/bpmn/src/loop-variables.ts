@@ -4,8 +4,11 @@ import { inScope } from './overlapping-runs.ts';
 import type { Element, Step } from './steps.ts';
 import { warn } from './warn.ts';
 
-/** What handlers write is not known here, so each sequential loop counts. */
-export function warnOfUnsharedVariables(id: string, options: ForEachOptions<string, string, string>, body: readonly Step[]): void {
+/** Throws RangeError for updates that parallel passes would lose. What handlers write is not known here, so each sequential loop warns. */
+export function checkLoopVariables(id: string, options: ForEachOptions<string, string, string>, body: readonly Step[]): void {
+  const reaction: string = options.lostUpdates ?? 'refuse';
+  if (reaction !== 'warn' && reaction !== 'refuse')
+    throw new RangeError(`Expected lostUpdates of '${id}' to be 'warn' or 'refuse', but got ${JSON.stringify(reaction)}`);
   if (options.sequential) {
     if (options.shared !== undefined) return;
     return warn(
@@ -18,18 +21,24 @@ export function warnOfUnsharedVariables(id: string, options: ForEachOptions<stri
     options.shared?.includes(name) ?? (name !== options.element && name !== options.output?.element);
   const updated = updatedByScripts(body).find(leaves);
   if (updated === undefined) return;
-  warn(
-    'millrace-loop-variables',
-    `The forEach '${id}' is parallel, so a pass may compute '${updated}' without the changes of the others. Set sequential: true, or collect the values with output and combine them after the loop`,
-  );
+  const message = `The forEach '${id}' is parallel, so a pass may compute '${updated}' without the changes of the others. Set sequential: true, or collect the values with output and combine them after the loop. If the variable belongs to the pass, list only the others in shared`;
+  if (reaction === 'refuse') throw new RangeError(message);
+  warn('millrace-loop-variables', message);
 }
 
-/** The variables that a script computes from their former value. */
-function updatedByScripts(steps: readonly Step[]): string[] {
-  return inScope(steps).flatMap(({ element, body }) => {
-    if (body) return updatedByScripts(body).filter((name) => !element.detail || sharedBy(element).includes(name));
-    const { expression, resultVariable } = element.extensions?.find((one) => one?.tag === 'zeebe:script')?.attributes ?? {};
-    return resultVariable !== undefined && expression?.split(/[^\p{L}\p{N}_.]+/u).includes(resultVariable) ? [resultVariable] : [];
+/** The variables that a script computes from their former value, unless an earlier step has given them one of the pass. */
+function updatedByScripts(steps: readonly Step[], given: ReadonlySet<string> = new Set()): string[] {
+  const own = new Set(given);
+  return inScope(steps).flatMap((step) => {
+    const { element, body } = step;
+    if (body) return updatedByScripts(body, own).filter((name) => !element.detail || sharedBy(element).includes(name));
+    const { expression = '', resultVariable } = element.extensions?.find((one) => one?.tag === 'zeebe:script')?.attributes ?? {};
+    if (resultVariable === undefined || own.has(resultVariable)) return [];
+    const paths = expression.replace(/"(?:[^"\\]|\\.)*"/g, ' ').split(/[^\p{L}\p{N}_.]+/u);
+    if (paths.some((path) => path.split('.')[0] === resultVariable)) return [resultVariable];
+    // A step in a branch may not run.
+    if (steps.includes(step)) own.add(resultVariable);
+    return [];
   });
 }
 

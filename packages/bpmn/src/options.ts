@@ -155,4 +155,9 @@ export interface ForEachOptions<Collection, Element, Output> extends ElementOpti
    * exist around the loop or that an expression there reads.
    */
   readonly shared?: readonly string[];
+  /**
+   * What to do about a script that updates a variable outside of a parallel pass from its former value, such as a running total.
+   * `refuse` throws RangeError. Default: `refuse`.
+   */
+  readonly lostUpdates?: 'warn' | 'refuse';
 }

@@ -155,7 +155,7 @@ export function callActivity(id: string, processId: string, options: ElementOpti
 }
 
 export function multiInstance(id: string, options: ForEachOptions<string, string, string>): Element {
-  const subProcess = element('subProcess', id, options, ['collection', 'element', 'sequential', 'output', 'shared']);
+  const subProcess = element('subProcess', id, options, ['collection', 'element', 'sequential', 'output', 'shared', 'lostUpdates']);
   const { output, shared = [] } = options;
   const loop = xml('zeebe:loopCharacteristics', {
     ...reading('inputCollection', required(options.collection, `the collection of '${id}'`)),

@@ -147,7 +147,7 @@ function triggerOf({ id, on, text, interrupting }: Handler): EventSubProcessOpti
 function addWork(flow: AnyFlow, id: string, work: Work): unknown {
   if (work.kind === 'task') return flow.serviceTask(id, { inputs: work.inputs });
   if (work.kind === 'userTask') return flow.userTask(id);
-  if (work.kind === 'forEach') return flow.forEach(id, work.options, branchOf(work.body));
+  if (work.kind === 'forEach') return flow.forEach(id, { ...work.options, lostUpdates: 'warn' }, branchOf(work.body));
   return work.kind === 'call' ? flow.callActivity(id, define(`${id}-process`, work.body)) : flow.subProcess(id, branchOf(work.body));
 }
 
