@@ -45,6 +45,7 @@ fields:
   ProcessInstanceReference.processDefinitionKey: { key: processDefinition }
   ProcessInstanceReference.processInstanceKey: { key: processInstance }
   DeployResourceRequest.resources: { required: true }
+  DeployResourceRequest.strict: { defaultTrue: true }
   Resource.name: { required: true }
   Resource.content: { required: true }
   DeployResourceResponse.key: { key: deployment }
@@ -81,6 +82,8 @@ fields:
   MigrateProcessInstanceRequest.MigrationPlan.targetProcessDefinitionKey: { key: processDefinition, required: true }
   MigrateProcessInstanceRequest.processInstanceKey: { key: processInstance, required: true }
   MigrateProcessInstanceRequest.migrationPlan: { required: true }
+  MigrateProcessInstanceRequest.checkJoins: { defaultTrue: true }
+  MigrateProcessInstanceRequest.checkCompensation: { defaultTrue: true }
   DeleteResourceRequest.resourceKey: { key: any, required: true }
   BroadcastSignalRequest.signalName: { required: true }
   BroadcastSignalRequest.variables: { variables: true }

@@ -1,4 +1,5 @@
 /** Checks a file with the code that a deployment runs, without a broker. */
+import { evidentMistakes } from '../core/dmn/strict-deployment.ts';
 import { readResources } from '../core/engine/deployment/read-resources.ts';
 import { factsOf, sorted } from './process-facts.ts';
 
@@ -17,8 +18,9 @@ export interface ResourceCheck {
 /** Checks a BPMN, DMN or form file. The ending of `name` says which it is. */
 export function checkResource(name: string, content: string): ResourceCheck {
   const { problems, warnings, processes, graphs } = readResources([{ resourceName: name, resource: Buffer.from(content) }]);
+  const mistakes = evidentMistakes([{ name, content: Buffer.from(content) }]);
   return {
-    problems,
+    problems: mistakes === undefined ? problems : [...problems, mistakes],
     warnings: warnings.map(({ elementId, message }) => ({ elementId, message })),
     processIds: processes.map(({ process }) => process.id),
     decisionIds: graphs.flatMap(({ graph }) => [...graph.decisions.keys()]),

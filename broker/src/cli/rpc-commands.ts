@@ -4,6 +4,7 @@ import type { AwaitResultRequest, CreateInstanceRequest, Duration, Written } fro
 import { jsonObject, keyOf, pair, positiveNumber, wholeNumber } from './arguments.ts';
 import { UsageError } from './exit.ts';
 import { deploy } from './project/deploy-command.ts';
+import { MIGRATION_OVERRIDES, migrationChecks } from './project/migration-checks.ts';
 import { keyOfInstance } from './questions/instances.ts';
 import { undeliveredRemark } from './questions/undelivered.ts';
 import type { CommandOptions, RpcCommand } from './rpc-command.ts';
@@ -124,6 +125,7 @@ const instanceCommands: readonly RpcCommand[] = [
     options: [
       ['--target <key>', 'key of the target process definition'],
       ['--mapping <pairs...>', 'source=target, one for each active element, and for each completed one that can be compensated'],
+      ...MIGRATION_OVERRIDES,
     ],
     run: async (client, [instance = ''], options) =>
       await client.migrateInstance({
@@ -133,6 +135,7 @@ const instanceCommands: readonly RpcCommand[] = [
           .list('mapping')
           .map((text) => pair(text, '--mapping'))
           .map(([sourceElementId, targetElementId]) => ({ sourceElementId, targetElementId })),
+        ...migrationChecks(options),
       }),
   },
   {
@@ -147,6 +150,7 @@ const instanceCommands: readonly RpcCommand[] = [
 
 const DEPLOY_OPTIONS = [
   ['--all', 'if one file has changed, give all a new version, as Zeebe does'],
+  ['--allow-mistakes', 'only warn of a cell of a decision table that cannot mean what it seems to'],
   ['--check', 'deploy nothing; fail if running instances need a job type, message, signal or called process that the files lack'],
   ['--retired <names...>', 'with --check: those that your programs still serve'],
 ] as const;

@@ -70,7 +70,7 @@ const (
 	// Moves running instances from some elements to others.
 	BatchTypeModifyProcessInstance BatchType = "modify-process-instance"
 
-	// Sets variables of running instances.
+	// Sets variables of running instances: in each scope that has the name, or else in the instance.
 	BatchTypeAddVariable BatchType = "add-variable"
 
 	// Deletes finished instances from the history.
@@ -855,6 +855,10 @@ type DeployResourceRequest struct {
 	// Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
 	// This field belongs to Millrace.
 	OnlyChanged *bool
+
+	// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000". With
+	// false, such a cell only causes a warning. This field belongs to Millrace. Default: true.
+	Strict *bool
 }
 
 // ProcessMetadata is a deployed process.
@@ -1311,6 +1315,14 @@ type MigrateProcessInstanceRequest struct {
 
 	// A number that all records of the command carry. Since 8.6.
 	OperationReference *uint64
+
+	// Refuses an instance that would wait forever at a parallel join, for a branch that it has not begun.
+	// This field belongs to Millrace. Default: true.
+	CheckJoins *bool
+
+	// Refuses an instance with a completed activity that could no longer be compensated. This field
+	// belongs to Millrace. Default: true.
+	CheckCompensation *bool
 }
 
 // MigrateProcessInstanceResponse is the instance is migrated.
@@ -1571,6 +1583,14 @@ type CreateBatchOperationRequest struct {
 
 	// For ADD_VARIABLE: an object.
 	Variables any
+
+	// For MIGRATE_PROCESS_INSTANCE: refuses an instance that would wait forever at a parallel join.
+	// Default: true.
+	CheckJoins *bool
+
+	// For MIGRATE_PROCESS_INSTANCE: refuses an instance with a completed activity that could no longer be
+	// compensated. Default: true.
+	CheckCompensation *bool
 }
 
 // CreateBatchOperationResponse is the operation has begun.

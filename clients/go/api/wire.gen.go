@@ -391,6 +391,7 @@ func (m DeployResourceRequest) toWire(c converter) *gatewaypb.DeployResourceRequ
 	if m.OnlyChanged != nil {
 		w.OnlyChanged = Ptr(*m.OnlyChanged)
 	}
+	w.Strict = Ptr(valueOr(m.Strict, true))
 	return w
 }
 
@@ -552,6 +553,8 @@ func (m MigrateProcessInstanceRequest) toWire(c converter) *gatewaypb.MigratePro
 	if m.OperationReference != nil {
 		w.OperationReference = Ptr(*m.OperationReference)
 	}
+	w.CheckJoins = Ptr(valueOr(m.CheckJoins, true))
+	w.CheckCompensation = Ptr(valueOr(m.CheckCompensation, true))
 	return w
 }
 
@@ -700,6 +703,12 @@ func (m CreateBatchOperationRequest) toWire(c converter) *millracepb.CreateBatch
 	}
 	for _, item := range m.MoveInstructions {
 		w.MoveInstructions = append(w.MoveInstructions, item.toWire(c))
+	}
+	if m.CheckJoins != nil {
+		w.CheckJoins = Ptr(*m.CheckJoins)
+	}
+	if m.CheckCompensation != nil {
+		w.CheckCompensation = Ptr(*m.CheckCompensation)
 	}
 	c.keys = append(c.keys, w.GetInstances().GetBusinessId())
 	c.keys = append(c.keys, w.GetInstances().GetTags()...)

@@ -725,8 +725,11 @@ type ActivatedJob struct {
 	// With `runEnqueuedAt`: the options that the run's caller has left unset, as a sum of 1 for the attempts,
 	// 2 for the backoff and 4 for the end. See `definition` of millrace.v1.FailOutcome.
 	RunUnsetOptions *int32 `protobuf:"varint,1010,opt,name=runUnsetOptions,proto3,oneof" json:"runUnsetOptions,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Millrace only, for a worker without attempt rules: the job's idempotency key. If it is
+	// absent, that is the custom header `millrace:jobId`, or else `key`.
+	JobId         *string `protobuf:"bytes,1006,opt,name=jobId,proto3,oneof" json:"jobId,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ActivatedJob) Reset() {
@@ -939,6 +942,13 @@ func (x *ActivatedJob) GetRunUnsetOptions() int32 {
 		return *x.RunUnsetOptions
 	}
 	return 0
+}
+
+func (x *ActivatedJob) GetJobId() string {
+	if x != nil && x.JobId != nil {
+		return *x.JobId
+	}
+	return ""
 }
 
 // The user task of a task listener's job. Since 8.7.
@@ -2997,7 +3007,10 @@ type DeployResourceRequest struct {
 	TenantId string `protobuf:"bytes,2,opt,name=tenantId,proto3" json:"tenantId,omitempty"`
 	// Unchanged files keep their versions, unless a binding to the deployment ties them to a changed
 	// one. This field belongs to Millrace.
-	OnlyChanged   *bool `protobuf:"varint,1000,opt,name=onlyChanged,proto3,oneof" json:"onlyChanged,omitempty"`
+	OnlyChanged *bool `protobuf:"varint,1000,opt,name=onlyChanged,proto3,oneof" json:"onlyChanged,omitempty"`
+	// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000".
+	// With false, such a cell only causes a warning. This field belongs to Millrace.
+	Strict        *bool `protobuf:"varint,1001,opt,name=strict,proto3,oneof" json:"strict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3049,6 +3062,13 @@ func (x *DeployResourceRequest) GetTenantId() string {
 func (x *DeployResourceRequest) GetOnlyChanged() bool {
 	if x != nil && x.OnlyChanged != nil {
 		return *x.OnlyChanged
+	}
+	return false
+}
+
+func (x *DeployResourceRequest) GetStrict() bool {
+	if x != nil && x.Strict != nil {
+		return *x.Strict
 	}
 	return false
 }
@@ -4914,8 +4934,14 @@ type MigrateProcessInstanceRequest struct {
 	MigrationPlan      *MigrateProcessInstanceRequest_MigrationPlan `protobuf:"bytes,2,opt,name=migrationPlan,proto3" json:"migrationPlan,omitempty"`
 	// A number that all records of the command carry. Since 8.6.
 	OperationReference *uint64 `protobuf:"varint,3,opt,name=operationReference,proto3,oneof" json:"operationReference,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Refuses an instance that would wait forever at a parallel join, for a branch that it has not
+	// begun. This field belongs to Millrace.
+	CheckJoins *bool `protobuf:"varint,1000,opt,name=checkJoins,proto3,oneof" json:"checkJoins,omitempty"`
+	// Refuses an instance with a completed activity that could no longer be compensated. This field
+	// belongs to Millrace.
+	CheckCompensation *bool `protobuf:"varint,1001,opt,name=checkCompensation,proto3,oneof" json:"checkCompensation,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *MigrateProcessInstanceRequest) Reset() {
@@ -4967,6 +4993,20 @@ func (x *MigrateProcessInstanceRequest) GetOperationReference() uint64 {
 		return *x.OperationReference
 	}
 	return 0
+}
+
+func (x *MigrateProcessInstanceRequest) GetCheckJoins() bool {
+	if x != nil && x.CheckJoins != nil {
+		return *x.CheckJoins
+	}
+	return false
+}
+
+func (x *MigrateProcessInstanceRequest) GetCheckCompensation() bool {
+	if x != nil && x.CheckCompensation != nil {
+		return *x.CheckCompensation
+	}
+	return false
 }
 
 // The instance is migrated.
@@ -5819,7 +5859,7 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\ftenantFilter\x18\a \x01(\x0e2\x1e.gateway_protocol.TenantFilterR\ftenantFilter\x12!\n" +
 	"\twithLease\x18\b \x01(\bH\x00R\twithLease\x88\x01\x01B\f\n" +
 	"\n" +
-	"_withLease\"\xd2\v\n" +
+	"_withLease\"\xf8\v\n" +
 	"\fActivatedJob\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12.\n" +
@@ -5849,7 +5889,8 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\n" +
 	"runEdition\x18\xed\a \x01(\x05H\aR\n" +
 	"runEdition\x88\x01\x01\x12.\n" +
-	"\x0frunUnsetOptions\x18\xf2\a \x01(\x05H\bR\x0frunUnsetOptions\x88\x01\x01\"^\n" +
+	"\x0frunUnsetOptions\x18\xf2\a \x01(\x05H\bR\x0frunUnsetOptions\x88\x01\x01\x12\x1a\n" +
+	"\x05jobId\x18\xee\a \x01(\tH\tR\x05jobId\x88\x01\x01\"^\n" +
 	"\aJobKind\x12\x10\n" +
 	"\fBPMN_ELEMENT\x10\x00\x12\x16\n" +
 	"\x12EXECUTION_LISTENER\x10\x01\x12\x11\n" +
@@ -5877,7 +5918,8 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\x16_runFailsWhenExhaustedB\v\n" +
 	"\t_runQueueB\r\n" +
 	"\v_runEditionB\x12\n" +
-	"\x10_runUnsetOptions\"\xdf\x03\n" +
+	"\x10_runUnsetOptionsB\b\n" +
+	"\x06_jobId\"\xdf\x03\n" +
 	"\x12UserTaskProperties\x12\x1b\n" +
 	"\x06action\x18\x01 \x01(\tH\x00R\x06action\x88\x01\x01\x12\x1f\n" +
 	"\bassignee\x18\x02 \x01(\tH\x01R\bassignee\x88\x01\x01\x12(\n" +
@@ -6071,12 +6113,14 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"definition:\x02\x18\x01\"n\n" +
 	"\x15DeployProcessResponse\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12?\n" +
-	"\tprocesses\x18\x02 \x03(\v2!.gateway_protocol.ProcessMetadataR\tprocesses:\x02\x18\x01\"\xa5\x01\n" +
+	"\tprocesses\x18\x02 \x03(\v2!.gateway_protocol.ProcessMetadataR\tprocesses:\x02\x18\x01\"\xce\x01\n" +
 	"\x15DeployResourceRequest\x128\n" +
 	"\tresources\x18\x01 \x03(\v2\x1a.gateway_protocol.ResourceR\tresources\x12\x1a\n" +
 	"\btenantId\x18\x02 \x01(\tR\btenantId\x12&\n" +
-	"\vonlyChanged\x18\xe8\a \x01(\bH\x00R\vonlyChanged\x88\x01\x01B\x0e\n" +
-	"\f_onlyChanged\"8\n" +
+	"\vonlyChanged\x18\xe8\a \x01(\bH\x00R\vonlyChanged\x88\x01\x01\x12\x1c\n" +
+	"\x06strict\x18\xe9\a \x01(\bH\x01R\x06strict\x88\x01\x01B\x0e\n" +
+	"\f_onlyChangedB\t\n" +
+	"\a_strict\"8\n" +
 	"\bResource\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\acontent\x18\x02 \x01(\fR\acontent\"\xc8\x01\n" +
@@ -6237,18 +6281,24 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"%inferAncestorScopeFromSourceHierarchy\x18\x06 \x01(\bR%inferAncestorScopeFromSourceHierarchy\x12R\n" +
 	"$useSourceParentKeyAsAncestorScopeKey\x18\a \x01(\bR$useSourceParentKeyAsAncestorScopeKeyB\x15\n" +
 	"\x13_operationReference\"\x1f\n" +
-	"\x1dModifyProcessInstanceResponse\"\xb2\x04\n" +
+	"\x1dModifyProcessInstanceResponse\"\xb1\x05\n" +
 	"\x1dMigrateProcessInstanceRequest\x12.\n" +
 	"\x12processInstanceKey\x18\x01 \x01(\x03R\x12processInstanceKey\x12c\n" +
 	"\rmigrationPlan\x18\x02 \x01(\v2=.gateway_protocol.MigrateProcessInstanceRequest.MigrationPlanR\rmigrationPlan\x123\n" +
-	"\x12operationReference\x18\x03 \x01(\x04H\x00R\x12operationReference\x88\x01\x01\x1a\xc5\x01\n" +
+	"\x12operationReference\x18\x03 \x01(\x04H\x00R\x12operationReference\x88\x01\x01\x12$\n" +
+	"\n" +
+	"checkJoins\x18\xe8\a \x01(\bH\x01R\n" +
+	"checkJoins\x88\x01\x01\x122\n" +
+	"\x11checkCompensation\x18\xe9\a \x01(\bH\x02R\x11checkCompensation\x88\x01\x01\x1a\xc5\x01\n" +
 	"\rMigrationPlan\x12>\n" +
 	"\x1atargetProcessDefinitionKey\x18\x01 \x01(\x03R\x1atargetProcessDefinitionKey\x12t\n" +
 	"\x13mappingInstructions\x18\x02 \x03(\v2B.gateway_protocol.MigrateProcessInstanceRequest.MappingInstructionR\x13mappingInstructions\x1ah\n" +
 	"\x12MappingInstruction\x12(\n" +
 	"\x0fsourceElementId\x18\x01 \x01(\tR\x0fsourceElementId\x12(\n" +
 	"\x0ftargetElementId\x18\x02 \x01(\tR\x0ftargetElementIdB\x15\n" +
-	"\x13_operationReference\" \n" +
+	"\x13_operationReferenceB\r\n" +
+	"\v_checkJoinsB\x14\n" +
+	"\x12_checkCompensation\" \n" +
 	"\x1eMigrateProcessInstanceResponse\"\xc2\x01\n" +
 	"\x15DeleteResourceRequest\x12 \n" +
 	"\vresourceKey\x18\x01 \x01(\x03R\vresourceKey\x123\n" +

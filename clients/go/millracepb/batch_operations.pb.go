@@ -38,7 +38,7 @@ const (
 	BatchType_BATCH_TYPE_MIGRATE_PROCESS_INSTANCE BatchType = 3
 	// Moves running instances from some elements to others.
 	BatchType_BATCH_TYPE_MODIFY_PROCESS_INSTANCE BatchType = 4
-	// Sets variables of running instances.
+	// Sets variables of running instances: in each scope that has the name, or else in the instance.
 	BatchType_BATCH_TYPE_ADD_VARIABLE BatchType = 5
 	// Deletes finished instances from the history.
 	BatchType_BATCH_TYPE_DELETE_PROCESS_INSTANCE BatchType = 6
@@ -306,9 +306,13 @@ type CreateBatchOperationRequest struct {
 	// For MODIFY_PROCESS_INSTANCE: the moves.
 	MoveInstructions []*ElementMapping `protobuf:"bytes,10,rep,name=move_instructions,json=moveInstructions,proto3" json:"move_instructions,omitempty"`
 	// For ADD_VARIABLE: JSON text of an object.
-	Variables     string `protobuf:"bytes,11,opt,name=variables,proto3" json:"variables,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Variables string `protobuf:"bytes,11,opt,name=variables,proto3" json:"variables,omitempty"`
+	// For MIGRATE_PROCESS_INSTANCE: refuses an instance that would wait forever at a parallel join. Default: true.
+	CheckJoins *bool `protobuf:"varint,12,opt,name=check_joins,json=checkJoins,proto3,oneof" json:"check_joins,omitempty"`
+	// For MIGRATE_PROCESS_INSTANCE: refuses an instance with a completed activity that could no longer be compensated. Default: true.
+	CheckCompensation *bool `protobuf:"varint,13,opt,name=check_compensation,json=checkCompensation,proto3,oneof" json:"check_compensation,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *CreateBatchOperationRequest) Reset() {
@@ -416,6 +420,20 @@ func (x *CreateBatchOperationRequest) GetVariables() string {
 		return x.Variables
 	}
 	return ""
+}
+
+func (x *CreateBatchOperationRequest) GetCheckJoins() bool {
+	if x != nil && x.CheckJoins != nil {
+		return *x.CheckJoins
+	}
+	return false
+}
+
+func (x *CreateBatchOperationRequest) GetCheckCompensation() bool {
+	if x != nil && x.CheckCompensation != nil {
+		return *x.CheckCompensation
+	}
+	return false
 }
 
 // The operation has begun.
@@ -1441,7 +1459,7 @@ const file_millrace_v1_batch_operations_proto_rawDesc = "" +
 	"\"millrace/v1/batch_operations.proto\x12\vmillrace.v1\x1a\x1amillrace/v1/searches.proto\"h\n" +
 	"\x0eElementMapping\x12*\n" +
 	"\x11source_element_id\x18\x01 \x01(\tR\x0fsourceElementId\x12*\n" +
-	"\x11target_element_id\x18\x02 \x01(\tR\x0ftargetElementId\"\x9f\x05\n" +
+	"\x11target_element_id\x18\x02 \x01(\tR\x0ftargetElementId\"\xa0\x06\n" +
 	"\x1bCreateBatchOperationRequest\x12*\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x16.millrace.v1.BatchTypeR\x04type\x12E\n" +
 	"\tinstances\x18\x02 \x01(\v2\".millrace.v1.ProcessInstanceFilterH\x00R\tinstances\x88\x01\x01\x12>\n" +
@@ -1455,7 +1473,10 @@ const file_millrace_v1_batch_operations_proto_rawDesc = "" +
 	"\x14mapping_instructions\x18\t \x03(\v2\x1b.millrace.v1.ElementMappingR\x13mappingInstructions\x12H\n" +
 	"\x11move_instructions\x18\n" +
 	" \x03(\v2\x1b.millrace.v1.ElementMappingR\x10moveInstructions\x12\x1c\n" +
-	"\tvariables\x18\v \x01(\tR\tvariablesB\f\n" +
+	"\tvariables\x18\v \x01(\tR\tvariables\x12$\n" +
+	"\vcheck_joins\x18\f \x01(\bH\x06R\n" +
+	"checkJoins\x88\x01\x01\x122\n" +
+	"\x12check_compensation\x18\r \x01(\bH\aR\x11checkCompensation\x88\x01\x01B\f\n" +
 	"\n" +
 	"_instancesB\f\n" +
 	"\n" +
@@ -1464,7 +1485,9 @@ const file_millrace_v1_batch_operations_proto_rawDesc = "" +
 	"\x05_rateB\n" +
 	"\n" +
 	"\b_retriesB \n" +
-	"\x1e_target_process_definition_key\"\x81\x01\n" +
+	"\x1e_target_process_definition_keyB\x0e\n" +
+	"\f_check_joinsB\x15\n" +
+	"\x13_check_compensation\"\x81\x01\n" +
 	"\x1cCreateBatchOperationResponse\x123\n" +
 	"\x13batch_operation_key\x18\x01 \x01(\x03H\x00R\x11batchOperationKey\x88\x01\x01\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x05R\x05totalB\x16\n" +

@@ -56,6 +56,7 @@ export async function deploy(files: readonly File[], tenantId: string): Promise<
   const form = new FormData();
   for (const file of files) form.append('resources', file, file.name);
   form.append('tenantId', tenantId);
+  form.append('strict', 'true');
   await command('POST', '/deployments', form);
 }
 

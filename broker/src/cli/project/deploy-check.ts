@@ -1,5 +1,6 @@
 /** `millrace deploy --check`: says what running instances still need, and the new files lack. It deploys nothing. */
 import type { Client, ProcessDefinition } from '@millrace/client';
+import { evidentMistakes } from '../../core/dmn/strict-deployment.ts';
 import { readResources } from '../../core/engine/deployment/read-resources.ts';
 import type { ExecutableElement, ExecutableProcess } from '../../core/model/executable.ts';
 import { print, printError, printResult } from '../output.ts';
@@ -24,6 +25,10 @@ const CURE = 'Keep serving them and name them with --retired, or deploy and move
 export async function checkDeployment(client: Client, files: readonly Resource[], options: CommandOptions): Promise<object | undefined> {
   const found = readResources(files.map(({ name, content }) => ({ resourceName: name, resource: Buffer.from(content) })));
   if (found.problems.length > 0) throw new Error(`The broker would refuse these files:\n${found.problems.join('\n')}`);
+  const mistakes = options.isSet('allowMistakes')
+    ? undefined
+    : evidentMistakes(files.map(({ name, content }) => ({ name, content: Buffer.from(content) })));
+  if (mistakes !== undefined) throw new Error(mistakes);
   for (const { resourceName, elementId, message } of found.warnings) printError(`Warning: ${resourceName}, ${elementId}: ${message}`);
   const retired = options.list('retired').flatMap((names) => [names, ...names.split(',')]);
   const processes = found.processes.map(({ process }) => process);

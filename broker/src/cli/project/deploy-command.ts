@@ -23,7 +23,7 @@ export async function deploy(client: Client, paths: readonly string[], options: 
   if (!isCheck && options.list('retired').length > 0) throw new UsageError('--retired is an option of --check: add that, or leave it out');
   const files = await readFiles(paths);
   if (isCheck) return await (await import('./deploy-check.ts')).checkDeployment(client, files, options);
-  const deployed = await client.deploy(files, { onlyChanged: !options.isSet('all') });
+  const deployed = await client.deploy(files, { onlyChanged: !options.isSet('all'), strict: !options.isSet('allowMistakes') });
   await warnOfFiles(
     client,
     files.map(({ content }) => content),

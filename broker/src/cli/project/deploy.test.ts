@@ -1,8 +1,10 @@
 /** `millrace deploy`, its `--check`, and `millrace migrate`, on a real broker. */
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import type { ProcessInstanceKey } from '@millrace/client';
 import { afterAll, expect, test } from 'vitest';
+import { decisionXml, dmnXml, tableXml } from '../../core/dmn/testing/dmn-xml.ts';
 import { extended, file, flow, message, path, referring, serviceTask, tag, timer } from '../../core/model/testing/bpmn-xml.ts';
 import { startTestBroker } from '../questions/test-broker.suite.ts';
 import { type CommandRequest, runCommand } from '../run-command.ts';
@@ -206,4 +208,74 @@ test('migrate names a join that would wait for a branch that has never begun', a
   await complete('hotel');
   await expect.poll(() => millrace('migrate', ['trip'], { from: 1 }), POLL).toMatch(/^failed: .*at 'train', .*Nothing was changed/s);
   expect(await millrace('migrate', ['trip'], { from: 1, allowStranded: true })).toMatch(/^ok: .*1 instance migrated/s);
+});
+
+/** Tasks between a fork and a join, and then one more. */
+function forked(id: string, tasks: readonly string[], last = 'last'): string {
+  const gateways = ['fork', 'meet'].map((gateway) => tag('bpmn:parallelGateway', { id: gateway }));
+  const branches = tasks.flatMap((task) => [serviceTask(task), path('fork', task, 'meet')]);
+  const ends = [tag('bpmn:startEvent', { id: 'start' }), path('start', 'fork'), serviceTask(last), path('meet', last)];
+  return file([...ends, ...gateways, ...branches]).replace('id="process"', `id="${id}"`);
+}
+
+/** A request that migrates an instance to a new version, and maps these ids to themselves. */
+async function migrationTo(content: string, processInstanceKey: ProcessInstanceKey, ids: readonly string[]) {
+  const [process] = (await client.deploy({ name: 'next.bpmn', content })).processes;
+  const mappings = ids.map((id) => ({ sourceElementId: id, targetElementId: id }));
+  return { processInstanceKey, targetProcessDefinitionKey: process?.processDefinitionKey ?? '0', mappings };
+}
+
+test('the broker refuses a migration that would wait at a join, at each entrance', async () => {
+  await deployed('tour', forked('tour', ['bed', 'bus']));
+  const { processInstanceKey } = await client.createInstance({ processId: 'tour' });
+  await untilAt('bus', 1);
+  const request = await migrationTo(forked('tour', ['bed', 'bus', 'boat']), processInstanceKey, ['bed', 'bus']);
+  const refusal = "would wait for ever at the join 'meet', because the branch of 'boat'";
+  await expect(client.migrateInstance(request)).rejects.toThrow(refusal);
+  const plan = { targetProcessDefinitionKey: request.targetProcessDefinitionKey, mappingInstructions: request.mappings };
+  const url = `http://${broker.restAddress}/v2/process-instances/${processInstanceKey}/migration`;
+  expect(await (await fetch(url, { method: 'POST', body: JSON.stringify(plan) })).text()).toContain(refusal);
+  const { batchOperationKey } = await client.batchOperations.start({
+    type: 'MIGRATE_PROCESS_INSTANCE',
+    instances: { processInstanceKey },
+    plan,
+  });
+  await expect.poll(() => client.batchOperations.get(batchOperationKey), POLL).toMatchObject({ operationsFailedCount: 1 });
+  await client.migrateInstance({ ...request, checkJoins: false });
+});
+
+test('a flow that waits at a mapped join needs no mapping, and the instance goes on', async () => {
+  await deployed('party', forked('party', ['cake', 'band']));
+  const { processInstanceKey } = await client.createInstance({ processId: 'party' });
+  await complete('cake');
+  await client.migrateInstance(await migrationTo(forked('party', ['cake', 'band'], 'dance'), processInstanceKey, ['band', 'meet']));
+  await complete('band');
+  await untilAt('dance', 1);
+});
+
+test('a migration that would drop a compensation is refused', async () => {
+  const model = readFileSync(new URL('../../../../test/models/compensation-throw-activity.bpmn', import.meta.url), 'utf8');
+  await deployed('compensation-throw-activity', model);
+  const { processInstanceKey } = await client.createInstance({ processId: 'compensation-throw-activity' });
+  await complete('book');
+  const request = await migrationTo(`${model}\n`, processInstanceKey, ['pay']);
+  await expect(client.migrateInstance(request)).rejects.toThrow("the completed activity 'book' could no longer be compensated");
+  const flags = { target: request.targetProcessDefinitionKey, mapping: ['pay=pay'], dropCompensation: true };
+  expect(await millrace('migrate-process-instance', [processInstanceKey], flags)).toMatch(/^ok/);
+});
+
+test("a decision table with an evident mistake is refused, except with the override and for Zeebe's clients", async () => {
+  const table = (cell: string): string =>
+    dmnXml(decisionXml('approver', tableXml({ inputs: ['total'], outputs: ['who'], rules: [`${cell} => "director"`] })));
+  const content = table('>= 1,000');
+  await expect(client.deploy({ name: 'a.dmn', content })).rejects.toThrow(/'>= 1,000' is several tests.*--allow-mistakes/s);
+  const folder = folderOf('mistaken', { 'a.dmn': content });
+  for (const flags of [{}, { check: true }])
+    expect(await millrace('deploy-resource', [folder], flags)).toMatch(/^failed: .*several tests/s);
+  expect(await millrace('deploy-resource', [folder], { allowMistakes: true })).toMatch(/^ok: .*several tests/s);
+  const body = new FormData();
+  body.append('resources', new Blob([content]), 'a.dmn');
+  expect((await fetch(`http://${broker.restAddress}/v2/deployments`, { method: 'POST', body })).status).toBe(200);
+  // Only the process knows whether it has such a variable.
+  expect((await client.deploy({ name: 'a.dmn', content: table('limit') })).warnings).toHaveLength(1);
 });

@@ -13,6 +13,7 @@ import { checkProcess } from '../questions/known-processes.ts';
 import { count } from '../questions/text.ts';
 import { startBatch } from '../start-batch.ts';
 import { activeElements, countRunning, modelOf, untilHistoryIsCurrent, versionsOf } from './deployed-versions.ts';
+import { MIGRATION_OVERRIDES, migrationChecks } from './migration-checks.ts';
 import { strandingJoins } from './stranding-joins.ts';
 
 /** Most refused instances that are printed. */
@@ -46,7 +47,7 @@ async function migrate(call: CommandCall): Promise<boolean> {
   const started = await startBatch(client, {
     type: 'MIGRATE_PROCESS_INSTANCE',
     instances: { processDefinitionKey: from.processDefinitionKey },
-    plan: { targetProcessDefinitionKey: to.processDefinitionKey, mappingInstructions },
+    plan: { targetProcessDefinitionKey: to.processDefinitionKey, mappingInstructions, ...migrationChecks(options) },
     limit: BATCH_ITEMS_MAX,
     actor: userInfo().username,
   });
@@ -151,7 +152,7 @@ export const migrateCommand: ClientCommand = {
     ['--from <version>', 'the version that they run on'],
     ['--to <version>', "a version, or 'latest', which is the default"],
     ['--mapping <pairs...>', 'source=target, for elements whose id has changed'],
-    ['--allow-stranded', 'migrate although instances will wait at a join for a branch that they have not begun'],
+    ...MIGRATION_OVERRIDES,
     ['--dry-run', 'count the instances, name the elements that lack a counterpart, and change nothing'],
   ],
   run: migrate,

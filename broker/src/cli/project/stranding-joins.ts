@@ -1,6 +1,7 @@
-/** Finds the parallel joins at which migrated instances would wait for a branch that they have never begun. */
+/** Predicts the parallel joins for which the broker would refuse to migrate some instances, so that a command can stop before the first. */
 import type { Client, ProcessDefinition } from '@millrace/client';
-import type { ExecutableElement, ExecutableProcess, SequenceFlow } from '../../core/model/executable.ts';
+import type { ExecutableElement, ExecutableProcess } from '../../core/model/executable.ts';
+import { comingFlows, parallelJoinsOf } from '../../core/model/reachability.ts';
 
 const PAGE_SIZE = 1_000;
 /** Most scopes whose active elements are kept in memory. */
@@ -19,7 +20,7 @@ export async function strandingJoins(
   { processDefinitionKey }: ProcessDefinition,
   migration: Migration,
 ): Promise<readonly string[]> {
-  const joins = joinsOf(migration.target);
+  const joins = parallelJoinsOf(migration.target);
   if (joins.length === 0) return [];
   const scopes = new Map<string, { readonly instance: string; readonly ids: Set<string> }>();
   for await (const one of client.elementInstances.search({ filter: { processDefinitionKey, state: 'ACTIVE' }, pageSize: PAGE_SIZE })) {
@@ -44,7 +45,7 @@ function waitsForEver(join: ExecutableElement, ids: readonly string[], { source,
   // An element without a counterpart is an obstacle of its own.
   if (after.length < before.length) return false;
   let paths = comingFlows(join, after).length;
-  for (const old of joinsOf(source)) {
+  for (const old of parallelJoinsOf(source)) {
     const coming = comingFlows(old, before).length;
     // While some paths are on their way to a join, the others have arrived.
     const arrived = coming === 0 ? 0 : old.incoming.length - coming;
@@ -53,17 +54,4 @@ function waitsForEver(join: ExecutableElement, ids: readonly string[], { source,
     if (mapping.get(old.id) === join.id) paths += arrived;
   }
   return paths > 0 && paths < join.incoming.length;
-}
-
-function joinsOf({ elements }: ExecutableProcess): readonly ExecutableElement[] {
-  return [...elements.values()].filter(({ type, incoming }) => type === 'PARALLEL_GATEWAY' && incoming.length > 1);
-}
-
-/** The flows into a join that paths can reach without passing it. Every condition is taken for possible. */
-function comingFlows(join: ExecutableElement, positions: readonly ExecutableElement[]): readonly SequenceFlow[] {
-  const reached = new Set(positions);
-  for (const { outgoing, boundaryEvents, trigger } of reached)
-    for (const next of [...outgoing.map(({ target }) => target), ...boundaryEvents, trigger?.kind === 'link' ? trigger.target : undefined])
-      if (next !== undefined && next !== join) reached.add(next);
-  return join.incoming.filter(({ source }) => reached.has(source));
 }

@@ -51,11 +51,19 @@ export function operandsOf(tokens: readonly Token[]): readonly string[] {
   return operands.filter(({ kind }) => kind === 'name' || kind === 'quoted-name').map(({ text }) => text);
 }
 
-/** Returns what a cell does instead of what it seems to, and the cure. Undefined if nothing is doubtful. */
-export function mistakeIn(tokens: readonly Token[], column: Column): string | undefined {
+export interface Mistake {
+  /** What the cell does instead of what it seems to, and the cure. */
+  readonly text: string;
+  /** False for a word that is right if the process has such a variable, which the file cannot tell. */
+  readonly isEvident: boolean;
+}
+
+/** Undefined if nothing in the cell is doubtful. */
+export function mistakeIn(tokens: readonly Token[], column: Column): Mistake | undefined {
   const parts = partsOf(tokens);
-  const ofParts = parts.map((part) => inNumbers(part, column) ?? inWords(part, column) ?? inTypes(part, column));
-  return (column.isInput ? (inCommas(parts) ?? inBounds(tokens, parts, column)) : undefined) ?? ofParts.find((one) => one !== undefined);
+  const ofParts = parts.flatMap((part) => inNumbers(part, column) ?? inWords(part, column) ?? inTypes(part, column) ?? []);
+  const found = (column.isInput ? (inCommas(parts) ?? inBounds(tokens, parts, column)) : undefined) ?? ofParts[0];
+  return typeof found === 'string' ? { text: found, isEvident: true } : found;
 }
 
 /** Splits at the outermost commas, also inside of `not(...)` and of a list. */
@@ -138,7 +146,7 @@ function inNumbers({ tokens, outline }: Part, { isInput, hasFractions }: Column)
 }
 
 /** A table may read any variable of its process, so a word counts only where nothing speaks for a variable. */
-function inWords({ tokens, outline }: Part, { isInput, type, variables, strings }: Column): string | undefined {
+function inWords({ tokens, outline }: Part, { isInput, type, variables, strings }: Column): Mistake | string | undefined {
   if (isInput && /^[sn]([|&][sn])+$/.test(outline)) return 'never matches. Separate the values with commas';
   const names = tokens.filter(({ kind, text }) => kind === 'name' && !OUTLINES.has(text)).map(({ text }) => text);
   if (names.some((name) => variables.has(name) && !/^\$\d/.test(name))) return undefined;
@@ -151,9 +159,9 @@ function inWords({ tokens, outline }: Part, { isInput, type, variables, strings 
     .join('')
     .replace(/^!?=/, '');
   const cure = cureOfWord(word, isInput, type, strings);
-  return cure === undefined
-    ? undefined
-    : `reads a variable, and is null if there is none. Write ${cure}, or \`${names[0]}\` for the variable`;
+  if (cure === undefined) return undefined;
+  const text = `reads a variable, and is null if there is none. Write ${cure}, or \`${names[0]}\` for the variable`;
+  return { text, isEvident: strings.has(word) || /^(true|false|n\/a)$/i.test(word) };
 }
 
 function cureOfWord(word: string, isInput: boolean, type: Column['type'], strings: ReadonlySet<string>): string | undefined {

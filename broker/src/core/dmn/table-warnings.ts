@@ -19,16 +19,17 @@ interface Vocabulary {
   readonly tables: { readonly table: XmlElement; readonly owner: XmlElement }[];
 }
 
-/** Returns at most {@link PROBLEMS_MAX} warnings of a file that has no problems. */
-export function tableWarnings(root: XmlElement): readonly ModelProblem[] {
+/** Returns at most {@link PROBLEMS_MAX} warnings. With `onlyEvident`, they are those for which a strict deployment is refused. */
+export function tableWarnings(root: XmlElement, onlyEvident = false): readonly ModelProblem[] {
   const vocabulary: Vocabulary = { variables: new Set(), strings: new Set(), tables: [] };
   for (const owner of root.children) collect(owner, owner, vocabulary);
   const warnings: ModelProblem[] = [];
   for (const { table, owner } of vocabulary.tables) {
     for (const { head, cell, mistake } of mistakesOf(table, vocabulary)) {
+      if (onlyEvident && !mistake.isEvident) continue;
       const title = attribute(head, 'label') || attribute(head, 'name') || textOf(child(head, 'inputExpression') ?? head);
       const place = `${placeInTable(cell) || 'the default output'}${title === '' ? '' : ` (${shown(title)})`}`;
-      const message = `In '${shown(attribute(owner, 'name') || attribute(owner, 'id'))}', ${place}: '${shown(textOf(cell))}' ${mistake}`;
+      const message = `In '${shown(attribute(owner, 'name') || attribute(owner, 'id'))}', ${place}: '${shown(textOf(cell))}' ${mistake.text}`;
       if (warnings.push(about(cell, message)) >= PROBLEMS_MAX) return warnings;
     }
   }

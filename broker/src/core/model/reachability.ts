@@ -2,7 +2,7 @@
  * Finds the elements that a token can reach. An inclusive gateway waits for tokens that can reach
  * it. BPMN 2.0.2 section 13.4.3.
  */
-import type { ExecutableElement } from './executable.ts';
+import type { ExecutableElement, ExecutableProcess, SequenceFlow } from './executable.ts';
 
 /**
  * Yields `starts` and all elements of their scope that can be reached from them, each once: by sequence flows, boundary
@@ -24,4 +24,14 @@ export function* reachableElements(
       if (element.trigger?.kind === 'link' && element.trigger.target !== undefined) open.push(element.trigger.target);
     }
   }
+}
+
+export function parallelJoinsOf({ elements }: ExecutableProcess): readonly ExecutableElement[] {
+  return [...elements.values()].filter(({ type, incoming }) => type === 'PARALLEL_GATEWAY' && incoming.length > 1);
+}
+
+/** The flows into a join that tokens can reach without passing it. Every condition is taken for possible. */
+export function comingFlows(join: ExecutableElement, positions: readonly ExecutableElement[]): readonly SequenceFlow[] {
+  const reached = new Set(reachableElements(positions, join));
+  return join.incoming.filter(({ source }) => reached.has(source));
 }

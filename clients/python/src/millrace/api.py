@@ -306,7 +306,7 @@ cancel_process_instance: Cancels running instances.
 resolve_incident: Tries what has failed again.
 migrate_process_instance: Migrates running instances to another process definition.
 modify_process_instance: Moves running instances from some elements to others.
-add_variable: Sets variables of running instances.
+add_variable: Sets variables of running instances: in each scope that has the name, or else in the instance.
 delete_process_instance: Deletes finished instances from the history.
 suspend_process_instance: Suspends active instances.
 resume_process_instance: Resumes suspended instances.
@@ -4110,6 +4110,7 @@ class Api:
         *,
         tenant_id: str | None = None,
         only_changed: bool | None = None,
+        strict: bool | None = None,
     ) -> DeployResourceResponse:
         """Deploys BPMN, DMN and form files together: all of them or none. A file that equals the latest
         version with its name keeps its key and version. Other partitions may get the resources after the
@@ -4123,8 +4124,10 @@ class Api:
             tenant_id: Tenant of the deployed resources. Since 8.3. A client that has a tenant sends it by default.
             only_changed: Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
                 This field belongs to Millrace.
+            strict: Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000". With
+                False, such a cell only causes a warning. This field belongs to Millrace. Default: True.
         """
-        return await self._caller.call(_CALL_DEPLOY_RESOURCE, resources, tenant_id, only_changed)
+        return await self._caller.call(_CALL_DEPLOY_RESOURCE, resources, tenant_id, only_changed, strict)
 
     async def fail_job(
         self,
@@ -4291,6 +4294,8 @@ class Api:
         migration_plan: MigrationPlan,
         *,
         operation_reference: int | None = None,
+        check_joins: bool | None = None,
+        check_compensation: bool | None = None,
     ) -> None:
         """Moves a running instance to another process definition: completely or not at all. Since 8.4.
 
@@ -4299,8 +4304,12 @@ class Api:
 
         Args:
             operation_reference: A number that all records of the command carry. Since 8.6.
+            check_joins: Refuses an instance that would wait forever at a parallel join, for a branch that it has not begun.
+                This field belongs to Millrace. Default: True.
+            check_compensation: Refuses an instance with a completed activity that could no longer be compensated. This field
+                belongs to Millrace. Default: True.
         """
-        return await self._caller.call(_CALL_MIGRATE_PROCESS_INSTANCE, process_instance_key, migration_plan, operation_reference)
+        return await self._caller.call(_CALL_MIGRATE_PROCESS_INSTANCE, process_instance_key, migration_plan, operation_reference, check_joins, check_compensation)
 
     async def update_job_timeout(
         self,
@@ -4412,6 +4421,8 @@ class Api:
         mapping_instructions: Sequence[ElementMapping] = (),
         move_instructions: Sequence[ElementMapping] = (),
         variables: Record | None = None,
+        check_joins: bool | None = None,
+        check_compensation: bool | None = None,
     ) -> CreateBatchOperationResponse:
         """Acts on all instances or incidents that match now. It answers when they are listed, and the broker
         then works on them, also after a restart. For 100,000 or more, raise the deadline.
@@ -4430,8 +4441,12 @@ class Api:
             mapping_instructions: For MIGRATE_PROCESS_INSTANCE: the elements of the old and the new definition.
             move_instructions: For MODIFY_PROCESS_INSTANCE: the moves.
             variables: For ADD_VARIABLE: an object.
+            check_joins: For MIGRATE_PROCESS_INSTANCE: refuses an instance that would wait forever at a parallel join.
+                Default: True.
+            check_compensation: For MIGRATE_PROCESS_INSTANCE: refuses an instance with a completed activity that could no longer be
+                compensated. Default: True.
         """
-        return await self._caller.call(_CALL_CREATE_BATCH_OPERATION, type, instances, incidents, limit, is_preview, rate, retries, target_process_definition_key, mapping_instructions, move_instructions, variables)
+        return await self._caller.call(_CALL_CREATE_BATCH_OPERATION, type, instances, incidents, limit, is_preview, rate, retries, target_process_definition_key, mapping_instructions, move_instructions, variables, check_joins, check_compensation)
 
     async def get_batch_operation(
         self,
@@ -8231,6 +8246,7 @@ _CALL_DEPLOY_RESOURCE: Call[DeployResourceResponse] = Call(
         Field("resources", "resources", _RESOURCE, "list"),
         Field("tenant_id", "tenantId", "tenant", "plain"),
         Field("only_changed", "onlyChanged", "scalar", "optional"),
+        Field("strict", "strict", "scalar", "optional", True),
     ),
     _DEPLOY_RESOURCE_RESPONSE,
     is_idempotent=True,
@@ -8327,6 +8343,8 @@ _CALL_MIGRATE_PROCESS_INSTANCE: Call[None] = Call(
         Field("process_instance_key", "processInstanceKey", "scalar", "required"),
         Field("migration_plan", "migrationPlan", _MIGRATION_PLAN, "required"),
         Field("operation_reference", "operationReference", "scalar", "optional"),
+        Field("check_joins", "checkJoins", "scalar", "optional", True),
+        Field("check_compensation", "checkCompensation", "scalar", "optional", True),
     ),
     None,
     is_idempotent=True,
@@ -8395,6 +8413,8 @@ _CALL_CREATE_BATCH_OPERATION: Call[CreateBatchOperationResponse] = Call(
         Field("mapping_instructions", "mapping_instructions", _ELEMENT_MAPPING, "list"),
         Field("move_instructions", "move_instructions", _ELEMENT_MAPPING, "list"),
         Field("variables", "variables", "variables", "plain"),
+        Field("check_joins", "check_joins", "scalar", "optional"),
+        Field("check_compensation", "check_compensation", "scalar", "optional"),
     ),
     _CREATE_BATCH_OPERATION_RESPONSE,
 )

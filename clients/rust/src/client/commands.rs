@@ -125,8 +125,12 @@ impl Client {
     /// with `.bpmn`, `.dmn` or `.form`, and its content.
     pub async fn deploy(&self, files: &[(&str, &[u8])]) -> Result<gateway::DeployResourceResponse, Error> {
         let resources = files.iter().map(|(name, content)| gateway::Resource { name: (*name).to_owned(), content: content.to_vec() });
-        let request =
-            gateway::DeployResourceRequest { resources: resources.collect(), tenant_id: self.tenant_id.clone(), ..Default::default() };
+        let request = gateway::DeployResourceRequest {
+            resources: resources.collect(),
+            tenant_id: self.tenant_id.clone(),
+            strict: Some(true),
+            ..Default::default()
+        };
         self.send(rpcs::DEPLOY_RESOURCE, request).await
     }
 

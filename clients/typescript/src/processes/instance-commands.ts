@@ -35,6 +35,10 @@ export interface MigrateInstanceRequest {
   readonly targetProcessDefinitionKey: KeyInput<'processDefinition'>;
   /** One mapping for every active element. */
   readonly mappings: readonly { readonly sourceElementId: string; readonly targetElementId: string }[];
+  /** Refuses an instance that would wait forever at a parallel join, for a branch that it has not begun. Default: true. */
+  readonly checkJoins?: boolean | undefined;
+  /** Refuses an instance with a completed activity that could no longer be compensated. Default: true. */
+  readonly checkCompensation?: boolean | undefined;
   readonly operationReference?: bigint | undefined;
 }
 
@@ -138,9 +142,9 @@ export function createInstanceCommands(transport: Transport, api: Api): Instance
     setVariables: api.setVariables,
     resolveIncident: api.resolveIncident,
     modifyInstance: async (request, options) => api.modifyProcessInstance(modificationOf(request), options),
-    migrateInstance: ({ processInstanceKey, targetProcessDefinitionKey, mappings, operationReference }, options) => {
+    migrateInstance: ({ targetProcessDefinitionKey, mappings, ...others }, options) => {
       const migrationPlan = { targetProcessDefinitionKey, mappingInstructions: mappings };
-      return api.migrateProcessInstance({ processInstanceKey, migrationPlan, operationReference }, options);
+      return api.migrateProcessInstance({ ...others, migrationPlan }, options);
     },
     activateAdHocElements: api.activateAdHocElements,
   };

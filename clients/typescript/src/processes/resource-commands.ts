@@ -122,7 +122,8 @@ export interface ResourceCommands {
   /**
    * Deploys resources together: all of them or none. INVALID_ARGUMENT when a file cannot be read or
    * is invalid; the message names all problems. If one has changed, all get a new version; with `onlyChanged`, just that one
-   * and those that are bound to its deployment. Zeebe ignores this option.
+   * and those that are bound to its deployment. A cell of a decision table that cannot mean what it seems to, such as `>= 1,000`,
+   * is invalid; with `strict: false` it only causes a warning. Zeebe ignores both options.
    *
    * @example
    * await client.deploy(['order.bpmn', 'price.dmn']);
@@ -130,7 +131,7 @@ export interface ResourceCommands {
    */
   deploy(
     resources: Deployable | readonly Deployable[],
-    options?: CallOptions & { readonly tenantId?: string; readonly onlyChanged?: boolean },
+    options?: CallOptions & { readonly tenantId?: string; readonly onlyChanged?: boolean; readonly strict?: boolean },
   ): Promise<Deployed>;
   /**
    * Deletes a process definition, a decision requirements graph or a form. NOT_FOUND when the key
@@ -163,8 +164,8 @@ export function createResourceCommands(transport: Transport, api: Api): Resource
       if (options !== undefined && typeof options !== 'object')
         throw invalidArgument(`Expected options after the files, but got ${JSON.stringify(options)}. ${listHint}`);
       const list: readonly Deployable[] = isList(resources) ? resources : [resources];
-      const tenantId = options?.tenantId;
-      const message = { resources: await Promise.all(list.map(resourceToWire)), tenantId, onlyChanged: options?.onlyChanged };
+      const { tenantId, onlyChanged, strict } = options ?? {};
+      const message = { resources: await Promise.all(list.map(resourceToWire)), tenantId, onlyChanged, strict };
       return deployedFromWire(await api.deployResource(message, options));
     },
     async deleteResource({ resourceKey, operationReference, deleteHistory }, options) {

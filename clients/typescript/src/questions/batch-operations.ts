@@ -38,9 +38,12 @@ export interface BatchRequest {
     /** MIGRATE_PROCESS_INSTANCE */
     readonly targetProcessDefinitionKey?: string;
     readonly mappingInstructions?: readonly { readonly sourceElementId: string; readonly targetElementId: string }[];
+    /** As for `migrateInstance`. Both are true by default. */
+    readonly checkJoins?: boolean;
+    readonly checkCompensation?: boolean;
     /** MODIFY_PROCESS_INSTANCE */
     readonly moveInstructions?: readonly { readonly sourceElementId: string; readonly targetElementId: string }[];
-    /** ADD_VARIABLE */
+    /** ADD_VARIABLE. Each is replaced in all scopes of an instance that have it, or else added to the instance. */
     readonly variables?: object;
     /** MOVE_PROCESS_INSTANCE, which needs the permission `administer`: the cluster whose root instances move. */
     readonly sourceClusterId?: number;

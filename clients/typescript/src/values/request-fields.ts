@@ -110,6 +110,8 @@ const REQUEST_FIELDS: RequestFields = {
     processInstanceKey: REQUIRED,
     targetProcessDefinitionKey: REQUIRED,
     mappings: REQUIRED,
+    checkJoins: OPTIONAL,
+    checkCompensation: OPTIONAL,
     operationReference: OPTIONAL,
   },
   activateAdHocElements: { adHocSubProcessInstanceKey: REQUIRED, elements: REQUIRED, cancelRemainingInstances: OPTIONAL },
@@ -250,7 +252,8 @@ const OTHER_CHECKS: Readonly<Record<WithoutRequest, Check>> = {
   topology: (options) => optionsProblem('topology', options),
   resumeCluster: (options) => optionsProblem('resumeCluster', options),
   resetClock: (options) => optionsProblem('resetClock', options),
-  deploy: (_resources, options) => optionsProblem('deploy', options, { ...CALL_OPTION_NAMES, tenantId: true, onlyChanged: true }),
+  deploy: (_resources, options) =>
+    optionsProblem('deploy', options, { ...CALL_OPTION_NAMES, tenantId: true, onlyChanged: true, strict: true }),
   createInstances: (requests, options) => manyProblem(requests) ?? optionsProblem('createInstances', options),
 };
 

@@ -12,6 +12,7 @@ import { recheckJoins } from '../lifecycle/joins.ts';
 import { leaveLock } from '../lifecycle/messages.ts';
 import { deleteProcessWhenUnused } from '../lifecycle/process-definition.ts';
 import { migrateElement } from '../migration/element.ts';
+import { refuseEndlessJoin } from '../migration/joins.ts';
 import { type MigrationPlan, planMigration, refuseMigration } from '../migration/plan.ts';
 import type { Processing, Processors } from '../processing.ts';
 
@@ -24,7 +25,7 @@ const ELEMENTS_MAX = 10_000;
 export const processInstanceMigrationCommands: Processors<'PROCESS_INSTANCE_MIGRATION'> = { MIGRATE: migrate };
 
 function migrate(p: Processing, command: RecordOf<'PROCESS_INSTANCE_MIGRATION'>): Rejection | undefined {
-  const { processInstanceKey, targetProcessDefinitionKey, mappingInstructions } = command.value;
+  const { processInstanceKey, targetProcessDefinitionKey, mappingInstructions, checkJoins, checkCompensation } = command.value;
   const root = contextOf(p, processInstanceKey);
   if (root === undefined || root.instance.elementType !== 'PROCESS' || root.instance.state === 'TERMINATING') {
     const name = wireKey(p.config.partition, processInstanceKey);
@@ -43,7 +44,7 @@ function migrate(p: Processing, command: RecordOf<'PROCESS_INSTANCE_MIGRATION'>)
   const source = root.instance;
   const plan = planMigration(root, definition, mappingInstructions);
   if (isProblem(plan)) return plan;
-  const refused = migrateAll(plan);
+  const refused = migrateAll(plan, checkJoins) ?? migrateCompensations(plan, checkCompensation);
   if (refused !== undefined) return refused;
   p.answer(p.emit('PROCESS_INSTANCE_MIGRATION', 'MIGRATED', processInstanceKey, command.value));
   if (source.bpmnProcessId !== definition.value.bpmnProcessId) leaveLock(p, source);
@@ -63,7 +64,7 @@ function recheckAllJoins(p: Processing, rootKey: number): void {
 }
 
 /** Migrates scopes before the elements in them. */
-function migrateAll(plan: MigrationPlan): Rejection | undefined {
+function migrateAll(plan: MigrationPlan, checkJoins: boolean): Rejection | undefined {
   const { p } = plan.root;
   const left: number[] = [plan.root.key];
   for (let at = 0; at < left.length; at++) {
@@ -80,13 +81,14 @@ function migrateAll(plan: MigrationPlan): Rejection | undefined {
     if (refused !== undefined) return refused;
     for (const child of children) left.push(child);
   }
-  return migrateCompensations(plan);
+  return checkJoins ? refuseEndlessJoin(plan, left) : undefined;
 }
 
 /**
- * Maps the compensation subscriptions of completed activities. Those without a mapping are deleted, as in Zeebe 8.7.
+ * Maps the compensation subscriptions of completed activities. Unless `isChecked`, those without a mapping are deleted,
+ * as in Zeebe 8.7.
  */
-function migrateCompensations(plan: MigrationPlan): Rejection | undefined {
+function migrateCompensations(plan: MigrationPlan, isChecked: boolean): Rejection | undefined {
   const { root, definition } = plan;
   const { p } = root;
   for (const key of p.state.compensations.ofInstance(root.key)) {
@@ -98,6 +100,12 @@ function migrateCompensations(plan: MigrationPlan): Rejection | undefined {
     const activity = targetOfActivity(plan, value.compensableActivityId);
     const handler = activity?.compensationHandler?.id ?? '';
     if (activity === undefined || (handler === '') !== (value.compensationHandlerId === '')) {
+      if (isChecked)
+        return refuseMigration(
+          root,
+          'INVALID_STATE',
+          `the completed activity '${value.compensableActivityId}' could no longer be compensated. Map it to an activity that is compensated in the same way, or set checkCompensation to false (--drop-compensation).`,
+        );
       p.emit('COMPENSATION_SUBSCRIPTION', 'DELETED', key, value);
       continue;
     }

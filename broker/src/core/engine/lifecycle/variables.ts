@@ -127,9 +127,20 @@ function updateOwned(p: Processing, owner: Owner, scope: ElementInstanceRow, var
 }
 
 /** Writes the variables that a client sets: local to a scope, or merged upwards from it. */
-export function setDocument(p: Processing, owner: Owner, { scopeKey, updateSemantics, variables }: Value<'VARIABLE_DOCUMENT'>): void {
-  if (updateSemantics === 'LOCAL') setLocal(p, owner, scopeKey, variables);
+export function setDocument(p: Processing, owner: Owner, document: Value<'VARIABLE_DOCUMENT'>): void {
+  const { scopeKey, updateSemantics, variables } = document;
+  if (document.replacesNested) replaceNested(p, owner, scopeKey, variables);
+  else if (updateSemantics === 'LOCAL') setLocal(p, owner, scopeKey, variables);
   else mergeVariables(p, owner, scopeKey, variables);
+}
+
+function replaceNested(p: Processing, owner: Owner, rootKey: number, document: string): void {
+  const scopes = [rootKey];
+  for (const key of scopes) for (const child of p.state.elements.children(key)) scopes.push(child);
+  for (const { name, value } of documentMembers(document)) {
+    const having = scopes.filter((key) => p.state.variables.get(key, name) !== undefined);
+    for (const key of having.length > 0 ? having : [rootKey]) setVariable(p, owner, key, name, value);
+  }
 }
 
 /** Merges the local variables of an element into the scopes above it. */

@@ -207,6 +207,10 @@ export const processInstanceMigration = valueType({
     processInstanceKey: key(),
     targetProcessDefinitionKey: definitionKey(),
     mappingInstructions: list(shape({ sourceElementId: text(), targetElementId: text() })),
+    /** Ours, as the next: reject an instance that would wait forever at a parallel join. */
+    checkJoins: since(6, flag()),
+    /** Reject an instance that would lose a compensation. */
+    checkCompensation: since(6, flag()),
   },
 });
 

@@ -29,5 +29,7 @@ export const variableDocument = valueType({
     updateSemantics: word(['PROPAGATE', 'LOCAL'], 'PROPAGATE'),
     variables: documentText(),
     tenantId: text('<default>'),
+    /** Ours: each variable is replaced in the scope and in all scopes below it. The scope gets those that none has. */
+    replacesNested: since(6, flag()),
   },
 });

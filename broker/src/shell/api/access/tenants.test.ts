@@ -137,6 +137,8 @@ test('no search shows anything of another tenant', async () => {
     await expect(blue.batchOperations.get(started.batchOperationKey)).rejects.toMatchObject({ code: 'NOT_FOUND' });
     await expect(blue.batchOperations.cancel(started.batchOperationKey)).rejects.toMatchObject({ code: 'NOT_FOUND' });
   }
+  const migration = { type: 'MIGRATE_PROCESS_INSTANCE', instances: { processDefinitionId: 'input-mapping-broken' } } as const;
+  expect([await red.batchOperations.count(migration), await blue.batchOperations.count(migration)]).toEqual([1, 0]);
 });
 
 test('without multi-tenancy, other tenants are refused by name', async () => {

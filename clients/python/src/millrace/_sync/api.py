@@ -158,6 +158,7 @@ class SyncApi:
         *,
         tenant_id: str | None = None,
         only_changed: bool | None = None,
+        strict: bool | None = None,
     ) -> DeployResourceResponse:
         """Deploys BPMN, DMN and form files together: all of them or none. A file that equals the latest
         version with its name keeps its key and version. Other partitions may get the resources after the
@@ -171,8 +172,10 @@ class SyncApi:
             tenant_id: Tenant of the deployed resources. Since 8.3. A client that has a tenant sends it by default.
             only_changed: Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
                 This field belongs to Millrace.
+            strict: Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000". With
+                False, such a cell only causes a warning. This field belongs to Millrace. Default: True.
         """
-        return _run(self._inner.deploy_resource(resources, tenant_id=tenant_id, only_changed=only_changed))
+        return _run(self._inner.deploy_resource(resources, tenant_id=tenant_id, only_changed=only_changed, strict=strict))
 
     def fail_job(
         self,
@@ -339,6 +342,8 @@ class SyncApi:
         migration_plan: MigrationPlan,
         *,
         operation_reference: int | None = None,
+        check_joins: bool | None = None,
+        check_compensation: bool | None = None,
     ) -> None:
         """Moves a running instance to another process definition: completely or not at all. Since 8.4.
 
@@ -347,8 +352,12 @@ class SyncApi:
 
         Args:
             operation_reference: A number that all records of the command carry. Since 8.6.
+            check_joins: Refuses an instance that would wait forever at a parallel join, for a branch that it has not begun.
+                This field belongs to Millrace. Default: True.
+            check_compensation: Refuses an instance with a completed activity that could no longer be compensated. This field
+                belongs to Millrace. Default: True.
         """
-        return _run(self._inner.migrate_process_instance(process_instance_key, migration_plan, operation_reference=operation_reference))
+        return _run(self._inner.migrate_process_instance(process_instance_key, migration_plan, operation_reference=operation_reference, check_joins=check_joins, check_compensation=check_compensation))
 
     def update_job_timeout(
         self,
@@ -460,6 +469,8 @@ class SyncApi:
         mapping_instructions: Sequence[ElementMapping] = (),
         move_instructions: Sequence[ElementMapping] = (),
         variables: Record | None = None,
+        check_joins: bool | None = None,
+        check_compensation: bool | None = None,
     ) -> CreateBatchOperationResponse:
         """Acts on all instances or incidents that match now. It answers when they are listed, and the broker
         then works on them, also after a restart. For 100,000 or more, raise the deadline.
@@ -478,8 +489,12 @@ class SyncApi:
             mapping_instructions: For MIGRATE_PROCESS_INSTANCE: the elements of the old and the new definition.
             move_instructions: For MODIFY_PROCESS_INSTANCE: the moves.
             variables: For ADD_VARIABLE: an object.
+            check_joins: For MIGRATE_PROCESS_INSTANCE: refuses an instance that would wait forever at a parallel join.
+                Default: True.
+            check_compensation: For MIGRATE_PROCESS_INSTANCE: refuses an instance with a completed activity that could no longer be
+                compensated. Default: True.
         """
-        return _run(self._inner.create_batch_operation(type, instances=instances, incidents=incidents, limit=limit, is_preview=is_preview, rate=rate, retries=retries, target_process_definition_key=target_process_definition_key, mapping_instructions=mapping_instructions, move_instructions=move_instructions, variables=variables))
+        return _run(self._inner.create_batch_operation(type, instances=instances, incidents=incidents, limit=limit, is_preview=is_preview, rate=rate, retries=retries, target_process_definition_key=target_process_definition_key, mapping_instructions=mapping_instructions, move_instructions=move_instructions, variables=variables, check_joins=check_joins, check_compensation=check_compensation))
 
     def get_batch_operation(
         self,

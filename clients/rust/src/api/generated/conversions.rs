@@ -1046,6 +1046,7 @@ impl IntoWire<contract::gateway_protocol::DeployResourceRequest> for DeployResou
             resources: self.resources.into_wire()?,
             tenant_id: self.tenant_id,
             only_changed: self.only_changed,
+            strict: self.strict.or(Some(true)),
             ..Default::default()
         })
     }
@@ -1496,6 +1497,8 @@ impl IntoWire<contract::gateway_protocol::MigrateProcessInstanceRequest> for Mig
             process_instance_key: self.process_instance_key,
             migration_plan: Some(self.migration_plan.into_wire()?),
             operation_reference: self.operation_reference,
+            check_joins: self.check_joins.or(Some(true)),
+            check_compensation: self.check_compensation.or(Some(true)),
             ..Default::default()
         })
     }
@@ -1738,6 +1741,8 @@ impl IntoWire<contract::millrace::v1::CreateBatchOperationRequest> for CreateBat
             mapping_instructions: self.mapping_instructions.into_wire()?,
             move_instructions: self.move_instructions.into_wire()?,
             variables: self.variables.into_wire()?,
+            check_joins: self.check_joins,
+            check_compensation: self.check_compensation,
             ..Default::default()
         })
     }

@@ -62,7 +62,7 @@ pub enum BatchType {
     MigrateProcessInstance,
     /// Moves running instances from some elements to others.
     ModifyProcessInstance,
-    /// Sets variables of running instances.
+    /// Sets variables of running instances: in each scope that has the name, or else in the instance.
     AddVariable,
     /// Deletes finished instances from the history.
     DeleteProcessInstance,
@@ -1204,6 +1204,9 @@ pub struct DeployResourceRequest {
     /// Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
     /// This field belongs to Millrace.
     pub only_changed: Option<bool>,
+    /// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000". With
+    /// false, such a cell only causes a warning. This field belongs to Millrace. Default: true.
+    pub strict: Option<bool>,
 }
 
 impl DeployResourceRequest {
@@ -1213,6 +1216,7 @@ impl DeployResourceRequest {
             resources: resources.into_iter().collect(),
             tenant_id: Default::default(),
             only_changed: Default::default(),
+            strict: Default::default(),
         }
     }
 
@@ -1228,6 +1232,14 @@ impl DeployResourceRequest {
     #[must_use]
     pub fn only_changed(mut self, only_changed: bool) -> Self {
         self.only_changed = Some(only_changed);
+        self
+    }
+
+    /// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000". With
+    /// false, such a cell only causes a warning. This field belongs to Millrace. Default: true.
+    #[must_use]
+    pub fn strict(mut self, strict: bool) -> Self {
+        self.strict = Some(strict);
         self
     }
 }
@@ -2010,6 +2022,12 @@ pub struct MigrateProcessInstanceRequest {
     pub migration_plan: MigrationPlan,
     /// A number that all records of the command carry. Since 8.6.
     pub operation_reference: Option<u64>,
+    /// Refuses an instance that would wait forever at a parallel join, for a branch that it has not begun.
+    /// This field belongs to Millrace. Default: true.
+    pub check_joins: Option<bool>,
+    /// Refuses an instance with a completed activity that could no longer be compensated. This field
+    /// belongs to Millrace. Default: true.
+    pub check_compensation: Option<bool>,
 }
 
 impl MigrateProcessInstanceRequest {
@@ -2019,6 +2037,8 @@ impl MigrateProcessInstanceRequest {
             process_instance_key: process_instance_key,
             migration_plan: migration_plan,
             operation_reference: Default::default(),
+            check_joins: Default::default(),
+            check_compensation: Default::default(),
         }
     }
 
@@ -2026,6 +2046,22 @@ impl MigrateProcessInstanceRequest {
     #[must_use]
     pub fn operation_reference(mut self, operation_reference: u64) -> Self {
         self.operation_reference = Some(operation_reference);
+        self
+    }
+
+    /// Refuses an instance that would wait forever at a parallel join, for a branch that it has not begun.
+    /// This field belongs to Millrace. Default: true.
+    #[must_use]
+    pub fn check_joins(mut self, check_joins: bool) -> Self {
+        self.check_joins = Some(check_joins);
+        self
+    }
+
+    /// Refuses an instance with a completed activity that could no longer be compensated. This field
+    /// belongs to Millrace. Default: true.
+    #[must_use]
+    pub fn check_compensation(mut self, check_compensation: bool) -> Self {
+        self.check_compensation = Some(check_compensation);
         self
     }
 }
@@ -2498,6 +2534,12 @@ pub struct CreateBatchOperationRequest {
     pub move_instructions: Vec<ElementMapping>,
     /// For ADD_VARIABLE: an object.
     pub variables: Json,
+    /// For MIGRATE_PROCESS_INSTANCE: refuses an instance that would wait forever at a parallel join.
+    /// Default: true.
+    pub check_joins: Option<bool>,
+    /// For MIGRATE_PROCESS_INSTANCE: refuses an instance with a completed activity that could no longer be
+    /// compensated. Default: true.
+    pub check_compensation: Option<bool>,
 }
 
 impl CreateBatchOperationRequest {
@@ -2515,6 +2557,8 @@ impl CreateBatchOperationRequest {
             mapping_instructions: Default::default(),
             move_instructions: Default::default(),
             variables: Default::default(),
+            check_joins: Default::default(),
+            check_compensation: Default::default(),
         }
     }
 
@@ -2585,6 +2629,22 @@ impl CreateBatchOperationRequest {
     #[must_use]
     pub fn variables(mut self, variables: &impl serde::Serialize) -> Self {
         self.variables = Json::of(variables);
+        self
+    }
+
+    /// For MIGRATE_PROCESS_INSTANCE: refuses an instance that would wait forever at a parallel join.
+    /// Default: true.
+    #[must_use]
+    pub fn check_joins(mut self, check_joins: bool) -> Self {
+        self.check_joins = Some(check_joins);
+        self
+    }
+
+    /// For MIGRATE_PROCESS_INSTANCE: refuses an instance with a completed activity that could no longer be
+    /// compensated. Default: true.
+    #[must_use]
+    pub fn check_compensation(mut self, check_compensation: bool) -> Self {
+        self.check_compensation = Some(check_compensation);
         self
     }
 }

@@ -147,6 +147,10 @@ pub struct ActivatedJob {
     /// 2 for the backoff and 4 for the end. See `definition` of millrace.v1.FailOutcome.
     #[prost(int32, optional, tag="1010")]
     pub run_unset_options: ::core::option::Option<i32>,
+    /// Millrace only, for a worker without attempt rules: the job's idempotency key. If it is
+    /// absent, that is the custom header `millrace:jobId`, or else `key`.
+    #[prost(string, optional, tag="1006")]
+    pub job_id: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Nested message and enum types in `ActivatedJob`.
 pub mod activated_job {
@@ -683,6 +687,10 @@ pub struct DeployResourceRequest {
     /// one. This field belongs to Millrace.
     #[prost(bool, optional, tag="1000")]
     pub only_changed: ::core::option::Option<bool>,
+    /// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000".
+    /// With false, such a cell only causes a warning. This field belongs to Millrace.
+    #[prost(bool, optional, tag="1001")]
+    pub strict: ::core::option::Option<bool>,
 }
 /// A file.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1178,6 +1186,14 @@ pub struct MigrateProcessInstanceRequest {
     /// A number that all records of the command carry. Since 8.6.
     #[prost(uint64, optional, tag="3")]
     pub operation_reference: ::core::option::Option<u64>,
+    /// Refuses an instance that would wait forever at a parallel join, for a branch that it has not
+    /// begun. This field belongs to Millrace.
+    #[prost(bool, optional, tag="1000")]
+    pub check_joins: ::core::option::Option<bool>,
+    /// Refuses an instance with a completed activity that could no longer be compensated. This field
+    /// belongs to Millrace.
+    #[prost(bool, optional, tag="1001")]
+    pub check_compensation: ::core::option::Option<bool>,
 }
 /// Nested message and enum types in `MigrateProcessInstanceRequest`.
 pub mod migrate_process_instance_request {

@@ -1012,7 +1012,7 @@ export declare namespace Api {
    * - 'resolveIncident': Tries what has failed again.
    * - 'migrateProcessInstance': Migrates running instances to another process definition.
    * - 'modifyProcessInstance': Moves running instances from some elements to others.
-   * - 'addVariable': Sets variables of running instances.
+   * - 'addVariable': Sets variables of running instances: in each scope that has the name, or else in the instance.
    * - 'deleteProcessInstance': Deletes finished instances from the history.
    * - 'suspendProcessInstance': Suspends active instances.
    * - 'resumeProcessInstance': Resumes suspended instances.
@@ -1553,6 +1553,11 @@ export declare namespace Api {
      * This field belongs to Millrace.
      */
     readonly onlyChanged?: boolean | undefined;
+    /**
+     * Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000". With
+     * false, such a cell only causes a warning. This field belongs to Millrace. Default: true.
+     */
+    readonly strict?: boolean | undefined;
   }
 
   /** A deployed process. */
@@ -1873,6 +1878,16 @@ export declare namespace Api {
     readonly migrationPlan: MigrationPlan;
     /** A number that all records of the command carry. Since 8.6. */
     readonly operationReference?: bigint | undefined;
+    /**
+     * Refuses an instance that would wait forever at a parallel join, for a branch that it has not begun.
+     * This field belongs to Millrace. Default: true.
+     */
+    readonly checkJoins?: boolean | undefined;
+    /**
+     * Refuses an instance with a completed activity that could no longer be compensated. This field
+     * belongs to Millrace. Default: true.
+     */
+    readonly checkCompensation?: boolean | undefined;
   }
 
   /** The instance is migrated. */
@@ -2054,6 +2069,16 @@ export declare namespace Api {
     readonly moveInstructions?: readonly ElementMapping[] | undefined;
     /** For ADD_VARIABLE: an object. */
     readonly variables?: object | undefined;
+    /**
+     * For MIGRATE_PROCESS_INSTANCE: refuses an instance that would wait forever at a parallel join.
+     * Default: true.
+     */
+    readonly checkJoins?: boolean | undefined;
+    /**
+     * For MIGRATE_PROCESS_INSTANCE: refuses an instance with a completed activity that could no longer be
+     * compensated. Default: true.
+     */
+    readonly checkCompensation?: boolean | undefined;
   }
 
   /** The operation has begun. */

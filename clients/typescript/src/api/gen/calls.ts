@@ -195,6 +195,7 @@ const DeployResourceRequest: MessageShape = {
   resources: { message: Resource, isList: true, isRequired: true },
   tenantId: { value: VALUES.string, isTenant: true },
   onlyChanged: { value: VALUES.bool, hasPresence: true },
+  strict: { value: VALUES.bool, defaultValue: true, hasPresence: true },
 };
 const ProcessMetadata: MessageShape = {
   bpmnProcessId: { value: VALUES.string },
@@ -363,6 +364,8 @@ const MigrateProcessInstanceRequest: MessageShape = {
   processInstanceKey: { value: VALUES.key, isRequired: true },
   migrationPlan: { message: MigrationPlan, hasPresence: true, isRequired: true },
   operationReference: { value: VALUES.uint64, hasPresence: true },
+  checkJoins: { value: VALUES.bool, defaultValue: true, hasPresence: true },
+  checkCompensation: { value: VALUES.bool, defaultValue: true, hasPresence: true },
 };
 const MigrateProcessInstanceResponse: MessageShape = {
 };
@@ -451,6 +454,8 @@ const CreateBatchOperationRequest: MessageShape = {
   mappingInstructions: { message: ElementMapping, isList: true },
   moveInstructions: { message: ElementMapping, isList: true },
   variables: { value: VALUES.variables },
+  checkJoins: { value: VALUES.bool, hasPresence: true },
+  checkCompensation: { value: VALUES.bool, hasPresence: true },
 };
 const CreateBatchOperationResponse: MessageShape = {
   batchOperationKey: { value: VALUES.key, hasPresence: true },

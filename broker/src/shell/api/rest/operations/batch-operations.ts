@@ -30,7 +30,7 @@ import { get } from '../questions/get.ts';
 import { anything, document, flag, integer, key, list, object, optional, type Shape, text, word } from '../shape.ts';
 import { withUniqueMembers } from '../unique-members.ts';
 import { batchFilter } from './batch-filter.ts';
-import { operationReference } from './common-members.ts';
+import { migrationChecks, operationReference } from './common-members.ts';
 
 /** What somebody wants to do, and with what. */
 interface Wanted extends BatchAction {
@@ -208,7 +208,7 @@ export const batchOperations: readonly Operation[] = [
       summary: 'Migrates all running instances that match a filter to another process definition.',
     },
     'MIGRATE_PROCESS_INSTANCE',
-    object({ ...filter, migrationPlan: object({ targetProcessDefinitionKey: key, mappingInstructions }) }),
+    object({ ...filter, migrationPlan: object({ targetProcessDefinitionKey: key, mappingInstructions, ...migrationChecks }) }),
     ({ migrationPlan: plan }) => ({ ...plan, targetProcessDefinitionKey: String(plan.targetProcessDefinitionKey) }),
   ),
   forInstances(
@@ -281,6 +281,7 @@ const ownBody = object({
       retries: optional(integer),
       targetProcessDefinitionKey: optional(key),
       mappingInstructions: optional(mappingInstructions),
+      ...migrationChecks,
       moveInstructions: optional(mappingInstructions),
       variables: optional(anything),
       sourceClusterId: optional(integer),
@@ -299,22 +300,25 @@ export const ownBatchOperations: readonly Operation[] = [
     id: 'createBatchOperation',
     method: 'POST',
     path: '/batch-operations',
-    summary: 'Acts on all instances or incidents that match a filter. With isPreview, only counts them.',
+    summary: 'Acts on all instances or incidents that match a filter. With isPreview, only counts them, and lists the keys of up to 5,000.',
     body: ownBody.schema,
     answer: { type: 'object' },
     run: async (request, bytes, context) => {
-      const { total, record } = await createBatch(bytes, request, context);
-      return { ...(record && { headers: headersOf(record) }), body: writeJson({ batchOperationKey: record?.batchOperationKey, total }) };
+      const { record, ...found } = await createBatch(bytes, request, context);
+      return { ...(record && { headers: headersOf(record) }), body: writeJson({ batchOperationKey: record?.batchOperationKey, ...found }) };
     },
   },
 ];
+
+/** A preview of no more items lists their keys, so that the caller can confirm exactly these. */
+const PREVIEW_KEYS_MAX = 5_000;
 
 /** Begins the operation that a JSON body describes. A preview has no record. */
 export async function createBatch(
   bytes: Uint8Array,
   request: RestRequest,
   context: HistoryContext,
-): Promise<{ readonly total: number; readonly record?: WrittenBatch }> {
+): Promise<{ readonly total: number; readonly record?: WrittenBatch; readonly itemKeys?: readonly string[] }> {
   const { type, instances, incidents, incidentKeys, limit, plan = {}, isPreview = false } = readBody(withUniqueMembers(ownBody), bytes);
   if ([instances, incidents, incidentKeys].filter((chosen) => chosen !== undefined).length !== 1)
     throw invalidRequest("use one of 'instances', 'incidents' and 'incidentKeys'");
@@ -334,6 +338,7 @@ export async function createBatch(
   };
   const wanted = { type, choice, plan: JSON.parse(writeJson(plan)) as BatchPlan };
   const items = await itemsOf(wanted, 'createBatchOperation', request, context);
-  if (isPreview) return { total: items.length };
+  if (isPreview)
+    return { total: items.length, ...(items.length <= PREVIEW_KEYS_MAX && { itemKeys: Array.from(items, ({ itemKey }) => itemKey) }) };
   return { total: items.length, record: accepted(await startBatch(wanted, items, context.gateway, requesterOf(request))) };
 }

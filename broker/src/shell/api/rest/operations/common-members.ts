@@ -1,5 +1,5 @@
 /** Members that the bodies of many commands have. */
-import { integer, optional, text } from '../shape.ts';
+import { flag, integer, optional, text } from '../shape.ts';
 
 /** Default: the default tenant. */
 export const tenantId = optional(text);
@@ -10,3 +10,6 @@ export const operationReference = optional(integer);
 export function referenceOf(body: { readonly operationReference?: number | undefined }): { readonly operationReference?: bigint } {
   return body.operationReference === undefined ? {} : { operationReference: BigInt(body.operationReference) };
 }
+
+/** Ours. False turns off a check of a migration. */
+export const migrationChecks = { checkJoins: optional(flag), checkCompensation: optional(flag) };

@@ -53,14 +53,21 @@ const answer = object({
 function deployRequest(parts: readonly FormPart[]): DeployResourceRequest {
   const resources: DeployResourceRequest['resources'] = [];
   let tenantId = '';
+  let strict = false;
   for (const { name, fileName, content } of parts) {
     if (name === 'tenantId') tenantId = content.toString('utf8').trim();
+    else if (name === 'strict') strict = flagOf(content.toString('utf8').trim());
     else if (name !== 'resources') throw invalidRequest(`the form has an unknown part '${name}': use resources and tenantId`);
     else if (fileName === undefined)
       throw invalidRequest("a part 'resources' has no file name: the broker needs it to know what the file is");
     else resources.push({ name: fileName, content });
   }
-  return { resources, tenantId };
+  return { resources, tenantId, strict };
+}
+
+function flagOf(part: string): boolean {
+  if (part !== 'true' && part !== 'false') throw invalidRequest(`the part 'strict' is '${part}': use true or false`);
+  return part === 'true';
 }
 
 export const deploymentOperations: readonly Operation[] = [
@@ -73,7 +80,11 @@ export const deploymentOperations: readonly Operation[] = [
     bodyType: 'multipart/form-data',
     body: {
       type: 'object',
-      properties: { resources: { type: 'array', items: { type: 'string', format: 'binary' } }, tenantId: { type: 'string' } },
+      properties: {
+        resources: { type: 'array', items: { type: 'string', format: 'binary' } },
+        tenantId: { type: 'string' },
+        strict: { type: 'boolean' },
+      },
       required: ['resources'],
     },
     answer: answer.schema,

@@ -13,7 +13,7 @@ import { modifyProcessInstance } from '../../../gateway/service/commands/modify-
 import { invalidRequest } from '../../http/problem-document.ts';
 import { command, JsonText, type Operation, positionHeaders, readBody, requesterOf, runRpc, writeJson } from '../operation.ts';
 import { document, flag, integer, key, list, nullable, object, optional, text, word } from '../shape.ts';
-import { operationReference, referenceOf, tenantId } from './common-members.ts';
+import { migrationChecks, operationReference, referenceOf, tenantId } from './common-members.ts';
 
 const createBody = object({
   processDefinitionId: optional(text),
@@ -184,10 +184,13 @@ export const processInstanceCommands: readonly Operation[] = [
     body: object({
       targetProcessDefinitionKey: key,
       mappingInstructions: list(object({ sourceElementId: text, targetElementId: text })),
+      ...migrationChecks,
       operationReference,
     }),
     request: ({ targetProcessDefinitionKey, mappingInstructions, ...rest }, { processInstanceKey = 0n }) => ({
       processInstanceKey,
+      checkJoins: rest.checkJoins ?? true,
+      checkCompensation: rest.checkCompensation ?? true,
       migrationPlan: { targetProcessDefinitionKey, mappingInstructions: [...mappingInstructions] },
       ...referenceOf(rest),
     }),

@@ -8,7 +8,7 @@ import { deleteHistory } from '../commands/delete-history.ts';
 import { migrateProcessInstance } from '../commands/migrate-process-instance.ts';
 import { modifyProcessInstance } from '../commands/modify-process-instance.ts';
 import { resolveIncident } from '../commands/resolve-incident.ts';
-import { setVariables } from '../commands/set-variables.ts';
+import { setVariablesEverywhere } from '../commands/set-variables.ts';
 import { resumeProcessInstance, suspendProcessInstance } from '../commands/suspension-commands.ts';
 import { updateJobRetries } from '../commands/update-job-retries.ts';
 import type { GatewayContext } from '../gateway-context.ts';
@@ -28,6 +28,9 @@ export interface BatchPlan extends MovePlan {
   /** MIGRATE_PROCESS_INSTANCE. The key is decimal digits. */
   readonly targetProcessDefinitionKey?: string;
   readonly mappingInstructions?: readonly { readonly sourceElementId: string; readonly targetElementId: string }[];
+  /** Both are true by default. */
+  readonly checkJoins?: boolean | undefined;
+  readonly checkCompensation?: boolean | undefined;
   /** MODIFY_PROCESS_INSTANCE */
   readonly moveInstructions?: readonly { readonly sourceElementId: string; readonly targetElementId: string }[];
   /** ADD_VARIABLE: JSON text of an object. */
@@ -82,9 +85,9 @@ const move: Give = (processInstanceKey, call) => {
 };
 
 const migrate: Give = (processInstanceKey, call) => {
-  const { targetProcessDefinitionKey = '0', mappingInstructions = [] } = call.plan;
+  const { targetProcessDefinitionKey = '0', mappingInstructions = [], checkJoins = true, checkCompensation = true } = call.plan;
   const migrationPlan = { targetProcessDefinitionKey: BigInt(targetProcessDefinitionKey), mappingInstructions: [...mappingInstructions] };
-  return give(migrateProcessInstance, { processInstanceKey, migrationPlan }, call);
+  return give(migrateProcessInstance, { processInstanceKey, migrationPlan, checkJoins, checkCompensation }, call);
 };
 
 /** Gives the command for one item. Resolves with the reason if the broker refuses it. */
@@ -99,5 +102,5 @@ export const itemCommands: Readonly<Record<BatchOperationType, Give>> = {
   MIGRATE_PROCESS_INSTANCE: migrate,
   MODIFY_PROCESS_INSTANCE: move,
   ADD_VARIABLE: (elementInstanceKey, call) =>
-    give(setVariables, { elementInstanceKey, variables: call.plan.variables ?? '{}', local: true }, call),
+    give(setVariablesEverywhere, { elementInstanceKey, variables: call.plan.variables ?? '{}', local: true }, call),
 };

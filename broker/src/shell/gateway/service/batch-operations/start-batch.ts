@@ -30,8 +30,11 @@ export function batchScope(
 ): ReturnType<typeof scopeOf> | Refusal {
   const scope = scopeOf(operation, caller);
   // The same as for one instance: the other definition may belong to another process.
-  if (type === 'MIGRATE_PROCESS_INSTANCE' && scope.visible !== undefined)
+  if (type === 'MIGRATE_PROCESS_INSTANCE' && scope.visible !== undefined) {
+    const visible = scope.visible.filter(({ processIds }) => processIds === undefined);
+    if (visible.length > 0) return { ...scope, visible };
     return refuse(status.PERMISSION_DENIED, 'a migration is not about one process, and the rules of --access allow only some');
+  }
   return (type === 'MOVE_PROCESS_INSTANCE' ? caller?.grant(operations.moveInstance).refusal : undefined) ?? scope;
 }
 

@@ -1,11 +1,13 @@
 /** DeployResource: deploys processes, decisions and forms, all or none. */
 
 import { type Deployment, DeployResourceRequest, DeployResourceResponse } from '@millrace/proto/gateway';
+import { evidentMistakes } from '../../../../core/dmn/strict-deployment.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { commandCodec, OF_DEPLOYMENT } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
+import { rejected } from '../refusal.ts';
 import type { Router } from '../router.ts';
 import { deploymentCommand, processMetadata } from './deployment-command.ts';
 
@@ -17,14 +19,12 @@ export const deployResource: CommandRpc<DeployResourceRequest, DeployResourceRes
   name: 'DeployResource',
   operation: operations.deployResource,
   codec: commandCodec(DeployResourceRequest, DeployResourceResponse, OF_DEPLOYMENT),
-  prepare: ({ resources, tenantId, onlyChanged }, context) =>
-    deploymentCommand(
-      resources.map(({ name, content }) => ({ resourceName: name, resource: content })),
-      tenantId,
-      'DeployResource',
-      context,
-      onlyChanged,
-    ),
+  prepare({ resources, tenantId, onlyChanged, strict }, context) {
+    const mistakes = strict ? evidentMistakes(resources) : undefined;
+    if (mistakes !== undefined) return rejected('CREATE', 'INVALID_ARGUMENT', mistakes);
+    const files = resources.map(({ name, content }) => ({ resourceName: name, resource: content }));
+    return deploymentCommand(files, tenantId, 'DeployResource', context, onlyChanged);
+  },
   respond(record, _partition, { router, log }) {
     const deployed = expectRecord(record, 'DEPLOYMENT');
     if (isProblem(deployed)) return deployed;

@@ -18,7 +18,7 @@ export const migrateProcessInstance: CommandRpc<MigrateProcessInstanceRequest, M
   operation: operations.migrateProcessInstance,
   codec: commandCodec(MigrateProcessInstanceRequest, MigrateProcessInstanceResponse, OF_DEFINITIONS),
   keyOf: ({ processInstanceKey }) => processInstanceKey,
-  prepare(request, { router }) {
+  prepare(request, { router, cluster }) {
     const plan = request.migrationPlan ?? noPlan;
     const operation = operationReferenceOf(request.operationReference);
     if (isProblem(operation)) return operation;
@@ -32,7 +32,15 @@ export const migrateProcessInstance: CommandRpc<MigrateProcessInstanceRequest, M
         `Expected to migrate process instance to process definition but no process definition found with key '${plan.targetProcessDefinitionKey}'`,
       );
     const key = counterOfKey(request.processInstanceKey);
-    const value = { processInstanceKey: key, targetProcessDefinitionKey, mappingInstructions: plan.mappingInstructions };
+    // Zeebe's clients ask for no check, and migrate as on Zeebe.
+    const canCheck = (cluster.upgrade?.level ?? 0) >= 6;
+    const value = {
+      processInstanceKey: key,
+      targetProcessDefinitionKey,
+      mappingInstructions: plan.mappingInstructions,
+      checkJoins: canCheck && request.checkJoins === true,
+      checkCompensation: canCheck && request.checkCompensation === true,
+    };
     return { valueType: 'PROCESS_INSTANCE_MIGRATION', intent: 'MIGRATE', key, value, ...operation };
   },
   respond: () => ({}),

@@ -33,3 +33,13 @@ export const setVariables: CommandRpc<SetVariablesRequest, SetVariablesResponse>
   },
   respond: (record, partition) => ({ key: wireKey(partition.number, record.key) }),
 };
+
+/** For batch operations, which name no scope: replaces each variable in all scopes below that have it, or else adds it. */
+export const setVariablesEverywhere: typeof setVariables = {
+  ...setVariables,
+  prepare(request, context) {
+    const command = setVariables.prepare(request, context);
+    if (isProblem(command) || command.valueType !== 'VARIABLE_DOCUMENT' || (context.cluster.upgrade?.level ?? 0) < 6) return command;
+    return { ...command, value: { ...command.value, replacesNested: true } };
+  },
+};

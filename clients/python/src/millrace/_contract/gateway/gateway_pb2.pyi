@@ -83,7 +83,7 @@ class StreamActivatedJobsRequest(_message.Message):
     def __init__(self, type: _Optional[str] = ..., worker: _Optional[str] = ..., timeout: _Optional[int] = ..., fetchVariable: _Optional[_Iterable[str]] = ..., tenantIds: _Optional[_Iterable[str]] = ..., tenantFilter: _Optional[_Union[TenantFilter, str]] = ..., withLease: bool = ...) -> None: ...
 
 class ActivatedJob(_message.Message):
-    __slots__ = ("key", "type", "processInstanceKey", "bpmnProcessId", "processDefinitionVersion", "processDefinitionKey", "elementId", "elementInstanceKey", "customHeaders", "worker", "retries", "deadline", "variables", "tenantId", "userTask", "kind", "listenerEventType", "tags", "jobLeaseToken", "runEnqueuedAt", "runId", "runAttempts", "runFailsWhenExhausted", "runQueue", "runEdition", "runUnsetOptions")
+    __slots__ = ("key", "type", "processInstanceKey", "bpmnProcessId", "processDefinitionVersion", "processDefinitionKey", "elementId", "elementInstanceKey", "customHeaders", "worker", "retries", "deadline", "variables", "tenantId", "userTask", "kind", "listenerEventType", "tags", "jobLeaseToken", "runEnqueuedAt", "runId", "runAttempts", "runFailsWhenExhausted", "runQueue", "runEdition", "runUnsetOptions", "jobId")
     class JobKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = ()
         BPMN_ELEMENT: _ClassVar[ActivatedJob.JobKind]
@@ -142,6 +142,7 @@ class ActivatedJob(_message.Message):
     RUNQUEUE_FIELD_NUMBER: _ClassVar[int]
     RUNEDITION_FIELD_NUMBER: _ClassVar[int]
     RUNUNSETOPTIONS_FIELD_NUMBER: _ClassVar[int]
+    JOBID_FIELD_NUMBER: _ClassVar[int]
     key: int
     type: str
     processInstanceKey: int
@@ -168,7 +169,8 @@ class ActivatedJob(_message.Message):
     runQueue: str
     runEdition: int
     runUnsetOptions: int
-    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., processInstanceKey: _Optional[int] = ..., bpmnProcessId: _Optional[str] = ..., processDefinitionVersion: _Optional[int] = ..., processDefinitionKey: _Optional[int] = ..., elementId: _Optional[str] = ..., elementInstanceKey: _Optional[int] = ..., customHeaders: _Optional[str] = ..., worker: _Optional[str] = ..., retries: _Optional[int] = ..., deadline: _Optional[int] = ..., variables: _Optional[str] = ..., tenantId: _Optional[str] = ..., userTask: _Optional[_Union[UserTaskProperties, _Mapping]] = ..., kind: _Optional[_Union[ActivatedJob.JobKind, str]] = ..., listenerEventType: _Optional[_Union[ActivatedJob.ListenerEventType, str]] = ..., tags: _Optional[_Iterable[str]] = ..., jobLeaseToken: _Optional[str] = ..., runEnqueuedAt: _Optional[int] = ..., runId: _Optional[str] = ..., runAttempts: _Optional[int] = ..., runFailsWhenExhausted: bool = ..., runQueue: _Optional[str] = ..., runEdition: _Optional[int] = ..., runUnsetOptions: _Optional[int] = ...) -> None: ...
+    jobId: str
+    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., processInstanceKey: _Optional[int] = ..., bpmnProcessId: _Optional[str] = ..., processDefinitionVersion: _Optional[int] = ..., processDefinitionKey: _Optional[int] = ..., elementId: _Optional[str] = ..., elementInstanceKey: _Optional[int] = ..., customHeaders: _Optional[str] = ..., worker: _Optional[str] = ..., retries: _Optional[int] = ..., deadline: _Optional[int] = ..., variables: _Optional[str] = ..., tenantId: _Optional[str] = ..., userTask: _Optional[_Union[UserTaskProperties, _Mapping]] = ..., kind: _Optional[_Union[ActivatedJob.JobKind, str]] = ..., listenerEventType: _Optional[_Union[ActivatedJob.ListenerEventType, str]] = ..., tags: _Optional[_Iterable[str]] = ..., jobLeaseToken: _Optional[str] = ..., runEnqueuedAt: _Optional[int] = ..., runId: _Optional[str] = ..., runAttempts: _Optional[int] = ..., runFailsWhenExhausted: bool = ..., runQueue: _Optional[str] = ..., runEdition: _Optional[int] = ..., runUnsetOptions: _Optional[int] = ..., jobId: _Optional[str] = ...) -> None: ...
 
 class UserTaskProperties(_message.Message):
     __slots__ = ("action", "assignee", "candidateGroups", "candidateUsers", "changedAttributes", "dueDate", "followUpDate", "formKey", "priority", "userTaskKey")
@@ -507,14 +509,16 @@ class DeployProcessResponse(_message.Message):
     def __init__(self, key: _Optional[int] = ..., processes: _Optional[_Iterable[_Union[ProcessMetadata, _Mapping]]] = ...) -> None: ...
 
 class DeployResourceRequest(_message.Message):
-    __slots__ = ("resources", "tenantId", "onlyChanged")
+    __slots__ = ("resources", "tenantId", "onlyChanged", "strict")
     RESOURCES_FIELD_NUMBER: _ClassVar[int]
     TENANTID_FIELD_NUMBER: _ClassVar[int]
     ONLYCHANGED_FIELD_NUMBER: _ClassVar[int]
+    STRICT_FIELD_NUMBER: _ClassVar[int]
     resources: _containers.RepeatedCompositeFieldContainer[Resource]
     tenantId: str
     onlyChanged: bool
-    def __init__(self, resources: _Optional[_Iterable[_Union[Resource, _Mapping]]] = ..., tenantId: _Optional[str] = ..., onlyChanged: bool = ...) -> None: ...
+    strict: bool
+    def __init__(self, resources: _Optional[_Iterable[_Union[Resource, _Mapping]]] = ..., tenantId: _Optional[str] = ..., onlyChanged: bool = ..., strict: bool = ...) -> None: ...
 
 class Resource(_message.Message):
     __slots__ = ("name", "content")
@@ -863,7 +867,7 @@ class ModifyProcessInstanceResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class MigrateProcessInstanceRequest(_message.Message):
-    __slots__ = ("processInstanceKey", "migrationPlan", "operationReference")
+    __slots__ = ("processInstanceKey", "migrationPlan", "operationReference", "checkJoins", "checkCompensation")
     class MigrationPlan(_message.Message):
         __slots__ = ("targetProcessDefinitionKey", "mappingInstructions")
         TARGETPROCESSDEFINITIONKEY_FIELD_NUMBER: _ClassVar[int]
@@ -881,10 +885,14 @@ class MigrateProcessInstanceRequest(_message.Message):
     PROCESSINSTANCEKEY_FIELD_NUMBER: _ClassVar[int]
     MIGRATIONPLAN_FIELD_NUMBER: _ClassVar[int]
     OPERATIONREFERENCE_FIELD_NUMBER: _ClassVar[int]
+    CHECKJOINS_FIELD_NUMBER: _ClassVar[int]
+    CHECKCOMPENSATION_FIELD_NUMBER: _ClassVar[int]
     processInstanceKey: int
     migrationPlan: MigrateProcessInstanceRequest.MigrationPlan
     operationReference: int
-    def __init__(self, processInstanceKey: _Optional[int] = ..., migrationPlan: _Optional[_Union[MigrateProcessInstanceRequest.MigrationPlan, _Mapping]] = ..., operationReference: _Optional[int] = ...) -> None: ...
+    checkJoins: bool
+    checkCompensation: bool
+    def __init__(self, processInstanceKey: _Optional[int] = ..., migrationPlan: _Optional[_Union[MigrateProcessInstanceRequest.MigrationPlan, _Mapping]] = ..., operationReference: _Optional[int] = ..., checkJoins: bool = ..., checkCompensation: bool = ...) -> None: ...
 
 class MigrateProcessInstanceResponse(_message.Message):
     __slots__ = ()

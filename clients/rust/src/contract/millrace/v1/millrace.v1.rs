@@ -3074,6 +3074,12 @@ pub struct CreateBatchOperationRequest {
     /// For ADD_VARIABLE: JSON text of an object.
     #[prost(string, tag="11")]
     pub variables: ::prost::alloc::string::String,
+    /// For MIGRATE_PROCESS_INSTANCE: refuses an instance that would wait forever at a parallel join. Default: true.
+    #[prost(bool, optional, tag="12")]
+    pub check_joins: ::core::option::Option<bool>,
+    /// For MIGRATE_PROCESS_INSTANCE: refuses an instance with a completed activity that could no longer be compensated. Default: true.
+    #[prost(bool, optional, tag="13")]
+    pub check_compensation: ::core::option::Option<bool>,
 }
 /// The operation has begun.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3286,7 +3292,7 @@ pub enum BatchType {
     MigrateProcessInstance = 3,
     /// Moves running instances from some elements to others.
     ModifyProcessInstance = 4,
-    /// Sets variables of running instances.
+    /// Sets variables of running instances: in each scope that has the name, or else in the instance.
     AddVariable = 5,
     /// Deletes finished instances from the history.
     DeleteProcessInstance = 6,

@@ -65,7 +65,7 @@ class ElementMapping(_message.Message):
     def __init__(self, source_element_id: _Optional[str] = ..., target_element_id: _Optional[str] = ...) -> None: ...
 
 class CreateBatchOperationRequest(_message.Message):
-    __slots__ = ("type", "instances", "incidents", "limit", "is_preview", "rate", "retries", "target_process_definition_key", "mapping_instructions", "move_instructions", "variables")
+    __slots__ = ("type", "instances", "incidents", "limit", "is_preview", "rate", "retries", "target_process_definition_key", "mapping_instructions", "move_instructions", "variables", "check_joins", "check_compensation")
     TYPE_FIELD_NUMBER: _ClassVar[int]
     INSTANCES_FIELD_NUMBER: _ClassVar[int]
     INCIDENTS_FIELD_NUMBER: _ClassVar[int]
@@ -77,6 +77,8 @@ class CreateBatchOperationRequest(_message.Message):
     MAPPING_INSTRUCTIONS_FIELD_NUMBER: _ClassVar[int]
     MOVE_INSTRUCTIONS_FIELD_NUMBER: _ClassVar[int]
     VARIABLES_FIELD_NUMBER: _ClassVar[int]
+    CHECK_JOINS_FIELD_NUMBER: _ClassVar[int]
+    CHECK_COMPENSATION_FIELD_NUMBER: _ClassVar[int]
     type: BatchType
     instances: _searches_pb2.ProcessInstanceFilter
     incidents: _searches_pb2.IncidentFilter
@@ -88,7 +90,9 @@ class CreateBatchOperationRequest(_message.Message):
     mapping_instructions: _containers.RepeatedCompositeFieldContainer[ElementMapping]
     move_instructions: _containers.RepeatedCompositeFieldContainer[ElementMapping]
     variables: str
-    def __init__(self, type: _Optional[_Union[BatchType, str]] = ..., instances: _Optional[_Union[_searches_pb2.ProcessInstanceFilter, _Mapping]] = ..., incidents: _Optional[_Union[_searches_pb2.IncidentFilter, _Mapping]] = ..., limit: _Optional[int] = ..., is_preview: bool = ..., rate: _Optional[int] = ..., retries: _Optional[int] = ..., target_process_definition_key: _Optional[int] = ..., mapping_instructions: _Optional[_Iterable[_Union[ElementMapping, _Mapping]]] = ..., move_instructions: _Optional[_Iterable[_Union[ElementMapping, _Mapping]]] = ..., variables: _Optional[str] = ...) -> None: ...
+    check_joins: bool
+    check_compensation: bool
+    def __init__(self, type: _Optional[_Union[BatchType, str]] = ..., instances: _Optional[_Union[_searches_pb2.ProcessInstanceFilter, _Mapping]] = ..., incidents: _Optional[_Union[_searches_pb2.IncidentFilter, _Mapping]] = ..., limit: _Optional[int] = ..., is_preview: bool = ..., rate: _Optional[int] = ..., retries: _Optional[int] = ..., target_process_definition_key: _Optional[int] = ..., mapping_instructions: _Optional[_Iterable[_Union[ElementMapping, _Mapping]]] = ..., move_instructions: _Optional[_Iterable[_Union[ElementMapping, _Mapping]]] = ..., variables: _Optional[str] = ..., check_joins: bool = ..., check_compensation: bool = ...) -> None: ...
 
 class CreateBatchOperationResponse(_message.Message):
     __slots__ = ("batch_operation_key", "total")

@@ -228,7 +228,7 @@ public final class MillraceClient implements AutoCloseable {
 
   /** Deploys files from memory together, all or none. */
   public DeployResourceResponse deployAll(List<Resource> files) {
-    var request = DeployResourceRequest.newBuilder().setTenantId(tenant(null));
+    var request = DeployResourceRequest.newBuilder().setTenantId(tenant(null)).setStrict(true);
     return wire().deployResource(request.addAllResources(files));
   }
 

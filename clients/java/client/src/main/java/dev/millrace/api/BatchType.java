@@ -15,7 +15,7 @@ public enum BatchType {
   MIGRATE_PROCESS_INSTANCE,
   /** Moves running instances from some elements to others. */
   MODIFY_PROCESS_INSTANCE,
-  /** Sets variables of running instances. */
+  /** Sets variables of running instances: in each scope that has the name, or else in the instance. */
   ADD_VARIABLE,
   /** Deletes finished instances from the history. */
   DELETE_PROCESS_INSTANCE,

@@ -21,6 +21,8 @@ public final class CreateBatchOperationRequest {
   private List<ElementMapping> mappingInstructions;
   private List<ElementMapping> moveInstructions;
   private Payload variables;
+  private Boolean checkJoins;
+  private Boolean checkCompensation;
 
   /** Makes one in which nothing is set. */
   public CreateBatchOperationRequest() {}
@@ -120,6 +122,24 @@ public final class CreateBatchOperationRequest {
     return this;
   }
 
+  /**
+   * For MIGRATE_PROCESS_INSTANCE: refuses an instance that would wait forever at a parallel join.
+   * Default: true.
+   */
+  public CreateBatchOperationRequest checkJoins(boolean value) {
+    this.checkJoins = value;
+    return this;
+  }
+
+  /**
+   * For MIGRATE_PROCESS_INSTANCE: refuses an instance with a completed activity that could no longer be
+   * compensated. Default: true.
+   */
+  public CreateBatchOperationRequest checkCompensation(boolean value) {
+    this.checkCompensation = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.CreateBatchOperationRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.CreateBatchOperationRequest.newBuilder();
     ApiCalls.require(this.type, "type of CreateBatchOperationRequest");
@@ -151,6 +171,12 @@ public final class CreateBatchOperationRequest {
     if (this.moveInstructions != null) {
       wire.addAllMoveInstructions(this.moveInstructions.stream().map(each -> each.toWire(calls).build()).toList());
     }
+    if (this.checkJoins != null) {
+      wire.setCheckJoins(this.checkJoins);
+    }
+    if (this.checkCompensation != null) {
+      wire.setCheckCompensation(this.checkCompensation);
+    }
     var coded = calls.withKeys(wire.getInstances().getBusinessId(), wire.getInstances().getTagsList());
     if (this.variables != null) {
       wire.setVariables(coded.writeVariables(this.variables));
@@ -159,7 +185,7 @@ public final class CreateBatchOperationRequest {
   }
 
   private Object[] fieldValues() {
-    return new Object[] {type, instances, incidents, limit, isPreview, rate, retries, targetProcessDefinitionKey, mappingInstructions, moveInstructions, variables};
+    return new Object[] {type, instances, incidents, limit, isPreview, rate, retries, targetProcessDefinitionKey, mappingInstructions, moveInstructions, variables, checkJoins, checkCompensation};
   }
 
   @Override
@@ -174,6 +200,6 @@ public final class CreateBatchOperationRequest {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("CreateBatchOperationRequest", "type instances incidents limit isPreview rate retries targetProcessDefinitionKey mappingInstructions moveInstructions variables", fieldValues());
+    return ApiCalls.describe("CreateBatchOperationRequest", "type instances incidents limit isPreview rate retries targetProcessDefinitionKey mappingInstructions moveInstructions variables checkJoins checkCompensation", fieldValues());
   }
 }

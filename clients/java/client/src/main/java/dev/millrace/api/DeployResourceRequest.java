@@ -11,6 +11,7 @@ public final class DeployResourceRequest {
   private List<Resource> resources;
   private String tenantId;
   private Boolean onlyChanged;
+  private Boolean strict;
 
   /** Makes one in which nothing is set. */
   public DeployResourceRequest() {}
@@ -48,6 +49,15 @@ public final class DeployResourceRequest {
     return this;
   }
 
+  /**
+   * Refuses a decision table with a cell that cannot mean what it seems to, such as "&#62;= 1,000". With
+   * false, such a cell only causes a warning. This field belongs to Millrace. Default: true.
+   */
+  public DeployResourceRequest strict(boolean value) {
+    this.strict = value;
+    return this;
+  }
+
   dev.millrace.contract.gateway.DeployResourceRequest.Builder toWire(ApiCalls outer) {
     var calls = outer.forTenant(this.tenantId);
     var wire = dev.millrace.contract.gateway.DeployResourceRequest.newBuilder();
@@ -57,11 +67,12 @@ public final class DeployResourceRequest {
     if (this.onlyChanged != null) {
       wire.setOnlyChanged(this.onlyChanged);
     }
+    wire.setStrict(this.strict == null || this.strict);
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {resources, tenantId, onlyChanged};
+    return new Object[] {resources, tenantId, onlyChanged, strict};
   }
 
   @Override
@@ -76,6 +87,6 @@ public final class DeployResourceRequest {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("DeployResourceRequest", "resources tenantId onlyChanged", fieldValues());
+    return ApiCalls.describe("DeployResourceRequest", "resources tenantId onlyChanged strict", fieldValues());
   }
 }

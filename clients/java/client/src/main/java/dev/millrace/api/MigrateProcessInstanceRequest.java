@@ -10,6 +10,8 @@ public final class MigrateProcessInstanceRequest {
   private Long processInstanceKey;
   private MigrationPlan migrationPlan;
   private Long operationReference;
+  private Boolean checkJoins;
+  private Boolean checkCompensation;
 
   /** Makes one in which nothing is set. */
   public MigrateProcessInstanceRequest() {}
@@ -39,6 +41,24 @@ public final class MigrateProcessInstanceRequest {
     return this;
   }
 
+  /**
+   * Refuses an instance that would wait forever at a parallel join, for a branch that it has not begun.
+   * This field belongs to Millrace. Default: true.
+   */
+  public MigrateProcessInstanceRequest checkJoins(boolean value) {
+    this.checkJoins = value;
+    return this;
+  }
+
+  /**
+   * Refuses an instance with a completed activity that could no longer be compensated. This field
+   * belongs to Millrace. Default: true.
+   */
+  public MigrateProcessInstanceRequest checkCompensation(boolean value) {
+    this.checkCompensation = value;
+    return this;
+  }
+
   dev.millrace.contract.gateway.MigrateProcessInstanceRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.gateway.MigrateProcessInstanceRequest.newBuilder();
     ApiCalls.require(this.processInstanceKey, "processInstanceKey of MigrateProcessInstanceRequest");
@@ -48,11 +68,13 @@ public final class MigrateProcessInstanceRequest {
     if (this.operationReference != null) {
       wire.setOperationReference(this.operationReference);
     }
+    wire.setCheckJoins(this.checkJoins == null || this.checkJoins);
+    wire.setCheckCompensation(this.checkCompensation == null || this.checkCompensation);
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {processInstanceKey, migrationPlan, operationReference};
+    return new Object[] {processInstanceKey, migrationPlan, operationReference, checkJoins, checkCompensation};
   }
 
   @Override
@@ -67,6 +89,6 @@ public final class MigrateProcessInstanceRequest {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("MigrateProcessInstanceRequest", "processInstanceKey migrationPlan operationReference", fieldValues());
+    return ApiCalls.describe("MigrateProcessInstanceRequest", "processInstanceKey migrationPlan operationReference checkJoins checkCompensation", fieldValues());
   }
 }
