@@ -3,10 +3,10 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { concatMap, mergeMap, NEVER, type OperatorFunction, retry, zipWith } from 'rxjs';
 import { expect, onTestFinished, test } from 'vitest';
-import { circuitBreaker, idempotency, loggingContext, outcome, timeOut } from './index.ts';
+import { circuitBreaker, loggingContext, outcome, timeOut } from './index.ts';
 import { batchJobs, fromStream, groupByKey, type LeasedJob, mergeClusters, mergeJobs } from './rx/index.ts';
 import { type LogFields, silentLogger } from './telemetry/log.ts';
-import { closed, setUpWorker } from './testing/worker-setup.ts';
+import { setUpWorker } from './testing/worker-setup.ts';
 import { pause } from './time/timing.ts';
 
 const handler = (): void => {};
@@ -59,19 +59,33 @@ test('jobs that wait in zip for a lease are reported with the cure', async () =>
 });
 
 test.each([
-  [2, ['worker-limit-ignored']],
-  [1, []],
-  [Number.POSITIVE_INFINITY, []],
-])('mergeMap with the limit %d and retry warns if an error lets more jobs run: %o', async (limit, expected) => {
-  const { runPipeline, timing, codes, commands } = setUp();
-  const work = async ({ job, settle }: LeasedJob) => {
-    await pause(timing, job.variables['n'] === 0 ? 50 : 100);
-    if (job.variables['n'] === 0) throw new Error('bad');
-    await settle(outcome.complete());
-  };
-  await runPipeline((jobs$) => jobs$.pipe(mergeMap(work, limit), retry()));
-  expect([codes().filter((code) => code === 'worker-limit-ignored'), commands()]).toEqual([expected, ['fail', 'complete', 'complete']]);
-});
+  [1, 9],
+  [2, 9],
+  [3, 3],
+  [Number.POSITIVE_INFINITY, 9],
+])(
+  'mergeMap keeps its limit of %d through errors and retry, with %i jobs at first, and goes on beside a long job',
+  async (limit, count) => {
+    const { runPipeline, gateway, timing, commands } = setUp();
+    const add = (from: number, to: number) => {
+      for (let n = from; n < to; n++) gateway.add('a', { variablesJson: JSON.stringify({ n }) });
+    };
+    add(3, count);
+    timing.after(60, () => add(count, 12));
+    let [running, peak] = [0, 0];
+    const work = async ({ job, settle }: LeasedJob) => {
+      const n = job.variables['n'] as number;
+      peak = Math.max(peak, ++running);
+      await pause(timing, n % 3 === 0 ? 50 : n === 1 && limit > 1 ? 10_000 : 100);
+      running -= 1;
+      if (n % 3 === 0) throw new Error('bad');
+      await settle(outcome.complete());
+    };
+    await runPipeline((jobs$) => jobs$.pipe(mergeMap(work, limit), retry()), 2_000);
+    expect(peak).toBeLessThanOrEqual(limit);
+    expect(commands().toSorted()).toEqual([...Array<string>(limit > 1 ? 7 : 8).fill('complete'), ...Array<string>(4).fill('fail')]);
+  },
+);
 
 test('a loop over a batch fails its bad job at once, and runs no job twice', async () => {
   const { runPipeline, timing, commands } = setUp();
@@ -94,20 +108,6 @@ test('a loop over a batch fails its bad job at once, and runs no job twice', asy
     [0, 1, 2],
     ['complete', 'fail', 'complete'],
   ]);
-});
-
-test.each([
-  [{ keyOf: () => 'same' }, ['worker-idempotency-parked']],
-  [{}, []],
-])('jobs that park under idempotency(%o) warn %o', async (options, expected) => {
-  const { declare, timing, codes } = setUp();
-  const running = declare()
-    .use(idempotency(options))
-    .task('a', (_job, ctx) => ctx.sleep('rest', '1h'))
-    .run();
-  await timing.advance(5_000);
-  await closed(running.drain(), timing);
-  expect(codes()).toEqual(expected);
 });
 
 const task = "worker({ gateway, log }).task('a', () => {}).task('b', () => {})";

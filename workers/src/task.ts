@@ -10,7 +10,7 @@ import type { DemandLimit } from './flow-control/demand-limit.ts';
 import { createTokenBucket, type Rate, readRate } from './flow-control/token-bucket.ts';
 import { codecInterceptor } from './interceptors/codec.ts';
 import { compose, type Work } from './interceptors/compose.ts';
-import { type AnyInterceptor, builtInOf, precedesValidation, type TaskContext } from './interceptors/interceptor.ts';
+import { type AnyInterceptor, builtInOf, precedesValidation, type TaskContext, timeoutMsOf } from './interceptors/interceptor.ts';
 import { timeOut } from './interceptors/time-out.ts';
 import { refuseUncalled } from './interceptors/uncalled.ts';
 import { validation } from './interceptors/validation.ts';
@@ -30,11 +30,11 @@ export interface TaskOptions<I = unknown, O = unknown> {
   readonly lease?: Duration;
   /** Renew the lease while the handler runs; default true. */
   readonly renew?: boolean;
-  /** Longest a job may be held by renewals; default one hour plus `timeout`, or plus the limit of a `timeOut` interceptor. */
+  /** Longest a job may be held by renewals; default no limit. */
   readonly maxLifetime?: Duration;
   /** Leases in a row that a job may lose before it gets an incident; default the worker's. 0: any number. */
   readonly maxLostLeases?: number;
-  /** Longest one attempt may take, without its wait for a key, a batch or a rate; default no limit but `maxLifetime`. */
+  /** Longest one attempt may take, with its schemas, stores and sinks, but without its wait for a key, a batch or a rate; default no limit. */
   readonly timeout?: Duration;
   /**
    * Names of the variables to fetch, or `from-schema` for the fields of `input`; an empty list fetches all. Default: all,
@@ -130,6 +130,8 @@ export interface Task {
   readonly leaseMs: number;
   readonly renew: boolean;
   readonly lifetimeMsMax: number;
+  /** Neither a timeout nor a lifetime ends a handler that hangs. */
+  readonly isUnlimited: boolean;
   readonly lostLeasesMax: number;
   readonly fetch: readonly string[];
   /** Nobody asked for {@link fetch}: the input schema drops the other variables. Subscribers of `jobs$` get them all the same. */
@@ -162,9 +164,6 @@ export interface Task {
 /** A task whose jobs begin as they come. */
 const nobodyWaits: Waiting = { giveBack() {}, open() {} };
 
-/** Default bound of renewals, beyond the time that the handler is allowed. */
-const lifetimeDefault: Duration = '1h';
-
 /** Makes a task of what the user declared. Throws for options that cannot be. */
 export function createTask(
   type: string,
@@ -194,9 +193,7 @@ export function createTask(
     type,
     max: Math.max(1, Math.min(options.max ?? defaults.max, defaults.max)),
     ...terms,
-    stayAgeMsMax: mayStay(options, demandLimits)
-      ? Math.min(terms.lifetimeMsMax, ...interceptors.flatMap((one) => builtInOf(one)?.timeoutMs ?? [])) / 10
-      : 0,
+    stayAgeMsMax: mayStay(options, demandLimits) ? Math.min(terms.lifetimeMsMax, timeoutMsOf(interceptors)) / 10 : 0,
     canLendSlot: !(pipelineKey in run),
     fetch: fetchOf(declared ?? [], codec, interceptors),
     isFetchInferred,
@@ -241,12 +238,13 @@ function leaseTermsOf(
   options: TaskOptions,
   defaults: TaskDefaults,
   interceptors: readonly AnyInterceptor[],
-): Pick<Task, 'leaseMs' | 'renew' | 'lifetimeMsMax' | 'lostLeasesMax'> {
-  const timeoutMs = Math.max(0, ...interceptors.map((one) => builtInOf(one)?.timeoutMs ?? 0));
+): Pick<Task, 'leaseMs' | 'renew' | 'lifetimeMsMax' | 'isUnlimited' | 'lostLeasesMax'> {
+  const { maxLifetime } = options;
   return {
     leaseMs: Math.max(1, durationMs(options.lease ?? defaults.lease)),
     renew: options.renew ?? true,
-    lifetimeMsMax: durationMs(options.maxLifetime ?? durationMs(lifetimeDefault) + timeoutMs),
+    lifetimeMsMax: maxLifetime === undefined ? Number.POSITIVE_INFINITY : durationMs(maxLifetime),
+    isUnlimited: maxLifetime === undefined && timeoutMsOf(interceptors) === Number.POSITIVE_INFINITY,
     lostLeasesMax: options.maxLostLeases ?? defaults.maxLostLeases,
   };
 }

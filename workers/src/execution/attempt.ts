@@ -1,4 +1,5 @@
 /** What interceptors and operators share of the model of an attempt: docs/reference/worker-protocol.md, "Attempts". */
+
 import type { JobCodec } from '@millrace/client';
 import { GatewayError } from '../connection/gateway.ts';
 import type { JobContext, ProgressReport } from '../job/context.ts';
@@ -11,6 +12,7 @@ import type { Journal } from '../steps/journal.ts';
 import type { StepRules } from '../steps/step-rules.ts';
 import type { Logger } from '../telemetry/log.ts';
 import type { Cancel, Timing } from '../time/timing.ts';
+import type { CallbackClock } from './callback-clock.ts';
 import { contextWith } from './handler-context.ts';
 import type { OutputWriter } from './output-writer.ts';
 
@@ -32,6 +34,8 @@ export interface AttemptScope {
   readonly isDraining: boolean;
   /** The `maxLifetime` of the task, in milliseconds. */
   readonly lifetimeMsMax?: number;
+  /** Set if the task has a timeout. */
+  callbacks?: CallbackClock | undefined;
   /** Undefined for a gateway without a client. */
   readonly enqueue: Enqueue | undefined;
   readonly stepRules: StepRules;

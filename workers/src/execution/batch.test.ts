@@ -65,7 +65,7 @@ test('each job has its own end; one that was forgotten fails, and a handler that
   await timing.settle();
   expect(ends.get('a')).toMatchObject({ kind: 'complete', variables: { sent: 1 } });
   expect(ends.get('b')).toMatchObject({ kind: 'error', code: 'BOUNCED' });
-  expect(ends.get('c')).toMatchObject({ kind: 'fail', message: 'The batch handler returned no outcome for job c' });
+  expect(ends.get('c')).toMatchObject({ kind: 'fail', retries: 0, message: expect.stringContaining('no entry for job.key c') });
   for (const key of ['x', 'y', 'z']) expect(ends.get(key)).toMatchObject({ kind: 'fail', message: 'no mail today' });
 });
 

@@ -8,7 +8,7 @@ import { LeaseLost } from '../job/errors.ts';
 import { type Eventual, type Handler, settle } from '../job/handler.ts';
 import type { Job, Variables } from '../job/job.ts';
 import { codecs, redacted } from '../job/job-codec.ts';
-import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
+import { type Outcome, outcome, outcomeOfError, outcomeOfValue, refusedResult } from '../job/outcome.ts';
 import { noSteps } from '../steps/handler-run.ts';
 import { type TaskOptions, taskOptionNames } from '../task.ts';
 import { type Duration, durationMs } from '../time/duration.ts';
@@ -42,8 +42,8 @@ export interface BatchContext {
 }
 
 /**
- * Works on many jobs: a map by job key of variables or outcomes; a job without an entry fails.
- * Nothing returned completes all. An error ends all as it would end a single job.
+ * Works on many jobs, and returns a Map from `job.key` to variables or an outcome, or nothing to complete them all. An error ends all
+ * as it would end a single job. Any other result, or a missing entry, fails jobs for good, because their work may be done.
  */
 export type BatchHandler<I = Variables, O = object> = (
   jobs: readonly Job<I>[],
@@ -175,14 +175,23 @@ async function outcomesOf(
 ): Promise<(key: Job['key']) => Outcome> {
   try {
     const jobs = batch.map(({ job }) => job);
-    const results = (await settle(handler(jobs, ctx), ctx)) as BatchResult<object>;
-    if (!results) return () => outcome.complete();
-    const given = new Map(
-      batch.flatMap(({ job }) => (results.has(job.key) ? [[job.key, outcomeOfValue(results.get(job.key), job)] as const] : [])),
-    );
-    return (key) => given.get(key) ?? outcome.fail(`The batch handler returned no outcome for job ${key}`);
+    const results = await settle(handler(jobs, ctx), ctx);
+    const given = new Map(jobs.map((job: Job) => [job.key, outcomeIn(results, job)]));
+    return (key) => given.get(key) as Outcome;
   } catch (error) {
     return () => outcomeOfError(error);
+  }
+}
+
+function outcomeIn(results: unknown, job: Job): Outcome {
+  if (!results) return outcome.complete();
+  try {
+    const map = results as ReadonlyMap<string, unknown>;
+    if (map.has(job.key)) return outcomeOfValue(map.get(job.key), job);
+    return refusedResult(`The Map of the batch handler has no entry for job.key ${job.key}. To have a job retried, give it outcome.fail()`);
+  } catch {
+    const cure = 'Return a Map from job.key to variables or an outcome, or nothing to complete all jobs';
+    return refusedResult(`The batch handler has succeeded, but its result is no Map. ${cure}`);
   }
 }
 

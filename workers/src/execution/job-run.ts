@@ -1,4 +1,5 @@
 /** One delivery of a job while its interceptors and its handler work: what its attempts start from, and what they save. */
+
 import { checkVariables, type JobCodec } from '@millrace/client';
 import { encodeVariablesLeniently, FORMAT_OF_JOB, parseJson } from '@millrace/client/internal';
 import type { Cluster } from '../connection/cluster.ts';
@@ -17,6 +18,7 @@ import type { StepRules } from '../steps/step-rules.ts';
 import type { LogFields, Logger } from '../telemetry/log.ts';
 import type { Cancel, Timing } from '../time/timing.ts';
 import { type AttemptScope, logResultDropped } from './attempt.ts';
+import type { CallbackClock } from './callback-clock.ts';
 import { JobReporter, type LogLevel, warnOfSentFields } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
 import { type Output, OutputWriter } from './output-writer.ts';
@@ -71,6 +73,7 @@ export class JobRun implements AttemptScope {
   /** Undefined until the handler uses a step. */
   journal: Journal | undefined;
   codec: JobCodec | undefined;
+  callbacks: CallbackClock | undefined;
 
   constructor(held: Subject, raw: RawJob, worker: Surroundings) {
     this.#held = held;
@@ -203,7 +206,7 @@ export class JobRun implements AttemptScope {
     const saved = parseJson(text || '{}') as object;
     if (this.latestRun?.admitCheckpoint() === false) return;
     this.#checkpoints = { ...this.#checkpoints, ...saved };
-    this.#writer ??= new ProgressWriter({ raw: this.#raw, gateway: cluster.gateway, lease, log, stop, codec });
+    this.#writer ??= new ProgressWriter({ raw: this.#raw, gateway: cluster.gateway, lease, log, stop, codec, callbacks: this.callbacks });
     this.#writer.write(saved, this.journal?.loneStep !== undefined);
   }
 

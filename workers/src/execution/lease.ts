@@ -13,6 +13,8 @@ export interface LeaseContext {
   readonly metrics: Pick<TypeMetrics, 'renewals' | 'failedRenewals'>;
   /** Called once, with the id of the job, when its handler has been told to stop. */
   readonly onLost?: (id: string, lease: Lease) => void;
+  /** Called once, with the id of the job, when the lease has been renewed for {@link LONG_MS}. */
+  readonly onLong?: (id: string) => void;
   /** Unique among the jobs of all clusters. Default: the key. */
   readonly id?: string;
 }
@@ -27,6 +29,8 @@ export interface LeaseTerms {
   readonly lifetimeMsMax: number;
 }
 
+/** After this time, a handler may well hang. In milliseconds. */
+export const LONG_MS = 3_600_000;
 /** Longest one renewal may take before it is tried again, in milliseconds. */
 const RENEWAL_MS_MAX = 10_000;
 /** Shortest time that one renewal gets, in milliseconds. */
@@ -44,6 +48,7 @@ export class Lease {
   #deadlineMs: number;
   #renews: boolean;
   #isStopped = false;
+  #isLong = false;
   #cancelTimer: Cancel | undefined;
   #controller: AbortController | undefined;
   #lost: LeaseLost | undefined;
@@ -181,8 +186,11 @@ export class Lease {
     this.#cancelTimer = undefined;
     const nowMs = this.#context.timing.now();
     if (nowMs >= this.#deadlineMs) return this.expire(nowMs);
-    if (this.#mayRenew(nowMs)) void this.#renew();
-    else this.#schedule(nowMs);
+    if (!this.#mayRenew(nowMs)) return this.#schedule(nowMs);
+    void this.#renew();
+    if (this.#isLong || nowMs - this.#lifetimeFromMs < LONG_MS) return;
+    this.#isLong = true;
+    this.#context.onLong?.(this.#context.id ?? this.#jobKey);
   }
 
   /** Sets the timer to the next renewal, or to the end of the lease. */

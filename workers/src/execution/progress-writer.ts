@@ -1,8 +1,10 @@
 /** Writes the checkpoints of one job, one call at a time, so that an older one never overwrites a newer one. */
+
 import type { JobCodec } from '@millrace/client';
 import { type JobGateway, type RawJob, statusOf } from '../connection/gateway.ts';
 import { messageOf } from '../job/errors.ts';
 import type { Logger } from '../telemetry/log.ts';
+import { afterHandler, type CallbackClock } from './callback-clock.ts';
 import type { Lease } from './lease.ts';
 
 /** Longest time to write a checkpoint, in milliseconds. */
@@ -14,6 +16,7 @@ export interface ProgressParts {
   readonly lease: Lease;
   readonly log: Logger;
   readonly codec?: JobCodec | undefined;
+  readonly callbacks?: CallbackClock | undefined;
   /** Cancels the call that is under way. */
   readonly stop: AbortSignal;
 }
@@ -51,7 +54,7 @@ export class ProgressWriter {
 
   async #send(saved: object, inStep: boolean): Promise<void> {
     const { raw, gateway, lease, stop, codec } = this.#parts;
-    const variables = codec ? await codec.encode(codec.unpack(saved) as object) : saved;
+    const variables = codec ? await afterHandler(this.#parts, 'the codec', () => codec.encode(codec.unpack(saved) as object)) : saved;
     const limits = { deadlineMs: PROGRESS_MS_MAX, signal: stop };
     // Another worker may have the job, and checkpoints of its own.
     if (lease.lost && lease.lost.why !== 'closing') return;

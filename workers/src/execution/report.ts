@@ -64,6 +64,7 @@ export interface ReportContext {
 const ATTEMPT_MS_MAX = 10_000;
 /** How long before the end of the lease the last attempt begins, in milliseconds. */
 const LAST_TRY_MS = 500;
+const RETRIES_MAX = 2 ** 31 - 1;
 
 const settledKinds: Readonly<Record<JobCommand['kind'], SettledKind>> = {
   complete: 'completed',
@@ -203,7 +204,7 @@ function commandOf(job: ReportedJob, outcome: Exclude<Outcome, { kind: 'later' }
     case 'giveBack':
       return { kind: 'giveBack', retries: job.retries };
     case 'fail': {
-      const retries = Math.max(0, outcome.retries ?? job.retries - 1);
+      const retries = retriesOf(job, outcome.retries);
       return {
         kind: 'fail',
         retries: retries === 0 && isDeparture(outcome) ? ALWAYS_INCIDENT : retries,
@@ -214,6 +215,12 @@ function commandOf(job: ReportedJob, outcome: Exclude<Outcome, { kind: 'later' }
       };
     }
   }
+}
+
+/** The wire takes a whole number of 32 bits. */
+function retriesOf(job: ReportedJob, wish: number | undefined): number {
+  const retries = Math.floor(Number(wish ?? Number.NaN));
+  return Math.max(0, Math.min(Number.isNaN(retries) ? job.retries - 1 : retries, RETRIES_MAX));
 }
 
 function failBackoffMs(job: ReportedJob, wish: Duration | undefined, retries: number, failure: FailurePolicy): number {

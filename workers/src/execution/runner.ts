@@ -25,7 +25,7 @@ import { contextOf } from './handler-context.ts';
 import { type Delivery, HeldJob } from './held-job.ts';
 import { InFlight } from './in-flight.ts';
 import { JobRun } from './job-run.ts';
-import { Lease, LeaseTimers } from './lease.ts';
+import { Lease, LeaseTimers, LONG_MS } from './lease.ts';
 import { interruptedBy, type ReportContext, report, type Settled } from './report.ts';
 
 /** How one job ended, as `outcomes$` emits it. */
@@ -169,13 +169,14 @@ export class Runner {
   #begin(id: string, delivery: Delivery): void {
     const { timing, slots, metricsOf } = this.#context;
     const { raw, task, cluster, sinceMs } = delivery;
-    const lease = new Lease(raw.key, task, { timing, cluster, metrics: metricsOf(task.type), id, onLost: this.#onLost }, sinceMs);
+    const context = { timing, cluster, metrics: metricsOf(task.type), id, onLost: this.#onLost, onLong: this.#onLong };
+    const lease = new Lease(raw.key, task, context, sinceMs);
     lease.token = raw.leaseToken;
     const held = new HeldJob(id, delivery, (this.#attempts.get(id) ?? 0) + 1, lease);
     this.#held.set(id, held);
     this.#leaseTimers.add(lease);
-    // Half of the time for which the worker can keep the job is left for its handler.
-    const waitMsMax = (task.renew ? Math.max(task.lifetimeMsMax, task.leaseMs) : task.leaseMs) / 2;
+    // Half of the time for which the worker can keep the job is left for its handler. A long wait is better spent in the broker.
+    const waitMsMax = (task.renew ? Math.max(Math.min(task.lifetimeMsMax, LONG_MS), task.leaseMs) : task.leaseMs) / 2;
     const waiting = slots.take(held.slot, task.leaseMs / 10);
     if (!waiting) return this.#schedule(held, raw, waitMsMax);
     this.#after(held, waiting, (hasSlot) => {
@@ -261,6 +262,13 @@ export class Runner {
       logAbandoned(this.#context.log, held.raw, lease.lost?.why);
       this.#endWork(held, outcome.giveBack());
     });
+  };
+
+  readonly #onLong = (id: string): void => {
+    const held = this.#held.get(id);
+    if (!held?.task.isUnlimited) return;
+    const message = 'job has been running for an hour, and its lease is still renewed. If its handler can hang, set a timeout';
+    this.#context.log.warn(message, { code: 'worker-job-long-running', type: held.task.type, jobKey: held.raw.key });
   };
 
   #endWork(held: HeldJob, own: Outcome): void {

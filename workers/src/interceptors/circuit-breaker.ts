@@ -6,6 +6,7 @@
 import { checkNames, type NamesOf } from '@millrace/client/internal';
 import { unlessAbandoned } from '../execution/attempt.ts';
 import { peekSignal } from '../execution/handler-context.ts';
+import { LONG_MS } from '../execution/lease.ts';
 import type { DemandLimit } from '../flow-control/demand-limit.ts';
 import type { JobContext } from '../job/context.ts';
 import { settle } from '../job/handler.ts';
@@ -14,7 +15,7 @@ import { type Outcome, outcome } from '../job/outcome.ts';
 import { StepFailed } from '../steps/step-failed.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { type Duration, durationMs } from '../time/duration.ts';
-import { realTiming, type Timing } from '../time/timing.ts';
+import { realTiming, type Timing, within } from '../time/timing.ts';
 import { CircuitTriage } from './circuit-triage.ts';
 import { builtIn, type Interceptor } from './interceptor.ts';
 
@@ -119,8 +120,7 @@ class Circuit {
       this.#notify();
     }
     const working = next(ctx);
-    // A trial that never ends must not hold back the next one.
-    const end = await (isTrial ? unlessAbandoned(working, peekSignal(ctx), this.#timing) : working);
+    const end = await (isTrial ? this.#endOfTrial(working, ctx) : working);
     const hasFailed = end?.kind === 'fail';
     if (hasFailed) this.#log = ctx.log;
     if (end === undefined || !isEvidence(end)) {
@@ -133,6 +133,12 @@ class Circuit {
       this.#change(hasFailed ? 'open' : 'closed');
     } else if (this.#triage.record(attempt, hasFailed) && this.#state === 'closed') this.#count(hasFailed);
     return working;
+  }
+
+  /** A trial that never ends must not hold back the next one. Its handler may go on. */
+  async #endOfTrial(working: Promise<Outcome>, ctx: JobContext): Promise<Outcome | undefined> {
+    const ending = unlessAbandoned(working, peekSignal(ctx), this.#timing);
+    return (await within(this.#timing, LONG_MS, ending)) ? ending : undefined;
   }
 
   demandLimit(): DemandLimit {

@@ -1,6 +1,11 @@
 /** Puts a codec around all other interceptors: they see plain values, and no outcome leaves without being encoded. */
+
 import type { JobCodec, VariableCodec } from '@millrace/client';
-import { codecFailure } from '../job/errors.ts';
+import { type AttemptScope, isFinished } from '../execution/attempt.ts';
+import { afterHandler, beforeHandler } from '../execution/callback-clock.ts';
+import { failureOfEncoding, storeResult, storeRetriesOf } from '../execution/store-result.ts';
+import type { JobContext } from '../job/context.ts';
+import { codecFailure, failureOf } from '../job/errors.ts';
 import { clients, codecs, concealed, withTexts, withVariables } from '../job/job-codec.ts';
 import { type Outcome, outcomeOfError } from '../job/outcome.ts';
 import { builtIn, type Conversion, type Interceptor } from './interceptor.ts';
@@ -12,7 +17,7 @@ export function codecInterceptor(codec: VariableCodec, declared: readonly string
     codecs.set(job, own);
     try {
       Object.defineProperty(job, 'variables', {
-        value: await own.decode(job.variables),
+        value: await beforeHandler(scope, 'the codec', () => own.decode(job.variables)),
         enumerable: true,
         configurable: true,
         writable: true,
@@ -28,23 +33,23 @@ export function codecInterceptor(codec: VariableCodec, declared: readonly string
       const own = codec.openJob(declared, job.tenantId, scope?.gateway && clients.get(scope.gateway));
       Object.assign(scope ?? {}, { codec: own, sealedVariables: job.variables });
       // The variables come first, since the journal is sealed for their subject.
-      const refusal = (await convert(job, scope)) ?? (await scope?.readJournal?.());
+      const refusal = (await convert(job, scope)) ?? (await beforeHandler(scope, 'the codec', () => scope?.readJournal?.()));
       if (refusal) return refusal;
-      return withTexts(await encoded(await next(ctx), own), (text) => (isSent ? concealed(text, own) : own.redact(text)));
+      return withTexts(await encoded(await next(ctx), own, ctx, scope), (text) => (isSent ? concealed(text, own) : own.redact(text)));
     },
     convert,
   );
 }
 
-async function encoded(own: Outcome, codec: JobCodec): Promise<Outcome> {
+async function encoded(own: Outcome, codec: JobCodec, ctx: JobContext, scope: AttemptScope | undefined): Promise<Outcome> {
   const end = own.kind === 'fail' && codec.isFinal(own.cause) ? { ...own, retries: 0 } : own;
   try {
-    const written = await withVariables(end, (variables) => codec.encode(variables));
+    const write = () => afterHandler(scope, 'the codec', () => withVariables(end, (variables) => codec.encode(variables)));
+    const written = await storeResult(write, isFinished(end) ? storeRetriesOf(ctx, scope) : undefined);
     if (written.kind === 'error') codec.checkKeys?.([written.code], written.variables);
     return written;
   } catch (error) {
-    const failure = outcomeOfError(codecFailure(codec, error));
-    if (end.kind !== 'fail' || failure.kind !== 'fail') return failure;
-    return { ...end, variables: undefined, message: `${end.message}. Its variables were left out: ${failure.message}` };
+    if (end.kind !== 'fail') return failureOfEncoding(codec, error);
+    return { ...end, variables: undefined, message: `${end.message}. Its variables were left out: ${failureOf(error)}` };
   }
 }

@@ -1,15 +1,17 @@
 /** Makes one function of interceptors and a handler. The rules of an attempt hold at each layer, whoever wrote the interceptor. */
+
 import { type AttemptScope, isFinished } from '../execution/attempt.ts';
 import { clockOf } from '../execution/attempt-clock.ts';
+import { CallbackClock } from '../execution/callback-clock.ts';
 import type { JobContext } from '../job/context.ts';
 import { isThenable } from '../job/handler.ts';
 import { isUnread, type Job } from '../job/job.ts';
 import { codecs } from '../job/job-codec.ts';
 import { copyOfJob } from '../job/job-copy.ts';
-import { asDeparture, isOutcome, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { asDeparture, followsSuccess, isOutcome, type Outcome, outcome, outcomeOfError, unstoredResult } from '../job/outcome.ts';
 import { HandlerRun } from '../steps/handler-run.ts';
 import { handBack } from '../steps/refusal.ts';
-import { type AnyInterceptor, type BuiltIn, builtInOf, type Conversion, inLayerOrder } from './interceptor.ts';
+import { type AnyInterceptor, type BuiltIn, builtInOf, type Conversion, inLayerOrder, timeoutMsOf } from './interceptor.ts';
 
 /** The work on a job, ending in an outcome; it never throws or rejects. A bare handler that does not wait costs no promise. */
 export type Work = (job: Job, ctx: JobContext, scope: AttemptScope) => Outcome | Promise<Outcome>;
@@ -37,7 +39,13 @@ export function compose(
   // The attempt may have ended while an interceptor waited.
   const begin: Work = (job, ctx, scope) =>
     clockOf(ctx)?.verdict ?? (scope.lost && !scope.beginsLost ? outcome.giveBack() : handle(job, ctx, scope));
-  return inLayerOrder(interceptors).reduceRight((next, interceptor, index, all) => layerOf(interceptor, all.slice(0, index), next), begin);
+  const work = inLayerOrder(interceptors).reduceRight((next, one, index, all) => layerOf(one, all.slice(0, index), next), begin);
+  const timeoutMs = timeoutMsOf(interceptors);
+  if (timeoutMs === Number.POSITIVE_INFINITY) return work;
+  return (job, ctx, scope) => {
+    scope.callbacks = new CallbackClock(scope.timing, timeoutMs);
+    return work(job, ctx, scope);
+  };
 }
 
 function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[], next: Work): Work {
@@ -72,7 +80,9 @@ function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[]
       if (stands) return result;
       return scope.lost && last?.kind === 'giveBack' ? outcome.giveBack() : unlessStopped(result, scope);
     } catch (error) {
-      const end = outcomeOfError(error);
+      // An interceptor of the user may have rolled the work back. A built-in one has not.
+      const hasSucceeded = isBuiltIn && last !== undefined && (isFinished(last) || followsSuccess(last));
+      const end = hasSucceeded ? unstoredResult(error) : outcomeOfError(error);
       const isBeforeReplay = calls === 0 && end.kind === 'fail' && end.retries === undefined && scope.isReplay;
       return unlessStopped(isBeforeReplay ? asDeparture(end) : end, scope);
     }

@@ -1,9 +1,11 @@
 /** Turns every error that is thrown inside it into a failure of the job, and reports it. */
+
 import { checkNames, type NamesOf } from '@millrace/client/internal';
 import { isError } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
 import { outcomeOfError } from '../job/outcome.ts';
 import { builtIn, type Interceptor } from './interceptor.ts';
+import { observe } from './observe.ts';
 
 /** What to do with a crash, beside failing the job. */
 export interface CrashBarrierOptions {
@@ -27,10 +29,11 @@ export function crashBarrier(options: CrashBarrierOptions = {}): Interceptor {
   return builtIn('crash-barrier', async (job, ctx, next) => {
     try {
       const result = await next(ctx);
-      if (result.kind === 'fail' && isError(result.cause) && !chosen.has(result.cause.name)) onCrash?.(result.cause, job);
+      if (result.kind === 'fail' && isError(result.cause) && !chosen.has(result.cause.name))
+        observe(ctx, 'onCrash', () => onCrash?.(result.cause, job));
       return result;
     } catch (error) {
-      onCrash?.(error, job);
+      observe(ctx, 'onCrash', () => onCrash?.(error, job));
       return outcomeOfError(error);
     }
   });

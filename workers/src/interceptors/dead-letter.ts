@@ -2,13 +2,15 @@
  * Hands jobs that are about to run out of retries to a sink first. A job keeps one retry when the
  * sink fails, so that none is lost.
  */
+
 import { checkNames, type NamesOf } from '@millrace/client/internal';
 import type { AttemptScope } from '../execution/attempt.ts';
+import { afterHandler } from '../execution/callback-clock.ts';
 import { messageOf } from '../job/errors.ts';
 import { settle } from '../job/handler.ts';
 import type { Job } from '../job/job.ts';
 import { concealed } from '../job/job-codec.ts';
-import { isDeparture, type Outcome, outcome } from '../job/outcome.ts';
+import { asDeparture, followsSuccess, isDeparture, type Outcome, outcome } from '../job/outcome.ts';
 import { passedOn } from '../job/unopened.ts';
 import type { Duration } from '../time/duration.ts';
 import { builtIn, type Interceptor } from './interceptor.ts';
@@ -53,11 +55,15 @@ export function deadLetter(options: DeadLetterOptions): Interceptor {
     if (result.kind !== 'fail' || (result.retries ?? job.retries - 1) > 0 || isDeparture(result)) return result;
     const message = scope?.codec ? concealed(result.message, scope.codec) : result.message;
     const letter: DeadLetter = { job: asSent(job, scope), message, cause: result.cause, attempts: ctx.attempt };
-    if (scope?.sealedVariables) await scope.codec?.markDeadLetter?.(scope.sealedVariables);
     try {
-      await settle(options.sink(letter));
+      await afterHandler(scope, 'the sink of deadLetter', async () => {
+        if (scope?.sealedVariables) await scope.codec?.markDeadLetter?.(scope.sealedVariables);
+        await settle(options.sink(letter));
+      });
     } catch (error) {
       ctx.log.error('dead letter not taken', { code: 'worker-dead-letter-failed', jobKey: job.key, error: messageOf(error) });
+      // An incident keeps the job too, without repeating its work.
+      if (followsSuccess(result)) return asDeparture({ ...result });
       return outcome.fail(result.message, { retries: 1, backoff: options.sinkBackoff ?? '30s', cause: result.cause });
     }
     return options.then?.(letter) ?? result;

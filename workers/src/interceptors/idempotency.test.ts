@@ -60,16 +60,6 @@ test.each([1, 2])('a worker that stops after %i writes leaves no result for anot
   expect(await setUp(store).run('ship')).toEqual({ by: 'ship eu' });
 });
 
-test('an attempt fails if the store refuses its result, and the worker logs that', async () => {
-  const errors: unknown[] = [];
-  const log = { ...silentLogger, error: (_: string, fields?: object) => void errors.push(fields) };
-  const error = new Error('the store is down');
-  const use = [idempotency({ store: { ...table(), set: () => Promise.reject(error) } })];
-  const end = await runHandler(() => ({ charged: true }), {}, { use, ctx: { log } });
-  expect(end).toMatchObject({ kind: 'fail', message: expect.stringContaining(error.message) });
-  expect(errors).toMatchObject([{ code: 'worker-completion-not-stored', error }]);
-});
-
 test.each([undefined, null, { id: 1 }, [{ id: 1 }]].map((key) => ({ key })))('the key $key fails its job', async ({ key }) => {
   const end = await runHandler(() => ({}), {}, { use: [idempotency({ keyOf: () => key as never })] });
   expect(end).toMatchObject({ kind: 'fail', message: expect.stringContaining('Expected keyOf') });

@@ -2,25 +2,35 @@
  * Remembers how jobs were completed. A job that comes again, because its command was lost or its
  * lease ended, is completed without running the handler again.
  */
+
 import type { JobCodec, JobResult } from '@millrace/client';
 import { checkNames, type NamesOf, parseJson, stringifyJson } from '@millrace/client/internal';
-import { unlessAbandoned } from '../execution/attempt.ts';
+import { type AttemptScope, unlessAbandoned } from '../execution/attempt.ts';
+import { afterHandler, beforeHandler } from '../execution/callback-clock.ts';
 import { peekSignal } from '../execution/handler-context.ts';
 import { sdkFields } from '../execution/job-reporter.ts';
+import { failureOfEncoding, storeResult, storeRetriesOf } from '../execution/store-result.ts';
+import type { JobContext } from '../job/context.ts';
 import { codecFailure } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
 import { withVariables } from '../job/job-codec.ts';
-import { isSingleValue, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { type CompleteOutcome, isSingleValue, type Outcome, outcome, outcomeOfError, unstoredResult } from '../job/outcome.ts';
 import { recorded } from '../job/run-result.ts';
 import { realTiming } from '../time/timing.ts';
 import { builtIn, type Interceptor } from './interceptor.ts';
+import { KeyClaim } from './key-claim.ts';
 
 /** Where completions are remembered. With a codec it gets their variables as the broker does, with envelopes. */
 export interface CompletionStore {
   /** What was set for this key; undefined when nothing was. */
   get(key: string): Promise<Completion | undefined> | Completion | undefined;
-  /** If it throws, the attempt fails, so that a transaction around the job can roll back. */
+  /** If it throws or exceeds the task's `timeout`, {@link transactional} decides how the job ends. */
   set(key: string, completion: Completion): Promise<void> | void;
+  /**
+   * Whether `set` shares the handler's transaction. After a failed `set`, true fails the attempt, so that the handler runs again, and
+   * false completes the job. Default: unknown, so the job gets an incident.
+   */
+  readonly transactional?: boolean;
 }
 
 /** How a job was completed. */
@@ -76,15 +86,17 @@ function jsonOf(completion: Completion): string | undefined {
 }
 
 const UNSCOPED = 'used a result that an earlier SDK stored without its job type and tenant. If these share keys, see the upgrade notes';
-const NOT_STORED = 'the store of idempotency did not take a result. The attempt fails, and the next one repeats the work';
-const PARKED =
-  'idempotency does not hold the key of a parked job, so an equal job can run its steps, too. Give equal jobs one id when you enqueue them';
+const NOT_STORED = 'the store of idempotency did not take a result';
+const NOT_CLAIMED = 'the store of idempotency did not note a job with unfinished steps, so an equal job can run these steps too';
+const DECLARE = 'Retrying the job runs the handler again. To avoid this incident, set transactional on the store of idempotency';
+const STORE = 'the store of idempotency';
 
 const optionNames: NamesOf<IdempotencyOptions> = { store: true, keyOf: true };
 
 /**
  * Completes a job that was done before with the same variables and decision, without running its handler again.
- * Equal jobs that run at the same time share one run, unless it is parked. Jobs of different types or tenants are never equal.
+ * Equal jobs that run at the same time share one run. While one is away with unfinished steps, the attempts of the others fail.
+ * Jobs of different types or tenants are never equal.
  *
  * @example
  * worker({ use: [idempotency({ keyOf: (job) => job.variables.orderId as string })] });
@@ -95,11 +107,9 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
   const keyOf = options.keyOf ?? ((job: Job) => `${job.cluster}/${job.id ?? job.key}`);
   const running = new Map<string, Promise<Outcome>>();
   let hasWarned = false;
-  // With the default key, no other job is equal.
-  let warnsOfParking = options.keyOf !== undefined;
   return builtIn('idempotency', async (job, ctx, next, scope) => {
     // Without types, a program may pass an async function.
-    const plainKey = await Promise.resolve(keyOf(job));
+    const plainKey = await beforeHandler(scope, 'keyOf of idempotency', async () => keyOf(job));
     if (!isKey(plainKey))
       throw new TypeError(
         'Expected keyOf of idempotency to return a string, but got nothing or an object. Check the variable that it reads',
@@ -112,40 +122,75 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
       // A run that was stopped says nothing about this job.
       if (end.kind !== 'giveBack') return end;
     }
+    // With the default key, no other job is equal.
+    const claim = options.keyOf && new KeyClaim(store, key, job, scope);
+    let conflict: string | undefined;
     const once = async (): Promise<Outcome> => {
-      const entry = await (options.keyOf ? readSharedEntry(store, plainKey, key) : readEntry(store, key));
+      const entry = await beforeHandler(scope, STORE, () =>
+        options.keyOf ? readSharedEntry(store, plainKey, key) : readEntry(store, key),
+      );
       if (entry.isUnscoped && !hasWarned) {
         hasWarned = true;
         ctx.log.warn(UNSCOPED, { code: 'worker-completion-unscoped', type: job.type, jobKey: job.key });
       }
       const { earlier } = entry;
-      if (earlier) return converted(outcome.complete(earlier.variables, earlier.result), codec, opened);
-      const end = await next(ctx);
-      if (warnsOfParking && end.kind === 'giveBack' && end.parked) {
-        warnsOfParking = false;
-        ctx.log.warn(PARKED, sdkFields({ code: 'worker-idempotency-parked' }));
-      }
-      if (end.kind !== 'complete') return end;
-      const kept = await converted(isSingleValue(end) ? recorded(end, job) : end, codec, sealed);
-      if (kept.kind !== 'complete') return kept;
-      try {
-        await entry.write({ variables: kept.variables, result: kept.result });
-      } catch (error) {
-        ctx.log.error(NOT_STORED, { code: 'worker-completion-not-stored', type: job.type, jobKey: job.key, error });
-        // The store may share a transaction with the handler, whose work is then lost too.
-        throw error;
-      }
+      if (earlier) return opened(outcome.complete(earlier.variables, earlier.result), codec, scope);
+      conflict = claim && (await beforeHandler(scope, STORE, () => claim.conflict()));
+      if (conflict !== undefined) return outcome.fail(conflict);
+      const own = await next(ctx);
+      const end = own.kind === 'complete' ? await remembered(own, { store, entry, codec, job, ctx, scope }) : own;
+      if (claim) await updateClaim(claim, end, ctx, scope);
       return end;
     };
     // It begins with the question to the store: the answer may be older than the end of an equal job.
     const run = once();
     const shared = unlessAbandoned(run, peekSignal(ctx), scope?.timing ?? realTiming)
-      .then((end) => end ?? outcome.giveBack(), outcomeOfError)
+      // The job that waits for this one may own the key.
+      .then((end) => (conflict === undefined ? end : undefined) ?? outcome.giveBack(), outcomeOfError)
       .finally(() => running.delete(key));
     running.set(key, shared);
     await shared;
     return run;
   });
+}
+
+interface Keeping {
+  readonly store: CompletionStore;
+  readonly entry: CompletionEntry;
+  readonly codec: JobCodec | undefined;
+  readonly job: Job;
+  readonly ctx: JobContext;
+  readonly scope: AttemptScope | undefined;
+}
+
+/** Stores a result, and resolves with how its job ends. */
+async function remembered(end: CompleteOutcome, { store, entry, codec, job, ctx, scope }: Keeping): Promise<Outcome> {
+  let kept = isSingleValue(end) ? recorded(end, job) : end;
+  if (codec) {
+    const seal = async (variables: object) => parseJson(stringifyJson(await codec.encode(variables)) ?? '{}') as object;
+    try {
+      kept = await storeResult(() => afterHandler(scope, 'the codec', () => withVariables(kept, seal)), storeRetriesOf(ctx, scope));
+    } catch (error) {
+      return failureOfEncoding(codec, error);
+    }
+  }
+  const { variables, result } = kept as CompleteOutcome;
+  try {
+    await afterHandler(scope, STORE, () => entry.write({ variables, result }));
+    return end;
+  } catch (error) {
+    ctx.log.error(NOT_STORED, { code: 'worker-completion-not-stored', type: job.type, jobKey: job.key, error });
+    if (store.transactional === undefined) return unstoredResult(error, DECLARE);
+    return store.transactional ? outcomeOfError(error) : end;
+  }
+}
+
+async function updateClaim(claim: KeyClaim, end: Outcome, ctx: JobContext, scope: AttemptScope | undefined): Promise<void> {
+  try {
+    await afterHandler(scope, STORE, () => claim.update(end));
+  } catch (error) {
+    ctx.log.warn(NOT_CLAIMED, sdkFields({ code: 'worker-idempotency-parked', error }));
+  }
 }
 
 /** False for values whose text is the same for all jobs, which would then share one result. */
@@ -189,11 +234,8 @@ async function readSharedEntry(store: CompletionStore, plainKey: string, scopedK
   };
 }
 
-type Convert = (codec: JobCodec, variables: object) => Promise<object>;
-const opened: Convert = (codec, variables) => codec.open(variables);
-const sealed: Convert = async (codec, variables) => parseJson(stringifyJson(await codec.encode(variables)) ?? '{}') as object;
-
-async function converted(end: Outcome, codec: JobCodec | undefined, convert: Convert): Promise<Outcome> {
+async function opened(end: Outcome, codec: JobCodec | undefined, scope: AttemptScope | undefined): Promise<Outcome> {
   if (!codec) return end;
-  return withVariables(end, (variables) => convert(codec, variables)).catch((error: unknown) => outcomeOfError(codecFailure(codec, error)));
+  const opening = beforeHandler(scope, 'the codec', () => withVariables(end, (variables) => codec.open(variables)));
+  return opening.catch((error: unknown) => outcomeOfError(codecFailure(codec, error)));
 }

@@ -111,7 +111,7 @@ export function builtIn<Adds extends object = object>(
   return atLayer<Interceptor<object, Adds> & AnyInterceptor>(layer, intercept);
 }
 
-/** Like {@link builtIn}, for one that ends the handler after `timeoutMs`. Its task renews leases for that time. */
+/** Like {@link builtIn}, for one that ends the handler after `timeoutMs`. */
 export function builtInTimeOut(timeoutMs: number, intercept: BuiltIn<object>): Interceptor {
   const interceptor = builtIn('time-out', intercept);
   builtIns.set(intercept, { convert: undefined, reads: undefined, timeoutMs });
@@ -121,6 +121,11 @@ export function builtInTimeOut(timeoutMs: number, intercept: BuiltIn<object>): I
 /** What is known of a built-in interceptor; undefined for those of users. */
 export function builtInOf(interceptor: AnyInterceptor): BuiltInFacts | undefined {
   return builtIns.get(interceptor);
+}
+
+/** The shortest time that these interceptors allow a handler, in milliseconds; Infinity without a limit. */
+export function timeoutMsOf(interceptors: readonly AnyInterceptor[]): number {
+  return Math.min(...interceptors.flatMap((one) => builtInOf(one)?.timeoutMs ?? []));
 }
 
 const indexOf = ({ layer = 'user' }: AnyInterceptor) => (layer === 'retry' ? layers.indexOf('time-out') - 0.5 : layers.indexOf(layer));

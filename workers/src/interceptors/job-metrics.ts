@@ -5,6 +5,7 @@
 import type { Outcome } from '../job/outcome.ts';
 import { realTiming, type Timing } from '../time/timing.ts';
 import { builtIn, type Interceptor } from './interceptor.ts';
+import { observe } from './observe.ts';
 
 /** Where the figures go. */
 export interface JobRecorder {
@@ -15,8 +16,7 @@ export interface JobRecorder {
 }
 
 /**
- * Reports each handler to a recorder. An error of the recorder fails the job, so it should not
- * throw.
+ * Reports each handler to a recorder. An error of the recorder is logged, and does not affect the job.
  *
  * @example
  * const recorder: JobRecorder = {
@@ -28,9 +28,9 @@ export interface JobRecorder {
 export function jobMetrics(recorder: JobRecorder, timing: Timing = realTiming): Interceptor {
   return builtIn('metrics', async (job, ctx, next) => {
     const beganAtMs = timing.now();
-    recorder.started(job.type, ctx.cluster);
+    observe(ctx, 'jobMetrics', () => recorder.started(job.type, ctx.cluster));
     const result = await next(ctx);
-    recorder.ended(job.type, ctx.cluster, result.kind, timing.now() - beganAtMs);
+    observe(ctx, 'jobMetrics', () => recorder.ended(job.type, ctx.cluster, result.kind, timing.now() - beganAtMs));
     return result;
   });
 }

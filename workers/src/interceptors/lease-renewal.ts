@@ -13,7 +13,7 @@ import { builtIn, type Interceptor } from './interceptor.ts';
 export interface LeaseRenewalOptions {
   /** The lease to ask for each time. */
   readonly lease: Duration;
-  /** No renewal when the job has been worked on so long; default '1h', or the `maxLifetime` of the task if that is longer. */
+  /** No renewal when the job has been worked on so long; default the `maxLifetime` of the task, or no limit. */
   readonly maxLifetime?: Duration;
   readonly timing?: Timing;
 }
@@ -30,11 +30,10 @@ const optionNames: NamesOf<LeaseRenewalOptions> = { lease: true, maxLifetime: tr
 export function leaseRenewal(options: LeaseRenewalOptions): Interceptor {
   checkNames('options of leaseRenewal', options, optionNames);
   const leaseMs = durationMs(options.lease);
-  const lifetimeMs = durationMs(options.maxLifetime ?? '1h');
+  const lifetimeMs = options.maxLifetime === undefined ? undefined : durationMs(options.maxLifetime);
   const timing = options.timing ?? realTiming;
   return builtIn('lease-renewal', async (_job, ctx, next, scope) => {
-    const ofTaskMs = options.maxLifetime === undefined ? (scope?.lifetimeMsMax ?? 0) : 0;
-    const endMs = timing.now() + Math.max(lifetimeMs, ofTaskMs);
+    const endMs = timing.now() + (lifetimeMs ?? scope?.lifetimeMsMax ?? Number.POSITIVE_INFINITY);
     let cancel: Cancel = () => {};
     const plan = () => {
       cancel = timing.after((leaseMs / 3) * (0.9 + timing.random() * 0.2), renew);

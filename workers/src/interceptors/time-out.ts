@@ -24,7 +24,7 @@ const optionNames: NamesOf<TimeOutOptions> = { limit: true, backoff: true, timin
 
 /**
  * Fails attempts that take longer than the limit, whatever their handler then returns. The wait for a key, a batch or a turn
- * in a pipeline does not count.
+ * in a pipeline does not count. The limit also applies to the task's schemas, stores and sinks.
  *
  * @example
  * worker({ use: [timeOut({ limit: '20s' })] });
@@ -41,7 +41,7 @@ export function timeOut(options: TimeOutOptions): Interceptor {
         const controller = new AbortController();
         const abort = () => controller.abort(outer.reason);
         let waits: readonly Cancel[] = [];
-        const clock = new AttemptClock(timing, limitMs, ctx, () => {
+        const clock = new AttemptClock(timing, limitMs - (scope?.callbacks?.takeSpentMs() ?? 0), ctx, () => {
           const message = `Expected the handler of '${job.type}' to end within ${limitMs} ms, but it did not`;
           // An attempt ends once. After a lost lease, only the wait for its handler is left.
           const isLost = LeaseLost.is(outer.reason);

@@ -2,10 +2,13 @@
  * Makes a span for each job through the OpenTelemetry API, which the caller passes. This package
  * does not depend on it.
  */
+
 import { checkNames, type NamesOf } from '@millrace/client/internal';
 import { contextWith } from '../execution/handler-context.ts';
+import type { JobContext } from '../job/context.ts';
 import { BpmnError, isError, messageOf } from '../job/errors.ts';
 import { type BuiltIn, builtIn, type Interceptor } from './interceptor.ts';
+import { observe } from './observe.ts';
 
 /** The part of a span that is used. OpenTelemetry's `Span` fits. */
 export interface TraceSpan {
@@ -62,20 +65,20 @@ export function tracing<Context>(options: TracingOptions<Context>): Interceptor<
   checkNames('options of tracing', options, optionNames);
   const { api, variable = '_trace' } = options;
   const tracer = api.trace.getTracer('@millrace/worker');
-  const aroundStep = async (name: string, run: () => unknown): Promise<unknown> => {
+  const aroundStep = async (ctx: JobContext, name: string, run: () => unknown): Promise<unknown> => {
     const parent = api.context.active();
     const span = tracer.startSpan(`step ${name}`, { kind: INTERNAL_KIND, attributes: { 'millrace.step.name': name } }, parent);
     try {
       return await api.context.with(api.trace.setSpan(parent, span as never), run);
     } catch (error) {
-      if (!BpmnError.is(error)) noteFailure(span, messageOf(error), error);
+      observe(ctx, 'tracing', () => BpmnError.is(error) || noteFailure(span, messageOf(error), error));
       throw error;
     } finally {
-      span.end();
+      observe(ctx, 'tracing', () => span.end());
     }
   };
   const intercept: BuiltIn<SpanContext> = async (job, ctx, next, scope) => {
-    if (scope) scope.aroundStep = aroundStep;
+    if (scope) scope.aroundStep = (name, run) => aroundStep(ctx, name, run);
     const carrier = job.variables[variable];
     const parent =
       typeof carrier === 'object' && carrier !== null ? api.propagation.extract(api.context.active(), carrier) : api.context.active();
@@ -93,12 +96,14 @@ export function tracing<Context>(options: TracingOptions<Context>): Interceptor<
       // The API's own span type is wider than the part used here, and cannot be named without
       // depending on it.
       const result = await api.context.with(api.trace.setSpan(parent, span as never), () => next(contextWith(ctx, { span })));
-      span.setAttribute('millrace.job.outcome', result.kind);
-      if (result.kind === 'giveBack' && result.parked) span.setAttribute('millrace.job.parked', true);
-      if (result.kind === 'fail') noteFailure(span, result.message, result.cause);
+      observe(ctx, 'tracing', () => {
+        span.setAttribute('millrace.job.outcome', result.kind);
+        if (result.kind === 'giveBack' && result.parked) span.setAttribute('millrace.job.parked', true);
+        if (result.kind === 'fail') noteFailure(span, result.message, result.cause);
+      });
       return result;
     } finally {
-      span.end();
+      observe(ctx, 'tracing', () => span.end());
     }
   };
   return builtIn('tracing', intercept, undefined, variable);

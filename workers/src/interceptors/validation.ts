@@ -2,10 +2,16 @@
  * Checks the variables before the handler and its result afterwards. What does not fit fails the
  * job without retries, because a retry cannot help.
  */
+
 import type { JobCodec, Schema } from '@millrace/client';
 import { checkNames, describeIssues, type NamesOf } from '@millrace/client/internal';
+import type { AttemptScope } from '../execution/attempt.ts';
+import { afterHandler, beforeHandler } from '../execution/callback-clock.ts';
+import { failureOfEncoding, storeResult, storeRetriesOf } from '../execution/store-result.ts';
+import type { JobContext } from '../job/context.ts';
+import { failureOf, readable, TimedOut } from '../job/errors.ts';
 import type { Variables } from '../job/job.ts';
-import { outcome } from '../job/outcome.ts';
+import { type CompleteOutcome, type Outcome, outcome, refusedResult, unstoredResult } from '../job/outcome.ts';
 import { dropsOtherVariables, fieldsOf } from '../job/schema-fields.ts';
 import { type BuiltIn, builtIn, type Conversion, type Interceptor } from './interceptor.ts';
 
@@ -31,13 +37,7 @@ export function validation(options: ValidationOptions): Interceptor {
   const convert: Conversion | undefined =
     input &&
     (async (job, scope) => {
-      const variables = scope?.codec ? await loadedFor(input, job.variables, scope.codec) : job.variables;
-      let checked = await input['~standard'].validate(variables);
-      if (checked.issues && '_trace' in variables) {
-        // A client that traces adds this variable, and a strict schema must not refuse the job for it.
-        const { _trace, ...others } = variables;
-        checked = await input['~standard'].validate(others);
-      }
+      const checked = await beforeHandler(scope, 'the input schema', () => checkedInput(input, job.variables, scope?.codec));
       if (checked.issues) {
         return outcome.fail(`Expected variables that fit the input schema, but ${describeIssues(checked.issues)}`, { retries: 0 });
       }
@@ -50,16 +50,40 @@ export function validation(options: ValidationOptions): Interceptor {
     const refusal = convert && (await convert(job, scope));
     if (refusal) return refusal;
     const result = await next(ctx);
-    if (!output || result.kind !== 'complete') return result;
-    const given = (result.variables ?? {}) as Variables;
-    const loaded = scope?.codec ? await loadedFor(output, given, scope.codec) : given;
-    const checked = await output['~standard'].validate(loaded);
-    if (checked.issues) {
-      return outcome.fail(`Expected a result that fits the output schema, but ${describeIssues(checked.issues)}`, { retries: 0 });
-    }
-    return outcome.complete(loaded === given ? checked.value : withReferences(checked.value, loaded, given), result.result);
+    return output && result.kind === 'complete' ? checkedResult(output, result, ctx, scope) : result;
   };
   return builtIn('validation', intercept, convert);
+}
+
+async function checkedInput(input: Schema, given: Variables, codec: JobCodec | undefined) {
+  const variables = codec ? await loadedFor(input, given, codec) : given;
+  const checked = await input['~standard'].validate(variables);
+  if (!checked.issues || !('_trace' in variables)) return checked;
+  // A client that traces adds this variable, and a strict schema must not refuse the job for it.
+  const { _trace, ...others } = variables;
+  return input['~standard'].validate(others);
+}
+
+async function checkedResult(output: Schema, result: CompleteOutcome, ctx: JobContext, scope: AttemptScope | undefined): Promise<Outcome> {
+  const given = (result.variables ?? {}) as Variables;
+  const codec = scope?.codec;
+  let loaded = given;
+  if (codec) {
+    try {
+      loaded = await storeResult(() => afterHandler(scope, 'the codec', () => loadedFor(output, given, codec)), storeRetriesOf(ctx, scope));
+    } catch (error) {
+      return failureOfEncoding(codec, error);
+    }
+  }
+  try {
+    const checked = await afterHandler(scope, 'the output schema', () => output['~standard'].validate(loaded));
+    if (checked.issues) return refusedResult(`Expected a result that fits the output schema, but ${describeIssues(checked.issues)}`);
+    return outcome.complete(loaded === given ? checked.value : withReferences(checked.value, loaded, given), result.result);
+  } catch (thrown) {
+    const error = readable(thrown);
+    if (TimedOut.is(error)) return unstoredResult(error);
+    return refusedResult(`Expected a result that fits the output schema, but the schema has thrown: ${failureOf(error)}`, error);
+  }
 }
 
 /** Loads the stored values that a schema may read. Returns the same object if there are none. */

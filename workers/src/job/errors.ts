@@ -74,7 +74,9 @@ export class Retryable extends Error {
 
   /** Whether it is an error of this kind, from whatever copy of the package. */
   static is(thrown: unknown): thrown is Retryable {
-    return thrown instanceof Retryable || (isNamed(thrown, 'Retryable') && 'options' in thrown && typeof thrown.options === 'object');
+    return (
+      thrown instanceof Retryable || (isNamed(thrown, 'Retryable') && 'options' in thrown && Object(thrown.options) === thrown.options)
+    );
   }
 }
 
@@ -148,6 +150,21 @@ export function isError(thrown: unknown): thrown is Error {
     typeof thrown.message === 'string'
   );
 }
+
+/** What was thrown, or an error in its place if reading it throws, as with a revoked proxy or a getter. */
+export function readable(thrown: unknown): unknown {
+  try {
+    for (let [error, count] = [thrown, 0]; error !== undefined && count <= CAUSES_MAX; [error, count] = [causeOf(error), count + 1]) {
+      messageOf(error);
+      for (const name of READ_MEMBERS) Reflect.get(Object(error) as object, name);
+    }
+    return thrown;
+  } catch {
+    return new Error('The handler has thrown a value that cannot be read: one of its members throws');
+  }
+}
+
+const READ_MEMBERS = ['name', 'code', 'stack', 'constructor'] as const;
 
 /** The text of anything thrown. */
 export function messageOf(error: unknown): string {

@@ -1,7 +1,7 @@
 /** What a handler is, and how its result becomes one promise. */
 import { isObservable, type Observable, Subscription } from 'rxjs';
 import type { JobContext } from './context.ts';
-import { isError, messageOf } from './errors.ts';
+import { isError, messageOf, readable } from './errors.ts';
 import type { Job, Variables } from './job.ts';
 import { isReference } from './job-codec.ts';
 import type { Outcome } from './outcome.ts';
@@ -52,11 +52,20 @@ export function settle(result: unknown, ctx?: Pick<JobContext, 'signal'>): unkno
 }
 
 export function isThenable(value: unknown): value is PromiseLike<unknown> {
-  return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
+  try {
+    return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
+  } catch {
+    // A proxy may refuse unknown members. That is no error of the handler, which has returned.
+    return false;
+  }
 }
 
 function isSource(value: unknown): value is Observable<unknown> {
-  return !isReference(value) && isObservable(value);
+  try {
+    return !isReference(value) && isObservable(value);
+  } catch {
+    return false;
+  }
 }
 
 function lastOf(source: Observable<unknown>, signal: AbortSignal = new AbortController().signal): Promise<unknown> {
@@ -76,7 +85,8 @@ function lastOf(source: Observable<unknown>, signal: AbortSignal = new AbortCont
         next(value) {
           last = value;
         },
-        error(error: unknown) {
+        error(thrown: unknown) {
+          const error = readable(thrown);
           subscription.unsubscribe();
           reject(isError(error) ? error : new Error(messageOf(error), { cause: error }));
         },

@@ -2,7 +2,7 @@
 import type { JobResult } from '@millrace/client';
 import { checkNames, type NamesOf } from '@millrace/client/internal';
 import type { Duration } from '../time/duration.ts';
-import { BpmnError, failureOf, NonRetryable, Retryable } from './errors.ts';
+import { BpmnError, failureOf, messageOf, NonRetryable, Retryable, readable } from './errors.ts';
 import type { Job } from './job.ts';
 import { codecs, isReference } from './job-codec.ts';
 
@@ -104,7 +104,7 @@ export const outcome = {
     return {
       [outcomeMark]: true,
       kind: 'fail',
-      message,
+      message: asText(message),
       retries: options.retries,
       backoff: options.backoff,
       variables: options.variables,
@@ -115,8 +115,8 @@ export const outcome = {
   error: (code: string, message = code, variables?: object): ErrorOutcome => ({
     [outcomeMark]: true,
     kind: 'error',
-    code,
-    message,
+    code: asText(code),
+    message: asText(message),
     variables,
   }),
   /** Gives the job back unworked, retries untouched. */
@@ -127,6 +127,29 @@ export const outcome = {
    */
   later: (credit: LaterOutcome['credit'] = 'release'): LaterOutcome => ({ [outcomeMark]: true, kind: 'later', credit }),
 } as const;
+
+/** JavaScript lets an error or a number through, which the wire cannot take. */
+function asText(given: unknown): string {
+  return typeof given === 'string' || typeof given === 'number' ? `${given}` : messageOf(readable(given));
+}
+
+const successMark: unique symbol = Symbol.for('millrace.afterSuccess');
+
+/** Fails a job for good whose handler has succeeded with a result of the wrong form. Another attempt would repeat finished work. */
+export function refusedResult(message: string, cause?: unknown): FailOutcome {
+  return Object.assign(outcome.fail(message, { retries: 0, cause }), { [successMark]: true });
+}
+
+/** For a good result that a store has not taken. It is an incident, because only a person can tell whether to repeat the work. */
+export function unstoredResult(error: unknown, cure = 'Retrying the job runs the handler again'): FailOutcome {
+  const problem = failureOf(readable(error)).replace(/\.$/, '');
+  return asDeparture(refusedResult(`The handler has succeeded, but its result could not be stored: ${problem}. ${cure}`, readable(error)));
+}
+
+/** Whether it is one of the two failures above. */
+export function followsSuccess(end: Outcome): boolean {
+  return successMark in end;
+}
 
 /** How a run of a handler ends whose job is parked. */
 export function parkedOutcome(): GiveBackOutcome {
@@ -169,6 +192,14 @@ export function isRun(job: Pick<Job, 'processId' | 'elementId'>): boolean {
 
 /** The outcome of what a handler returned: an outcome as it is, anything else completes the job. */
 export function outcomeOfValue(value: unknown, job: Pick<Job, 'processId' | 'elementId'>): Outcome {
+  try {
+    return outcomeOfReadable(value, job);
+  } catch (error) {
+    return refusedResult(`Expected a result that can be read, but reading it has thrown: ${messageOf(readable(error))}`);
+  }
+}
+
+function outcomeOfReadable(value: unknown, job: Pick<Job, 'processId' | 'elementId'>): Outcome {
   const isCoded = isReference(value) || (ArrayBuffer.isView(value) && codecs.has(job));
   if (!isCoded && isOutcome(value)) return value;
   if (value === undefined || value === null) return outcome.complete();
@@ -178,13 +209,14 @@ export function outcomeOfValue(value: unknown, job: Pick<Job, 'processId' | 'ele
     if (isRun(job) && typeof value !== 'function') return Object.assign(outcome.complete({ value }), { [singleMark]: true });
     const shape = Array.isArray(value) ? 'an array' : `a ${isCoded ? 'binary or stored value' : typeof value}`;
     const cure = 'Return an object such as { value }, or nothing';
-    return outcome.fail(`Expected the handler to return an object of variables, but it returned ${shape}. ${cure}`, { retries: 0 });
+    return refusedResult(`Expected the handler to return an object of variables, but it returned ${shape}. ${cure}`);
   }
   return outcome.complete(value);
 }
 
 /** The outcome of what a handler threw. */
-export function outcomeOfError(error: unknown): Outcome {
+export function outcomeOfError(thrown: unknown): Outcome {
+  const error = readable(thrown);
   if (BpmnError.is(error)) return outcome.error(error.code, error.message, error.variables);
   if (Retryable.is(error)) {
     const { backoff, retries, variables } = error.options;

@@ -2,8 +2,11 @@
  * How a worker stops: it requests no more jobs, lets handlers end, and aborts them at the deadline.
  * Every step has a limit.
  */
+
 import { STOP_MS_MAX } from '../execution/attempt.ts';
+import type { HeldJob } from '../execution/held-job.ts';
 import type { Runner } from '../execution/runner.ts';
+import type { Logger } from '../telemetry/log.ts';
 import type { Duration } from '../time/duration.ts';
 import { pause, type Timing, within } from '../time/timing.ts';
 
@@ -28,6 +31,7 @@ export interface DrainReport {
 /** What is to be stopped. */
 export interface DrainContext {
   readonly timing: Timing;
+  readonly log: Logger;
   readonly runner: Pick<Runner, 'held' | 'givingBack' | 'runningHooks'>;
   /** Jobs whose outcome the broker has not confirmed since the drain began. */
   readonly unconfirmed: DrainReport['left'];
@@ -53,6 +57,8 @@ const CLOSE_MS_MAX = 500;
 const SOURCES_MS_MAX = 500;
 /** How often it is checked whether the last job is settled, in milliseconds. */
 const CHECK_MS = 20;
+/** Jobs that a warning names, at most. */
+const NAMED_JOBS_MAX = 20;
 
 /**
  * Stops a worker within `deadlineMs` milliseconds, plus at most 1.4 s for aborted handlers and for
@@ -74,6 +80,7 @@ export async function drain(context: DrainContext, deadlineMs: number): Promise<
   await within(timing, Math.min(leftMs(), SOURCES_MS_MAX), sources);
   await settled(leftMs());
   const late = held.values();
+  warnOfCutOff(context.log, late, deadlineMs);
   for (const { lease } of late) lease.abort('closing', 'The worker stops: its drain deadline has passed');
   // A handler that listens to its signal ends now. Its job is free for others as soon as the broker
   // has the command.
@@ -85,4 +92,12 @@ export async function drain(context: DrainContext, deadlineMs: number): Promise<
   const left = [...running, ...context.unconfirmed];
   await within(timing, Math.min(CLOSE_MS_MAX, endMs - timing.now()), Promise.all([sources, context.close()]));
   return { clean: late.length + left.length + runner.runningHooks === 0, left, tookMs: timing.now() - beganAtMs };
+}
+
+function warnOfCutOff(log: Logger, held: readonly HeldJob[], deadlineMs: number): void {
+  const cut = held.filter(({ phase, lease }) => phase === 'working' && !lease.lost);
+  if (cut.length === 0) return;
+  const jobs = cut.slice(0, NAMED_JOBS_MAX).map(({ task, raw }) => `${task.type} ${raw.key}`);
+  const message = 'drain deadline passed: running jobs are aborted, and will run again. Raise the drain deadline if they need longer';
+  log.warn(message, { code: 'worker-drain-cut-off', deadlineMs, count: cut.length, jobs: jobs.join(', ') });
 }

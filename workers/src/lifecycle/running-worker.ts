@@ -264,6 +264,7 @@ class JobWorker implements RunningWorker {
   async #drain(deadlineMs: number): Promise<DrainReport> {
     const context = {
       timing: this.#timing,
+      log: this.#log,
       runner: this.#runner,
       unconfirmed: this.#unconfirmed,
       expectsJobs: () => this.#clusters.some(({ jobStream, session }) => jobStream.isUnsubscribing || session.isUnsubscribing),

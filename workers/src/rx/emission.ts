@@ -26,9 +26,6 @@ const DROPPED =
   'as filterJobs does, or use holdJobs if a buffer, zip or code outside of operators keeps them for longer than a lease';
 const CAUGHT = 'An operator caught the error of the job, and nothing called settle. Call settle(outcome.fail(message)) in catchError';
 const INTERRUPTED = 'Errors that belong to no job keep interrupting this one. Throw the error of a job in the operator that works on it';
-const ESCAPED =
-  'after an error, the next jobs start beside this one, which no longer counts toward the limit of concatMap or mergeMap. ' +
-  'For a strict limit, set max on the source, use groupByKey, or catch errors inside the function of the operator';
 
 export interface EmissionOwner {
   /** No operator has the job any more, through no fault of its own. */
@@ -38,7 +35,7 @@ export interface EmissionOwner {
   dropped(emission: Emission): void;
   /** The program is settling the job. */
   settled(emission: Emission): void;
-  escapedLimit(emission: Emission): void;
+  escapedLimit(emission: Emission, safeConcurrency: number): void;
   ended(emission: Emission): void;
 }
 
@@ -127,12 +124,8 @@ export class Emission implements Watch, Traveller {
     this.#setTimer();
   }
 
-  escapeLimit(): void {
-    if (!this.#isOver) this.#context.owner.escapedLimit(this);
-  }
-
-  warnOfLimit(): void {
-    this.#ctx.log.warn(ESCAPED, sdkFields({ code: 'worker-limit-ignored' }));
+  escapeLimit(safeConcurrency: number): void {
+    if (!this.#isOver) this.#context.owner.escapedLimit(this, safeConcurrency);
   }
 
   review(): void {

@@ -18,9 +18,8 @@ export class Outlet implements EmissionOwner {
   /** The jobs of buffers that have failed. Each is emitted alone to find the bad ones, and all others wait. */
   readonly #suspects = new Map<Emission, Failure>();
   readonly #interruptions = new Map<Emission, number>();
-  /** Those that still run for a failed subscription, outside the limit of the next one. */
-  readonly #escaped = new Set<Emission>();
-  #hasWarned = false;
+  /** Those that still run for a failed subscription, which the next one does not count. Each has how many jobs may run meanwhile. */
+  readonly #escaped = new Map<Emission, number>();
   #onTrial: Emission | undefined;
   /** Set while suspects may still be running, as in `Promise.all`. */
   #cancelGrace: Cancel | undefined;
@@ -49,8 +48,8 @@ export class Outlet implements EmissionOwner {
 
   add(emission: Emission): void {
     this.#all.add(emission);
-    const mustWait = this.#isFlushDue || this.#due.size + this.#suspects.size > 0;
-    if (this.#subscriber?.closed === false && !mustWait) this.#emit(emission, this.#subscriber);
+    const mustWait = this.#isFlushDue || this.#due.size + this.#suspects.size + this.#escaped.size > 0;
+    if (this.#subscriber?.closed === false && !mustWait) emission.emitTo(this.#subscriber);
     else this.discarded(emission);
   }
 
@@ -95,11 +94,12 @@ export class Outlet implements EmissionOwner {
     if (rest.length === 1 && this.#cancelGrace) for (const [last, { error }] of rest) last.end(outcomeOfError(error));
   }
 
-  escapedLimit(emission: Emission): void {
-    if (!this.#hasWarned) this.#escaped.add(emission);
+  escapedLimit(emission: Emission, safeConcurrency: number): void {
+    this.#escaped.set(emission, safeConcurrency);
   }
 
   ended(emission: Emission): void {
+    if (this.#escaped.size > 0) this.#flushSoon();
     this.#escaped.delete(emission);
     this.#all.delete(emission);
     if (this.#interruptions.size > 0) this.#interruptions.clear();
@@ -110,17 +110,9 @@ export class Outlet implements EmissionOwner {
     else this.#flushSoon();
   }
 
-  #emit(emission: Emission, subscriber: Subscriber<object>): void {
-    // A promise that is just ending overlaps nothing.
-    if (this.#escaped.size > 0) this.#timing.soon(() => this.#warnOfLimit());
-    emission.emitTo(subscriber);
-  }
-
-  #warnOfLimit(): void {
-    const [first] = this.#escaped;
-    first?.warnOfLimit();
-    this.#hasWarned ||= first !== undefined;
-    this.#escaped.clear();
+  /** Whether a further job keeps the limits of the operators. */
+  get #hasRoom(): boolean {
+    return this.#all.size - this.#due.size < Math.min(...this.#escaped.values());
   }
 
   #suspect(emission: Emission, failure: Failure): void {
@@ -161,8 +153,13 @@ export class Outlet implements EmissionOwner {
     }
     for (const emission of this.#suspects.size > 0 ? this.#suspects.keys() : this.#all) {
       if (subscriber.closed || isTrialOpen()) return;
+      if (!this.#hasRoom) {
+        // Their wait is no sign that the pipeline has dropped them.
+        for (const waiting of this.#due) waiting.stop();
+        return;
+      }
       if (this.#suspects.has(emission)) this.#onTrial = emission;
-      if (this.#due.delete(emission)) this.#emit(emission, subscriber);
+      if (this.#due.delete(emission)) emission.emitTo(subscriber);
     }
   }
 }

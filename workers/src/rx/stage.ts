@@ -86,8 +86,8 @@ class Stage implements Place {
   /** The operator before this subscriber, once it has got a value, with its open inner subscriptions and its queue. */
   #previous: Stage | undefined;
   #inners = 0;
+  #innersMax = 0;
   readonly #queue: Queued[] = [];
-  #hasQueued = false;
   #hasTeardown = false;
   #hasEnded = false;
   #isClosed = false;
@@ -184,7 +184,6 @@ class Stage implements Place {
   }
 
   #enqueue({ stage, value, trails }: Delivery): void {
-    this.#hasQueued = true;
     const last = this.#queue.at(-1);
     if (last && [...trails, ...last.trails].every(({ hasEnded }) => hasEnded)) return void (last.count += 1);
     const paused = trails.filter(({ job, hasEnded }) => !job.isWaiting && !hasEnded);
@@ -219,6 +218,7 @@ class Stage implements Place {
       trail.hold();
     }
     this.#inners += 1;
+    this.#innersMax = Math.max(this.#innersMax, this.#inners);
     void new Stage(teardown as AnySubscriber, work);
   }
 
@@ -278,7 +278,7 @@ class Stage implements Place {
   #awaitProducer(): void {
     this.#isOutlived = true;
     for (const trail of this.#within) trail.hold();
-    if (this.#isLimited()) for (const { job } of this.#within) job.escapeLimit();
+    for (const { job } of this.#within) job.escapeLimit(this.#safeConcurrency());
     const get = (): boolean => {
       if (!failing) this.#end();
       return true;
@@ -286,9 +286,11 @@ class Stage implements Place {
     Object.defineProperty(this.#subscriber, 'closed', { get });
   }
 
-  /** Whether this subscriber works for an operator that has shown a limit, by making a value wait. */
-  #isLimited(): boolean {
-    return this.#next !== undefined && ((this.#work !== undefined && this.#next.#hasQueued) || this.#next.#isLimited());
+  /** Operators hide their limits, but none is lower than the number of values that its operator has worked on at once. */
+  #safeConcurrency(): number {
+    const next = this.#next;
+    if (!next) return Number.POSITIVE_INFINITY;
+    return Math.min(this.#work ? next.#innersMax : Number.POSITIVE_INFINITY, next.#safeConcurrency());
   }
 
   /** An operator with a queue takes the next value at once. One that stays idle, such as `exhaustMap`, has dropped its values. */

@@ -22,7 +22,7 @@ export interface Traveller {
   /** The queue in which the job waits has moved. */
   advance(): void;
   /** An error has ended the subscription, but a promise goes on with the job, and no longer counts toward its operator's limit. */
-  escapeLimit(): void;
+  escapeLimit(safeConcurrency: number): void;
   /** The trail has changed, and the operators have returned. */
   review(): void;
 }

@@ -1,7 +1,10 @@
 /** Checks what a handler passes to its steps, and makes entries of it. Each function throws for what cannot be. */
+
 import { type NewJournalEntry, parseDuration } from '@millrace/client';
 import { checkNames, encodeVariables, exponentialBackoffMs, type NamesOf, stringifyJson } from '@millrace/client/internal';
 import { checkNumber } from '../check-number.ts';
+import { askedBackoffMs } from '../job/asked-backoff.ts';
+import type { JobContext } from '../job/context.ts';
 import { Retryable } from '../job/errors.ts';
 import { type Duration, durationMs } from '../time/duration.ts';
 import { byCodePoint, entryName, PATCH_PREFIX, receiveName, shown } from './names.ts';
@@ -59,8 +62,8 @@ export function triesOf(code: unknown, given: (StepOptions & UndoOption) | undef
 }
 
 /** The wait that a step's error asks for, in milliseconds. */
-export function askedPauseMs(thrown: unknown): number {
-  return Retryable.is(thrown) ? remainingMs(thrown.options.backoff ?? 0) : 0;
+export function askedPauseMs(thrown: unknown, ctx: JobContext): number {
+  return askedBackoffMs(Retryable.is(thrown) ? thrown.options.backoff : undefined, ctx) ?? 0;
 }
 
 /** The JSON text of a result; empty for none. */

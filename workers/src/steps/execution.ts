@@ -91,7 +91,7 @@ export class Execution {
     this.#scope = scope;
     this.#onIdle = onIdle;
     this.#onEnd = onEnd;
-    this.undoing = journal.isUndoing ? new Undoing(journal) : undefined;
+    this.undoing = journal.isUndoing ? new Undoing(journal, ctx) : undefined;
     this.old = journal.isOld ? new OldJournal(journal, this.#unread, scope.stepRules.trial === 'dry') : undefined;
     this.#replayedCount = journal.settled.length;
     this.#seesCheckpoint = journal.hasStepCheckpoint;

@@ -1,8 +1,10 @@
 /** One call of a handler. It adds durable steps and `report` to the context, and makes nothing else until the handler uses one. */
+
 import type { AttemptScope } from '../execution/attempt.ts';
 import { checkedOutput } from '../execution/output-writer.ts';
+import { askedBackoffMs } from '../job/asked-backoff.ts';
 import type { Emits, JobContext, Reports } from '../job/context.ts';
-import { NonRetryable } from '../job/errors.ts';
+import { NonRetryable, readable } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
 import { asDeparture, type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
 import { isUnopened, passedOn } from '../job/unopened.ts';
@@ -218,7 +220,8 @@ export class HandlerRun {
     });
   }
 
-  outcomeOfThrow(error: unknown): Outcome {
+  outcomeOfThrow(thrown: unknown): Outcome {
+    const error = readable(thrown);
     const end = this.#steps?.outcomeOfThrow(error) ?? outcomeOfError(error);
     // A worker with the codec can go on from the journal, so nothing is undone.
     return isUnopened(error) && (this.hasSteps || this.#scope.isReplay) ? asDeparture(end) : end;
@@ -246,7 +249,9 @@ export class HandlerRun {
     return time;
   }
 
-  #ended(own: Outcome): Outcome {
+  #ended(asked: Outcome): Outcome {
+    const isIgnored = asked.kind === 'fail' && asked.backoff !== undefined && askedBackoffMs(asked.backoff, this.#ctx) === undefined;
+    const own = isIgnored ? { ...asked, backoff: undefined } : asked;
     const given = 'variables' in own && !this.#scope.codec ? own.variables : undefined;
     const variables = passedOn(given);
     const end = variables === given ? own : ({ ...own, variables } as Outcome);

@@ -1,10 +1,12 @@
 /** The journal of one job in hand: the entries that have settled, and the writes that add more. All attempts of a delivery share it. */
+
 import type { JobCodec, JournalEntry, NewJournalEntry, WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import { FORMAT, parseJson, readJournal } from '@millrace/client/internal';
 import { classifyError } from '../connection/error-class.ts';
 import { asGatewayError, GatewayError, type JobGateway, type RawJob } from '../connection/gateway.ts';
 import type { JobStreamChannel } from '../connection/job-stream-channel.ts';
 import type { Lease } from '../execution/lease.ts';
+import { storeResult } from '../execution/store-result.ts';
 import { codecFailure, messageOf, NonRetryable } from '../job/errors.ts';
 import { asDeparture, type Outcome, outcomeOfError } from '../job/outcome.ts';
 import type { Logger } from '../telemetry/log.ts';
@@ -52,7 +54,7 @@ export interface JournalParts {
   readonly job: Pick<RawJob, 'key' | 'type'>;
   readonly gateway: Pick<JobGateway, 'writeJournal' | 'readOutcomes'>;
   readonly channel?: Pick<JobStreamChannel, 'writeJournal'>;
-  readonly lease: Pick<Lease, 'token' | 'lost' | 'deadline' | 'refused' | 'expire' | 'stop'>;
+  readonly lease: Pick<Lease, 'token' | 'lost' | 'deadline' | 'refused' | 'expire' | 'stop'> & Partial<Pick<Lease, 'whenLost'>>;
   readonly timing: Timing;
   readonly log: Logger;
   readonly codec?: JobCodec | undefined;
@@ -292,11 +294,29 @@ export class Journal {
     }
   }
 
+  /** Undefined if the codec has failed. An ordinary failure would then run the steps again that have succeeded. */
+  async #encode(entries: readonly NewJournalEntry[], codec: JobCodec): Promise<readonly NewJournalEntry[] | undefined> {
+    const { job, lease, timing, log } = this.#parts;
+    if (!entries.some((entry) => entry.kind === 'step' && !entry.failure)) return this.#withCodec(codec, encodeEntries(entries, codec));
+    const retries = lease.whenLost && {
+      timing,
+      whenStopped: lease.whenLost.bind(lease),
+      warn: (message: string, fields?: object) => log.warn(message, { ...fields, type: job.type, jobKey: job.key }),
+    };
+    try {
+      return await storeResult(() => (this.isClosed ? undefined : encodeEntries(entries, codec)), retries);
+    } catch (error) {
+      const failure = codecFailure(codec, error);
+      const message = `A step has succeeded, but its result could not be stored: ${failure.message}. Retrying the job runs the step again`;
+      return void (this.refusal ??= NonRetryable.is(failure) ? failure : new NonRetryable(message, { cause: error }));
+    }
+  }
+
   async #write(plain: readonly NewJournalEntry[], parks: boolean, plainMarks: Marks): Promise<void> {
     const { job, codec, channel } = this.#parts;
     // Entries that a duplicate brings meanwhile were not known when the handler decided to park.
     const known = this.settled.length;
-    const encoded = codec ? await this.#withCodec(codec, encodeEntries(plain, codec)) : plain;
+    const encoded = codec ? await this.#encode(plain, codec) : plain;
     const hasMarks = Boolean(plainMarks.started?.length || plainMarks.failed?.length);
     const marks =
       hasMarks && (codec ? await this.#withCodec(codec, encodeMarks(plainMarks, codec)) : { started: [], failed: [], ...plainMarks });

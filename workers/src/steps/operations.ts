@@ -4,7 +4,7 @@ import type { JournalEntry } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { sdkFields } from '../execution/job-reporter.ts';
 import type { JobContext } from '../job/context.ts';
-import { BpmnError, failureOf, isError, messageOf, NonRetryable } from '../job/errors.ts';
+import { BpmnError, failureOf, isError, messageOf, NonRetryable, readable } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
 import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { isUnopened } from '../job/unopened.ts';
@@ -146,8 +146,10 @@ export class Operations {
           ended.then(
             (value) => decide().then(() => resolve({ winner: label, value })),
             // Any other error may be gone in the next attempt, so it must not decide the race for good.
-            (error: Error) =>
-              this.#old || StepFailed.is(error) || BpmnError.is(error) ? decide(error).then(() => reject(error)) : reject(error),
+            (thrown: unknown) => {
+              const error = readable(thrown) as Error;
+              return this.#old || StepFailed.is(error) || BpmnError.is(error) ? decide(error).then(() => reject(error)) : reject(error);
+            },
           );
         }
       });
@@ -331,7 +333,7 @@ export class Operations {
   }
 
   #pause(operation: Operation, { name, failure }: JournalEntry, count: number, tries: Tries): Promise<JournalEntry> {
-    const durationMs = Math.max(tries.pauseMs(count), askedPauseMs(this.#thrown.get(operation)));
+    const durationMs = Math.max(tries.pauseMs(count), askedPauseMs(this.#thrown.get(operation), this.#ctx));
     if (this.#thrown.delete(operation)) {
       const text = `step '${name}' failed in attempt ${count}, and is tried again in ${durationMs} ms: ${failure?.message}`;
       this.#ctx.log.warn(this.#scope.codec?.redact(text) ?? text, sdkFields({ code: 'worker-step-retried' }));

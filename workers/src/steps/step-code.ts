@@ -2,7 +2,7 @@
 import type { JobCodec, NewJournalEntry } from '@millrace/client';
 import { encodeVariables } from '@millrace/client/internal';
 import type { AttemptScope } from '../execution/attempt.ts';
-import { BpmnError } from '../job/errors.ts';
+import { BpmnError, readable } from '../job/errors.ts';
 import { settle } from '../job/handler.ts';
 import { isUnopened } from '../job/unopened.ts';
 import type { Timing } from '../time/timing.ts';
@@ -52,7 +52,7 @@ export function runTry(
   const ended = (hasFailed: boolean) => (result: unknown) => ({ hasFailed, result, durationMs: Math.round(timing.now() - beganAtMs) });
   return runAsStep(owner, name, aroundStep ? () => aroundStep(name, () => limited(argument)) : limited, argument).then(
     ended(false),
-    ended(true),
+    (thrown: unknown) => ended(true)(readable(thrown)),
   );
 }
 

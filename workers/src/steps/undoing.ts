@@ -1,6 +1,8 @@
 /** Undoes the steps of a run that was canceled or has failed for good. A replay of its handler supplies their code. */
+
 import type { NewJournalEntry } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
+import type { JobContext } from '../job/context.ts';
 import { failureOf } from '../job/errors.ts';
 import { type FailOutcome, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { askedPauseMs, type Tries } from './entries.ts';
@@ -21,13 +23,15 @@ type Undoable = { readonly name: string; readonly id: string; readonly tries: Tr
 
 export class Undoing {
   readonly #journal: Journal;
+  readonly #ctx: JobContext;
   /** The steps that are not undone yet, the last first. */
   readonly #due = new Map<string, { readonly name: string; readonly value: string; readonly mark: Identity }>();
   readonly #supplied = new Map<string, Undoable>();
   hasBegun = false;
 
-  constructor(journal: Journal) {
+  constructor(journal: Journal, ctx: JobContext) {
     this.#journal = journal;
+    this.#ctx = ctx;
     for (const [position, entry] of [...journal.settled.entries()].reverse()) {
       const mark = sequelOf(entry.name, 'undo', position);
       if (entry.hasUndo && journal.positionOf(idOf(mark)) === undefined) this.#due.set(idOf(entry), { ...entry, mark });
@@ -78,7 +82,7 @@ export class Undoing {
     if (!tries.hasOwnAttempts || endsTries(failure) || signal.aborted)
       return end.kind === 'fail' ? { ...end, message: last.message } : last;
     await this.#write({ ...sequelOf(name, 'undo failed', settled.length), kind: 'step', value: retryMark(isRetried), failure, durationMs });
-    return isRetried ? { ...outcome.giveBack(), backoff: Math.max(tries.pauseMs(count), askedPauseMs(result)) } : last;
+    return isRetried ? { ...outcome.giveBack(), backoff: Math.max(tries.pauseMs(count), askedPauseMs(result, this.#ctx)) } : last;
   }
 
   #withCure(problem: string): string {

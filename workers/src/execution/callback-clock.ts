@@ -1,0 +1,60 @@
+/** Applies the timeout of a task to the stores, schemas and sinks that the worker awaits around its handler. */
+import { TimedOut } from '../job/errors.ts';
+import type { Timing } from '../time/timing.ts';
+
+export class CallbackClock {
+  readonly #timing: Timing;
+  readonly limitMs: number;
+  #spentMs = 0;
+
+  constructor(timing: Timing, limitMs: number) {
+    this.#timing = timing;
+    this.limitMs = limitMs;
+  }
+
+  /** The time that the calls before the handler have used, in milliseconds. It counts towards one attempt only. */
+  takeSpentMs(): number {
+    const spentMs = this.#spentMs;
+    this.#spentMs = 0;
+    return spentMs;
+  }
+
+  /** For a call before the handler, with which it shares the timeout. Rejects with `TimedOut`. */
+  async before<T>(what: string, call: () => T): Promise<Awaited<T>> {
+    const beganAtMs = this.#timing.now();
+    try {
+      return await this.#limited(what, call, this.limitMs - this.#spentMs);
+    } finally {
+      this.#spentMs += this.#timing.now() - beganAtMs;
+    }
+  }
+
+  /** For any other call. It gets the whole timeout, so that a slow handler does not lose its result. Rejects with `TimedOut`. */
+  after<T>(what: string, call: () => T): Promise<Awaited<T>> {
+    return this.#limited(what, call, this.limitMs);
+  }
+
+  async #limited<T>(what: string, call: () => T, leftMs: number): Promise<Awaited<T>> {
+    const { promise: timeUp, reject } = Promise.withResolvers<never>();
+    const cancel = this.#timing.after(leftMs, () =>
+      reject(new TimedOut(`Expected ${what} to end within the timeout of ${this.limitMs} ms, but it did not`)),
+    );
+    try {
+      return await Promise.race([call(), timeUp]);
+    } finally {
+      cancel();
+    }
+  }
+}
+
+type Timed = { readonly callbacks?: CallbackClock | undefined } | undefined;
+
+/** See {@link CallbackClock.before}. Without a timeout, it only makes the call. */
+export function beforeHandler<T>(scope: Timed, what: string, call: () => T): T | Promise<Awaited<T>> {
+  return scope?.callbacks ? scope.callbacks.before(what, call) : call();
+}
+
+/** See {@link CallbackClock.after}. Without a timeout, it only makes the call. */
+export function afterHandler<T>(scope: Timed, what: string, call: () => T): T | Promise<Awaited<T>> {
+  return scope?.callbacks ? scope.callbacks.after(what, call) : call();
+}

@@ -1,0 +1,70 @@
+/**
+ * Keeps the key of `idempotency` for a job that has begun its steps and has left the worker, as when it sleeps. An equal job has
+ * another journal, so it would run those steps again.
+ */
+import { type AttemptScope, isFinished } from '../execution/attempt.ts';
+import type { Job } from '../job/job.ts';
+import { clients } from '../job/job-codec.ts';
+import { isDeparture, isRun, type Outcome } from '../job/outcome.ts';
+
+/** What is used of a `CompletionStore`. */
+interface ClaimStore {
+  get(key: string): Promise<Claim | undefined> | Claim | undefined;
+  set(key: string, claim: Claim): Promise<void> | void;
+}
+
+type Claim = { readonly variables: unknown };
+
+/** Empty when the job has given the key up. */
+interface Owner {
+  readonly jobId?: string;
+  readonly elementInstanceKey?: string;
+  readonly runKey?: string;
+}
+
+export class KeyClaim {
+  readonly #store: ClaimStore;
+  readonly #key: string;
+  readonly #job: Job;
+  readonly #scope: AttemptScope | undefined;
+  #isOwn = false;
+
+  constructor(store: ClaimStore, scopedKey: string, job: Job, scope: AttemptScope | undefined) {
+    this.#store = store;
+    this.#key = `millrace-claim:${scopedKey}`;
+    this.#job = job;
+    this.#scope = scope;
+  }
+
+  /** Why this job must not begin. Undefined if it may. */
+  async conflict(): Promise<string | undefined> {
+    const { jobId, elementInstanceKey, runKey } = ((await this.#store.get(this.#key))?.variables ?? {}) as Owner;
+    const job = this.#job;
+    // A move keeps only the id, and a restart only the keys.
+    this.#isOwn = jobId === (job.id ?? job.key) || elementInstanceKey === job.elementInstanceKey;
+    if (jobId === undefined || this.#isOwn || (runKey !== undefined && (await this.#isReleasedBy(runKey)))) return undefined;
+    return (
+      `The job ${jobId} has the same key of idempotency, and has begun its steps. A later attempt gets its result. ` +
+      `If that job was canceled, delete the entry '${this.#key}' from the store`
+    );
+  }
+
+  /** Notes how this job leaves the worker. */
+  async update(end: Outcome): Promise<void> {
+    const job = this.#job;
+    const isOver = isFinished(end) || (end.kind === 'fail' && (end.retries ?? job.retries - 1) <= 0 && !isDeparture(end));
+    if (isOver ? !this.#isOwn : !this.#scope?.isReplay) return;
+    const { id = job.key, elementInstanceKey, processInstanceKey } = job;
+    const owner: Owner = isOver ? {} : { jobId: id, elementInstanceKey, ...(isRun(job) && { runKey: processInstanceKey }) };
+    await this.#store.set(this.#key, { variables: owner });
+  }
+
+  /** No worker hears of a run that is canceled while it sleeps. */
+  async #isReleasedBy(runKey: string): Promise<boolean> {
+    const client = this.#scope?.gateway && clients.get(this.#scope.gateway);
+    // Without an answer, the claim stands.
+    const run = await client?.runs.get(runKey).catch(() => undefined);
+    if (run === undefined) return false;
+    return run.key === this.#job.processInstanceKey || run.state === 'canceled' || (run.state === 'failed' && !run.hasIncident);
+  }
+}

@@ -1,0 +1,23 @@
+/** Reads the wait that a handler asks for. It often comes from the header of a response, so it can be anything. */
+import { inspect } from 'node:util';
+import { sdkFields } from '../execution/job-reporter.ts';
+import type { Logger } from '../telemetry/log.ts';
+import { type Duration, durationMs } from '../time/duration.ts';
+
+/** 31 years. Each timestamp since 2001 is larger. */
+const BACKOFF_MS_MAX = 1e12;
+
+const IGNORED = "backoff ignored: the default applies. Pass milliseconds, or a text with a unit such as '5s'";
+
+/** In milliseconds. Undefined if there is none, or with a warning if it is no duration. */
+export function askedBackoffMs(backoff: Duration | undefined, ctx: { readonly log: Logger }): number | undefined {
+  if (backoff === undefined) return undefined;
+  try {
+    const waitMs = durationMs(backoff);
+    if (waitMs <= BACKOFF_MS_MAX) return waitMs;
+  } catch {
+    // The warning shows the value.
+  }
+  ctx.log.warn(IGNORED, sdkFields({ code: 'worker-backoff-ignored', backoff: inspect(backoff) }));
+  return undefined;
+}
