@@ -124,7 +124,10 @@ function insertionOf(
   let parameter = common.length;
   const ownValue = (_column: string, index: number): string => {
     if (nulls & (1 << index)) return 'NULL';
-    return repeats & (1 << index) ? `?${parameter}` : `?${++parameter}`;
+    if (repeats & (1 << index)) return `?${parameter}`;
+    parameter++;
+    // For each value, the driver searches the list of all numbered parameters. A bare one gets the next number, and is not in that list.
+    return '?';
   };
   const rows = Array.from({ length: count }, () => `(${[...shared, ...own.map(ownValue)].join(',')})`);
   const updates = columns.filter((column) => column !== 'key' && !kept.includes(column)).map((column) => `${column} = excluded.${column}`);
