@@ -4,7 +4,7 @@ import { partsOfJobId } from '../../protocol/job-id.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { hasRunDefaults, type JobOptions, type RunOptions, runOptions } from '../../protocol/values/job-options.ts';
+import { DEFAULT_RUN_OPTIONS, hasRunDefaults, type JobOptions, type RunOptions, runOptions } from '../../protocol/values/job-options.ts';
 import { contextOf, type ElementContext, valueInScope } from '../lifecycle/element-context.ts';
 import { createJob, type JobPlan } from '../lifecycle/jobs.ts';
 import { type NewInstance, processValue } from '../lifecycle/start.ts';
@@ -100,10 +100,13 @@ export function membersOf(p: Processing, options: JobOptions, { id = '', jobId }
   };
 }
 
-/** Plain runs share one object, for which nothing is written. */
+/** Runs without options share one object, which a batch of records has only once. */
 export function runOptionsOf(options: JobOptions, id: string): RunOptions {
   const { id: inner } = options.inSequence;
-  if (id === '' && inner === '' && hasRunDefaults(options)) return runOptions.initial;
+  if (id === '' && inner === '') {
+    if (hasRunDefaults(options, DEFAULT_RUN_OPTIONS)) return DEFAULT_RUN_OPTIONS;
+    if (hasRunDefaults(options)) return runOptions.initial;
+  }
   const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue } = options;
   return runOptions.complete({
     id: id || inner,

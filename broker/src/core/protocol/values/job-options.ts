@@ -73,14 +73,19 @@ export const runOptions = shape({
 
 export type RunOptions = FieldValue<typeof runOptions>;
 
-/** Whether all but the id have their defaults. */
-export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived' | 'hasRestarted' | 'isInSequence'>): boolean {
-  const { attempts, keepIdMs } = runOptions.initial;
+/** The options of a run whose caller gives none. The initial ones are those of callers with format 0. */
+export const DEFAULT_RUN_OPTIONS: RunOptions = runOptions.complete({ failsWhenExhausted: true, edition: EDITION });
+
+/** Whether all but the id are as in `defaults`. */
+export function hasRunDefaults(
+  options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived' | 'hasRestarted' | 'isInSequence'>,
+  defaults = runOptions.initial,
+): boolean {
   return (
-    options.attempts === attempts &&
-    options.keepIdMs === keepIdMs &&
-    !options.failsWhenExhausted &&
-    options.edition === 0 &&
+    options.failsWhenExhausted === defaults.failsWhenExhausted &&
+    options.edition === defaults.edition &&
+    options.attempts === defaults.attempts &&
+    options.keepIdMs === defaults.keepIdMs &&
     options.queue === '' &&
     options.keepCompletedMs < 0 &&
     options.keepFailedMs < 0

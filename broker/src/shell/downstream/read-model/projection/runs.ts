@@ -1,10 +1,16 @@
-/** Projects what a run has beyond its instance and its job. Nothing is written for one with the default options. */
+/** Projects what a run has beyond its instance and its job. One without a row has the initial options. */
 
 import { markOf } from '../../../../core/protocol/entry-values.ts';
 import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { isUntried } from '../../../../core/protocol/values/job.ts';
-import { hasRunDefaults, jobOptions, RUN_KEEP_MS_MIN } from '../../../../core/protocol/values/job-options.ts';
+import {
+  DEFAULT_RUN_OPTIONS,
+  hasRunDefaults,
+  jobOptions,
+  RUN_KEEP_MS_MIN,
+  type RunOptions,
+} from '../../../../core/protocol/values/job-options.ts';
 import { isOutdatedBy } from '../../../../core/protocol/values/run.ts';
 import { supersedeEarlierRuns, supersedeRun } from '../retention.ts';
 import type { StoredRunOptions } from '../run-collection.ts';
@@ -14,6 +20,9 @@ import type { Projection } from './projection.ts';
 import type { Tables } from './tables.ts';
 
 type Job = RecordOf<'JOB'>;
+type Backoff = Pick<Job['value'], 'backoffFromMs' | 'backoffToMs'>;
+
+const DEFAULT_OPTIONS_TEXT = optionsText(DEFAULT_RUN_OPTIONS, jobOptions.initial);
 
 const LINK = `INSERT INTO run (key, instance, retried_as) SELECT key, key, CAST(? AS TEXT) FROM instance WHERE key = ? AND state != 0
   ON CONFLICT (key) DO UPDATE SET retried_as = excluded.retried_as`;
@@ -66,8 +75,7 @@ export const runs: Projection<'RUN'> = {
 };
 
 export function runBegan(tables: Tables, { value }: Job): void {
-  const { backoffFromMs, backoffToMs } = jobOptions.initial;
-  const hasDefaults = hasRunDefaults(value.run) && value.backoffFromMs === backoffFromMs && value.backoffToMs === backoffToMs;
+  const hasDefaults = hasRunDefaults(value.run) && hasDefaultBackoff(value);
   if (value.enqueuedAt >= 0 && (value.run.isInSequence || !hasDefaults)) keepOptions(tables, value);
 }
 
@@ -97,7 +105,18 @@ export function runCanceled(tables: Tables, { value: { run, processInstanceKey }
   tables.add(change('UPDATE run SET expires = ? WHERE key = ? AND failed = 0', [expires, processInstanceKey]));
 }
 
-function keepOptions(tables: Tables, { processInstanceKey: key, run, backoffFromMs, backoffToMs }: Job['value']): void {
+function keepOptions(tables: Tables, value: Job['value']): void {
+  const { processInstanceKey: key, run } = value;
+  const isDefault = !run.isInSequence && hasDefaultBackoff(value) && hasRunDefaults(run, DEFAULT_RUN_OPTIONS);
+  const options = isDefault ? DEFAULT_OPTIONS_TEXT : optionsText(run, value);
+  tables.runs.create(key, { key, instance: key, expires: null, options, failed: 0, queue: run.queue || null });
+}
+
+function hasDefaultBackoff({ backoffFromMs, backoffToMs }: Backoff): boolean {
+  return backoffFromMs === jobOptions.initial.backoffFromMs && backoffToMs === jobOptions.initial.backoffToMs;
+}
+
+function optionsText(run: RunOptions, { backoffFromMs, backoffToMs }: Backoff): string {
   const options: StoredRunOptions = [
     run.attempts,
     backoffFromMs,
@@ -108,12 +127,5 @@ function keepOptions(tables: Tables, { processInstanceKey: key, run, backoffFrom
     run.keepFailedMs,
   ];
   const later = run.edition === 0 && !run.isInSequence ? [] : [run.isInSequence ? run.id : '', ...(run.edition === 0 ? [] : [run.edition])];
-  tables.runs.create(key, {
-    key,
-    instance: key,
-    expires: null,
-    options: JSON.stringify([...options, ...later]),
-    failed: 0,
-    queue: run.queue || null,
-  });
+  return JSON.stringify([...options, ...later]);
 }

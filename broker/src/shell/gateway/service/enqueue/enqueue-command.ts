@@ -55,9 +55,9 @@ export function commandIdOf(request: EnqueueJobRequest): string {
 export function jobOptionsOf(options: WireOptions | undefined, queue = ''): JobOptions {
   const { initial } = jobOptions;
   if (options === undefined) return queue === '' ? initial : jobOptions.complete({ queue });
-  const { attempts = initial.attempts, priority } = options;
-  const [from, to] = [options.backoffFromMs, options.backoffToMs].map((ms) => (ms === undefined ? undefined : durationMs(ms)));
-  const backoffFromMs = from ?? Math.min(initial.backoffFromMs, to ?? initial.backoffFromMs);
+  const { attempts = initial.attempts, priority, backoffFromMs: from } = options;
+  const to = options.backoffToMs === undefined ? undefined : durationMs(options.backoffToMs);
+  const backoffFromMs = from === undefined ? Math.min(initial.backoffFromMs, to ?? initial.backoffFromMs) : durationMs(from);
   return jobOptions.complete({
     attempts,
     priority,
