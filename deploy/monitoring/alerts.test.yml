@@ -137,7 +137,7 @@ tests:
           - exp_labels: { severity: warning, exporter: kafka, instance: a }
             exp_annotations:
               summary: Exporter kafka of a is behind, or was paused
-              description: It misses records when it is behind by more than its option hold.
+              description: The brokers keep the log for it, and refuse new work once that fills a disk. Repair its target, or give up its records with 'millrace admin exporter kafka drop'.
   - interval: 1m
     input_series:
       - series: 'millrace_partition_critical_zones{partition="1", instance="a"}'

@@ -193,7 +193,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Exporter {{ $labels.exporter }} of {{ $labels.instance }} is behind, or was paused
-          description: It misses records when it is behind by more than its option hold.
+          description: The brokers keep the log for it, and refuse new work once that fills a disk. Repair its target, or give up its records with 'millrace admin exporter {{ $labels.exporter }} drop'.
       - alert: MillraceExporterMissedRecords
         expr: increase(millrace_exporter_missed_records_total[10m]) > 0
         labels: { severity: critical }

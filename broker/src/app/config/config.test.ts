@@ -24,7 +24,6 @@ test('defaults are those of the documentation', () => {
     archiveBaseInterval: 86_400_000,
     archiveKeepLog: 7 * 86_400_000,
     archiveKeepBases: 30 * 86_400_000,
-    archiveBacklog: 1024 ** 3,
     resetLogTime: 'off',
     dataDir: './data',
     processes: 1,

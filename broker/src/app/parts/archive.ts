@@ -84,7 +84,7 @@ async function openArchiver(assembly: Assembly, location: string): Promise<Archi
       baseIntervalMs: config.archiveBaseInterval ?? ARCHIVE_DEFAULTS.baseIntervalMs,
       keepLogMs: config.archiveKeepLog ?? ARCHIVE_DEFAULTS.keepLogMs,
       keepBasesMs: config.archiveKeepBases ?? ARCHIVE_DEFAULTS.keepBasesMs,
-      backlogBytesMax: config.archiveBacklog ?? ARCHIVE_DEFAULTS.backlogBytesMax,
+      backlogBytesMax: config.archiveBacklog,
     },
     compress: compressInPool,
     clusterId: config.clusterId,

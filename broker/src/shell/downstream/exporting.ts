@@ -13,7 +13,7 @@ import { brokerVersion } from '../platform/version.ts';
 import type { ReplicaFate } from './exporters/exporter.ts';
 import { ExporterChanges } from './exporters/exporter-changes.ts';
 import { answerPositions, positionsOfOthers } from './exporters/exporter-positions.ts';
-import { CLOSE_MS_DEFAULT, type ExporterSpec, HOLD_BYTES_DEFAULT, READ_MODEL, readExporterSpec } from './exporters/exporter-spec.ts';
+import { CLOSE_MS_DEFAULT, type ExporterSpec, READ_MODEL, readExporterSpec } from './exporters/exporter-spec.ts';
 import type { ExporterStatus } from './exporters/exporter-thread.ts';
 import { Exporters } from './exporters/exporters.ts';
 import { CopyReceiver, type OtherReplicas } from './read-model/copy/copy-receiver.ts';
@@ -171,7 +171,7 @@ function specsOf({ exporter, readModel, keep, keepFreePercent = 0 }: ExportSetti
     module: READ_MODEL,
     start: 'history',
     isForAllReplicas: !isShared,
-    holdBytes: HOLD_BYTES_DEFAULT,
+    holdBytes: Number.POSITIVE_INFINITY,
     closeMs: isShared ? CLOSE_MS_DEFAULT : SQLITE_CLOSE_MS,
     callMs: isShared ? POSTGRES_CALL_MS : Number.POSITIVE_INFINITY,
     valueTypes: [],

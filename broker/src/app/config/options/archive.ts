@@ -6,7 +6,7 @@ import { type OptionTable, text } from '../config-option.ts';
 const DAY_MS = 86_400_000;
 
 /** Also for programs that write a `Config` without these fields. */
-export const ARCHIVE_DEFAULTS = { baseIntervalMs: DAY_MS, keepLogMs: 7 * DAY_MS, keepBasesMs: 30 * DAY_MS, backlogBytesMax: 1024 ** 3 };
+export const ARCHIVE_DEFAULTS = { baseIntervalMs: DAY_MS, keepLogMs: 7 * DAY_MS, keepBasesMs: 30 * DAY_MS };
 
 const duration = {
   argument: 'TIME',
@@ -48,9 +48,9 @@ export const archiveOptions = {
   archiveBacklog: {
     flag: 'archive-backlog',
     argument: 'SIZE',
-    defaultValue: ARCHIVE_DEFAULTS.backlogBytesMax,
-    defaultText: '1GB',
-    description: 'log that each partition keeps while the archive cannot be written',
+    defaultValue: undefined,
+    defaultText: 'no limit',
+    description: 'log that each partition keeps while the archive cannot be written, before the archive gets a gap',
     expected: 'a size such as 500MB or 10GB',
     parse: readBytes,
   },

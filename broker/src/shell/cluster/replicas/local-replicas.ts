@@ -73,12 +73,22 @@ export interface ReplicaObserver {
 export interface ExportProgress {
   /** Position up to which the log of a partition is not needed. */
   neededAfter(partitionId: number): number;
+  /** See `OpenPartitionOptions.explainExporters`. */
+  explain(partitionId: number, position: number): readonly string[];
+  /** See `OpenPartitionOptions.alertedPosition`. */
+  alertedPosition(partitionId: number): number;
   /** By the name of the exporter. */
   durablePositions(partitionId: number): Readonly<Record<string, number>>;
   learn(partitionId: number, positions: Readonly<Record<string, number>>): void;
 }
 
-const NO_EXPORTERS: ExportProgress = { neededAfter: () => 0, durablePositions: () => ({}), learn: () => undefined };
+const NO_EXPORTERS: ExportProgress = {
+  neededAfter: () => 0,
+  explain: () => [],
+  alertedPosition: () => 0,
+  durablePositions: () => ({}),
+  learn: () => undefined,
+};
 
 /** Time between two tries to open a replica that has found no space at the start, ms. */
 const NO_SPACE_PAUSE_MS = 5_000;
@@ -218,6 +228,8 @@ export class LocalReplicas {
       identity: folder.provenance.identity,
       roleChanged: () => this.#roleChanged(id),
       exportedPosition: () => this.exportProgress.neededAfter(id),
+      explainExporters: (position) => this.exportProgress.explain(id, position),
+      alertedPosition: () => this.exportProgress.alertedPosition(id),
       levels: this.featureLevel.build.levels,
       firstLevel: () => this.featureLevel.common,
       clusterLevel: () => this.featureLevel.level,

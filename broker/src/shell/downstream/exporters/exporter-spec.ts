@@ -27,8 +27,8 @@ export const READ_MODEL = 'read-model';
 /** The built-in exporter that posts alerts. */
 export const ALERTS = 'webhook';
 
-/** Log that an exporter can hold, in bytes, if it does not say otherwise. */
-export const HOLD_BYTES_DEFAULT = 2 * 1024 ** 3;
+/** Bytes of log that are kept for alerts by default. Other exporters have no bound: a full disk refuses new work instead. */
+const ALERTS_HOLD_BYTES = 2 * 1024 ** 3;
 /** See {@link ExporterSpec.closeMs}. */
 export const CLOSE_MS_DEFAULT = 5_000;
 /** See {@link ExporterSpec.callMs}. */
@@ -76,7 +76,7 @@ export function readExporterSpec(text: string): ExporterSpec | Problem {
     types = 'event',
     ...options
   } = Object.fromEntries(new URLSearchParams(query.replaceAll('+', '%2B')));
-  const holdBytes = hold === undefined ? HOLD_BYTES_DEFAULT : readBytes(hold);
+  const holdBytes = hold === undefined ? holdBytesDefault(module) : readBytes(hold);
   if (holdBytes === undefined) return wrong(name, 'hold', hold, 'a size such as 500MB or 10GB');
   const isBuiltIn = Object.hasOwn(BUILT_IN_OPTIONS, module);
   // A module of the user may have an option of this name itself, with values of its own.
@@ -124,6 +124,10 @@ function withUrlAsWritten(module: string, options: Readonly<Record<string, strin
   const parameters = entries.filter(([option]) => isParameter(option)).map(([option, value]) => `${option}=${encodeURIComponent(value)}`);
   const whole = parameters.length === 0 ? written : `${written}${written.includes('?') ? '&' : '?'}${parameters.join('&')}`;
   return { ...Object.fromEntries(entries.filter(([option]) => !isParameter(option))), url: whole };
+}
+
+function holdBytesDefault(module: string): number {
+  return module === ALERTS ? ALERTS_HOLD_BYTES : Number.POSITIVE_INFINITY;
 }
 
 /** A module of the user may have any option. */

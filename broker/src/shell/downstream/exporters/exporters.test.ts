@@ -234,6 +234,33 @@ test.each(['open', 'export'])(
   40_000,
 );
 
+test('an exporter that is behind misses nothing, and a full disk refuses new work in its name', async () => {
+  const path = join(folder, 'kept-lines');
+  let isFull = false;
+  const space = (directory: string) => ({ ...systemPlatform.disk.space(directory), ...(isFull && { freeBytes: 0 }) });
+  const broker = await start('kept', [`kept:${writer(path)}&callTimeout=1h`, 'chat:webhook?url=http://127.0.0.1:1/never-called'], {
+    platform: { ...fastPlatform, disk: { ...systemPlatform.disk, space } },
+    openPartition: (options) => openPartition({ ...options, segmentBytes: 256 * 1024 }),
+  });
+  for (const name of ['kept', 'chat']) await ask(broker, `/exporters?name=${name}&action=pause`, 'POST');
+  await publish(broker, 10, { variables: JSON.stringify({ text: 'x'.repeat(100_000) }) });
+  isFull = true;
+  const [partition] = broker.partitions;
+  const remedy = "the exporter 'kept', which is behind: repair its target or resume it, or give up its records with 'millrace admin exporter kept drop'";
+  await expect.poll(() => partition?.status().reason, { timeout: 20_000 }).toContain(remedy);
+  const value = valueTypes.MESSAGE.codec.complete({ name: 'refused', timeToLive: 60_000 });
+  const answer = await partition?.submit({ valueType: 'MESSAGE', intent: 'PUBLISH', key: -1, value });
+  expect(answer).toMatchObject({ kind: 'exhausted', reason: expect.stringContaining(remedy) });
+  expect(partition?.status()).toMatchObject({ firstPosition: 2, reason: expect.not.stringContaining('chat') });
+
+  await ask(broker, '/exporters?name=kept&action=resume', 'POST');
+  await caughtUp(broker, 'kept');
+  expect(readFileSync(path, 'utf8').match(/PUBLISHED/g)).toHaveLength(10);
+  // The paused alerts hold nothing back.
+  await expect.poll(() => partition?.status().firstPosition, { timeout: 20_000 }).toBeGreaterThan(10);
+  expect(readExporterSpec('kept:json-lines')).toMatchObject({ holdBytes: Number.POSITIVE_INFINITY });
+}, 60_000);
+
 test('the log is held for an exporter up to a size, and what it misses is named', async () => {
   const { log, warnings } = listenedLog();
   const path = join(folder, 'late-lines');

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { ExportSource } from '../../partition/replica/records/export-source.ts';
 import type { ExportedPartition, ReplicaFate } from './exporter.ts';
-import type { ExporterSpec } from './exporter-spec.ts';
+import { ALERTS, type ExporterSpec, READ_MODEL } from './exporter-spec.ts';
 import { type ExporterParts, type ExporterStatus, ExporterThread } from './exporter-thread.ts';
 import type { ThreadSettings } from './thread-messages.ts';
 
@@ -78,9 +78,27 @@ export class Exporters {
     }
   }
 
-  /** Position of a partition up to which no exporter needs the log. */
+  /** Position of a partition up to which no exporter of records needs the log. */
   neededAfter(partitionId: number): number {
-    return Math.min(Number.MAX_SAFE_INTEGER, ...this.#threads.map((thread) => thread.neededAfter(partitionId)));
+    return neededAfter(this.#threads.filter(exportsRecords), partitionId);
+  }
+
+  /** The same for the exporters that post alerts. */
+  alertedPosition(partitionId: number): number {
+    return neededAfter(this.#threads.filter((thread) => !exportsRecords(thread)), partitionId);
+  }
+
+  /** Names the exporters that need records before a position, each with the remedy. */
+  explain(partitionId: number, position: number): readonly string[] {
+    // A local history that is behind on a full disk is a consequence of that.
+    const remote = this.#threads.filter((thread) => exportsRecords(thread) && !thread.settings.spec.isForAllReplicas);
+    return remote
+      .filter((thread) => thread.neededAfter(partitionId) + 1 < position)
+      .map(({ name }) =>
+        name === READ_MODEL
+          ? "The log is kept for the history in PostgreSQL, which is behind: 'millrace admin exporter' says why"
+          : `The log is kept for the exporter '${name}', which is behind: repair its target or resume it, or give up its records with 'millrace admin exporter ${name} drop'`,
+      );
   }
 
   get(name: string): ExporterThread | undefined {
@@ -110,4 +128,12 @@ export class Exporters {
   async close(): Promise<void> {
     await Promise.all(this.#threads.map((thread) => thread.close()));
   }
+}
+
+function exportsRecords({ settings }: ExporterThread): boolean {
+  return settings.spec.module !== ALERTS;
+}
+
+function neededAfter(threads: readonly ExporterThread[], partitionId: number): number {
+  return Math.min(Number.MAX_SAFE_INTEGER, ...threads.map((thread) => thread.neededAfter(partitionId)));
 }

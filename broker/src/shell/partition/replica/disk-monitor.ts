@@ -43,12 +43,14 @@ export interface DiskMonitorParts {
   readonly room?: ((freeBytes: number) => number) | undefined;
   /** Default: there are none. */
   readonly claims?: Pick<DiskClaims, 'bytes' | 'replicas'> | undefined;
+  /** Returns what fills the disk and needs an operator, as a text to append to a message. Default: nothing does. */
+  readonly cause?: (() => string) | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   /** `diskFull` is set to 1 while commands that create work are refused. `syncs` and `syncMilliseconds` are sums. */
   readonly metrics: Record<string, number>;
   /** Called when the disk becomes nearly full, and when it no longer is. */
-  changed(isFull: boolean): void;
+  changed(isFull: boolean, cause: string): void;
   /** Called when the disk no longer tells its free space. */
   unmeasured(problem: string): void;
   /** Called when a sync does not end, and when such a sync has ended. If it has blocked the thread, only the latter is known. */
@@ -60,6 +62,7 @@ export class DiskMonitor {
   readonly #parts: DiskMonitorParts;
   #cancel: Cancel = () => {};
   #isFull = false;
+  #cause = '';
   #isMeasured = true;
   #isHanging = false;
   /** The syncs of the log at the last check. */
@@ -81,6 +84,11 @@ export class DiskMonitor {
   /** Whether commands that create work are refused. */
   get isFull(): boolean {
     return this.#isFull;
+  }
+
+  /** See {@link DiskMonitorParts.cause}. Empty unless the disk is nearly full. */
+  get cause(): string {
+    return this.#cause;
   }
 
   /** Free bytes of the disk at the last check, without the fixed reserve. */
@@ -120,19 +128,19 @@ export class DiskMonitor {
   refusal(bytes = 0, queuedBytes = 0): string | undefined {
     this.#uncheckedBytes += bytes;
     if (this.#uncheckedBytes > this.stepBytes || this.#isForEvents || !this.#parts.log().hasNextSegment) this.check();
-    return this.#isFull || queuedBytes > this.#commandBytes ? DISK_FULL_REASON : undefined;
+    return this.#isFull || queuedBytes > this.#commandBytes ? DISK_FULL_REASON + this.#cause : undefined;
   }
 
   /** Follows {@link refusal}, for a command that may use up a `share` of the reserves: 0 for new work, and Infinity for a cure. */
   allowanceRefusal(share: number, bytes = 0, queuedBytes = 0): string | undefined {
-    if (this.#isForEvents) return DISK_FULL_REASON;
+    if (this.#isForEvents) return DISK_FULL_REASON + this.#cause;
     if (share > 1 || !(this.#isFull || queuedBytes > this.#commandBytes)) return undefined;
-    if (share === 0) return DISK_FULL_REASON;
-    if (!this.#fits(share, bytes, queuedBytes)) return ALLOWANCE_REASON;
+    if (share === 0) return DISK_FULL_REASON + this.#cause;
+    if (!this.#fits(share, bytes, queuedBytes)) return ALLOWANCE_REASON + this.#cause;
     // The unchecked bytes include refused commands, so only a measurement can tell.
     if (!this.#fits(share, bytes, queuedBytes + Math.max(0, this.#uncheckedBytes - bytes))) this.check();
     this.#uncheckedBytes = Math.max(this.#uncheckedBytes, bytes);
-    return this.#fits(share, bytes, queuedBytes) ? undefined : ALLOWANCE_REASON;
+    return this.#fits(share, bytes, queuedBytes) ? undefined : ALLOWANCE_REASON + this.#cause;
   }
 
   /** Measures the free space now. */
@@ -153,9 +161,10 @@ export class DiskMonitor {
     const hasRecovered = this.#enoughSinceMs !== undefined && nowMs - this.#enoughSinceMs >= RECOVERY_MS;
     const isFull = !isEnough || (this.#isFull && !hasRecovered);
     metrics['diskFull'] = isFull ? 1 : 0;
+    this.#cause = isFull ? (this.#parts.cause?.() ?? '') : '';
     if (isFull === this.#isFull) return;
     this.#isFull = isFull;
-    this.#parts.changed(isFull);
+    this.#parts.changed(isFull, this.#cause);
   }
 
   stop(): void {

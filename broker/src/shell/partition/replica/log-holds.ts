@@ -14,6 +14,8 @@ export interface LogHold {
   readonly breaksOnFullDisk?: boolean;
   /** Whether it also breaks for the purge after an erasure. Default false. */
   readonly breaksOnPurge?: boolean;
+  /** Tells operators who needs records before a position, and how to release them. Default: the hold ends by itself. */
+  explain?(position: number): readonly string[];
   /** Records that the reader needs were deleted, and the log begins here. The hold stays, for the records that are left. */
   broken?(firstPosition: number): void;
 }
@@ -45,6 +47,12 @@ export class LogHolds {
   /** The names of the holds that keep a purge from removing the log before a position. */
   against(position: number, log: HeldLog): readonly string[] {
     return [...this.#holds].flatMap(([name, hold]) => (hold.breaksOnPurge === true || releasedBy(hold, log) + 1 >= position ? [] : name));
+  }
+
+  /** Sentences, each after a full stop, on the readers that keep the log before a position. Empty if none needs an operator. */
+  explain(position: number, log: HeldLog): string {
+    const holds = [...this.#holds.values()].filter((hold) => releasedBy(hold, log) + 1 < position);
+    return holds.flatMap((hold) => (hold.explain?.(position) ?? []).map((sentence) => `. ${sentence}`)).join('');
   }
 
   /** The oldest segments were deleted, or a snapshot has taken the place of the log. `before`: where it began. */

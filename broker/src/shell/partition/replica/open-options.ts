@@ -141,6 +141,10 @@ export interface OpenPartitionOptions {
    * behind it is kept. Default: no exporter needs any.
    */
   readonly exportedPosition?: (() => number) | undefined;
+  /** See `LogHold.explain`, for these exporters. */
+  readonly explainExporters?: ((position: number) => readonly string[]) | undefined;
+  /** Like {@link exportedPosition}, for the alerts to a chat. Their log never takes the room of new work. */
+  readonly alertedPosition?: (() => number) | undefined;
   /** Undefined when only this broker has the partition. */
   readonly replica?: ReplicaOptions | undefined;
   /**

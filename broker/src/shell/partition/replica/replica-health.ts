@@ -7,6 +7,7 @@ import { measureSpace } from '../../platform/disk.ts';
 import type { Log } from '../log/log.ts';
 import type { StateStore } from '../store/state-store.ts';
 import { DiskMonitor } from './disk-monitor.ts';
+import type { LogHolds } from './log-holds.ts';
 import type { OpenPartitionOptions } from './open-options.ts';
 import type { PartitionStatus } from './partition.ts';
 
@@ -35,7 +36,7 @@ export class ReplicaHealth {
   #isReplicationStopped = false;
   readonly #pileWarnedAtMs = new Map<string, number>();
 
-  constructor(options: OpenPartitionOptions, log: () => Log, store: () => StateStore) {
+  constructor(options: OpenPartitionOptions, log: () => Log, store: () => StateStore, holds: LogHolds) {
     this.#options = options;
     const { id, metrics, platform, budgets } = options;
     const { clock, timers } = platform;
@@ -55,10 +56,12 @@ export class ReplicaHealth {
           return roomBytes / budgets.disk.replicas;
         }),
       claims: budgets?.disk,
+      // Neither the last segment nor what the store lacks could be deleted anyway.
+      cause: () => holds.explain(Math.min(store().durablePosition + 1, log().firstPositionWithin(0)), log()),
       clock,
       timers,
       metrics,
-      changed: (isFull) => this.#diskChanged(isFull),
+      changed: (isFull, cause) => this.#diskChanged(isFull, cause),
       unmeasured: (problem) =>
         options.log.warn(this.#facts, `${problem}. The partition goes on, and may notice a full disk late. Check the disk`),
       hung: (forMs, hasEnded) =>
@@ -161,7 +164,7 @@ export class ReplicaHealth {
       return { health: this.#isStoreFailed ? 'dead' : 'unhealthy', reason: this.#storeProblem };
     if (this.disk.isHanging) return { health: 'unhealthy', reason: DISK_HANGS_WARNING };
     if (this.#isReplicationStopped) return { health: 'unhealthy', reason: REPLICATION_STOPPED_WARNING };
-    return this.disk.isFull ? { health: 'unhealthy', reason: DISK_FULL_WARNING } : { health: 'healthy', reason: '' };
+    return this.disk.isFull ? { health: 'unhealthy', reason: DISK_FULL_WARNING + this.disk.cause } : { health: 'healthy', reason: '' };
   }
 
   #wireKey(key: number): string {
@@ -172,10 +175,10 @@ export class ReplicaHealth {
     return { partition: this.#options.id };
   }
 
-  #diskChanged(isFull: boolean): void {
+  #diskChanged(isFull: boolean, cause: string): void {
     const { log, platform, directory } = this.#options;
     const facts = { ...this.#facts, ...measureSpace(platform.disk, directory) };
-    if (isFull) log.warn(facts, DISK_FULL_WARNING);
+    if (isFull) log.warn(facts, DISK_FULL_WARNING + cause);
     else log.info(facts, 'the disk has enough space again: all commands are accepted');
   }
 }

@@ -452,7 +452,16 @@ export class Replica implements Partition, CommittedLog {
     const { keptLogBytes = KEPT_LOG_BYTES } = this.#parts.group;
     const bytesMax = keptLogBytes + this.log.segmentFrameBytes;
     const { disk } = this.#health;
-    this.holds.add('exporters', { neededAfter: () => this.#exportedPosition() });
+    const { explainExporters = () => [], alertedPosition = () => Number.MAX_SAFE_INTEGER } = this.#options;
+    this.holds.add('exporters', { neededAfter: () => this.#exportedPosition(), explain: explainExporters });
+    this.holds.add('alerts', {
+      neededAfter: alertedPosition,
+      get bytesMax(): number {
+        return disk.commandBytes;
+      },
+      breaksOnFullDisk: true,
+      breaksOnPurge: true,
+    });
     this.holds.add('transfers', { neededAfter: () => this.sender.keptPosition });
     this.holds.add('followers', {
       neededAfter: () => (this.consensus.isAlone ? Number.MAX_SAFE_INTEGER : 0),

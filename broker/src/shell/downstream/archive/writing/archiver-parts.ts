@@ -17,8 +17,8 @@ export interface ArchiveSettings {
   readonly keepLogMs: number;
   /** The moments of the bases of so long a time can be restored, in milliseconds. */
   readonly keepBasesMs: number;
-  /** Log that a replica keeps while the store is down or slow. Beyond that, the archive gets a gap. */
-  readonly backlogBytesMax: number;
+  /** Log that a replica keeps while the store is down or slow. Beyond that, and on a full disk, the archive gets a gap. Undefined: all of it. */
+  readonly backlogBytesMax: number | undefined;
 }
 
 /** The same for all partitions of a broker. */

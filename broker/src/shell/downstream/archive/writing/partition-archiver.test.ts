@@ -114,6 +114,20 @@ test('new leaders go on without a gap, while the store fails and loses answers',
   for (const id of group.ids) expect(group.partition(id).status().firstPosition).toBeGreaterThan(100);
 });
 
+test('without a bound, the log waits for a store that is down, also on a full disk', async () => {
+  const { group, store, work, read } = await startArchived(1, { backlogBytesMax: undefined });
+  await work(2);
+  store.fault = () => 'refused';
+  await work(44);
+  const { holds, committedLog } = group.running(1);
+  const { log } = committedLog;
+  expect(holds.releasedPosition(log, true)).toBeLessThan(20);
+  expect(holds.explain(log.lastPosition, log)).toContain('kept for the archive');
+  store.fault = () => undefined;
+  await work(6);
+  expect(await read()).toMatchObject({ missing: [], reasons: [['origin']], ranges: { length: 1 } });
+});
+
 test.each(['refused', { delayMs: 45_000 }] as const)('a store that is %j leaves a gap, an alarm and a new base', async (fault) => {
   const { group, store, messages, work, read, leader } = await startArchived(1, { backlogBytesMax: 40_000 });
   await work(2);

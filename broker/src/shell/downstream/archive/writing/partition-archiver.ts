@@ -19,6 +19,9 @@ import { MarkWriter } from './mark-writer.ts';
 import { notShared, SoleWriter } from './sole-writer.ts';
 import { findLossAt, findMissingPartition, type Loss, StoreWatch } from './store-checks.ts';
 
+const HOLDS_LOG =
+  "The log is kept for the archive, which is behind: repair its store as 'millrace status' says, or allow a gap with --archive-backlog";
+
 /** Time between two chunks, between two looks at the role and the size of the log, and between a follower's reads. In milliseconds. */
 const CHUNK_MS = 1_000;
 const LOOK_MS = 200;
@@ -108,7 +111,9 @@ export class PartitionArchiver {
     this.#inTurn = inTurn;
     this.#activity = activity ?? new Activity(parts.platform.clock, parts.store.isMetered === true, () => [this.lastPosition]);
     this.#openedAtMs = parts.platform.clock.monotonicMs();
-    replica.holds.add('archive', { neededAfter: () => this.#position, bytesMax: parts.settings.backlogBytesMax, breaksOnFullDisk: true });
+    const { backlogBytesMax: bytesMax } = parts.settings;
+    const bound = bytesMax === undefined ? { explain: () => [HOLDS_LOG] } : { bytesMax, breaksOnFullDisk: true };
+    replica.holds.add('archive', { neededAfter: () => this.#position, ...bound });
     this.#cancel = parts.platform.timers.schedule(0, () => void this.#look());
   }
 

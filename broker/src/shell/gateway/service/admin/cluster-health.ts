@@ -34,7 +34,7 @@ function ownReplicas({ replicas }: Member, cluster: LocalClusterView): readonly 
     const name = `partition ${id}`;
     const problem = problems.get(id);
     if (status === undefined) return { name, healthy: false, reason: replicas.ids.includes(id) ? 'is recovering' : (problem ?? '') };
-    const isLowOnDisk = status.reason === DISK_FULL_WARNING;
+    const isLowOnDisk = status.reason.startsWith(DISK_FULL_WARNING);
     if (problem !== undefined && (status.health === 'healthy' || isLowOnDisk)) return { name, healthy: false, reason: problem };
     return {
       name,

@@ -69,7 +69,7 @@ export class Purge {
     }
     if (this.#isStopped) return;
     const held = position > log.firstPosition ? holds.against(position, log) : [];
-    if (held.length > 0) return this.#waits(`the log is kept for its ${held.join(' and ')}: see 'millrace status'`);
+    if (held.length > 0) return this.#waits(`the log is kept for its ${held.join(' and ')}${holds.explain(position, log)}`);
     const { firstPosition } = log;
     const problem = await purgeBefore(log, position);
     if (this.#isStopped) return;

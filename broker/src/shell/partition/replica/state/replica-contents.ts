@@ -57,6 +57,7 @@ export class ReplicaContents {
       parts.options,
       () => this.#log,
       () => this.#store,
+      this.holds,
     );
     this.#purge = this.#createPurge();
     this.#snapshots = this.#createSnapshotWriter();
