@@ -1,5 +1,6 @@
 # A broker in a container. deploy/ has files for a cluster. In a clone: docker build -t millrace . && docker run --name millrace -p 127.0.0.1:26500:26500 -p 127.0.0.1:8080:8080 -v millrace:/data millrace
-FROM node:26-slim AS build
+# The packed files are the same for all architectures.
+FROM --platform=$BUILDPLATFORM node:26-slim AS build
 WORKDIR /src
 COPY . .
 RUN npm run pack

@@ -153,12 +153,13 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-buildx-action@v3
       - run: |
           tag="${IMAGE:?Add this variable}:${GITHUB_REF_NAME#v}"
           docker login "${IMAGE%%/*}" --username "${IMAGE_USER:?Add this secret}" --password-stdin <<<"${IMAGE_TOKEN:?Add this secret}"
           if docker manifest inspect "$tag" >/dev/null; then exit 0; fi
-          docker build --tag "$tag" --label "org.opencontainers.image.source=$MILLRACE_REPOSITORY" .
-          docker push "$tag"
+          docker buildx build --push --platform linux/amd64,linux/arm64 --tag "$tag" --label "org.opencontainers.image.source=$MILLRACE_REPOSITORY" .
         env:
           IMAGE: ${{ vars.IMAGE }}
           # GitHub's own registry accepts the job's token.
