@@ -1,10 +1,10 @@
 /** The limits of one process instance: as the operator has set them, or as the heap of this broker allows. */
-import { getHeapStatistics } from 'node:v8';
 import { type InstanceLimitOptions, partition } from '../../../../core/protocol/values/partition.ts';
+import { memoryLimits } from '../../../platform/memory-limits.ts';
 import type { OpenPartitionOptions } from '../open-options.ts';
 
 const MIB = 1024 * 1024;
-/** Heap that a broker needs without any instance, with the space for young objects. */
+/** Of the old generation, which alone can keep state: what a broker needs without any instance. */
 const RESERVED_HEAP_BYTES = 80 * MIB;
 /** Heap for one byte of variables. A text may take two bytes for a character, and it is copied for the log and the store. */
 const HEAP_BYTES_PER_BYTE = 6;
@@ -17,7 +17,7 @@ const DEFAULT_ELEMENTS_MIN = 1_000;
 /** Returns the limits. A default is lowered where an instance of that size would not fit into the heap. */
 export function instanceLimitsOf(
   { instanceVariablesMib, instanceElementsMax }: InstanceLimitOptions,
-  heapBytes = getHeapStatistics().heap_size_limit,
+  heapBytes = memoryLimits().heapBytes,
 ): NonNullable<OpenPartitionOptions['instanceLimits']> {
   const { initial } = partition.codec;
   const fitting = (heapBytesEach: number, min: number, max: number): number =>
