@@ -3,7 +3,7 @@
  * users of the SDKs do not install it.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join, posix, sep } from 'node:path';
 import { parse } from 'yaml';
 import { root, run } from './run.mjs';
 
@@ -21,7 +21,7 @@ await generate({ out: join(contract, plugin.out) }, ['--exclude-path', internal]
 await generate({ out: internalTarget, opt: [...plugin.opt, 'emitImportedFiles=false', ...imports] }, ['--path', internal]);
 // The generator's code does not meet the stricter compiler options of the broker. Its types are checked where they are used.
 rewrite(internalTarget, (code) => `// @ts-nocheck\n${code}`);
-rewrite(join(contract, plugin.out), (code) => withCheckableExact(withLenientEncoders(code)));
+rewrite(join(contract, plugin.out), (code, file) => withBoundedRequests(withCheckableExact(withLenientEncoders(code)), file));
 
 /**
  * Lets encoders take an absent field as its default, because a program does not know the fields that were added after it was written.
@@ -49,12 +49,24 @@ function withCheckableExact(code) {
 }
 
 /**
+ * Lets servers refuse a request with too many items before they have decoded all of them.
+ * @param {string} code
+ * @param {string} file its path in the folder of generated files
+ * @returns {string}
+ */
+function withBoundedRequests(code, file) {
+  const bounded = code.replace(/(requestDeserialize: [^>]+>\s+\w+\.decode)\(value\)/g, '$1(requestReader(value))');
+  const reader = posix.join(...dirname(file).split(sep).fill('..'), '../request-reader.ts');
+  return bounded === code ? code : bounded.replace(/^import /m, `import { requestReader } from "${reader}";\n$&`);
+}
+
+/**
  * @param {string} folder of generated files
- * @param {(code: string) => string} change
+ * @param {(code: string, file: string) => string} change
  */
 function rewrite(folder, change) {
   for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts')))
-    writeFileSync(join(folder, file), change(readFileSync(join(folder, file), 'utf8')));
+    writeFileSync(join(folder, file), change(readFileSync(join(folder, file), 'utf8'), file));
 }
 
 /**

@@ -195,7 +195,10 @@ function copyRows({ logKeptMs, hasPostgres, hasArchive, archiveKeptMs, exporters
     ['log', `${timeIn(logKeptMs)} on each broker that runs, unless an exporter or the archive is behind`],
     ['state store', `${timeIn(logKeptMs)} on each broker that runs`],
     ...(hasArchive ? [['archive', archiveEnd]] : []),
-    ...exporters.map((name) => [`exporter ${name}`, `you delete them at its target. If it is behind, 'millrace admin exporter ${name} drop' releases the log`]),
+    ...exporters.map((name) => [
+      `exporter ${name}`,
+      `you delete them at its target. If it is behind, 'millrace admin exporter ${name} drop' releases the log`,
+    ]),
     ['outbox rows', 'a relay sends them, which brings the customer back, or you delete them; if you use the outbox'],
     ['offloaded values', "'millrace sweep' deletes their objects, if you use the codec"],
   ];

@@ -19,7 +19,7 @@ const SMALL_BODY_BYTES_MAX = 16 * 1024;
  */
 const IGNORED_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Reads the body. Throws a RequestError when it is too large, or when the budget is used up. */
+/** Reads the body. Throws a RequestError when it is too large or compressed, or when the budget is used up. */
 export async function bodyOf(request: IncomingMessage, budget: ByteBudget): Promise<Uint8Array> {
   const parts: Buffer[] = [];
   let size = 0;
@@ -48,6 +48,9 @@ export async function bodyOf(request: IncomingMessage, budget: ByteBudget): Prom
     drop();
   }
   if (size > BODY_BYTES_MAX) throw new RequestError(413, 'CONTENT_TOO_LARGE', `the body has more than ${BODY_BYTES_MAX} bytes`);
+  const { 'content-encoding': encoding = 'identity' } = request.headers;
+  if (size > 0 && encoding.toLowerCase() !== 'identity')
+    throw new RequestError(415, 'UNSUPPORTED_MEDIA_TYPE', `the body has the Content-Encoding '${encoding}': send it uncompressed`);
   return parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
 }
 

@@ -51,6 +51,13 @@ test.each([
   expect(problemOf(given)).toContain(problem);
 });
 
+test('the objects of a list are counted before any is read', () => {
+  const items = (count: number): string => JSON.stringify(Array(count).fill({ unknown: 1 }));
+  expect(() => list(object({})).read(items(10_001), 'entries')).toThrow("'entries' has 10001 items: send 1 to 10000");
+  expect(() => list(object({}), 2).read(items(3), 'items')).toThrow("'items' has 3 items: send 1 to 2");
+  expect(list(integer).read(JSON.stringify(Array(10_001).fill(1)), 'keys')).toHaveLength(10_001);
+});
+
 test('a date exists in the calendar, and does not depend on the zone of the broker', () => {
   const isTaken = (since: string): boolean => problemOf(JSON.stringify({ name: 'a', since })) === 'none';
   const good = ['2028-02-29', '2027-01-31T23:30:00.123456-08:00', '2027-03-01T00:30+0100', '2027-01-01T00:00:00Z'];

@@ -113,14 +113,21 @@ export function word<const W extends readonly string[]>(words: W): Shape<W[numbe
   };
 }
 
-/** A list of values with the same shape. */
-export function list<T>(item: Shape<T>): Shape<readonly T[]> {
+/** Most objects in a list of a request, unless it has a lower limit. A journal may have as many entries. */
+const OBJECTS_MAX = 10_000;
+
+/** A list of values with the same shape. The items of a request are counted before any of them is read. */
+export function list<T>(
+  item: Shape<T>,
+  itemsMax = item.schema.type === 'object' ? OBJECTS_MAX : Number.POSITIVE_INFINITY,
+): Shape<readonly T[]> {
   return {
     schema: { type: 'array', items: item.schema },
     read(text, at) {
       const scan = new JsonScan(text);
       const items = scan.items();
       if (items === undefined) throw invalidRequest(`'${at}' is not a list: ${scan.problem}`);
+      if (items.length > itemsMax) throw invalidRequest(`'${at}' has ${items.length} items: send 1 to ${itemsMax}, and split the call`);
       return items.map((part, index) => item.read(part, `${at}[${index}]`));
     },
   };

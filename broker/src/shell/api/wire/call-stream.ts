@@ -312,8 +312,10 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
     try {
       this.request = this.#method.deserialize(bytes);
       return true;
-    } catch {
-      this.finish(status.INTERNAL, 'Error deserializing request');
+    } catch (error) {
+      const { code, message } = error as Error & { readonly code?: unknown };
+      if (code === status.INVALID_ARGUMENT) this.finish(code, message);
+      else this.finish(status.INTERNAL, 'Error deserializing request');
       return false;
     }
   }

@@ -246,7 +246,8 @@ test('an exporter that is behind misses nothing, and a full disk refuses new wor
   await publish(broker, 10, { variables: JSON.stringify({ text: 'x'.repeat(100_000) }) });
   isFull = true;
   const [partition] = broker.partitions;
-  const remedy = "the exporter 'kept', which is behind: repair its target or resume it, or give up its records with 'millrace admin exporter kept drop'";
+  const remedy =
+    "the exporter 'kept', which is behind: repair its target or resume it, or give up its records with 'millrace admin exporter kept drop'";
   await expect.poll(() => partition?.status().reason, { timeout: 20_000 }).toContain(remedy);
   const value = valueTypes.MESSAGE.codec.complete({ name: 'refused', timeToLive: 60_000 });
   const answer = await partition?.submit({ valueType: 'MESSAGE', intent: 'PUBLISH', key: -1, value });

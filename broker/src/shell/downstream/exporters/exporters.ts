@@ -85,7 +85,10 @@ export class Exporters {
 
   /** The same for the exporters that post alerts. */
   alertedPosition(partitionId: number): number {
-    return neededAfter(this.#threads.filter((thread) => !exportsRecords(thread)), partitionId);
+    return neededAfter(
+      this.#threads.filter((thread) => !exportsRecords(thread)),
+      partitionId,
+    );
   }
 
   /** Names the exporters that need records before a position, each with the remedy. */

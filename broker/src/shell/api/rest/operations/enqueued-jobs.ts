@@ -3,6 +3,7 @@ import { type EnqueueJobRequest, type IfExists, ResultState } from '@millrace/pr
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { plainResult } from '../../../../core/protocol/run-result.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { ITEMS_MAX } from '../../../gateway/service/commands/create-instances.ts';
 import { enqueueJob, enqueueJobs } from '../../../gateway/service/enqueue/enqueue-jobs.ts';
 import { getResult } from '../../../gateway/service/enqueue/get-result.ts';
 import { receivedRefusal } from '../../../gateway/service/status-details.ts';
@@ -46,7 +47,7 @@ const job = object({
   debounceMs: number,
   debounceMaxMs: number,
 });
-const jobs = object({ items: list(job) });
+const jobs = object({ items: list(job, ITEMS_MAX) });
 const item = object({
   processInstanceKey: optional(key),
   repeated: optional(flag),
