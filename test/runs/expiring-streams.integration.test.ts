@@ -76,7 +76,7 @@ test('streams fail, and polls end without jobs', async () => {
   expect(await Promise.all(ends)).toEqual([...expected, [{ answers: [], closing: false }]]);
 });
 
-test('a job stream gets no more jobs, is told to drain only after its acknowledgement, and then fails', async () => {
+test('a job stream gets no more jobs, is told to drain, keeps its job without an acknowledgement, and then fails', async () => {
   const [client, streams] = [lasting(), new JobStreamClient(cluster.broker(0).gatewayAddress, credentials.createInsecure())];
   onTestFinished(() => streams.close());
   const stream = streams.work(Metadata.fromHttp2Headers(headers()));
@@ -84,10 +84,9 @@ test('a job stream gets no more jobs, is told to drain only after its acknowledg
   const failure = new Promise((resolve) => stream.on('data', (message: WorkResponse) => seen.push(message)).on('error', resolve));
   stream.write(WorkRequest.create({ subscribe: { subscription: 1, type: 'late', leaseMs: 60_000n, credits: 5 } }));
   await client.enqueue('late', { order: 1 });
-  const { sequence } = await until(() => seen.find(({ jobs }) => jobs)?.jobs);
+  await until(() => seen.find(({ jobs }) => jobs)?.jobs);
   await expire(1);
-  expect(seen.some(({ drain }) => drain)).toBe(false);
-  stream.write(WorkRequest.create({ deliveryAck: { subscription: 1, sequence } }));
+  await until(() => seen.some(({ drain }) => drain));
   await client.enqueue('late', { order: 2 });
   expect(await failure).toMatchObject({ details: expect.stringContaining('must be checked again') });
   expect(seen.flatMap(({ jobs, drain }) => (jobs ? 'jobs' : drain ? 'drain' : []))).toEqual(['jobs', 'drain']);

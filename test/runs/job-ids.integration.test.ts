@@ -36,7 +36,7 @@ test('every entrance gives the same id, also after a retry, and Zeebe gets its h
   expect([first.id, first.headersJson]).toEqual([expect.stringMatching(`^${first.key}-`), '{}']);
   await client.failJob({ jobKey: first.key, retries: 4 });
 
-  const response = await fetch(`${broker.restAddress}/v2/jobs/activation`, {
+  const response = await fetch(`http://${broker.restAddress}/v2/jobs/activation`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ type: 'pay', timeout: 60_000, maxJobsToActivate: 1 }),

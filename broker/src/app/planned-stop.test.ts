@@ -15,7 +15,7 @@ afterAll(() => cluster?.stop());
 
 /** Activates jobs through the gateway of a broker. Returns the keys of their instances. */
 async function activate({ restAddress }: Broker): Promise<readonly string[]> {
-  const body = JSON.stringify({ type: 'work', timeout: LEASE_MS, maxJobsToActivate: 2, requestTimeout: 1_000 });
+  const body = JSON.stringify({ type: 'work', timeout: LEASE_MS, maxJobsToActivate: 1, requestTimeout: 1_000 });
   const response = await fetch(`http://${restAddress}/v2/jobs/activation`, { method: 'POST', body });
   const { jobs = [] } = (await response.json()) as { readonly jobs?: readonly { readonly processInstanceKey: string }[] };
   return jobs.map(({ processInstanceKey }) => processInstanceKey);
@@ -32,6 +32,7 @@ test('the next leader returns only the job that no gateway gave out', { timeout:
   await client.deploy([model]);
   await client.createInstance({ processId: 'service-task' });
   await expect.poll(() => activate(follower), { timeout: TIMEOUT_MS }).toHaveLength(1);
+  await client.createInstance({ processId: 'service-task' });
   const { processInstanceKey } = await client.createInstance({ processId: 'service-task' });
   await client.close();
   await cluster.stopBroker(node);
@@ -40,7 +41,16 @@ test('the next leader returns only the job that no gateway gave out', { timeout:
 
   await expect.poll(leader, { timeout: TIMEOUT_MS }).toBeDefined();
   const stopping = leader() as Broker;
-  const value = valueTypes.JOB_BATCH.codec.complete({ type: 'work', timeout: LEASE_MS, maxJobsToActivate: 1 });
+  await expect.poll(() => activate(stopping), { timeout: TIMEOUT_MS }).toHaveLength(1);
+  // Its gateway asks once more, and the answer gets lost.
+  const records = (await stopping.partitions[0]?.readRecords(0).next(10_000)) ?? [];
+  const asked = records.findLast((record) => record.valueType === 'JOB_BATCH');
+  const value = valueTypes.JOB_BATCH.codec.complete({
+    type: 'work',
+    timeout: LEASE_MS,
+    maxJobsToActivate: 1,
+    gateway: asked?.value.gateway ?? 0,
+  });
   await stopping.partitions[0]?.submit({ valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value });
   await stopping.stop();
   const staying = brokers.find((broker) => broker !== stopping) as Broker;

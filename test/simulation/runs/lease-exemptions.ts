@@ -42,14 +42,14 @@ export interface LeaseExemptions {
 
 const lasting = ({ fromMs, untilMs }: Span): Span => ({ fromMs, untilMs: untilMs + RECONNECT_MS_MAX });
 
-/** The leader offers the jobs of a gateway again that has died, or that it takes for dead. */
+/** The leader offers a job again if its gateway goes silent before it has confirmed the delivery. */
 export function clusterExemptions({ world, faults }: Cluster): LeaseExemptions {
   return {
     offerMs: 0,
     coversSecondOffer({ job, channel, atMs }) {
       const deaths = faults.deaths.filter(({ member }) => hostOf(member) === hostOfChannel(channel));
-      const held = { fromMs: atMs - PASSING_MS_MAX, untilMs: world.nowMs };
-      return world.exempts(JOB_OF_GATEWAY, `job ${job.key}`, [held], [...deaths, ...faults.disconnections.map(lasting)]);
+      const passing = { fromMs: atMs - PASSING_MS_MAX, untilMs: atMs + PASSING_MS_MAX };
+      return world.exempts(JOB_OF_GATEWAY, `job ${job.key}`, [passing], [...deaths, ...faults.disconnections.map(lasting)]);
     },
     coversMissingJob(type, fromMs) {
       const failures = [...faults.deaths, ...faults.disconnections].map(lasting);

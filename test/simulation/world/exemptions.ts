@@ -13,7 +13,7 @@ export const LEADER_AHEAD: Exemption = {
 
 export const JOB_OF_GATEWAY: Exemption = {
   name: 'jobOfGateway',
-  sentence: 'Jobs delivered through its gateway. The first reported outcome wins',
+  sentence: 'A job that it delivered in its last milliseconds, if its machine goes silent',
 };
 
 export const JOB_OF_PROXY: Exemption = {

@@ -279,7 +279,7 @@ function updateTimeout(p: Processing, command: Command): Rejection | undefined {
   if (row.state !== 'ACTIVATED')
     return rejection('INVALID_STATE', `Expected to update the timeout of job with key '${name}', but it is not active`);
   const { timeout } = command.value;
-  p.answer(p.emit('JOB', 'TIMEOUT_UPDATED', command.key, { ...row.value, timeout, deadline: Math.max(0, p.nowMs + timeout) }));
+  p.answer(p.emit('JOB', 'TIMEOUT_UPDATED', command.key, { ...row.value, timeout, deadline: Math.max(0, p.nowMs + timeout), gateway: 0 }));
   return undefined;
 }
 

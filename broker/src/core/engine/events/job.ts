@@ -65,6 +65,7 @@ export const jobBatchEvents: Appliers<'JOB_BATCH'> = {
       const leased = leasedJob(job.value, record.value, record.timestampMs);
       leased.leaseToken = leaseTokenOf(record.value, key);
       leased.lostLeasesMax = record.value.lostLeasesMax;
+      leased.gateway = record.value.gateway;
       state.jobs.put(key, 'ACTIVATED', leased);
     }
   },

@@ -47,6 +47,9 @@ export const JOB_ID_HEADER = 'millrace:jobId';
 /** Ends the lease token of an outcome whose attempt has ended inside a step. Zeebe's FailJob, which all workers may use, has no field for that. */
 export const CUT_OFF_SUFFIX = '+interrupted';
 
+/** From this feature level, an activation names its gateway. */
+export const GATEWAY_LEVEL = 6;
+
 /** The fields of a job, also used inside JOB_BATCH. */
 export const jobFields = {
   type: text(),
@@ -102,6 +105,8 @@ export const jobFields = {
   stepDueAt: since(5, int(-1)),
   /** The random part of its id; see `job-id.ts`. */
   idSalt: since(6, int()),
+  /** As in its last activation, until the lease is renewed. Only that gateway can tell whether the job has reached a worker. */
+  gateway: since(GATEWAY_LEVEL, int()),
 };
 
 /** JOB: a unit of work for a worker, from its creation to its outcome. */
@@ -184,6 +189,8 @@ export const jobBatch = valueType({
     leavesUnfit: since(5, flag()),
     /** Of ACTIVATED: how many have stayed. */
     unfitCount: since(5, int()),
+    /** The number of the process that passes the jobs on to their worker. 0: unknown. */
+    gateway: since(GATEWAY_LEVEL, int()),
   },
 });
 

@@ -42,7 +42,7 @@ test('several outcomes do not wait, and do not overtake it', async () => {
   expect(submitted()).toEqual([1, 2, 3, 4]);
 });
 
-test.each(['cancelled', 'end'])('it is submitted at once after %s, when unacknowledged jobs go back', async (event) => {
+test.each(['cancelled', 'end'])('it is submitted at once after %s, before any job goes back', async (event) => {
   const { call, complete, submitted } = await openSession();
   complete(1);
   call.emit(event);

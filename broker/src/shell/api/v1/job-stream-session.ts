@@ -16,14 +16,12 @@ import type { Caller } from '../../gateway/service/authorization/caller.ts';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { CreditPool } from '../../gateway/service/jobs/credit-pool/credit-pool.ts';
 import { jobSubscription } from '../../gateway/service/jobs/job-request.ts';
-import type { JobSource, LeasedJob } from '../../gateway/service/jobs/job-source.ts';
 import { CREDITS_MAX } from '../../gateway/service/jobs/job-source.ts';
 import { OUTCOMES_MAX, settleOutcomes } from '../../gateway/service/jobs/outcomes.ts';
 import { SharedDemand, type SharedSubscription } from '../../gateway/service/jobs/shared-demand.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import type { WorkerOrigin } from '../../gateway/service/workers/local-workers.ts';
 import { atEndOfRound } from '../../platform/event-loop.ts';
-import { until } from '../../platform/timers.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf, onExpiry, userAgentOf } from '../grpc/guarded-services.ts';
 import type { DuplexCall } from '../wire/calls.ts';
@@ -43,7 +41,7 @@ const UNSENT_BYTES_MAX = 4 * 1024 * 1024;
 const NOTICE_UNSENT_BYTES_MAX = 8 * UNSENT_BYTES_MAX;
 /** Most batches of outcomes without an answer. Above it, nothing more is read from the client. */
 const BATCHES_MAX = 256;
-/** After its token has expired, a client has so long for its acknowledgements, and then again for closing its side, ms. */
+/** After its token has expired, a client has so long for closing its side, ms. */
 const EXPIRY_GRACE_MS = 3_000;
 
 /** The call that has opened a job stream. Unless the protocol is `job-stream`, it is the first call of a job session. */
@@ -65,7 +63,7 @@ interface Opener {
  */
 export class JobStreamSession implements SubscriptionStream {
   readonly context: ServiceContext;
-  readonly keepsSentJobs: boolean;
+  readonly isPolled: boolean;
   readonly #origin: WorkerOrigin;
   readonly #call: DuplexCall<WorkRequest, Buffer>;
   readonly #shutdownGraceMs: number;
@@ -98,7 +96,7 @@ export class JobStreamSession implements SubscriptionStream {
     this.#call = call;
     this.#caller = callerOf(opener.call);
     this.#origin = { protocol: opener.protocol, userAgent: userAgentOf(opener.call) };
-    this.keepsSentJobs = opener.protocol !== 'job-stream';
+    this.isPolled = opener.protocol !== 'job-stream';
     this.context = context;
     this.#shutdownGraceMs = shutdownGraceMs;
     this.#startedMs = context.clock.monotonicMs();
@@ -123,7 +121,7 @@ export class JobStreamSession implements SubscriptionStream {
     this.#call.sendHeaders();
     const onShutdown = (): void => this.#shutDown();
     this.context.shuttingDown.addEventListener('abort', onShutdown, { once: true });
-    onExpiry(this.#call, (refusal) => void this.#expire(refusal));
+    onExpiry(this.#call, (refusal) => this.#expire(refusal));
     this.#call.on('data', (request: WorkRequest) => this.#receive(request));
     this.#call.on('end', () => this.#halfClose());
     this.#call.on('error', () => this.#end(status.CANCELLED));
@@ -139,8 +137,8 @@ export class JobStreamSession implements SubscriptionStream {
     this.#idle.sent();
     this.#unsentBytes += message.length;
     if (this.#unsentBytes > UNSENT_BYTES_MAX) this.#setCongested(true);
-    this.#call.write(message, () => {
-      sent?.();
+    this.#call.write(message, (error) => {
+      if (!error) sent?.();
       this.#unsentBytes -= message.length;
       if (this.#isCongested && this.#unsentBytes <= UNSENT_BYTES_MAX / 2) this.#setCongested(false);
     });
@@ -150,12 +148,8 @@ export class JobStreamSession implements SubscriptionStream {
     this.#setSilent(true);
   }
 
-  revoked(source: JobSource, jobs: readonly LeasedJob[]): void {
-    // These jobs still wait for a poll, which must not get them any more.
-    if (this.keepsSentJobs) return this.#fail(refuse(status.UNAVAILABLE, 'jobs were not received in time; open a new job session'));
-    const jobKeys = jobs.map((job) => source.keyOf(job));
-    this.#pool?.revoked(jobKeys);
-    this.send(jobStreamMessage({ revoked: { jobKeys, reason: JobsRevoked_Reason.REASON_NOT_ACKNOWLEDGED } }));
+  withdraw(): void {
+    this.#fail(refuse(status.UNAVAILABLE, 'jobs were not received in time; open a new job session'));
   }
 
   #receive(request: WorkRequest): void {
@@ -322,7 +316,9 @@ export class JobStreamSession implements SubscriptionStream {
   #halfClose(): void {
     this.#settleHeld();
     this.#halfClosed = true;
-    for (const subscription of this.#subscriptions.values()) subscription.abandon('closed');
+    // A client that was told to drain has read all jobs before that, and may close before it sends a delayed acknowledgement.
+    const how = this.#isDraining && !this.isPolled ? 'ending' : 'closed';
+    for (const subscription of this.#subscriptions.values()) subscription.abandon(how);
     this.#finish();
   }
 
@@ -334,22 +330,19 @@ export class JobStreamSession implements SubscriptionStream {
   }
 
   #shutDown(): void {
-    this.send(jobStreamMessage({ drain: { graceMs: BigInt(this.#shutdownGraceMs), reason: 'the broker is shutting down' } }));
-    for (const subscription of this.#subscriptions.values()) void subscription.end();
-    this.context.timers.schedule(this.#shutdownGraceMs, () =>
-      this.#fail(refuse(status.UNAVAILABLE, 'the gateway is shutting down; open the stream again')),
-    );
+    const refusal = refuse(status.UNAVAILABLE, 'the gateway is shutting down; open the stream again');
+    this.#drain(this.#shutdownGraceMs, 'the broker is shutting down', refusal);
   }
 
-  async #expire(refusal: Refusal): Promise<void> {
-    const { timers } = this.context;
+  #expire(refusal: Refusal): void {
     this.#isExpired = true;
-    const subscriptions = [...this.#subscriptions.values()];
-    for (const subscription of subscriptions) void subscription.end();
-    // A client may close its side before it sends a delayed acknowledgement. Its running jobs would then go to another worker.
-    await until(timers, () => subscriptions.every(({ settled }) => settled), EXPIRY_GRACE_MS);
-    this.send(jobStreamMessage({ drain: { graceMs: BigInt(EXPIRY_GRACE_MS), reason: 'the token has expired' } }));
-    timers.schedule(EXPIRY_GRACE_MS, () => this.#fail(refusal));
+    this.#drain(EXPIRY_GRACE_MS, 'the token has expired', refusal);
+  }
+
+  #drain(graceMs: number, reason: string, refusal: Refusal): void {
+    this.send(jobStreamMessage({ drain: { graceMs: BigInt(graceMs), reason } }));
+    for (const subscription of this.#subscriptions.values()) void subscription.end();
+    this.context.timers.schedule(graceMs, () => this.#fail(refusal));
   }
 
   #fail(refusal: Refusal): void {
@@ -363,7 +356,8 @@ export class JobStreamSession implements SubscriptionStream {
     this.#ended = true;
     this.#settleHeld();
     this.#idle.stop();
-    for (const subscription of this.#subscriptions.values()) subscription.abandon(code === status.CANCELLED ? 'vanished' : 'failed');
+    const how = code === status.CANCELLED || this.isPolled ? 'broken' : 'ending';
+    for (const subscription of this.#subscriptions.values()) subscription.abandon(how);
     this.#cancellations.close();
     this.#pool?.close();
     this.context.metrics.open.jobStreams--;

@@ -12,10 +12,7 @@ import { type Cancel, scheduleAnswerTimeout } from '../../platform/timers.ts';
 import { MESSAGE_BYTES_MAX } from '../zeebe/job-messages.ts';
 import { jobBatchMessage } from './job-stream-messages.ts';
 
-/**
- * A batch that is not acknowledged within this time is given back, ms. The retries of its jobs do
- * not change.
- */
+/** Time for the acknowledgement of a batch, ms. */
 const ACK_TIMEOUT_MS = 10_000;
 /** With a short lease it is this part of the lease, whose end would count against the jobs; but not less than so many ms. */
 const ACK_LEASE_PART = 0.9;
@@ -46,21 +43,18 @@ export interface SubscriptionStream {
   readonly context: ServiceContext;
   /** Whether the client still receives messages. */
   readonly alive: boolean;
-  /**
-   * Whether jobs that have left the gateway stay leased without an acknowledgement. In a job session it may wait for an earlier
-   * call while the handlers run.
-   */
-  readonly keepsSentJobs: boolean;
+  /** Whether messages wait at the gateway until the client asks for them, as in a job session. Then they can be withdrawn. */
+  readonly isPolled: boolean;
   send(message: Buffer, sent?: () => void): void;
   /** The client is late with an acknowledgement. It gets no more jobs until it speaks. */
   overdue(): void;
-  /** Tells the client that jobs were given back, because it did not acknowledge them. */
-  revoked(source: JobSource, jobs: readonly LeasedJob[]): void;
+  /** Ends a polled stream, because jobs that wait for a poll were given back. */
+  withdraw(): void;
 }
 
 /**
- * Sends the jobs of one type to a worker, against credits. Gives a batch back when the worker does
- * not acknowledge it in time or leaves.
+ * Sends the jobs of one type to a worker, against credits. Workers start handlers before they acknowledge, so a batch that
+ * has left the gateway keeps its leases, unless its worker closes the stream in order.
  */
 export class JobStreamSubscription {
   readonly #id: number;
@@ -136,17 +130,20 @@ export class JobStreamSubscription {
     this.#ended = true;
   }
 
-  /** Called when the client has left. Gives back all batches that it did not acknowledge. Only one that has `closed` its side has said all. */
-  abandon(how: 'closed' | 'vanished' | 'failed'): void {
+  /**
+   * Called when the stream ends. Gives back the batches that the client has certainly not started. `closed`: it has acknowledged all
+   * that it has. `broken`: it gets no further message. `ending`: it may still read all that was sent.
+   */
+  abandon(how: 'closed' | 'broken' | 'ending'): void {
     void this.#demand.close();
     this.#unwatch();
     this.#registration.end(false);
     for (const { sequence, source, jobs, delivery } of this.#unacknowledged.splice(0)) {
-      if (how !== 'closed' && sequence <= this.#keptSequence) {
+      if (how === 'ending' || (how === 'broken' && sequence <= this.#keptSequence)) {
         source.passedOn(jobs);
         continue;
       }
-      void source.giveBack(jobs, how === 'vanished' && !this.#stream.keepsSentJobs);
+      void source.giveBack(jobs);
       this.#stream.context.workers.deliveries.settled(delivery, jobs.length, 'disconnected');
     }
   }
@@ -184,7 +181,7 @@ export class JobStreamSubscription {
     });
     if (this.#cancelWatch === undefined) this.#watchOldest();
     const sequence = this.#sequence;
-    const sent = this.#stream.keepsSentJobs ? () => void (this.#keptSequence = sequence) : undefined;
+    const sent = (): void => void (this.#keptSequence = sequence);
     this.#stream.send(jobBatchMessage(this.#id, sequence, bodies), sent);
   }
 
@@ -207,13 +204,13 @@ export class JobStreamSubscription {
     while ((this.#unacknowledged[0]?.dueMs ?? Number.POSITIVE_INFINITY) <= nowMs) {
       const { sequence, source, jobs, delivery } = this.#unacknowledged.shift() as SentBatch;
       this.#stream.overdue();
-      if (sequence <= this.#keptSequence) {
+      if (!this.#stream.isPolled || sequence <= this.#keptSequence) {
         source.passedOn(jobs);
         continue;
       }
       void source.giveBack(jobs);
       this.#stream.context.workers.deliveries.settled(delivery, jobs.length, 'unacknowledged');
-      this.#stream.revoked(source, jobs);
+      this.#stream.withdraw();
     }
   }
 

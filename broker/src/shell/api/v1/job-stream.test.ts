@@ -3,6 +3,7 @@
  * that are given back, and the end from both sides.
  */
 
+import { setTimeout } from 'node:timers/promises';
 import { type ClientDuplexStream, credentials, status } from '@grpc/grpc-js';
 import { type JobBatch, JobStreamClient, type OutcomeResult, type WorkRequest, type WorkResponse } from '@millrace/proto/v1/job_stream';
 import { afterEach, expect, test } from 'vitest';
@@ -171,18 +172,48 @@ test('on request, each job that has ended refills the pool, and the next jobs fo
   expect(worker.frames.findIndex(({ jobs }) => jobs)).toBeGreaterThan(worker.frames.findIndex((frame) => frame.results?.refilled));
 });
 
-test('a stream that breaks gives back what it had not acknowledged, and nothing else', async () => {
+/** The worker has got two jobs, and has acknowledged the first. */
+async function withUnacknowledgedJob(change: object = {}) {
   const worker = await work();
   const keys = [worker.partition.addJob('t'), worker.partition.addJob('t')];
-  worker.send(subscribe(1));
+  worker.send(subscribe(1, change));
   await until(() => worker.batches.length === 1);
   worker.send({ deliveryAck: { subscription: 1, sequence: 1n } });
   worker.send({ credit: { subscription: 1, count: 1 } });
   await until(() => worker.batches.length === 2);
-  worker.call.cancel();
+  return { worker, keys };
+}
+
+test('a stream that is closed gives back what it had not acknowledged, and nothing else', async () => {
+  const { worker, keys } = await withUnacknowledgedJob();
+  worker.call.end();
   await until(() => worker.partition.returned.length > 0);
-  expect(worker.partition.returned).toEqual([keys[1]]);
-  expect(worker.partition.demands).toBe(0);
+  expect([worker.partition.returned, worker.partition.demands]).toEqual([[keys[1]], 0]);
+});
+
+test('the jobs of a stream that breaks keep their leases, because their handlers may run', async () => {
+  const { worker } = await withUnacknowledgedJob();
+  worker.call.cancel();
+  await until(() => worker.partition.demands === 0);
+  await worker.gateway.close();
+  expect(worker.partition.returned).toEqual([]);
+});
+
+test('so do those of a worker that closes its side at a stop before it has acknowledged', async () => {
+  const { worker } = await withUnacknowledgedJob();
+  const closed = worker.gateway.close();
+  await until(() => worker.frames.some(({ drain }) => drain !== undefined));
+  worker.call.end();
+  await closed;
+  expect(worker.partition.returned).toEqual([]);
+});
+
+test('and those of a worker that is too slow to acknowledge', async () => {
+  const { worker } = await withUnacknowledgedJob({ leaseMs: 1_000n });
+  await setTimeout(1.5 * Number(worker.frames[0]?.subscribed?.ackTimeoutMs));
+  worker.call.end();
+  await until(() => worker.code !== undefined);
+  expect([worker.partition.returned, worker.frames.filter(({ revoked }) => revoked)]).toEqual([[], []]);
 });
 
 test('half-close: results still come, then the stream ends with OK', async () => {

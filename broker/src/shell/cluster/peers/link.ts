@@ -111,7 +111,7 @@ export class Link {
       const giveUp = (reason: string): void => {
         const isNotSent = this.#outbox.withdraw(topic, id);
         if (!isNotSent) this.#outbox.add(topic, 'cancel', id, EMPTY);
-        end({ kind: isNotSent ? 'notSent' : 'unknown', problem: reason });
+        end(this.#unanswered(isNotSent, reason));
       };
       const onAbort = (): void => giveUp('the caller has given up');
       const memberIsSilent = (): void => (endsInSilence ? giveUp(this.#silence) : undefined);
@@ -168,7 +168,7 @@ export class Link {
   close(reason: string): void {
     this.#connection.close();
     for (const [id, { topic, end }] of this.#open.entries())
-      end({ kind: this.#outbox.withdraw(topic, id) ? 'notSent' : 'unknown', problem: `the connection to ${this.#name} ended: ${reason}` });
+      end(this.#unanswered(this.#outbox.withdraw(topic, id), `the connection to ${this.#name} ended: ${reason}`));
     for (const [, caller] of this.#handled.entries()) caller.giveUp();
   }
 
@@ -178,6 +178,10 @@ export class Link {
 
   get #silence(): string {
     return `${this.#name} has said nothing for ${(this.#silentTicksMin * TICK_MS) / 1000} s`;
+  }
+
+  #unanswered(isNotSent: boolean, problem: string): RequestProblem {
+    return isNotSent ? { kind: 'notSent', problem } : { kind: 'unknown', problem, ...(this.isSilent && { isSilent: true }) };
   }
 
   #problemOfRequest(payload: Uint8Array, { signal, endsInSilence }: RequestOptions): string | undefined {

@@ -91,4 +91,6 @@ export interface RequestProblem extends Problem {
   readonly kind: 'notSent' | 'unknown' | 'refused';
   /** It was not sent because too much waits for the member. Nothing is wrong with the connection. */
   readonly isBusy?: true;
+  /** With `unknown`: nothing at all has arrived from the member for a while. */
+  readonly isSilent?: true;
 }

@@ -50,6 +50,8 @@ const MAJORITY = 'more than half of its brokers must run and reach each other';
 
 /** What the proxies of all partitions share. */
 export interface ProxyParts {
+  /** A random number of this process. The log has it with each activation for its workers. */
+  readonly gateway: number;
   readonly peers: Peers;
   /** Without it, partitions do not tell which jobs wait. */
   readonly requests?: PeerRequests | undefined;

@@ -17,6 +17,7 @@ export interface DemandSessionParts {
   readonly number: number;
   readonly leader: string;
   readonly peers: Peers;
+  readonly gateway: number;
   heldJobs(): readonly number[];
   readonly timers: Timers;
   /** Called once when the leader does not know the session, or cannot be reached. */
@@ -102,8 +103,9 @@ export class DemandSession {
     const changes = demands.flatMap((demand) => this.#changeOf(demand));
     for (const demand of demands) this.#changed.delete(demand);
     const heldJobs = this.#isRegistered ? undefined : this.#parts.heldJobs();
+    const gateway = this.#isRegistered ? undefined : this.#parts.gateway;
     this.#isRegistered = true;
-    const message = encodeJobsMessage({ kind: 'demand', partitionId, session: number, heldJobs, changes, readsCanceled: true });
+    const message = encodeJobsMessage({ kind: 'demand', partitionId, session: number, heldJobs, changes, readsCanceled: true, gateway });
     return !isProblem(await peers.request(leader, 'jobs', message, { timeoutMs: CHANGE_TIMEOUT_MS }));
   }
 

@@ -53,7 +53,7 @@ export class JobDemands {
 
   /** See `Partition.openJobDemand`. */
   open(subscription: JobSubscription): JobDemand {
-    const demand = new ProxyDemand(++this.#lastDemand, subscription, this);
+    const demand = new ProxyDemand(++this.#lastDemand, { ...subscription, gateway: this.#parts.gateway }, this);
     this.#demands.set(demand.id, demand);
     if (this.#leads) demand.attach(this.#local);
     return demand;
@@ -114,6 +114,11 @@ export class JobDemands {
     if (this.#session?.leader === member) this.#register();
   }
 
+  /** Refuses all deliveries that are on their way. The leader then returns their jobs to the queue. */
+  renewSession(): void {
+    if (this.#session !== undefined) this.#register();
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#cancelTimer?.();
@@ -136,11 +141,12 @@ export class JobDemands {
     const leader = this.#leader;
     if (this.#isClosed || leader === undefined || leader === this.#parts.peers.id) return;
     const heldJobs = (): readonly number[] => this.#held.keys();
-    if (this.#demands.size === 0 && !this.#canceled.hasListeners && heldJobs().length === 0) return;
-    const { peers } = this.#parts;
+    // A demand that has ended may have left an activation without an answer.
+    if (this.#lastDemand === 0 && !this.#canceled.hasListeners && heldJobs().length === 0) return;
+    const { peers, gateway } = this.#parts;
     const failed = (): void => this.#after(REGISTER_PAUSE_MS, () => this.#register());
     const { timers } = this.#parts.platform;
-    const parts = { partitionId: this.#partitionId, number: ++this.#lastSession, leader, peers, timers, heldJobs, failed };
+    const parts = { partitionId: this.#partitionId, number: ++this.#lastSession, leader, peers, timers, gateway, heldJobs, failed };
     this.#session = new DemandSession(parts, this.#demands.values());
     this.#after(CHECK_MS, () => this.#check());
   }

@@ -1,13 +1,7 @@
 /** Gives the jobs of a partition that this broker leads to the workers of other members. */
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import { WorkerSlots } from '../../partition/replica/jobs/worker-slots.ts';
-import {
-  type ActivatedJob,
-  type CanceledJob,
-  type JobDemand,
-  type Partition,
-  RECEIPT_TIMEOUT_MS,
-} from '../../partition/replica/partition.ts';
+import type { ActivatedJob, CanceledJob, JobDemand, Partition } from '../../partition/replica/partition.ts';
 import type { Peers, RequestProblem } from '../peers/peers.ts';
 import {
   type DemandChange,
@@ -18,6 +12,10 @@ import {
   type JobSelection,
   type ProbeMessage,
 } from './jobs-codec.ts';
+import type { UnclaimedJobs } from './unclaimed-jobs.ts';
+
+/** How long a member has to confirm a delivery, in milliseconds. */
+export const RECEIPT_TIMEOUT_MS = 5_000;
 
 /**
  * Above so many bytes of unacknowledged jobs, a member gets no further ones. So a slow member costs
@@ -50,28 +48,36 @@ interface Session {
   readonly demands: Map<number, ServedDemand>;
   readonly workers: Map<number, ServedWorker>;
   readonly readsCanceled: boolean;
+  readonly gateway: number | undefined;
   unacknowledgedBytes: number;
 }
 
 export class JobServer {
   readonly #partition: Partition;
   readonly #peers: Peers;
-  /** Called with the keys of jobs that workers of other members have or are being sent. */
-  readonly #claimed: (jobKeys: readonly number[]) => void;
+  readonly #unclaimed: UnclaimedJobs;
   readonly #sessions = new Map<string, Session>();
 
-  constructor(partition: Partition, peers: Peers, claimed: (jobKeys: readonly number[]) => void) {
+  constructor(partition: Partition, peers: Peers, unclaimed: UnclaimedJobs) {
     this.#partition = partition;
     this.#peers = peers;
-    this.#claimed = claimed;
+    this.#unclaimed = unclaimed;
   }
 
   /** Changes the demands of a member. A problem means that it must register all of them again. */
-  change(member: string, { session: number, heldJobs, changes, readsCanceled }: DemandMessage): Problem | undefined {
+  change(member: string, { session: number, heldJobs, changes, readsCanceled, gateway }: DemandMessage): Problem | undefined {
     if (heldJobs !== undefined && number > (this.#sessions.get(member)?.number ?? 0)) {
       this.end(member);
-      this.#sessions.set(member, { member, number, demands: new Map(), workers: new Map(), readsCanceled, unacknowledgedBytes: 0 });
-      this.#claimed(heldJobs);
+      this.#sessions.set(member, {
+        member,
+        number,
+        demands: new Map(),
+        workers: new Map(),
+        readsCanceled,
+        gateway,
+        unacknowledgedBytes: 0,
+      });
+      if (gateway !== undefined) this.#unclaimed.check(gateway, () => heldJobs);
     }
     const session = this.#sessions.get(member);
     if (session?.number !== number) return { problem: `this broker does not know registration ${number} of member ${member}` };
@@ -126,6 +132,7 @@ export class JobServer {
   #open(session: Session, id: number, selection: JobSelection): JobDemand {
     return this.#partition.openJobDemand({
       ...selection,
+      gateway: session.gateway,
       deliver: (jobs, truncated) => {
         const served = session.demands.get(id);
         return served !== undefined && this.#deliver(session, served, jobs, truncated);
@@ -156,7 +163,7 @@ export class JobServer {
     const { id: partitionId } = this.#partition;
     const { member, number } = session;
     const message = encodeJobsMessage({ kind: 'delivery', partitionId, session: number, id: served.id, jobs, truncated });
-    this.#claimed(jobs.map(({ key }) => key));
+    this.#unclaimed.claim(jobs.map(({ key }) => key));
     served.unacknowledged += jobs.length;
     served.worker?.slots.expect(jobs.length);
     session.unacknowledgedBytes += message.length;
@@ -173,7 +180,8 @@ export class JobServer {
   #acknowledged(session: Session, served: ServedDemand, result: Uint8Array | RequestProblem): boolean {
     if (isProblem(result)) {
       if (result.kind === 'refused') this.#close(session, served);
-      return false;
+      // A member that crashes or is slow may have passed the jobs on. One that stands still refuses them when it wakes.
+      return result.kind === 'unknown' && result.isSilent !== true;
     }
     const receipt = decodeReceipt(result);
     this.#count(session, served, receipt);

@@ -43,6 +43,8 @@ export interface DemandMessage {
   readonly changes: readonly DemandChange[];
   /** Whether the member can read a {@link CanceledMessage}. An older one does not say so, and an older leader ignores it. */
   readonly readsCanceled: boolean;
+  /** With `heldJobs`: the number of the member's process. An older member does not say it, and an older leader ignores it. */
+  readonly gateway?: number | undefined;
 }
 
 /** From a member to the leader: asks whether the current credits of a demand have found jobs. */
@@ -66,6 +68,8 @@ export interface RegisterMessage {
 /** From a member that stops to all others: name these jobs in my place. */
 interface LeaveMessage extends LeftJobs {
   readonly kind: 'leave';
+  /** As in a {@link DemandMessage}. */
+  readonly gateway?: number | undefined;
   readonly partitionId: number;
 }
 
@@ -115,6 +119,7 @@ export function encodeJobsMessage(message: JobsMessage): Uint8Array {
   if (message.kind === 'leave' || message.kind === 'canceled') {
     if (message.kind === 'leave') writeLeftJobs(message);
     else writeList(message.jobs, writeCanceledJob);
+    if (message.kind === 'leave' && message.gateway !== undefined) scratch.varint(message.gateway);
     return scratch.take();
   }
   scratch.varint(message.kind === 'register' ? message.committedPosition : message.session);
@@ -137,12 +142,12 @@ export function decodeJobsMessage(bytes: Uint8Array): JobsMessage {
   const kind = KINDS[input.byte()];
   const partitionId = input.varint();
   if (kind === 'register') return { kind, partitionId, committedPosition: input.varint() };
-  if (kind === 'leave') return { kind, partitionId, ...readLeftJobs(input) };
+  if (kind === 'leave') return { kind, partitionId, ...readLeftJobs(input), ...readGateway(input) };
   if (kind === 'canceled') return { kind, partitionId, jobs: readList(input, () => readCanceledJob(input)) };
   const session = input.varint();
   switch (kind) {
     case 'demand':
-      return { kind, partitionId, session, ...readDemand(input) };
+      return { kind, partitionId, session, ...readDemand(input), ...readGateway(input) };
     case 'probe':
       return { kind, partitionId, session, id: input.varint() };
     case 'delivery': {
@@ -168,7 +173,7 @@ export function decodeReceipt(bytes: Uint8Array): Receipt {
   return { isAccepted: input.byte() === 1, granted: input.varint(), received: input.varint() };
 }
 
-function writeDemand({ heldJobs, changes, readsCanceled }: DemandMessage): void {
+function writeDemand({ heldJobs, changes, readsCanceled, gateway }: DemandMessage): void {
   scratch.byte(heldJobs === undefined ? 0 : HAS_HELD_JOBS);
   if (heldJobs !== undefined) writeList(heldJobs, (key) => scratch.varint(key));
   writeList(changes, ({ id, granted, received, isClosed, selection, report }) => {
@@ -189,6 +194,11 @@ function writeDemand({ heldJobs, changes, readsCanceled }: DemandMessage): void 
     if (report !== undefined) for (const number of [report.workerId, report.held, report.free]) scratch.varint(number);
   });
   if (readsCanceled) scratch.byte(READS_CANCELED);
+  if (readsCanceled && gateway !== undefined) scratch.varint(gateway);
+}
+
+function readGateway(input: ByteReader): { readonly gateway?: number } {
+  return input.done ? {} : { gateway: input.varint() };
 }
 
 function readDemand(input: ByteReader): Pick<DemandMessage, 'heldJobs' | 'changes' | 'readsCanceled'> {

@@ -6,11 +6,11 @@ import type { Problem } from '../../../core/protocol/problem.ts';
 import { PROCESS_REQUESTS_MAX } from '../../../core/protocol/record.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
 import type { Platform } from '../../platform/platform.ts';
-import type { Random } from '../../platform/random.ts';
+import type { Cancel } from '../../platform/timers.ts';
 import type { Peers } from '../peers/peers.ts';
 import { CommandReceiver } from './command-receiver.ts';
 import type { ProxyParts } from './command-sender.ts';
-import { JobServer } from './job-server.ts';
+import { JobServer, RECEIPT_TIMEOUT_MS } from './job-server.ts';
 import { decodeJobsMessage, encodeJobsMessage } from './jobs-codec.ts';
 import type { Leaders } from './leaders.ts';
 import { PartitionProxy } from './partition-proxy.ts';
@@ -25,12 +25,17 @@ import { UnclaimedJobs } from './unclaimed-jobs.ts';
 const PROCESSES = 2 ** 20;
 /** Longest wait of a member that stops until the others have taken over its jobs, in milliseconds. */
 const LEAVE_MS_MAX = 2_000;
+/** How many members that have stopped are remembered. */
+const LEFT_GATEWAYS_MAX = 16;
+/** A member notes so often that it runs. After a pause of {@link STALL_MS}, leaders may have taken their deliveries back. Milliseconds. */
+const AWAKE_MS = 1_000;
+const STALL_MS = RECEIPT_TIMEOUT_MS - 2 * AWAKE_MS;
 
 /** A replica of this member. */
 export interface LocalReplica {
   readonly partition: Partition;
-  /** Returns the deadlines of all jobs that are activated, by their keys. */
-  leases(): ReadonlyMap<number, number>;
+  /** Returns the deadlines of the jobs that are activated for a gateway, by their keys. */
+  leases(gateway: number): ReadonlyMap<number, number>;
   /** Resolves when the activations that are under way now have been answered, and their jobs are on the way to workers. */
   activationsAnswered(): Promise<void>;
 }
@@ -58,11 +63,17 @@ export class PartitionProxies {
   readonly #removeListeners: readonly (() => void)[];
   /** Members with an open connection. */
   readonly #connected = new Set<string>();
+  /** By partition, the gateways that have left their jobs to this member. */
+  readonly #left = new Map<number, readonly number[]>();
+  #awakeMs: number;
+  #cancelAwake: Cancel | undefined;
 
   constructor(options: PartitionProxiesOptions) {
     this.#options = options;
     const { peers, requests, leaders, platform, refusalOf, knowsLevel, learnLevel } = options;
+    const gateway = 1 + platform.random.integer(PROCESSES - 1);
     this.#parts = {
+      gateway,
       peers,
       requests,
       leaders,
@@ -70,8 +81,10 @@ export class PartitionProxies {
       refusalOf,
       knowsLevel,
       learnLevel,
-      nextRequestId: requestNumbers(platform.random),
+      nextRequestId: requestNumbers(gateway),
     };
+    this.#awakeMs = platform.clock.monotonicMs();
+    this.#watchForStalls();
     this.#answerMembers();
     this.#removeListeners = [
       leaders.onChange((partitionId) => this.#leaderChanged(partitionId)),
@@ -108,22 +121,21 @@ export class PartitionProxies {
   }
 
   /**
-   * Tells all other members which jobs the workers of this one have, so that these keep their leases at each later
-   * change of the leader. Call it before a planned stop, when the gateway gives out no more jobs.
+   * Tells all other members which jobs the workers of this one have, so that the next leader can return the others
+   * to the queue. Call it before a planned stop, when the gateway gives out no more jobs.
    */
   async leaveJobs(): Promise<void> {
     const { peers } = this.#options;
     const answers = [...this.#proxies.values()].flatMap(({ id: partitionId, held }) => {
-      const left = held.leave();
-      if (left.leases.length === 0) return [];
-      const message = encodeJobsMessage({ kind: 'leave', partitionId, ...left });
-      return [...this.#connected].map((member) => peers.request(member, 'jobs', message, { timeoutMs: LEAVE_MS_MAX }));
+      const message = encodeJobsMessage({ kind: 'leave', partitionId, ...held.leave(), gateway: this.#parts.gateway });
+      return [...this.#connected].map((member) => peers.request(member, 'jobs', message, { timeoutMs: LEAVE_MS_MAX, endsInSilence: true }));
     });
     await Promise.all(answers);
   }
 
   /** Ends what waits. The replicas stay open. */
   close(): void {
+    this.#cancelAwake?.();
     for (const remove of this.#removeListeners) remove();
     for (const proxy of this.#proxies.values()) proxy.close();
     for (const { jobs, unclaimed } of this.#served.values()) {
@@ -136,7 +148,7 @@ export class PartitionProxies {
     const { partition } = replica;
     const { peers, leaders, platform } = this.#options;
     const unclaimed = new UnclaimedJobs(replica, platform.timers);
-    const jobs = new JobServer(partition, peers, (jobKeys) => unclaimed.claim(jobKeys));
+    const jobs = new JobServer(partition, peers, unclaimed);
     // The listener ends with the replica.
     partition.onJobsCanceled?.((canceled) => {
       jobs.announceCanceled(canceled);
@@ -181,13 +193,38 @@ export class PartitionProxies {
     if (message.kind === 'register' || message.kind === 'canceled') return this.#notHere(partitionId);
     if (message.kind === 'leave') {
       this.partition(partitionId).held.takeOver(message);
+      if (message.gateway !== undefined) this.#noteLeft(partitionId, message.gateway);
       return new Uint8Array(0);
     }
-    if (message.kind === 'delivery') return this.#proxies.get(partitionId)?.demands.receive(from, message) ?? this.#notHere(partitionId);
+    if (message.kind === 'delivery') {
+      this.#noteAwake();
+      return this.#proxies.get(partitionId)?.demands.receive(from, message) ?? this.#notHere(partitionId);
+    }
     const served = this.#served.get(partitionId);
     if (served === undefined || !this.#leads(partitionId)) return this.#notHere(partitionId);
     if (message.kind === 'probe') return Uint8Array.of((await served.jobs.probe(from, message)) ? 1 : 0);
     return served.jobs.change(from, message) ?? new Uint8Array(0);
+  }
+
+  #noteLeft(partitionId: number, gateway: number): void {
+    this.#left.set(partitionId, [...(this.#left.get(partitionId) ?? []), gateway].slice(-LEFT_GATEWAYS_MAX));
+    if (this.#leads(partitionId)) this.#checkHeld(partitionId, gateway);
+  }
+
+  /** For this member's own gateway, and those that have left their jobs to it. */
+  #checkHeld(partitionId: number, gateway: number): void {
+    this.#served.get(partitionId)?.unclaimed.check(gateway, () => this.partition(partitionId).held.keys());
+  }
+
+  #watchForStalls(): void {
+    this.#noteAwake();
+    this.#cancelAwake = this.#options.platform.timers.schedule(AWAKE_MS, () => this.#watchForStalls());
+  }
+
+  #noteAwake(): void {
+    const nowMs = this.#options.platform.clock.monotonicMs();
+    if (nowMs - this.#awakeMs > STALL_MS) for (const { demands } of this.#proxies.values()) demands.renewSession();
+    this.#awakeMs = nowMs;
   }
 
   #notHere(partitionId: number): Problem {
@@ -204,7 +241,7 @@ export class PartitionProxies {
     served?.jobs.endAll();
     served?.unclaimed.end();
     if (served !== undefined && this.#leads(partitionId)) {
-      served.unclaimed.begin(() => proxy.held.keys());
+      for (const gateway of [this.#parts.gateway, ...(this.#left.get(partitionId) ?? [])]) this.#checkHeld(partitionId, gateway);
       const register = encodeJobsMessage({ kind: 'register', partitionId, committedPosition: served.commands.beginToLead() });
       for (const member of this.#connected) this.#options.peers.send(member, 'jobs', register);
     }
@@ -220,8 +257,8 @@ export class PartitionProxies {
 }
 
 /** Returns a function that counts request numbers of this process. See `SubmitOptions.requestId`. */
-function requestNumbers(random: Random): () => number {
-  const first = (1 + random.integer(PROCESSES - 1)) * PROCESS_REQUESTS_MAX;
+function requestNumbers(process: number): () => number {
+  const first = process * PROCESS_REQUESTS_MAX;
   let count = 0;
   return () => {
     count = (count + 1) % PROCESS_REQUESTS_MAX;

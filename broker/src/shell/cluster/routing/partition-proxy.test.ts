@@ -5,6 +5,7 @@ import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { ActivatedJob, Answer, JobDemand } from '../../partition/replica/partition.ts';
 import { completeJob, createInstance, SimCluster, type SimMember } from '../testing/sim-cluster.suite.ts';
 import { CommandSender, REPEAT_MS_MAX, REPEAT_RESULT_MS_MAX } from './command-sender.ts';
+import { RECEIPT_TIMEOUT_MS } from './job-server.ts';
 import { PartitionProxy } from './partition-proxy.ts';
 import { CLAIM_MS } from './unclaimed-jobs.ts';
 
@@ -314,8 +315,8 @@ describe('jobs', () => {
     expect(cluster.events('JOB_BATCH', 'ACTIVATED').length).toBeGreaterThan(0);
   });
 
-  it('return to the queue at once when the member of their worker dies', async () => {
-    const { cluster, gateway, second } = await openCluster();
+  it('keep their leases when the member of their worker dies before its receipt', async () => {
+    const { cluster, gateway } = await openCluster();
     const demand = gateway.partition.openJobDemand({
       ...{ type: 'work', worker: 'w', timeoutMs: 3_600_000, fetchVariables: [], tenantIds: [] },
       deliver: () => new Promise(() => undefined),
@@ -325,14 +326,27 @@ describe('jobs', () => {
     await cluster.scheduler.runFor(100);
     cluster.kill('gateway');
     await cluster.scheduler.runFor(100);
-    const [yielded] = cluster.events('JOB', 'YIELDED');
-    expect(yielded?.value).toMatchObject({ retries: 3 });
-    startWorker(cluster, second);
-    await cluster.scheduler.runFor(1000);
-    expect(cluster.events('JOB', 'COMPLETED')).toHaveLength(1);
+    await cluster.scheduler.runFor(2 * RECEIPT_TIMEOUT_MS);
+    expect(cluster.events('JOB', 'YIELDED')).toEqual([]);
   });
 
-  it('that no worker got return to the queue soon after a change of the leader, and others stay', async () => {
+  it('that a member gets while it stands still go to another worker, and only to that one', async () => {
+    const { cluster, first, second, gateway } = await openCluster();
+    const late: unknown[] = [];
+    const selection = { type: 'work', worker: 'w', timeoutMs: 3_600_000, fetchVariables: [], tenantIds: [] };
+    gateway.partition.openJobDemand({ ...selection, deliver: (jobs) => late.push(...jobs) > 0 }).request(1);
+    await cluster.scheduler.runFor(100);
+    const resume = cluster.pause('gateway');
+    await settled(cluster, first.partition.submit(createInstance(1)));
+    await cluster.scheduler.runFor(RECEIPT_TIMEOUT_MS + 100);
+    startWorker(cluster, second);
+    await cluster.scheduler.runFor(100);
+    resume();
+    await cluster.scheduler.runFor(RECEIPT_TIMEOUT_MS);
+    expect([cluster.events('JOB', 'COMPLETED').length, late]).toEqual([1, []]);
+  });
+
+  it.each([0, 1, 2])('that gateway %i never got return to the queue soon after a change of the leader, and others stay', async (index) => {
     const { cluster, first, second, gateway } = await openCluster();
     const held: number[] = [];
     for (const { partition } of [first, second, gateway])
@@ -349,8 +363,9 @@ describe('jobs', () => {
     await cluster.scheduler.runFor(100);
     expect(held).toHaveLength(3);
     // The answer to this command is lost with the leader, as if it had died before the delivery.
-    const value = valueTypes.JOB_BATCH.codec.complete({ type: 'work', worker: 'w', timeout: 3_600_000, maxJobsToActivate: 1 });
-    await settled(cluster, first.partition.submit({ valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value }));
+    const value = cluster.events('JOB_BATCH', 'ACTIVATED')[index]?.value;
+    const lost = { valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value } as AnyCommand;
+    await settled(cluster, first.partition.submit(lost));
     cluster.lead('1');
     await cluster.scheduler.runFor(CLAIM_MS + 200);
     const returned = cluster.events('JOB', 'YIELDED');
@@ -359,9 +374,9 @@ describe('jobs', () => {
   });
 
   it.each([
-    ['keep their leases while all brokers are restarted, one after the other', true, 0],
-    ['return to the queue when their leader is killed with their gateway', false, 1],
-  ])('%s', async (_name, isPlanned, returned) => {
+    ['keep their leases while all brokers are restarted, one after the other', true],
+    ['keep their leases when their leader is killed with their gateway', false],
+  ])('%s', async (_name, isPlanned) => {
     const { cluster, first } = await openCluster();
     const selection = { type: 'work', worker: 'w', timeoutMs: 3_600_000, fetchVariables: [], tenantIds: [] };
     first.partition.openJobDemand({ ...selection, deliver: () => true }).request(1);
@@ -379,7 +394,7 @@ describe('jobs', () => {
       await cluster.scheduler.runFor(2 * CLAIM_MS);
       await cluster.start(id);
     }
-    expect(cluster.events('JOB', 'YIELDED')).toHaveLength(returned);
+    expect(cluster.events('JOB', 'YIELDED')).toEqual([]);
   });
 });
 

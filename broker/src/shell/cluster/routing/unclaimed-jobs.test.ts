@@ -21,10 +21,14 @@ test('jobs that nobody names return, and those that the new leader is just givin
   const answered = new Promise<void>((resolve) => {
     answer = resolve;
   });
-  const replica = { partition: partition as Partition, leases: () => leases, activationsAnswered: () => answered };
+  const replica = {
+    partition: partition as Partition,
+    leases: (gateway: number) => (gateway === 7 ? leases : new Map<number, number>()),
+    activationsAnswered: () => answered,
+  };
   const unclaimed = new UnclaimedJobs(replica, createSimTimers(scheduler));
   const held = [2];
-  unclaimed.begin(() => held);
+  unclaimed.check(7, () => held);
   unclaimed.claim([1]);
   await scheduler.runFor(CLAIM_MS + 100);
   expect(returned).toEqual([]);

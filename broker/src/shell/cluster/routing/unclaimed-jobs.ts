@@ -1,12 +1,12 @@
 /**
- * Returns activated jobs to the queue that reached no worker, because the leader has changed. Their
- * retries stay as they are.
+ * Returns activated jobs to the queue that have certainly reached no worker: their gateway has registered anew, which ends its
+ * earlier deliveries, and has not named them. Their retries stay as they are. The jobs of a gateway that has died keep their leases.
  */
 import { job } from '../../../core/protocol/values/job.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import type { LocalReplica } from './partition-proxies.ts';
 
-/** How long the members have to name the jobs of their workers, in milliseconds. */
+/** Time for a new leader to process the activations that it has inherited, in milliseconds. */
 export const CLAIM_MS = 1_000;
 /** Jobs that are returned at once. Commands of clients are processed in between. */
 const RETURNED_JOBS_MAX = 500;
@@ -14,41 +14,40 @@ const RETURNED_JOBS_MAX = 500;
 export class UnclaimedJobs {
   readonly #replica: LocalReplica;
   readonly #timers: Timers;
-  /** Keys of jobs that workers have. Undefined while nobody needs to name them. */
-  #claimed: Set<number> | undefined;
-  #cancelTimer: Cancel | undefined;
+  /** The checks under way, each by the keys of the jobs that were sent to members since it began. */
+  readonly #checks = new Map<Set<number>, Cancel>();
 
   constructor(replica: LocalReplica, timers: Timers) {
     this.#replica = replica;
     this.#timers = timers;
   }
 
-  /** Must be called when this broker begins to lead. `heldJobs` returns the jobs of its own workers. */
-  begin(heldJobs: () => readonly number[]): void {
-    this.end();
+  /** Returns the jobs of a gateway that are neither in `heldJobs` nor claimed meanwhile. Only for a leader. */
+  check(gateway: number, heldJobs: () => readonly number[]): void {
     const claimed = new Set<number>();
-    this.#claimed = claimed;
-    this.#cancelTimer = this.#timers.schedule(CLAIM_MS, () => void this.#returnOthers(claimed, heldJobs));
+    this.#checks.set(
+      claimed,
+      this.#timers.schedule(CLAIM_MS, () => void this.#returnOthers(gateway, claimed, heldJobs)),
+    );
   }
 
-  /** Must be called with jobs that workers of other members have. */
+  /** Must be called with jobs that are sent to other members. */
   claim(jobKeys: readonly number[]): void {
-    if (this.#claimed !== undefined) for (const key of jobKeys) this.#claimed.add(key);
+    for (const claimed of this.#checks.keys()) for (const key of jobKeys) claimed.add(key);
   }
 
   /** Must be called when this broker no longer leads. */
   end(): void {
-    this.#cancelTimer?.();
-    this.#claimed = undefined;
+    for (const cancel of this.#checks.values()) cancel();
+    this.#checks.clear();
   }
 
-  async #returnOthers(claimed: Set<number>, heldJobs: () => readonly number[]): Promise<void> {
-    const leases = this.#replica.leases();
+  async #returnOthers(gateway: number, claimed: Set<number>, heldJobs: () => readonly number[]): Promise<void> {
+    const leases = this.#replica.leases(gateway);
     // This leader may have activated some of them itself, and they are not with their workers yet.
     await this.#replica.activationsAnswered();
-    if (this.#claimed !== claimed) return;
-    this.claim(heldJobs());
-    this.#claimed = undefined;
+    if (!this.#checks.delete(claimed)) return;
+    for (const key of heldJobs()) claimed.add(key);
     const others = [...leases].filter(([key]) => !claimed.has(key));
     for (let from = 0; from < others.length; from += RETURNED_JOBS_MAX)
       await Promise.all(others.slice(from, from + RETURNED_JOBS_MAX).map(([key, deadline]) => this.#return(key, deadline)));

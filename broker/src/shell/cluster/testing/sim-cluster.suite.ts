@@ -5,8 +5,10 @@
  */
 import { readFileSync } from 'node:fs';
 import { Engine } from '../../../core/engine/engine.ts';
+import { LEVELS } from '../../../core/protocol/levels.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { type Value, valueTypes } from '../../../core/protocol/value-types.ts';
+import { leasesOfGateway } from '../../partition/replica/jobs/gateway-leases.ts';
 import { JobDispatch } from '../../partition/replica/jobs/job-dispatch.ts';
 import type { Answer, Partition, PartitionStatus, RecordReader, SubmitOptions } from '../../partition/replica/partition.ts';
 import { createSeededRandom, type Random } from '../../platform/random.ts';
@@ -69,6 +71,7 @@ export class SimCluster {
     this.random = createSeededRandom(seed);
     this.scheduler = createSimScheduler(this.random);
     this.network = createSimNetwork(this.scheduler, this.random);
+    this.engine.state.partition.configure(valueTypes.PARTITION.codec.complete({ level: LEVELS.max }));
     const resources = [{ resourceName: 'service-task.bpmn', resource: new Uint8Array(model) }];
     this.#process(
       this.#record({ valueType: 'DEPLOYMENT', intent: 'CREATE', key: -1, value: valueTypes.DEPLOYMENT.codec.complete({ resources }) }, 0),
@@ -97,7 +100,8 @@ export class SimCluster {
     const replica = this.#replica(id, platform);
     const proxies = new PartitionProxies({ peers, leaders, platform, clusterId: 0 });
     const activationsAnswered = async (): Promise<void> => this.#dispatches.get(id)?.answered();
-    if (hasReplica) proxies.attach({ partition: replica, leases: () => this.engine.state.jobs.leases.dueDates(), activationsAnswered });
+    if (hasReplica)
+      proxies.attach({ partition: replica, leases: (gateway) => leasesOfGateway(this.engine.state, gateway), activationsAnswered });
     const partition = proxies.partition(1);
     const member: SimMember = { id, platform, peers, proxies, partition, isAlive: true, leader: this.#leader, leaderListeners };
     for (const other of this.members.values()) {
@@ -117,6 +121,17 @@ export class SimCluster {
     this.network.kill(`m${id}`);
     this.members.delete(id);
     if (this.#leader === id) this.lead(undefined);
+  }
+
+  /** Stops the process of a member, until the returned function is called. */
+  pause(id: string): () => void {
+    const timers = this.members.get(id)?.platform.timers;
+    timers?.pause();
+    this.network.pause(`m${id}`);
+    return () => {
+      this.network.resume(`m${id}`);
+      timers?.resume();
+    };
   }
 
   /** Makes a member the leader, or leaves the partition without one. */
@@ -157,6 +172,7 @@ export class SimCluster {
     const dispatch = new JobDispatch({
       countWaiting: (tenantId, type) => (this.#leader === id ? this.engine.state.jobs.queue.count(tenantId, type) : 0),
       submit,
+      level: () => this.engine.state.partition.level,
       timers: platform.timers,
     });
     this.#dispatches.set(id, dispatch);

@@ -215,8 +215,8 @@ export type OpenedPartition =
       storedState(): Promise<Snapshot<Uint8Array>>;
       /** What a full disk keeps this replica from. */
       diskState?(): DiskState;
-      /** Returns the deadlines of all jobs that this partition has activated, by their keys. Others came with a move. */
-      leases(): ReadonlyMap<number, number>;
+      /** See `leasesOfGateway`. */
+      leases(gateway: number): ReadonlyMap<number, number>;
       /** See {@link JobDispatch.answered}. */
       activationsAnswered(): Promise<void>;
       /** What the log adds up to, as far as this replica has applied it. */

@@ -1,8 +1,10 @@
 /** Opens the replica of a partition on this broker. */
+
 import { partitionReport } from '../../../core/engine/fleet/report.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { EMPTY_CONFIGURATION } from '../../../core/raft/configuration.ts';
 import { openRocksStore } from '../store/rocksdb-store.ts';
+import { leasesOfGateway } from './jobs/gateway-leases.ts';
 import type { OpenedPartition, OpenPartitionOptions, ReplicaOptions } from './open-options.ts';
 import { FIRST_POSITION } from './raft/raft-entries.ts';
 import { type Origin, RaftFile, type RaftRecord } from './raft/raft-file.ts';
@@ -53,7 +55,7 @@ export async function openPartition(
     holds: replica.holds,
     storedState: () => replica.storedState(),
     diskState: () => replica.diskState,
-    leases: () => new Map([...replica.state.jobs.leases.dueDates()].filter(([key]) => !replica.state.moves.cameLeased(key))),
+    leases: (gateway) => leasesOfGateway(replica.state, gateway),
     activationsAnswered: () => replica.dispatch.answered(),
     state: () => replica.state,
     whenLoaded: (read) => replica.pagedRows.whenLoaded(read),

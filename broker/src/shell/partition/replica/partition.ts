@@ -116,9 +116,6 @@ export type Answer =
    */
   | { readonly kind: 'unavailable'; readonly reason: string; readonly written: 'no' | 'unknown' };
 
-/** How long {@link JobSubscription.deliver} may take, in milliseconds. */
-export const RECEIPT_TIMEOUT_MS = 5_000;
-
 /** The jobs that a worker asks for. */
 export interface JobSubscription {
   readonly type: string;
@@ -135,12 +132,14 @@ export interface JobSubscription {
   /** The worker can continue journals of the edition. */
   readonly servesEdition?: boolean | undefined;
   readonly tenantIds: readonly string[];
+  /** In a cluster: the number of the process that passes the jobs on. */
+  readonly gateway?: number | undefined;
   /** How full the worker is. Without it, the leases under the worker's name are compared with the open credits. */
   readonly slots?: WorkerSlots | undefined;
   /**
    * Receives activated jobs, the oldest first, never more than requested. True: the worker has
    * them. When it returns false or throws, all of them return to the queue with the same retries.
-   * The same happens when a promise rejects, or has no result within {@link RECEIPT_TIMEOUT_MS}.
+   * The same happens when a promise resolves with false, or rejects.
    * Further jobs are delivered while a promise is open. `truncated`: more jobs wait, but the message
    * is full.
    */

@@ -96,6 +96,7 @@ export class Replica implements Partition, CommittedLog {
       },
       submit: (command) => this.submit(command, { exempt: true }),
       delivered: (type, jobs) => options.jobWaits?.add(type, jobs, this.#keyTimes),
+      level: () => this.state.partition.level,
       timers,
       holders: options.leaseHolders,
       partitionId: options.id,

@@ -5,7 +5,7 @@ import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { createSeededRandom } from '../../../platform/random.ts';
 import { createSimScheduler } from '../../../platform/simulated/sim-scheduler.ts';
 import { createSimTimers } from '../../../platform/simulated/sim-timers.ts';
-import { type Answer, type JobSubscription, RECEIPT_TIMEOUT_MS } from '../partition.ts';
+import type { Answer, JobSubscription } from '../partition.ts';
 import { JobDispatch } from './job-dispatch.ts';
 
 /** A dispatch over a queue of `waiting` jobs with the keys 1, 2, 3 ... */
@@ -41,36 +41,19 @@ test('a receipt that comes later keeps the jobs with the worker, and others are 
   await scheduler.runFor(1);
   expect(receipts).toHaveLength(2);
   for (const receive of receipts) receive(true);
-  await scheduler.runFor(2 * RECEIPT_TIMEOUT_MS);
+  await scheduler.runFor(60_000);
   expect(returned).toEqual([]);
 });
 
-test.each<[string, JobSubscription['deliver'], number]>([
-  ['is refused', () => Promise.resolve(false), 1],
-  ['fails', () => Promise.reject(new Error('connection closed')), 1],
-  ['has no receipt in time', () => new Promise(() => undefined), RECEIPT_TIMEOUT_MS],
-])('jobs return to the queue once when their delivery %s', async (_, deliver, afterMs) => {
+test.each<[string, JobSubscription['deliver'], number[]]>([
+  ['is refused', () => Promise.resolve(false), [1, 2]],
+  ['fails', () => Promise.reject(new Error('connection closed')), [1, 2]],
+  ['has no receipt yet', () => new Promise(() => undefined), []],
+])('what returns to the queue when a delivery %s', async (_, deliver, expected) => {
   const { scheduler, returned, open } = openDispatch(2);
   open(deliver).request(2);
-  await scheduler.runFor(afterMs - 1);
-  expect(returned).toEqual(afterMs === 1 ? [1, 2] : []);
-  await scheduler.runFor(2 * RECEIPT_TIMEOUT_MS);
-  expect(returned).toEqual([1, 2]);
-});
-
-test('a receipt after the time-out changes nothing', async () => {
-  const { scheduler, returned, open } = openDispatch(1);
-  let receive: (received: boolean) => void = () => undefined;
-  open(
-    () =>
-      new Promise((resolve) => {
-        receive = resolve;
-      }),
-  ).request(1);
-  await scheduler.runFor(RECEIPT_TIMEOUT_MS);
-  receive(false);
-  await scheduler.runFor(1);
-  expect(returned).toEqual([1]);
+  await scheduler.runFor(60_000);
+  expect(returned).toEqual(expected);
 });
 
 test('a job that comes while another activation finds none is delivered at once', async () => {

@@ -5,10 +5,11 @@
 import type { ContestedBucket } from '../../../../core/engine/state/job-lanes.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
+import { GATEWAY_LEVEL } from '../../../../core/protocol/values/job.ts';
 import { EDITION } from '../../../../core/protocol/values/job-options.ts';
 import type { Timers } from '../../../platform/timers.ts';
 import { TransientMap } from '../../../platform/transient-map.ts';
-import { type ActivatedJob, type Answer, type JobDemand, type JobSubscription, RECEIPT_TIMEOUT_MS } from '../partition.ts';
+import type { ActivatedJob, Answer, JobDemand, JobSubscription } from '../partition.ts';
 import { CancelNotices } from './cancel-notices.ts';
 import { LeaseHolders } from './lease-holders.ts';
 import { QueueTurns } from './queue-turns.ts';
@@ -34,6 +35,8 @@ export interface JobDispatchParts {
   submit(command: AnyCommand): Promise<Answer>;
   /** Called with the jobs that a worker has accepted. */
   delivered?(type: string, jobs: readonly ActivatedJob[]): void;
+  /** Returns the feature level in force. */
+  level?(): number;
   readonly timers: Timers;
   /** Those of the broker. Default: no leases are known. */
   readonly holders?: LeaseHolders | undefined;
@@ -181,6 +184,7 @@ export class JobDispatch {
       isTokenOptional: withLease && waiter.subscription.isTokenOptional === true,
       lostLeasesMax: waiter.subscription.lostLeasesMax ?? -1,
       journalEdition: servesEdition ? EDITION : 0,
+      gateway: (this.#parts.level?.() ?? 0) >= GATEWAY_LEVEL ? (waiter.subscription.gateway ?? 0) : 0,
       leavesUnfit: !servesEdition && waiter.group.hasFitting,
     });
     const command: AnyCommand = { valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value };
@@ -254,21 +258,13 @@ export class JobDispatch {
   #deliver(waiter: Waiter, batch: JobBatch): boolean {
     const accepted = !waiter.isClosed && accepts(waiter.subscription, batch);
     if (accepted === false) this.#giveBack(batch.jobs);
-    else if (accepted !== true) this.#awaitReceipt(accepted, batch.jobs);
+    else if (accepted !== true) void this.#awaitReceipt(accepted, batch.jobs);
     if (accepted !== false) this.#parts.delivered?.(waiter.subscription.type, batch.jobs);
     return accepted !== false;
   }
 
-  #awaitReceipt(receipt: Promise<boolean>, jobs: readonly ActivatedJob[]): void {
-    let isOpen = true;
-    const end = (received: boolean): void => {
-      if (!isOpen) return;
-      isOpen = false;
-      cancelTimeout();
-      if (!received) this.#giveBack(jobs);
-    };
-    const cancelTimeout = this.#parts.timers.schedule(RECEIPT_TIMEOUT_MS, () => end(false));
-    receipt.then(end, () => end(false));
+  async #awaitReceipt(receipt: Promise<boolean>, jobs: readonly ActivatedJob[]): Promise<void> {
+    if (!(await receipt.catch(() => false))) this.#giveBack(jobs);
   }
 
   #giveBack(jobs: readonly ActivatedJob[]): void {
