@@ -14,6 +14,15 @@ const templateOf = (language: string): string => join(tree, 'packages/templates'
 const sdkOf = (language: string): string => join(root, 'clients', language);
 const serviceIn = (file: string): string => join(examples, 'five-languages', file);
 
+/** The upgrade steps of the changelog that these programs need: a file of the release, a text in it, and its replacement. */
+const UPGRADE_STEPS = [
+  [
+    'packages/templates/java/service/src/test/java/com/example/OrderTest.java',
+    'record Amounts(',
+    '@com.fasterxml.jackson.annotation.JsonInclude(com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT) record Amounts(',
+  ],
+] as const;
+
 /** Each fails unless its tool has run tests. */
 const runners: Readonly<Record<string, () => ReturnType<typeof run>>> = {
   typescript() {
@@ -83,6 +92,11 @@ function checkOut(commit: string): void {
   execFileSync('tar', ['-xm', '-C', tree], { input: archive });
   for (const file of globSync(join(tree, '**/*.tmpl')).filter((path) => !/(package\.json|vitest\.config\.ts)\.tmpl$/.test(path)))
     writeFileSync(file.replace(/\.tmpl$/, ''), readFileSync(file, 'utf8').replaceAll('{{name}}', 'shop'));
+  for (const [file, before, after] of UPGRADE_STEPS) {
+    const text = readFileSync(join(tree, file), 'utf8');
+    if (!text.includes(before)) throw new Error(`Expected "${before}" in ${file}, but it is not there. Remove its upgrade step`);
+    writeFileSync(join(tree, file), text.replace(before, after));
+  }
 }
 
 /** Gives a folder what a template finds after `millrace init` and its installation: the processes, and the command of this build. */

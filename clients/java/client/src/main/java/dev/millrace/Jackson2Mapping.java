@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonSerializable;
@@ -45,7 +46,19 @@ final class Jackson2Mapping extends JsonMapping {
 
   Jackson2Mapping(ObjectMapper mapper) {
     super();
-    this.mapper = mapper;
+    this.mapper = guarded(mapper);
+  }
+
+  private static ObjectMapper guarded(ObjectMapper mapper) {
+    try {
+      return mapper
+          .copy()
+          .registerModule(new VariablesModule())
+          .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+    } catch (IllegalStateException e) {
+      // A subclass that does not override copy(). The application's own mapper must not change.
+      return mapper;
+    }
   }
 
   @Override
@@ -109,7 +122,8 @@ final class Jackson2Mapping extends JsonMapping {
         ((DefaultDeserializationContext) mapper.getDeserializationContext())
             .createDummyInstance(config);
     try {
-      if (context.findRootValueDeserializer(javaType) instanceof BeanDeserializer bean
+      var reader = context.findRootValueDeserializer(javaType);
+      if (Jackson2Primitives.unwrapped(reader) instanceof BeanDeserializer bean
           && !bean.getValueInstantiator().canCreateUsingDelegate()) {
         var description = config.introspect(javaType);
         if (description.findAnySetterAccessor() == null

@@ -69,10 +69,10 @@ public final class Jackson3Mapping extends JsonMapping {
   }
 
   /**
-   * Uses a copy of the mapper. As with Jackson 2, it ignores unknown properties, reads a missing
-   * primitive as 0, keeps the offsets of times, and refuses to cut a fraction or to write an object
-   * without properties. Trees of Jackson 2, and classes that have only its databind annotations,
-   * are left to Jackson 2.
+   * Uses a copy of the mapper. As with Jackson 2, it ignores unknown properties and keeps the
+   * offsets of times. It refuses to read a missing primitive as 0, to cut a fraction, and to write
+   * NaN or an object without properties. Trees of Jackson 2, and classes that have only its
+   * databind annotations, are left to Jackson 2.
    */
   public static JsonMapping of(ObjectMapper mapper) {
     return new Jackson3Mapping(
@@ -81,7 +81,7 @@ public final class Jackson3Mapping extends JsonMapping {
             .addModule(new Jackson3Module())
             .enable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+            .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
             .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
             .build());
   }
@@ -93,7 +93,7 @@ public final class Jackson3Mapping extends JsonMapping {
             ? mapper.writer().with(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
             : mapper.writer();
     var written = new StringWriter();
-    try (var generator = writer.createGenerator(written)) {
+    try (var generator = new Jackson3Finite(writer.createGenerator(written))) {
       writer.writeValue(
           binaries == null ? generator : withPlaceholders(generator, binaries), value);
     } catch (JacksonException e) {
@@ -157,7 +157,8 @@ public final class Jackson3Mapping extends JsonMapping {
     var context = mapper._deserializationContext();
     var javaType = mapper.constructType(type);
     try {
-      if (context.findRootValueDeserializer(javaType) instanceof BeanDeserializer bean
+      var reader = context.findRootValueDeserializer(javaType);
+      if (Jackson3Primitives.unwrapped(reader) instanceof BeanDeserializer bean
           && !bean.getValueInstantiator().canCreateUsingDelegate()) {
         var description = context.introspectBeanDescription(javaType);
         if (description.findAnySetterAccessor() == null

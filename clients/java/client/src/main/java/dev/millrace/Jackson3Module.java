@@ -48,12 +48,11 @@ final class Jackson3Module extends SimpleModule {
     @Override
     public ValueDeserializer<?> modifyDeserializer(
         DeserializationConfig config, BeanDescription.Supplier bean, ValueDeserializer<?> reader) {
-      if (INTEGERS.contains(bean.getBeanClass())) {
-        return new Exact(reader);
+      if (Jackson2Types.includes(bean.getBeanClass())) {
+        return Jackson2Types.reader(bean.getType());
       }
-      return Jackson2Types.includes(bean.getBeanClass())
-          ? Jackson2Types.reader(bean.getType())
-          : reader;
+      var isInteger = INTEGERS.contains(bean.getBeanClass());
+      return Jackson3Primitives.guarded(bean, isInteger ? new Exact(reader) : reader);
     }
 
     @Override

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
-import com.fasterxml.jackson.databind.deser.std.NumberDeserializers;
 import com.fasterxml.jackson.databind.jsontype.TypeDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.type.ArrayType;
@@ -18,9 +17,9 @@ import java.util.Set;
 import org.slf4j.LoggerFactory;
 
 /**
- * A Jackson module that refuses to cut a fraction in the places that the client cannot see by
- * itself: for a {@link BigInteger}, and inside polymorphic and unwrapped types. The default mapper
- * and the starter for Spring have it; register it in a mapper that you give to the client.
+ * A Jackson module that refuses to cut a fraction, and to read a missing or null primitive as 0.
+ * The client adds it to its copy of a mapper. Register it only in a subclass of the mapper that
+ * cannot be copied.
  */
 public final class VariablesModule extends SimpleModule {
   private static final long serialVersionUID = 1L;
@@ -28,22 +27,10 @@ public final class VariablesModule extends SimpleModule {
   /** Makes the module. */
   public VariablesModule() {
     super("millrace-variables");
-    setDeserializerModifier(new ExactIntegers());
-    addDeserializer(BigInteger.class, new NoFractions());
+    setDeserializerModifier(new Readers());
   }
 
-  private static final class NoFractions extends NumberDeserializers.BigIntegerDeserializer {
-    private static final long serialVersionUID = 1L;
-
-    @Override
-    public BigInteger deserialize(JsonParser parser, DeserializationContext context)
-        throws IOException {
-      new ExactNumbers(parser).refuseFraction();
-      return super.deserialize(parser, context);
-    }
-  }
-
-  private static final class ExactIntegers extends BeanDeserializerModifier {
+  private static final class Readers extends BeanDeserializerModifier {
     private static final long serialVersionUID = 1L;
     private static final Set<Class<?>> INTEGERS =
         Set.of(byte.class, short.class, int.class, long.class);
@@ -59,9 +46,8 @@ public final class VariablesModule extends SimpleModule {
                 type);
       }
       var primitive = ClassUtil.primitiveType(type);
-      return primitive != null && INTEGERS.contains(primitive)
-          ? new Exact(deserializer)
-          : deserializer;
+      var isInteger = type == BigInteger.class || primitive != null && INTEGERS.contains(primitive);
+      return Jackson2Primitives.guarded(bean, isInteger ? new Exact(deserializer) : deserializer);
     }
 
     @Override
@@ -102,8 +88,10 @@ public final class VariablesModule extends SimpleModule {
       return super.deserializeWithType(exact(parser), context, types);
     }
 
-    private static JsonParser exact(JsonParser parser) {
-      return parser instanceof ExactNumbers ? parser : new ExactNumbers(parser);
+    private static JsonParser exact(JsonParser parser) throws IOException {
+      var exact = parser instanceof ExactNumbers known ? known : new ExactNumbers(parser);
+      exact.refuseFraction();
+      return exact;
     }
   }
 }

@@ -7,13 +7,14 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ser.impl.UnknownSerializer;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
 import java.io.IOException;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 
 /**
  * A generator that loses no value, with any mapper. It refuses an object whose getters say nothing
  * of its content, such as {@code {"parallel":false}} for a stream, unless the mapper has a
- * serializer for it.
+ * serializer for it. It also refuses NaN and the infinities, which Jackson would write as strings.
  */
 final class WholeValues extends JsonGeneratorDelegate {
   /** By name, because not all of them are on the class path. */
@@ -32,6 +33,8 @@ final class WholeValues extends JsonGeneratorDelegate {
           "org.json.JSONArray",
           "org.json.JSONObject",
           "tools.jackson.databind.JsonNode");
+
+  static final List<String> NOT_FINITE = List.of("NaN", "Infinity", "-Infinity");
 
   static final ClassValue<Boolean> IS_OPAQUE =
       new ClassValue<>() {
@@ -57,6 +60,45 @@ final class WholeValues extends JsonGeneratorDelegate {
       throw JsonMappingException.from(this, problem(value));
     }
     super.writeStartObject(value);
+  }
+
+  @Override
+  public void writeNumber(double value) throws IOException {
+    refuseUnlessFinite(value);
+    super.writeNumber(value);
+  }
+
+  @Override
+  public void writeNumber(float value) throws IOException {
+    refuseUnlessFinite(value);
+    super.writeNumber(value);
+  }
+
+  /** Jackson writes other subclasses of Number, such as DoubleAdder, as their text. */
+  @Override
+  public void writeNumber(String text) throws IOException {
+    if (NOT_FINITE.contains(text)) {
+      throw JsonMappingException.from(this, notFinite(text));
+    }
+    super.writeNumber(text);
+  }
+
+  @Override
+  public void writeArray(double[] values, int offset, int length) throws IOException {
+    for (var index = offset; index < offset + length; index++) {
+      refuseUnlessFinite(values[index]);
+    }
+    super.writeArray(values, offset, length);
+  }
+
+  private void refuseUnlessFinite(double value) throws JsonMappingException {
+    if (!Double.isFinite(value)) {
+      throw JsonMappingException.from(this, notFinite(value));
+    }
+  }
+
+  static String notFinite(Object number) {
+    return "JSON has no number " + number + ": use null or a string";
   }
 
   private boolean isWrittenAsBean(Class<?> type) throws JsonMappingException {

@@ -1,5 +1,6 @@
 package dev.millrace;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -29,6 +30,7 @@ record ConformancePlan(List<Action> plan, String planFile) {
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   }
 
+  @JsonInclude(JsonInclude.Include.NON_DEFAULT)
   record Action(
       String op,
       String name,

@@ -1,8 +1,10 @@
 package dev.millrace;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Duration;
 
 /** A call of the run handle, as a conformance test asks for it. */
+@JsonInclude(JsonInclude.Include.NON_DEFAULT)
 record ConformanceRun(String call, String address, long key, long ms) {
   record Count(int n) {}
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ExactNumbersTest {
   private static final String LONG = "1234567890.123456789012";
 
-  private final Json json = new Json(new ObjectMapper().registerModule(new VariablesModule()));
+  private final Json json = new Json(new ObjectMapper());
 
   @ParameterizedTest
   @ValueSource(

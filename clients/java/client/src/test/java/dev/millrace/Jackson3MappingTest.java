@@ -31,7 +31,7 @@ class Jackson3MappingTest {
   private static final Json JSON = new Json(MAPPING, (VariableCodec) null);
   private static final String LONG = "1234567890.123456789012";
 
-  record Order(long totalCents, OffsetDateTime placedAt) {}
+  record Order(Long totalCents, OffsetDateTime placedAt) {}
 
   record Scan(byte[] firstPage, Object total) {}
 
@@ -42,7 +42,7 @@ class Jackson3MappingTest {
   void namesAndTimesFollowTheMapper() {
     var text = "{\"total_cents\":1999,\"placed_at\":\"2027-01-02T09:00:00+01:00\"}";
     assertEquals(text, JSON.write(JSON.read(text, Order.class)));
-    assertEquals(new Order(0, null), JSON.read("{\"other\":1}", Order.class));
+    assertEquals(new Order(null, null), JSON.read("{\"other\":1}", Order.class));
   }
 
   @ParameterizedTest
@@ -128,6 +128,6 @@ class Jackson3MappingTest {
     assertEquals(new BigDecimal(LONG), scan.total());
     assertEquals(Map.of("total", 0.5), coded.decode("{\"total\":0.5}", Map.class));
     assertThrows(IllegalArgumentException.class, () -> JSON.decode(text, Scan.class));
-    assertEquals(new Order(0, null), JSON.decode(text, Order.class));
+    assertEquals(new Order(null, null), JSON.decode(text, Order.class));
   }
 }

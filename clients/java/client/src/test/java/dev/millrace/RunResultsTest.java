@@ -23,7 +23,7 @@ class RunResultsTest {
       Json.defaultMapper().enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
   private final Json json = new Json(mapper);
 
-  record User(long id) {}
+  record User(Long id) {}
 
   @Test
   void followsTheSharedCases() throws IOException {
@@ -50,7 +50,7 @@ class RunResultsTest {
   void hasItsDeclaredType() {
     assertNull(read(json.encodeRunResult(null, true), User.class));
     var empty = json.encodeRunResult(Map.of(), true);
-    assertEquals(new User(0), read(empty, User.class));
+    assertEquals(new User(null), read(empty, User.class));
     var amount = json.encodeRunResult(new BigDecimal("19.90"), true);
     assertEquals(new BigDecimal("19.90"), read(amount, BigDecimal.class));
     Object variables = RunResults.readVariables(amount, BigDecimal.class, json::read);

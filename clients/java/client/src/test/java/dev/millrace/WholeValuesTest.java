@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -36,6 +37,7 @@ class WholeValuesTest {
   @JsonSubTypes(@JsonSubTypes.Type(value = Card.class, name = "card"))
   interface Payment {}
 
+  @JsonInclude(JsonInclude.Include.NON_DEFAULT)
   record Card(int cents, Long limit, List<Integer> fees, long[] rates, float share)
       implements Payment {}
 

@@ -7,7 +7,6 @@ import dev.millrace.Interceptor;
 import dev.millrace.JsonMapping;
 import dev.millrace.MillraceClient;
 import dev.millrace.VariableCodec;
-import dev.millrace.VariablesModule;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -83,8 +82,7 @@ public class MillraceAutoConfiguration {
       // A subclass that does not override copy().
       return mapper;
     }
-    return copy.registerModule(new VariablesModule())
-        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+    return copy.disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
   }
 

@@ -156,7 +156,7 @@ class JobsTest {
     }
   }
 
-  record Saved(int page) {}
+  record Saved(Integer page) {}
 
   @Test
   void theNextAttemptFindsTheCheckpoint() {
