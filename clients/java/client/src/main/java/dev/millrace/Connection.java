@@ -12,7 +12,9 @@ import io.grpc.MethodDescriptor;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import java.net.ConnectException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -22,6 +24,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** The connections to the gateways, which calls use in turn, and the retries of commands. */
 final class Connection implements AutoCloseable {
@@ -54,30 +57,55 @@ final class Connection implements AutoCloseable {
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
   private final List<ManagedChannel> channels;
+  private final List<GatewayWatch> watches;
   private final Authentication authentication;
   private final AtomicInteger turn = new AtomicInteger();
   final boolean hasInterceptors;
 
   private Connection(
-      List<ManagedChannel> channels, Authentication authentication, boolean hasInterceptors) {
+      List<ManagedChannel> channels,
+      List<GatewayWatch> watches,
+      Authentication authentication,
+      boolean hasInterceptors) {
+    this.watches = watches;
     this.hasInterceptors = hasInterceptors;
     this.channels = channels;
     this.authentication = authentication;
   }
 
+  /** Takes the result of {@link #watches}, and closes it. */
   static Connection to(
       List<Address> addresses,
+      List<GatewayWatch> watches,
       Authentication authentication,
       SslContext tls,
       Environment environment,
       List<ClientInterceptor> interceptors) {
-    var channels =
-        addresses.stream()
-            .map(
-                one ->
-                    channel(one, authentication, tls, environment).intercept(interceptors).build())
-            .toList();
-    return new Connection(channels, authentication, !interceptors.isEmpty());
+    var channels = new ArrayList<ManagedChannel>();
+    for (var address : addresses) {
+      var builder = channel(address, authentication, tls, environment);
+      if (!watches.isEmpty()) {
+        builder.intercept(watches.get(channels.size()));
+      }
+      channels.add(builder.intercept(interceptors).build());
+    }
+    return new Connection(channels, watches, authentication, !interceptors.isEmpty());
+  }
+
+  /** One for each gateway, or none for a lone one, which no other could replace. */
+  static List<GatewayWatch> watches(
+      List<Address> addresses,
+      Authentication authentication,
+      SslContext tls,
+      Environment environment) {
+    var watches = new ArrayList<GatewayWatch>();
+    if (addresses.size() > 1) {
+      for (var address : addresses) {
+        var probes = channel(address, authentication, tls, environment);
+        watches.add(new GatewayWatch(address, probes.build(), watches));
+      }
+    }
+    return watches;
   }
 
   private static ManagedChannelBuilder<?> channel(
@@ -121,19 +149,26 @@ final class Connection implements AutoCloseable {
     return () -> withHeader(channel, authentication.authorization());
   }
 
+  /** The next gateway that is connected. One that has fallen silent is the last resort. */
   private Channel connected() {
+    var answering = new ArrayList<ManagedChannel>();
+    var silent = new ArrayList<ManagedChannel>();
     var first = turn.getAndIncrement();
-    for (var tried = 0; ; tried++) {
-      var channel = channels.get(Math.floorMod(first + tried, channels.size()));
-      try {
-        connect(channel);
-        return channel;
-      } catch (MillraceException e) {
-        if (tried + 1 >= channels.size() || e.code() != ErrorCode.UNAVAILABLE) {
-          throw e;
-        }
-      }
+    for (var step = 0; step < channels.size(); step++) {
+      var index = Math.floorMod(first + step, channels.size());
+      var isAvoided = !watches.isEmpty() && watches.get(index).isAvoided();
+      (isAvoided ? silent : answering).add(channels.get(index));
     }
+    try {
+      return firstConnected(answering.isEmpty() ? silent : answering);
+    } catch (MillraceException e) {
+      return silent.stream().filter(Connection::isReady).findFirst().orElseThrow(() -> e);
+    }
+  }
+
+  /** It begins to connect if it is idle. */
+  private static boolean isReady(ManagedChannel channel) {
+    return channel.getState(true) == ConnectivityState.READY;
   }
 
   private static Channel withHeader(Channel channel, String authorization) {
@@ -146,45 +181,67 @@ final class Connection implements AutoCloseable {
         channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
-  /** Waits for the connection. gRPC would wait up to two minutes between two tries. */
-  private static void connect(ManagedChannel channel) {
-    var state = channel.getState(true);
-    if (state == ConnectivityState.READY) {
-      return;
+  /** Connects to all at once, because a frozen gateway takes the whole timeout. */
+  private static Channel firstConnected(List<ManagedChannel> inTurn) {
+    var ready = inTurn.stream().filter(Connection::isReady).findFirst();
+    if (ready.isPresent()) {
+      return ready.get();
     }
-    if (state == ConnectivityState.TRANSIENT_FAILURE) {
-      channel.resetConnectBackoff();
-    }
-    var endsAt = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
-    while (state != ConnectivityState.READY) {
-      var changed = new CompletableFuture<Void>();
-      channel.notifyWhenStateChanged(state, () -> changed.complete(null));
-      try {
-        changed.get(endsAt - System.nanoTime(), TimeUnit.NANOSECONDS);
-      } catch (TimeoutException | ExecutionException e) {
-        throw unreached(channel, "none could be made within 3 s", e);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw MillraceException.unsent(
-            ErrorCode.CANCELLED, "", "expected a connection, but the thread was interrupted", e);
-      }
-      state = channel.getState(true);
+    var connected = new CompletableFuture<Channel>();
+    var open = new AtomicInteger(inTurn.size());
+    for (var channel : inTurn) {
+      var state = channel.getState(true);
+      // gRPC would wait up to two minutes between two tries.
       if (state == ConnectivityState.TRANSIENT_FAILURE) {
-        throw unreached(channel, "it was refused", null);
+        channel.resetConnectBackoff();
+        channel.notifyWhenStateChanged(state, () -> follow(channel, open, connected));
+      } else {
+        follow(channel, open, connected);
       }
-      if (state == ConnectivityState.SHUTDOWN) {
+    }
+    try {
+      return connected.get(CONNECT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException e) {
+      throw unreached(inTurn, "none could be made within 3 s", e);
+    } catch (ExecutionException e) {
+      if (inTurn.getFirst().isShutdown()) {
         throw MillraceException.unsent(
             ErrorCode.CLOSED, "", "expected an open client, but it was closed", null);
+      }
+      throw unreached(inTurn, "it was refused", null);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw MillraceException.unsent(
+          ErrorCode.CANCELLED, "", "expected a connection, but the thread was interrupted", e);
+    } finally {
+      connected.cancel(false);
+    }
+  }
+
+  /** Completes {@code connected} with a channel that gets ready, or fails it with the last one. */
+  private static void follow(
+      ManagedChannel channel, AtomicInteger open, CompletableFuture<Channel> connected) {
+    if (connected.isDone()) {
+      return;
+    }
+    var state = channel.getState(true);
+    switch (state) {
+      case READY -> connected.complete(channel);
+      case IDLE, CONNECTING ->
+          channel.notifyWhenStateChanged(state, () -> follow(channel, open, connected));
+      case TRANSIENT_FAILURE, SHUTDOWN -> {
+        if (open.decrementAndGet() == 0) {
+          connected.completeExceptionally(new ConnectException());
+        }
       }
     }
   }
 
-  private static MillraceException unreached(ManagedChannel channel, String why, Throwable cause) {
+  private static MillraceException unreached(
+      List<ManagedChannel> tried, String why, Throwable cause) {
+    var names = tried.stream().map(ManagedChannel::authority).collect(Collectors.joining(" or "));
     return MillraceException.unsent(
-        ErrorCode.UNAVAILABLE,
-        "",
-        "expected a connection to " + channel.authority() + ", but " + why,
-        cause);
+        ErrorCode.UNAVAILABLE, "", "expected a connection to " + names + ", but " + why, cause);
   }
 
   /** Sends a command once, and again when the gateway refuses an old token. */
@@ -279,5 +336,6 @@ final class Connection implements AutoCloseable {
   @Override
   public void close() {
     channels.forEach(ManagedChannel::shutdownNow);
+    watches.forEach(GatewayWatch::close);
   }
 }

@@ -56,9 +56,12 @@ public final class MillraceClient implements AutoCloseable {
     timeout = builder.timeout == null ? environment.timeout() : builder.timeout;
     tenantId = builder.tenantId == null ? environment.tenantId() : builder.tenantId;
     workerTenantIds = environment.workerTenantIds(tenantId);
+    var tls = builder.tls;
+    var watches = Connection.watches(parsed, authentication, tls, environment);
     commands =
-        Connection.to(parsed, authentication, builder.tls, environment, builder.interceptors);
-    streams = Connection.to(parsed, authentication, builder.tls, environment, builder.interceptors);
+        Connection.to(parsed, watches, authentication, tls, environment, builder.interceptors);
+    streams =
+        Connection.to(parsed, watches, authentication, tls, environment, builder.interceptors);
     var owner = new StoreOwner(new StoreOwner.Cluster(commands), tenant(null));
     var codec = builder.codec == null ? null : new VariableCodec(builder.codec, owner);
     json =
@@ -134,7 +137,10 @@ public final class MillraceClient implements AutoCloseable {
       return this;
     }
 
-    /** Reads and writes variables. Default: one that ignores unknown properties. */
+    /**
+     * Reads and writes variables with a copy of this mapper, which gets the {@link
+     * VariablesModule}. Default: one that ignores unknown properties.
+     */
     public Builder objectMapper(ObjectMapper mapper) {
       return mapping(mapper == null ? null : new Jackson2Mapping(mapper));
     }
