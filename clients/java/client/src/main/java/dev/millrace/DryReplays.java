@@ -62,7 +62,7 @@ final class DryReplays {
     try {
       return new DryReplays(session).checkAll(type);
     } finally {
-      session.threads.shutdownNow();
+      session.interruptThreads();
       session.timer.shutdownNow();
     }
   }
@@ -128,7 +128,7 @@ final class DryReplays {
   private Optional<String> problemOf(ActivatedJob wire) throws InterruptedException {
     var job = new Held(wire, 0, System.nanoTime(), LEASE, Duration.ZERO);
     var replay = new FutureTask<>(() -> new Run(session, job).check());
-    session.threads.execute(replay);
+    session.handlerThreads.execute(replay);
     try {
       return replay.get(RUN_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } catch (TimeoutException e) {

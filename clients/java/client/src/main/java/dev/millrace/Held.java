@@ -34,6 +34,9 @@ final class Held {
 
   boolean isRenewing;
 
+  /** The log has said that it runs for long. */
+  boolean isNotedAsLong;
+
   /** The handler has ended or is abandoned, and the broker is being told. */
   boolean isReporting;
 

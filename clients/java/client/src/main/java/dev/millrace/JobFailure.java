@@ -82,15 +82,25 @@ public final class JobFailure extends RuntimeException {
     return thrown instanceof JobFailure known && known.retries != null;
   }
 
-  /** The job has one retry less, and the next attempt comes after this time. */
+  /**
+   * The job has one retry less, and the next attempt comes after this time. A null or negative time
+   * is ignored. A cause that is {@link #permanent} stays so.
+   */
   public static JobFailure retryAfter(Duration backoff, Throwable cause) {
-    return new JobFailure(textOf(cause), cause, null, backoff);
+    var inner = cause instanceof Exception thrown ? Futures.unwrapped(thrown) : cause;
+    if (inner instanceof JobFailure known && known.retries != null && !known.isOfStep) {
+      return known;
+    }
+    return new JobFailure(textOf(cause), cause, null, Backoff.usable(backoff));
   }
 
   /**
    * What a failed job says: the text of what was thrown, and its causes as far as they say more.
    */
   static String textOf(Throwable thrown) {
+    if (thrown == null) {
+      return "no cause was given";
+    }
     var text = new StringBuilder(ownTextOf(thrown));
     var cause = thrown.getCause();
     for (var count = 0; count < CAUSES_MAX && cause != null; count++) {

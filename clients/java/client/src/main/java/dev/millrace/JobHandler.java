@@ -11,7 +11,7 @@ package dev.millrace;
  *       more.
  * </ul>
  *
- * <p>It may block: each job has a virtual thread. The thread is interrupted when it has to stop;
+ * <p>It may block: each job has its own thread. The thread is interrupted when it has to stop;
  * {@link Job#lost()} says why. What it returns or throws after that does not count.
  */
 @FunctionalInterface

@@ -42,9 +42,13 @@ final class JobTexts {
     this.subjects = subjects;
   }
 
-  /** Called before the handler. It may ask the key store. */
+  /** Whether {@link #prepare} may ask the key store. */
+  boolean asksBeforeHandler() {
+    return subjects.codec.sealsTexts;
+  }
+
   void prepare() {
-    var subject = subjects.codec.sealsTexts ? subjects.ofSteps() : null;
+    var subject = subjects.ofSteps();
     if (subject != null) {
       sealed = new SealedTexts(subjects.codec, subject);
     }
@@ -64,6 +68,15 @@ final class JobTexts {
   /** The job has come with a journal, whose entries were revealed. */
   void continueJournal() {
     hasJournal.set(true);
+  }
+
+  /** Whether {@link #hide} may need the key store for this step. */
+  boolean asksStore(NewEntry step) {
+    var name = step.getName();
+    return asksBeforeHandler()
+        || sealsAll
+        || aliases.containsKey(name)
+        || subjects.secrets.areIn(name);
   }
 
   /** The entry as the broker gets it, behind the step that holds its name if it needs one. */

@@ -267,7 +267,24 @@ final class Journal {
   }
 
   private List<NewEntry> hidden(List<NewEntry> plain) {
-    return texts == null ? plain : plain.stream().map(texts::hide).flatMap(List::stream).toList();
+    if (texts == null) {
+      return plain;
+    }
+    return plain.stream().map(this::hidden).flatMap(List::stream).toList();
+  }
+
+  private List<NewEntry> hidden(NewEntry plain) {
+    // Only a step has done work that a failure of the job would repeat.
+    return plain.hasStep() && texts.asksStore(plain)
+        ? storage().store(() -> texts.hide(plain))
+        : texts.hide(plain);
+  }
+
+  /** It gives up before the timeout of the handler, whose failure would repeat the step. */
+  ResultStorage storage() {
+    var left = job.run.timeLeft();
+    return new ResultStorage(
+        session, job, "step", left == null ? null : left.minus(left.dividedBy(Staying.PARTS)));
   }
 
   /** A mark has the name that the entry of its step will have. */

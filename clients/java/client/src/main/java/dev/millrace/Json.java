@@ -17,6 +17,9 @@ final class Json {
   /** Null without a codec. */
   private final Coding coding;
 
+  /** Null unless the values are results of finished work. */
+  private final ResultStorage storage;
+
   Json(ObjectMapper mapper) {
     this(new Jackson2Mapping(mapper), (Coding) null);
   }
@@ -26,8 +29,22 @@ final class Json {
   }
 
   private Json(JsonMapping mapper, Coding coding) {
+    this(mapper, coding, null);
+  }
+
+  private Json(JsonMapping mapper, Coding coding, ResultStorage storage) {
     this.mapper = mapper;
     this.coding = coding;
+    this.storage = storage;
+  }
+
+  /** For the result of a handler or step. */
+  Json storingIn(ResultStorage results) {
+    return coding == null ? this : new Json(mapper, coding, results);
+  }
+
+  private String stored(Supplier<String> encoding) {
+    return storage == null ? encoding.get() : storage.store(encoding);
   }
 
   boolean hasCodec() {
@@ -58,7 +75,8 @@ final class Json {
       return write(variables);
     }
     var binaries = new Binaries();
-    return coding.encode(write(variables, binaries), binaries, keys);
+    var text = write(variables, binaries);
+    return stored(() -> coding.encode(text, binaries, keys));
   }
 
   /** Writes the variables of a call, with the subject that it inherits. */
@@ -93,7 +111,7 @@ final class Json {
     String encoded() {
       return coding == null
           ? text
-          : coding.encodeResult(text.isEmpty() ? null : Tree.of(text, binaries));
+          : stored(() -> coding.encodeResult(text.isEmpty() ? null : Tree.of(text, binaries)));
     }
   }
 
@@ -109,7 +127,7 @@ final class Json {
     var binaries = coding == null ? null : new Binaries();
     var text = writeAny(result, binaries, false);
     var object = RunResults.stored(text, recordsKind);
-    return coding == null ? object : coding.encode(object, binaries);
+    return coding == null ? object : stored(() -> coding.encode(object, binaries));
   }
 
   /** Writes the variables of a BPMN error for the journal. */
@@ -118,7 +136,8 @@ final class Json {
       return write(variables);
     }
     var binaries = new Binaries();
-    return coding.encodeResult(Tree.of(write(variables, binaries), binaries));
+    var tree = Tree.of(write(variables, binaries), binaries);
+    return stored(() -> coding.encodeResult(tree));
   }
 
   /** Reads a value of the broker, through the codec if there is one. */
@@ -210,7 +229,6 @@ final class Json {
   static ObjectMapper defaultMapper() {
     return JsonMapper.builder()
         .findAndAddModules()
-        .addModule(new VariablesModule())
         .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
         .disable(SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
         .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)

@@ -18,6 +18,8 @@ final class Leases {
   private static final long CHECK_MIN_MS = 5;
   private static final long CHECK_MAX_MS = 1_000;
 
+  private static final long LONG_RUNNING_MS = 3_600_000;
+
   private final Session session;
 
   Leases(Session session) {
@@ -49,10 +51,21 @@ final class Leases {
       job.abort(Lost.LEASE_ENDED);
     } else if (!job.isRenewing && !job.hasEnded() && job.mayRenew(now)) {
       job.isRenewing = true;
+      warnIfLong(job, task);
       var limit = Math.min(RENEWAL_MAX, Math.max(RENEWAL_MIN, job.endsAt - now));
       session.threads.execute(() -> renew(job, Duration.ofNanos(limit)));
     } else if (!job.isRenewing && !job.hasEnded()) {
       job.schedule(now, task.lease());
+    }
+  }
+
+  private void warnIfLong(Held job, Task task) {
+    if (!job.isNotedAsLong && job.ageMs() >= LONG_RUNNING_MS && task.options().isUnlimited()) {
+      job.isNotedAsLong = true;
+      session
+          .about(job, session.warn("worker-job-long-running"))
+          .log(
+              "job has been running for an hour, and its lease is still renewed. If its handler can hang, set a timeout");
     }
   }
 

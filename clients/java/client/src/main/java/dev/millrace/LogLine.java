@@ -37,6 +37,10 @@ final class LogLine {
   }
 
   void log(String message) {
-    event.log(needsFields ? message + fields : message);
+    try {
+      event.log(needsFields ? message + fields : message);
+    } catch (RuntimeException | StackOverflowError ignored) {
+      // The provider has failed, or the cause cannot be printed. That must cost no job its outcome.
+    }
   }
 }

@@ -171,7 +171,16 @@ public final class OAuth implements Authentication {
   }
 
   private CompletableFuture<Token> fetch() {
-    return endpoint.ask().thenApplyAsync(answer -> read(answer.statusCode(), answer.body()));
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            var answer = endpoint.ask();
+            return read(answer.statusCode(), answer.body());
+          } catch (IOException | InterruptedException e) {
+            throw new CompletionException(e);
+          }
+        },
+        Thread.ofPlatform().daemon().name("millrace-token")::start);
   }
 
   private static Token read(int status, String body) {

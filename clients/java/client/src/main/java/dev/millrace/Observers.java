@@ -62,7 +62,7 @@ final class Observers {
     }
     untold++;
     session.credits.overdraw(job.task);
-    session.threads.execute(
+    session.handlerThreads.execute(
         () -> {
           listeners.forEach(listener -> tell(listener, job));
           session.locked(

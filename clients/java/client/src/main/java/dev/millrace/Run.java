@@ -5,6 +5,7 @@ import dev.millrace.Outcomes.Verdict;
 import dev.millrace.contract.v1.LogLevel;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -32,6 +33,9 @@ final class Run {
 
     /** Null until the handler makes a step. */
     private volatile Operations steps;
+
+    /** When its timeout began, as a time of nanoTime. */
+    private long beganAt = System.nanoTime();
   }
 
   private static final Object UNFINISHED = new Object();
@@ -51,6 +55,15 @@ final class Run {
   private IllegalStateException earlierTimeout;
 
   private boolean hasReturned;
+
+  /** What the codec has taken before the first attempt, whose timeout includes it, in ns. */
+  private long preparedIn;
+
+  /** The handler has succeeded, so the job must not go back as if it had not run. */
+  private volatile boolean hasSucceeded;
+
+  /** Null until the result is encoded, or the job has failed. */
+  private volatile Verdict decided;
 
   /** The time that another program gets for the outcome; zero if the handler decides it. */
   private volatile Duration handedOverFor = Duration.ZERO;
@@ -78,6 +91,7 @@ final class Run {
   void work() {
     session.observers.started(task);
     var verdict = verdictSafely();
+    decided = verdict;
     session.observers.ended(task, job.isParked ? null : verdict, beganAt);
     checkpoints.close();
     closeReports();
@@ -104,7 +118,7 @@ final class Run {
   private Verdict verdictSafely() {
     try {
       return verdict();
-    } catch (CodecException e) {
+    } catch (CodecException | JobFailure e) {
       return Outcomes.failed(job.wire, task.options(), e);
     } catch (RuntimeException | Error e) { // NOPMD - Each job needs a verdict.
       return Outcomes.unreportable(e);
@@ -133,12 +147,14 @@ final class Run {
     }
     Object result;
     try {
-      if (json.hasCodec()) {
-        json.texts().prepare();
+      if (json.hasCodec() && json.texts().asksBeforeHandler()) {
+        ResultStorage.within(
+            session, task.options().timeout, Executors.callable(json.texts()::prepare));
+        preparedIn = System.nanoTime() - beganAt;
       }
       result = task.intercepted(this::attempt).handle(delivered);
     } catch (BpmnError e) {
-      return isFinished(e) ? Outcomes.thrown(json, e) : null;
+      return isFinished(e) ? Outcomes.thrown(afterSuccess(), e) : null;
     } catch (Throwable e) { // NOPMD - Whatever a handler throws costs only its job.
       return job.lost == null ? Outcomes.failed(job.wire, task.options(), e) : null;
     }
@@ -148,7 +164,19 @@ final class Run {
   private Verdict returned(Object result) {
     return isHandedOver()
         ? Outcomes.later(handedOverFor)
-        : Outcomes.completed(json, job.wire, result);
+        : Outcomes.completed(afterSuccess(), job.wire, result);
+  }
+
+  /** The stores get the timeout anew, so that a slow handler does not lose its result. */
+  private Json afterSuccess() {
+    hasSucceeded = true;
+    return json.storingIn(new ResultStorage(session, job, "handler", task.options().timeout));
+  }
+
+  /** Until the timeout of the present attempt; null without one. */
+  Duration timeLeft() {
+    var timeout = task.options().timeout;
+    return timeout == null ? null : timeout.minusNanos(System.nanoTime() - latest.beganAt);
   }
 
   /** It counts for the present attempt. Interceptors have none. */
@@ -183,7 +211,7 @@ final class Run {
         limit =
             session.timer.schedule(
                 () -> session.locked(() -> timeOut(attempt)),
-                timeout.toMillis(),
+                timeout.minusNanos(System.nanoTime() - attempt.beganAt).toMillis(),
                 TimeUnit.MILLISECONDS);
       }
       result = handle(attempt, fresh);
@@ -336,7 +364,10 @@ final class Run {
         throw stopped(null);
       }
       stopSteps(latest);
-      latest = new Attempt();
+      var attempt = new Attempt();
+      attempt.beganAt -= preparedIn;
+      preparedIn = 0;
+      latest = attempt;
       handedOverFor = Duration.ZERO;
       return latest;
     } finally {
@@ -455,8 +486,17 @@ final class Run {
               .log("handler does not stop");
           checkpoints.close();
           closeReports();
-          conclude(failure == null ? null : timedOut(failure));
+          conclude(failure == null ? ofAbandoned() : timedOut(failure));
         });
+  }
+
+  /** After a success, the thread is stuck in a store or on its way to the report. */
+  private Verdict ofAbandoned() {
+    if (!hasSucceeded || decided != null) {
+      return hasSucceeded ? decided : null;
+    }
+    var failure = ResultStorage.notStored("handler", "the worker has stopped");
+    return Outcomes.failed(job.wire, task.options(), failure);
   }
 
   private static String reasonOf(Lost lost) {
@@ -490,7 +530,7 @@ final class Run {
       return;
     }
     var verdict = own;
-    if (job.lost == Lost.CLOSING && !isWorkDone) {
+    if (job.lost == Lost.CLOSING && !isWorkDone && !hasSucceeded) {
       verdict = earlierTimeout == null ? Outcomes.givenBack(job) : timedOut(earlierTimeout);
     }
     if (verdict.failure() != null

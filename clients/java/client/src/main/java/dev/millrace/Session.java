@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -44,7 +43,11 @@ final class Session {
 
   final OpenCalls calls = new OpenCalls(demand);
 
+  /** For the worker's own tasks, which must not wait for handlers. */
   final Threads threads;
+
+  /** For handlers, their branches and steps, and listeners. */
+  final Threads handlerThreads;
 
   /** Runs short tasks that are due. It keeps the program alive until the worker is closed. */
   final ScheduledExecutorService timer;
@@ -90,7 +93,8 @@ final class Session {
     this.options = options;
     this.tasks = tasks;
     this.timer = timer;
-    this.threads = new Threads(Executors.newVirtualThreadPerTaskExecutor(), timer);
+    this.threads = new Threads("millrace-worker", timer);
+    this.handlerThreads = new Threads("millrace-handler", timer);
     this.failures = new FailureLog(LOG, client.addresses());
     this.report = new Report(this);
     this.credits =
@@ -143,6 +147,11 @@ final class Session {
 
   private LogLine describe(Level level, String code) {
     return new LogLine(LOG, level, code).addKeyValue("cluster", client.addresses());
+  }
+
+  void interruptThreads() {
+    handlerThreads.shutdownNow();
+    threads.shutdownNow();
   }
 
   /** Gives free credits away after a change. The session is locked. */
@@ -247,7 +256,7 @@ final class Session {
   private void wakeRunner() {
     if (!isWaking && !waiting.isEmpty()) {
       isWaking = true;
-      threads.execute(this::runJobs);
+      handlerThreads.execute(this::runJobs);
     }
   }
 

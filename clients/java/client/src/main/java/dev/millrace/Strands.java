@@ -72,7 +72,7 @@ final class Strands {
     } else if (strand.start == null) {
       strand.signal.signal();
     } else {
-      journal.session.threads.execute(strand.start);
+      journal.session.handlerThreads.execute(strand.start);
       strand.start = null;
     }
   }

@@ -13,22 +13,19 @@ import java.util.function.IntFunction;
  * }</pre>
  */
 public final class TaskOptions {
-  private static final Duration LIFETIME = Duration.ofHours(1);
-
-  /** A lifetime is counted in nanoseconds. */
-  private static final Duration ADDED_MAX = Duration.ofNanos(Long.MAX_VALUE).minus(LIFETIME);
+  /** No limit: the most that can be counted in nanoseconds. */
+  private static final Duration ENDLESS = Duration.ofNanos(Long.MAX_VALUE);
 
   JobOptions definition;
   Integer max;
   Integer maxLostLeases;
   Duration lease;
-  Duration maxLifetime = LIFETIME;
+  Duration maxLifetime = ENDLESS;
   Duration timeout;
   List<String> variables = List.of();
   IntFunction<Duration> backoff = TaskOptions::defaultBackoff;
 
   boolean hasOwnBackoff;
-  private boolean hasOwnLifetime;
 
   TaskOptions() {}
 
@@ -62,27 +59,28 @@ public final class TaskOptions {
   }
 
   /**
-   * Leases are not renewed any more after this time; with zero they are never renewed. Default: 1
-   * hour plus the {@link #timeout(Duration) timeout}.
+   * Leases are not renewed any more after this time; with zero they are never renewed. Default:
+   * none, so they are renewed for as long as the handler runs.
    */
   public TaskOptions maxLifetime(Duration maxLifetime) {
-    this.maxLifetime = maxLifetime;
-    this.hasOwnLifetime = true;
+    this.maxLifetime = maxLifetime.compareTo(ENDLESS) < 0 ? maxLifetime : ENDLESS;
     return this;
   }
 
   /**
    * The longest time of each call of the handler, without the time in interceptors. Then its thread
    * is interrupted, {@link Job#lost()} is set, and the attempt fails, unless the handler throws a
-   * {@link BpmnError} within 0.8 s. Default: none.
+   * {@link BpmnError} within 0.8 s. The stores of a codec count towards it, and get the same time
+   * again for the result. Default: none.
    */
   public TaskOptions timeout(Duration timeout) {
     this.timeout = timeout;
-    if (!hasOwnLifetime) {
-      var added = timeout == null ? Duration.ZERO : timeout;
-      maxLifetime = LIFETIME.plus(added.compareTo(ADDED_MAX) < 0 ? added : ADDED_MAX);
-    }
     return this;
+  }
+
+  /** Whether nothing ends a handler that hangs. */
+  boolean isUnlimited() {
+    return timeout == null && ENDLESS.equals(maxLifetime);
   }
 
   /** The names of the variables to send. Default: all that the element sees. */
@@ -94,12 +92,23 @@ public final class TaskOptions {
   /**
    * The wait after a failure. The function gets the retries that are left. Default: 1 s, then 10 s,
    * and 2 minutes before the last attempt. A job with a stored backoff waits for that, or for this
-   * one if it is set and longer.
+   * one if it is set and longer. If the function throws, or returns null or a negative time, the
+   * default applies.
    */
   public TaskOptions backoff(IntFunction<Duration> backoff) {
-    this.backoff = backoff;
+    this.backoff = retriesLeft -> chosen(backoff, retriesLeft);
     this.hasOwnBackoff = true;
     return this;
+  }
+
+  private static Duration chosen(IntFunction<Duration> backoff, int retriesLeft) {
+    Duration wait = null;
+    try {
+      wait = Backoff.usable(backoff.apply(retriesLeft));
+    } catch (RuntimeException | Error e) { // NOPMD - The job must keep its own failure.
+      Backoff.warnOfIgnored(e.getClass().getName());
+    }
+    return wait == null ? defaultBackoff(retriesLeft) : wait;
   }
 
   /** A service that is down for two minutes costs no job its last retry. */

@@ -1,25 +1,56 @@
 package dev.millrace;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.slf4j.MDC;
 
-/** The threads of handlers and sources. */
+/**
+ * Threads for handlers, or for the worker's own tasks. They are platform threads as far as those
+ * are cheap. Virtual threads are not preempted, so one computing handler for each core would stop
+ * all others, and with them renewals and outcomes.
+ */
 final class Threads implements Executor {
   /** The wait after the system had no thread to give, in ms. */
   private static final long NO_THREAD_WAIT_MS = 100;
 
+  /** Further tasks get virtual threads. */
+  static final int PLATFORM_THREADS_MAX = 256;
+
+  private static final long IDLE_SECONDS_MAX = 60;
+
   private final ExecutorService pool;
+  private final ExecutorService overflow = Executors.newVirtualThreadPerTaskExecutor();
   private final ScheduledExecutorService timer;
 
-  Threads(ExecutorService pool, ScheduledExecutorService timer) {
-    this.pool = pool;
+  Threads(String name, ScheduledExecutorService timer) {
+    this(Thread.ofPlatform().daemon().name(name + "-", 1).factory(), timer);
+  }
+
+  Threads(ThreadFactory factory, ScheduledExecutorService timer) {
     this.timer = timer;
+    pool =
+        new ThreadPoolExecutor(
+            0,
+            PLATFORM_THREADS_MAX,
+            IDLE_SECONDS_MAX,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            factory,
+            (task, _) -> overflow.execute(task));
   }
 
   /**
@@ -31,9 +62,26 @@ final class Threads implements Executor {
     try {
       pool.execute(task);
     } catch (OutOfMemoryError | RejectedExecutionException e) {
-      if (!pool.isShutdown()) {
+      if (!isShutdown()) {
         timer.schedule(() -> execute(task), NO_THREAD_WAIT_MS, TimeUnit.MILLISECONDS);
       }
+    }
+  }
+
+  /** Limits the time of code. It takes another thread, as a blocked socket ignores an interrupt. */
+  <T> T callWithin(Duration limit, Callable<T> code, Supplier<TimeoutException> late)
+      throws Exception {
+    var context = MDC.getCopyOfContextMap();
+    var task = new FutureTask<>(() -> withLogContext(context, code));
+    execute(task);
+    try {
+      return task.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException e) {
+      throw late.get(); // NOPMD - The cause says nothing.
+    } catch (ExecutionException e) {
+      throw Futures.rethrown(e.getCause()); // NOPMD - It only carries its cause.
+    } finally {
+      task.cancel(true);
     }
   }
 
@@ -50,11 +98,12 @@ final class Threads implements Executor {
   }
 
   boolean isShutdown() {
-    return pool.isShutdown();
+    return overflow.isShutdown();
   }
 
   /** Interrupts all threads. */
   void shutdownNow() {
+    overflow.shutdownNow();
     pool.shutdownNow();
   }
 }

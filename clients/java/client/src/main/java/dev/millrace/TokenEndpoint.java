@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -79,17 +78,16 @@ final class TokenEndpoint {
     }
   }
 
-  /** Asks for a token, in both ways if none is known and the first is refused. */
-  CompletableFuture<HttpResponse<String>> ask() {
+  /**
+   * Asks for a token, in both ways if none is known and the first is refused. It blocks, because
+   * {@code sendAsync} completes in the common pool, which handlers can fill.
+   */
+  HttpResponse<String> ask() throws IOException, InterruptedException {
     if (clientAuth != null) {
       return post(clientAuth);
     }
-    return post(OAuth.ClientAuth.POST)
-        .thenCompose(
-            first ->
-                isRefused(first)
-                    ? post(OAuth.ClientAuth.BASIC).thenApply(second -> telling(first, second))
-                    : CompletableFuture.completedFuture(first));
+    var first = post(OAuth.ClientAuth.POST);
+    return isRefused(first) ? telling(first, post(OAuth.ClientAuth.BASIC)) : first;
   }
 
   /** A 400 names a fault beside the credentials, such as the scope. */
@@ -102,7 +100,7 @@ final class TokenEndpoint {
     return answer.statusCode() == 400 || answer.statusCode() == 401;
   }
 
-  private CompletableFuture<HttpResponse<String>> post(OAuth.ClientAuth way) {
+  private HttpResponse<String> post(OAuth.ClientAuth way) throws IOException, InterruptedException {
     var request =
         HttpRequest.newBuilder(address)
             .timeout(ANSWER_TIMEOUT)
@@ -121,14 +119,11 @@ final class TokenEndpoint {
             .map(field -> encode(field.getKey()) + "=" + encode(field.getValue()))
             .collect(Collectors.joining("&"));
     request.POST(HttpRequest.BodyPublishers.ofString(body));
-    return http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString())
-        .thenApply(
-            answer -> {
-              if (answer.statusCode() == 200) {
-                clientAuth = way;
-              }
-              return answer;
-            });
+    var answer = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    if (answer.statusCode() == 200) {
+      clientAuth = way;
+    }
+    return answer;
   }
 
   private static String encode(String text) {

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 
 /**
@@ -90,7 +91,7 @@ final class Tries<T> {
   }
 
   private StepEntry.Builder success(Entries.Id id, Object value, List<NewEntry> notes) {
-    var result = StepResults.of(journal.json, value, call.type());
+    var result = StepResults.of(journal.json.storingIn(journal.storage()), value, call.type());
     if (result.change() != null) {
       throw new IllegalArgumentException("Its result cannot be stored. " + result.problem());
     }
@@ -105,7 +106,7 @@ final class Tries<T> {
     if (JobFailure.lacksCodec(thrown)) {
       throw JobFailure.stopped(thrown);
     }
-    return Entries.failure(journal.json, thrown, count >= attempts());
+    return Entries.failure(journal.json.storingIn(journal.storage()), thrown, count >= attempts());
   }
 
   /** Returns what the undo has thrown, or null. */
@@ -130,6 +131,17 @@ final class Tries<T> {
 
   private Object limited(Callable<?> code) throws Exception {
     var timeout = call.options().timeout;
-    return timeout == null ? code.call() : StepTimeout.call(journal.session.threads, timeout, code);
+    return timeout == null
+        ? code.call()
+        : journal.session.handlerThreads.callWithin(timeout, code, () -> new TimeoutError(timeout));
+  }
+
+  /** Its name is the type of the failure in all SDKs. */
+  private static final class TimeoutError extends TimeoutException {
+    private static final long serialVersionUID = 1;
+
+    TimeoutError(Duration timeout) {
+      super("the step has not ended within its timeout of " + timeout.toMillis() + " ms");
+    }
   }
 }

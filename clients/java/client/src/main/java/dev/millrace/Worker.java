@@ -42,6 +42,9 @@ public final class Worker implements AutoCloseable {
   /** When a drain ends at the latest, in ms after its timeout. */
   private static final long OVERTIME_MS = 1_400;
 
+  /** Jobs that a line of the log names, at most. */
+  private static final int NAMED_JOBS_MAX = 20;
+
   private final Session session;
   private final Shutdown.Drainer drainer = () -> drain().isEmpty();
   private final CompletableFuture<Void> sources;
@@ -411,7 +414,7 @@ public final class Worker implements AutoCloseable {
       LocalWorkers.SESSIONS.remove(session);
       session.report.close();
       session.timer.shutdownNow();
-      session.threads.shutdownNow();
+      session.interruptThreads();
       drained.complete(left);
       Shutdown.PROCESS.remove(drainer);
     }
@@ -429,6 +432,7 @@ public final class Worker implements AutoCloseable {
     session.await(arrivals, () -> session.credits.allRequested() == 0);
     session.await(timeout.minusNanos(System.nanoTime() - beganAt), this::isSettled);
     var abortedAt = System.nanoTime();
+    session.locked(this::warnOfCutOff);
     abortHandlers();
     session.await(ABORTED_HANDLERS, this::isSettled);
     var left = new ArrayList<JobRef>();
@@ -447,6 +451,23 @@ public final class Worker implements AutoCloseable {
       // They end with their threads.
     }
     return left;
+  }
+
+  private void warnOfCutOff() {
+    var running =
+        session.held.values().stream()
+            .filter(job -> job.run != null && !job.hasEnded())
+            .map(job -> session.tasks.get(job.task).type() + " " + job.wire.getKey())
+            .toList();
+    if (!running.isEmpty()) {
+      session
+          .warn("worker-drain-cut-off")
+          .addKeyValue("deadlineMs", session.options.drainTimeout.toMillis())
+          .addKeyValue("count", running.size())
+          .addKeyValue("jobs", String.join(", ", running.stream().limit(NAMED_JOBS_MAX).toList()))
+          .log(
+              "drain deadline passed: running jobs are aborted, and will run again. Raise the drain deadline if they need longer");
+    }
   }
 
   private void abortHandlers() {

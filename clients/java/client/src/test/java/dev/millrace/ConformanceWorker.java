@@ -2,6 +2,7 @@ package dev.millrace;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +31,28 @@ public final class ConformanceWorker {
     }
   }
 
+  record Large(int bytes) {}
+
+  record Unwritable(String value) {
+    @Override
+    public String value() {
+      throw new IllegalStateException("asked to");
+    }
+  }
+
+  private static Object askWithBadBackoff(Job job) throws InterruptedException {
+    var failure = JobFailure.retryAfter(ChronoUnit.FOREVER.getDuration(), null);
+    if (!Boolean.TRUE.equals(job.<Map<?, ?>>variables(Map.class).get("step"))) {
+      throw failure;
+    }
+    return job.step(
+        "ask",
+        String.class,
+        step -> {
+          throw failure;
+        });
+  }
+
   private static String setting(String name) {
     return System.getenv("MILLRACE_CONFORMANCE_" + name);
   }
@@ -47,6 +70,18 @@ public final class ConformanceWorker {
       }
       case "bad-result" -> {
         return Map.of("value", BAD_TEXT);
+      }
+      case "not-finite" -> {
+        return Map.of("value", Double.NaN);
+      }
+      case "large" -> {
+        return Map.of("value", "x".repeat(job.<Large>variables(Large.class).bytes()));
+      }
+      case "unwritable" -> {
+        return new Unwritable("");
+      }
+      case "bad-backoff" -> {
+        return askWithBadBackoff(job);
       }
       case "bad-error" -> throw new IllegalStateException(BAD_TEXT);
       case "crash" -> throw new StackOverflowError("asked to");
@@ -129,7 +164,10 @@ public final class ConformanceWorker {
   }
 
   private static MillraceClient connect() {
-    var client = MillraceClient.builder().address(setting("ADDRESS"));
+    var client = MillraceClient.builder();
+    for (var address : setting("ADDRESS").split(",")) {
+      client.address(address);
+    }
     var folder = Objects.toString(setting("KEYS"), "");
     if (!folder.isEmpty()) {
       var keys = SubjectKeyStore.folder(Path.of(folder));

@@ -13,9 +13,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Camunda's variables, with an endpoint that takes the secret by Basic only. */
 class TokenEndpointTest {
@@ -58,14 +61,29 @@ class TokenEndpointTest {
   }
 
   @Test
-  void basicIsTriedAndKept() {
+  void basicIsTriedAndKept() throws IOException, InterruptedException {
     var endpoint = new TokenEndpoint(URI.create(url));
     endpoint.credentials.putAll(Map.of("client_id", "shop", "client_secret", "a:b c"));
-    assertEquals(200, endpoint.ask().join().statusCode());
-    assertEquals(200, endpoint.ask().join().statusCode());
+    assertEquals(200, endpoint.ask().statusCode());
+    assertEquals(200, endpoint.ask().statusCode());
     assertEquals(
         List.of(true, false, false),
         forms.stream().map(form -> form.contains("client_secret")).toList());
+  }
+
+  @Test
+  @Timeout(60)
+  void aTokenComesWhileHandlersFillTheCommonPool() {
+    var release = new Semaphore(0);
+    var tasks = 2 * ForkJoinPool.getCommonPoolParallelism();
+    for (var index = 0; index < tasks; index++) {
+      ForkJoinPool.commonPool().execute(release::acquireUninterruptibly);
+    }
+    try {
+      assertEquals("Bearer t", new Environment(variables).authentication().authorization());
+    } finally {
+      release.release(tasks);
+    }
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.millrace.testing;
 
+import com.google.protobuf.Message;
 import dev.millrace.contract.gateway.CompleteJobResponse;
 import dev.millrace.contract.gateway.FailJobResponse;
 import dev.millrace.contract.gateway.GatewayGrpc;
@@ -113,6 +114,7 @@ final class MemoryGateway extends HandlerRegistry {
         ServerCalls.<Q, A>asyncUnaryCall(
             (request, caller) -> {
               try {
+                WideIntegers.refuseIn((Message) request);
                 caller.onNext(runs.exclusively(() -> answer.apply(request)));
                 caller.onCompleted();
               } catch (StatusRuntimeException e) {

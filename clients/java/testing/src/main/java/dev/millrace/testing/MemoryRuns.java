@@ -255,7 +255,7 @@ final class MemoryRuns {
     return refusal(Status.NOT_FOUND, "to find the " + what + ", but there is none");
   }
 
-  private static RuntimeException refusal(Status status, String expected) {
+  static RuntimeException refusal(Status status, String expected) {
     return status.withDescription("Expected " + expected).asRuntimeException();
   }
 }

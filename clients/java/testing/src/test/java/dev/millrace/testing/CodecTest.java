@@ -156,9 +156,9 @@ class CodecTest {
         assertTrue(incident.getMessage().contains("variable 'iban': the keys of the subject '18'"));
       }
     }
-    assertEquals(List.of("look", "copy", "copy"), steps);
+    assertEquals(List.of("look", "copy"), steps);
     var all = String.join("\n", sent);
-    assertTrue(all.contains("the store is down"));
+    assertFalse(isDown.get(), "the store has failed once");
     assertFalse(all.contains(IBAN));
     assertTrue(all.length() < scan.length);
   }
