@@ -61,8 +61,8 @@ test.each([
   expect([records.includes('Lovelace'), records.includes('<sealed>:')]).toEqual([!first, first]);
 });
 
-test('with sealed texts, clients, relays and workers refuse a sealed value in what the broker must match', async () => {
-  const { broker, client, codec, written } = await begin(true);
+test.each([true, false])('clients, relays and workers refuse a sealed value in what the broker must match (texts: %s)', async (texts) => {
+  const { broker, client, codec, written } = await begin(texts);
   const [id, variables] = [`pay ${IBAN.toLowerCase().replace(/.{4}/g, '$& ')}`, { payees: [secret] }];
   for (const send of [
     ...[{ id }, { tags: [id] }, { sequence: id }].map((options) => () => client.enqueue('pay', variables, options)),
@@ -94,11 +94,11 @@ test('with sealed texts, clients, relays and workers refuse a sealed value in wh
   expect(await written()).not.toContain(id);
 });
 
-test('a client warns of such a key without sealed texts, and of a mark that its store refuses', async () => {
+test('a client warns of a key with a part of a sealed value, and of a mark that its store refuses', async () => {
   const { client, store, codecWith } = await begin(false);
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warn.mockRestore());
-  await client.enqueue('pay', secret, { id: IBAN });
+  await client.enqueue('pay', secret, { id: IBAN.slice(0, -1) });
   expect(warn).toHaveBeenCalledWith(expect.not.stringContaining(IBAN), { code: 'MILLRACE_CODEC_PLAIN_NAME' });
   // A short value can be a part of any id.
   await codecWith(true).wrapClient(client).enqueue('pay', { customerId: 17, iban: '1234' }, { id: 'order-12345' });

@@ -66,11 +66,13 @@ test('a plain name of an earlier release is found, and of two aliases for one st
   expect([await read(), await read()]).toEqual([step.name, expect.not.stringContaining(IBAN)]);
 });
 
-test('a sealed value in a correlation key causes a warning', async () => {
+test('a sealed value is refused in a correlation key, and causes a warning in the name of a wait', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warn.mockRestore());
-  await (await jobWith(secret)).encodeEntry({ kind: 'wait', name: 'paid', occurrence: 1, messageName: 'paid', correlationKey: IBAN });
-  expect(warn.mock.calls).toEqual([[expect.stringContaining("the wait 'paid'"), { code: 'MILLRACE_CODEC_PLAIN_NAME' }]]);
+  const wait = { kind: 'wait', name: 'paid', occurrence: 1, messageName: 'paid', correlationKey: '17' } as const;
+  await expect(async () => (await jobWith(secret)).encodeEntry({ ...wait, correlationKey: IBAN })).rejects.toThrow('no sealed value');
+  await (await jobWith(secret)).encodeEntry({ ...wait, name: `paid-${IBAN}` });
+  expect(warn.mock.calls).toEqual([[expect.stringContaining("the wait 'paid-<sealed>'"), { code: 'MILLRACE_CODEC_PLAIN_NAME' }]]);
 });
 
 test('a result is sealed for its own subject, and an empty subject is none', async () => {

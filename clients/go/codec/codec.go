@@ -114,8 +114,7 @@ func New(options Options) (*Codec, error) {
 
 // WithSealedTexts returns a copy that seals the error messages, stack traces, log lines and progress of each
 // job with a subject, and the names of its steps, sleeps, waits and calls. Each becomes the envelope of a
-// binary value. It refuses an id, key, tag or code that contains a sealed value. By default texts stay
-// readable, the sealed values that are recognized in them are replaced, and such a key causes a warning.
+// binary value. By default texts stay readable, and the sealed values that are recognized in them are replaced.
 func (c *Codec) WithSealedTexts() *Codec {
 	sealing := *c
 	sealing.sealsTexts = true

@@ -41,8 +41,7 @@ func (s *session) PrepareEntry(ctx context.Context, name string, keys ...string)
 		}
 		s.aliases.LoadOrStore(name, digestHead+digest)
 	}
-	// In any other journal the entry may be open already.
-	return s.checkKeys(s.sealsAll.Load() && s.codec.sealsTexts, keys...)
+	return s.checkKeys(true, keys...)
 }
 
 func (s *session) HideOpen(ctx context.Context, name string, isSleep bool) (variables.Entry, error) {

@@ -63,7 +63,7 @@ func (s *session) CheckKeys(values any, keys ...string) error {
 	text, _ := variables.Encode(values)
 	tree, _ := treeOf(text)
 	_, _ = s.noteSealed("", tree)
-	return s.checkKeys(s.codec.sealsTexts, keys...)
+	return s.checkKeys(true, keys...)
 }
 
 // checkKeys fails for a certain match if it refuses, and warns of any other.

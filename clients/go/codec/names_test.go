@@ -61,8 +61,11 @@ func TestAPlainKeyAndAFailedMarkWarn(t *testing.T) {
 	var log strings.Builder
 	call, values := c.Open().(variables.JobSession), claim{CustomerID: 17, IBAN: iban, Scan: make([]byte, 10_000)}
 	call.WriteFor(variables.Owner{Cluster: deniedMarks{}, JobLog: slog.New(slog.NewTextHandler(&log, nil))})
+	if call.CheckKeys(values, iban) == nil {
+		t.Error("expected a refusal of the whole value")
+	}
 	for range 2 {
-		check(call.CheckKeys(values, iban))
+		check(call.CheckKeys(values, iban[:len(iban)-1]))
 		must(call.Encode(t.Context(), values))
 	}
 	if strings.Count(log.String(), plainKeyWarning) != 1 || strings.Count(log.String(), noMarkWarning) != 1 {

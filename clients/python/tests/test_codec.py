@@ -372,7 +372,9 @@ async def test_a_plain_key_and_a_failed_mark_warn(
     codec: Codec, tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     warn_once.cache_clear()
-    await codec._open().encode({"customerId": 17, "iban": IBAN}, IBAN)
+    with pytest.raises(CodecError, match="no sealed value"):
+        await codec._open().encode({"customerId": 17, "iban": IBAN}, IBAN)
+    await codec._open().encode({"customerId": 17, "iban": IBAN}, IBAN[:-1])
     assert not add_mark(FolderStore(tmp_path / "none"), "a")
     assert "seems to have a sealed value" in caplog.text
     assert "has not taken a mark" in caplog.text

@@ -59,13 +59,7 @@ export class EntryNames {
   aliasOf(entry: NewJournalEntry): string {
     const { kind, name } = entry;
     const [shown, sealsAll] = [this.#secrets.redact(name), this.#sealsAll === true];
-    // In any other journal the entry may be open already.
-    checkKeys(
-      keysOf(entry),
-      this.#secrets,
-      sealsAll && this.#settings.sealsTexts,
-      `the key, message name or code of the ${kind} '${shown}'`,
-    );
+    checkKeys(keysOf(entry), this.#secrets, true, `the key, message name or code of the ${kind} '${shown}'`);
     const known = sealsAll || kind === 'step' || kind === 'sleep' ? this.#aliases.get(name) : undefined;
     if (known !== undefined) return known;
     if (kind !== 'step') checkKeys([name], this.#secrets, false, `the name of the ${kind} '${shown}'`);

@@ -84,7 +84,7 @@ export class Session implements JobCodec {
   #checkKeys(keys: readonly string[], values: readonly SealedValue[] = []): void {
     if (keys.length === 0) return;
     for (const [value, name] of values) this.#subjects.secrets.add(value, name);
-    checkKeys(keys, this.#subjects.secrets, this.#settings.sealsTexts);
+    checkKeys(keys, this.#subjects.secrets, true);
   }
 
   markDeadLetter(variables: object): Promise<void> {

@@ -20,8 +20,8 @@ export interface EncryptOptions {
   readonly subject: string;
   /**
    * Seals the error messages, stack traces, log lines and progress of each job that has a subject, and the names of its steps, sleeps,
-   * waits and calls; `decodeText` opens them. It refuses an id, key, tag or code that contains a sealed value. False leaves texts
-   * readable, replaces the sealed values that are recognized in them, and warns of keys. Default: as false, and it warns of texts, too.
+   * waits and calls; `decodeText` opens them. False leaves texts readable, and replaces the sealed values that are recognized in them.
+   * Default: as false, and it warns of such texts.
    */
   readonly texts?: boolean | undefined;
 }

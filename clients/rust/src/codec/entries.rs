@@ -45,8 +45,7 @@ pub(super) fn write(subjects: &Subjects, entries: Vec<NewEntry>, has_journal: bo
             written.push(entry);
             continue;
         }
-        // In any other journal the entry may be open already.
-        check(subjects, &keys_of(&mut entry), seals_all && subjects.codec.seals_texts)?;
+        check(subjects, &keys_of(&mut entry), true)?;
         if let Some(subject) = subject.as_ref().filter(|_| seals_all) {
             let alias = format!("{DIGEST_HEAD}{}", contents.name_digest(&entry.name, subject)?);
             subjects.aliases().by_name.entry(entry.name.clone()).or_insert(alias);

@@ -68,7 +68,7 @@ impl Coding {
         let keys: Vec<_> = keys.iter().map(|&key| key.to_owned()).collect();
         let check = move |subjects: &Subjects, text: String| {
             matched_keys::note_sealed(subjects, &text, "", 0);
-            matched_keys::check(subjects, &keys, subjects.codec.seals_texts).map(|()| text)
+            matched_keys::check(subjects, &keys, true).map(|()| text)
         };
         self.encode(self.in_thread(variables, check).await?).await
     }

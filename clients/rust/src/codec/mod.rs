@@ -129,8 +129,8 @@ impl Codec {
     }
 
     /// Seals the error messages, log lines and progress of each job with a subject, and the names of its steps, sleeps, waits and calls.
-    /// Each becomes the envelope of a [`Binary`]. It refuses an id, key, tag or code that contains a sealed value. By default texts stay
-    /// readable, the sealed values that are recognized in them are replaced, and such a key causes a warning.
+    /// Each becomes the envelope of a [`Binary`]. By default texts stay readable, and the sealed values that are recognized in them
+    /// are replaced.
     pub fn seal_texts(mut self) -> Self {
         self.seals_texts = true;
         self

@@ -116,7 +116,7 @@ async fn the_rest_causes_warnings(client: &Client) {
         job.log(millrace::LogLevel::Warn, "paying");
         job.step("pay", |_| async { Ok(json!({ "n": 1 })) }).await
     }));
-    let job = NewJob::of("names-several").id(IBAN).variables(&json!({ "all": [secret(17), secret(18)] }));
+    let job = NewJob::of("names-several").id(&IBAN[1..]).variables(&json!({ "all": [secret(17), secret(18)] }));
     client.result::<Value>(client.enqueue(job).await.unwrap().key, WAIT_MAX).await.unwrap();
     client.broadcast_signal("data", &json!({ "a": { "millrace:codec": { "key": "1" } } })).await.unwrap();
     // A writer does not wait long for the identity, and asks again later.

@@ -72,9 +72,8 @@ class Encrypt:
     a whole number, stays readable."""
     texts: bool | None = None
     """Seals the error messages, stack traces, log lines and progress of each job with a subject,
-    and the names of its steps, sleeps, waits and calls; `Codec.decode_text` opens them. It refuses
-    an id, key or code that contains a sealed value. False replaces only recognized values in texts,
-    and warns of keys. The default is the same, and warns of texts, too."""
+    and the names of its steps, sleeps, waits and calls; `Codec.decode_text` opens them. False
+    replaces only recognized values in texts. The default is the same, and warns of such texts."""
 
     def __post_init__(self) -> None:
         if importlib.util.find_spec("cryptography") is None:

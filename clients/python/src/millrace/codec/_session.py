@@ -77,7 +77,7 @@ class Session:
 
     def check_keys(self, *keys: object) -> None:
         """Raise or warn if a text that the broker must match has a sealed value."""
-        check_keys(keys, self.secrets, refuses=self._seals_texts)
+        check_keys(keys, self.secrets, refuses=True)
 
     def _reopened(self, variables: dict[str, Any]) -> dict[str, Any]:
         """Pack encoded variables. Their objects are checked and passed on, not uploaded again."""

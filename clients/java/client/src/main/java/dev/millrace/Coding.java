@@ -76,7 +76,7 @@ final class Coding {
     if (codec.keys != null && !Stream.of(keys).allMatch(String::isEmpty)) {
       var subjects = subjects();
       MatchedKeys.noteSealed(variables, "", subjects);
-      subjects.secrets.keys.check(codec.sealsTexts, keys);
+      subjects.secrets.keys.check(true, keys);
     }
   }
 

@@ -102,9 +102,8 @@ final class JobTexts {
     if (entry.hasWait() && entry.getWait().getMessageName().isEmpty()) {
       entry.getWaitBuilder().setMessageName(entry.getName());
     }
-    // In any other journal the entry may be open already.
     subjects.secrets.keys.check(
-        sealsAll && subjects.codec.sealsTexts,
+        true,
         entry.getWait().getMessageName(),
         entry.getWait().getCorrelationKey(),
         String.join(",", entry.getReceive().getNamesList()),

@@ -332,7 +332,7 @@ class CodecTest {
     try (var client = settings.build();
         var ignored = Worker.builder(client).handle("several", CodecTest::serveSeveral).start()) {
       var payees = Map.of("all", List.of(SECRET, Map.of("customerId", 18, "iban", IBAN)));
-      client.result(client.enqueue(NewJob.of("several", payees).id(IBAN)), WAIT);
+      client.result(client.enqueue(NewJob.of("several", payees).id(IBAN.substring(1))), WAIT);
       client.broadcastSignal("data", Map.of("a", Map.of("millrace:codec", Map.of("v", 1))));
       // A writer does not wait long for the identity, and asks again later.
       while (!lines.toString(StandardCharsets.UTF_8).contains("marks are denied")) {
