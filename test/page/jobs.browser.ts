@@ -156,7 +156,7 @@ test('a schedule is run, paused, backfilled in the time zone of the browser, and
   expect((await operator.work('ledger', 'closed')).variables['scheduledAt']).toBe('2024-02-29T00:00:00.000Z');
   await page.getByRole('link', { name: 'failing' }).click();
   await press(page, 'Resume…');
-  await page.getByText('Of the times that were missed in the pause, the latest starts now.').waitFor();
+  await page.getByText('Times that were missed in the pause are left out.').waitFor();
   await press(page, 'Resume');
   await row.getByText('paused').waitFor({ state: 'detached' });
   await row.getByRole('link', { name: 'incident' }).waitFor();

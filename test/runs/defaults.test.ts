@@ -128,3 +128,46 @@ test('the option edition is accepted with 2027, and MILLRACE_EDITION is not read
   expect(() => createClient({ edition: 2026 as never })).toThrow(refusal);
   expect(() => outbox(database, { edition: 2026 as never })).toThrow(refusal);
 });
+
+test.each([
+  ['retries', undefined, [2, 3, 4, 5, 6]],
+  ['retries', 'skip', [5, 6]],
+  ['sleeps', undefined, [5, 6]],
+] as const)('behind a run that %s for hours, the overlap %s lets the hours %j run', async (way, overlap, hours) => {
+  const { broker, client } = await start();
+  const times: number[] = [];
+  const running = broker
+    .worker()
+    .task<{ scheduledAt: string }>('export', async ({ variables: { scheduledAt }, attempt }, ctx) => {
+      const hour = (Date.parse(scheduledAt) - firstMs) / 3_600_000 + 1;
+      if (hour > 1) return void times.push(hour);
+      if (way === 'sleeps') await ctx.sleep('pause', '210m');
+      else if (attempt === 1) throw new Error('a bad row');
+    })
+    .run();
+  onTestFinished(() => running.drain().then(() => {}));
+  const { nextRunAt } = await client.schedules.set({ id: 's', job: 'export', every: '1h', overlap, backoff: { from: '210m', to: '210m' } });
+  const firstMs = new Date(nextRunAt ?? 0).getTime();
+  await broker.advance('6h');
+  expect(times).toEqual(hours);
+});
+
+test.each([
+  ['once', 2],
+  ['skip', 1],
+  ['all', 4],
+] as const)('after four times without a worker, missed %s gives %i runs', async (missed, runs) => {
+  const { broker, client } = await start();
+  await client.schedules.set({ id: 's', job: 'export', every: '1h', missed });
+  await broker.advance('4h');
+  const times: string[] = [];
+  const running = broker
+    .worker()
+    .task<{ scheduledAt: string }>('export', ({ variables }) => void times.push(variables.scheduledAt))
+    .run();
+  onTestFinished(() => running.drain().then(() => {}));
+  await expect.poll(() => times.length).toBe(runs);
+  expect(Date.parse(times.at(-1) ?? '') - Date.parse(times[0] ?? '')).toBe(runs === 1 ? 0 : 3 * 3_600_000);
+  await broker.advance('1h');
+  expect(times).toHaveLength(runs + 1);
+});

@@ -17,8 +17,11 @@ const SETTINGS = [
   ['--time-zone <zone>', 'zone of --cron, such as Europe/Berlin; default UTC'],
   ['--every <duration>', 'an interval in place of --cron, such as 15m'],
   ['--variables <json>', 'the input of each run: a JSON object, or @FILE with one'],
-  ['--overlap <rule>', 'while the run before has not ended: skip (default), allow, queue or replace'],
-  ['--missed <rule>', 'after an outage or a pause: once (default), skip or all'],
+  [
+    '--overlap <rule>',
+    'while the run before has not ended: auto (default: queue behind a retry, else skip), skip, allow, queue or replace',
+  ],
+  ['--missed <rule>', 'after an outage: once (default), skip or all'],
   ['--jitter <duration>', 'start each run up to so much later'],
   ['--start-at <time>', 'no run before this time or day, such as 2027-03-01; --every counts from it'],
   ['--end-at <time>', 'no run after this time or day'],

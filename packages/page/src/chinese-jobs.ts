@@ -74,7 +74,6 @@ export const chineseJobs = {
   'No time starts until the resume. Times that wait are dropped, also those of a backfill. Active runs go on.':
     '恢复之前不会启动任何时间点。等待中的时间点将被丢弃，包括补跑的时间点。进行中的运行会继续。',
   'It starts {target} at its times again.': '将重新按时启动 {target}。',
-  'Of the times that were missed in the pause, the latest starts now.': '暂停期间错过的时间点中，最近的一个会立即启动。',
   'Times that were missed in the pause are left out.': '暂停期间错过的时间点将被略过。',
   'The times that were missed in the pause start now, at most 100.': '暂停期间错过的时间点会立即启动，最多 100 个。',
   'Run now': '立即运行',

@@ -15,7 +15,7 @@ export interface Schedule {
   readonly cron?: string;
   readonly timeZone?: string;
   readonly everyMs?: number;
-  readonly overlap: 'skip' | 'allow' | 'queue' | 'replace';
+  readonly overlap: 'auto' | 'skip' | 'allow' | 'queue' | 'replace';
   readonly missed: 'once' | 'skip' | 'all';
   readonly isPaused: boolean;
   /** The run whose failure has paused it. */

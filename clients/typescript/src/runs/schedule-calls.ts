@@ -17,7 +17,7 @@ import { checkedQueue } from './queue-names.ts';
 import type { Schedule, ScheduleChange, ScheduleList, ScheduleName, ScheduleRun, ScheduleSettings, Schedules } from './schedules.ts';
 
 /** In the order of the contract. Its enums for settings begin with a value for the default. */
-const OVERLAPS = ['skip', 'allow', 'queue', 'replace'] as const;
+const OVERLAPS = ['skip', 'allow', 'queue', 'replace', 'auto'] as const;
 const MISSED = ['once', 'skip', 'all'] as const;
 const STATES = ['unknown', 'running', 'incident', 'completed', 'canceled', 'notStarted'] as const;
 const JOB_OPTIONS = ['attempts', 'backoff', 'priority', 'onExhausted', 'keep'] as const;

@@ -30,9 +30,12 @@ export interface ScheduleSettings
   readonly every?: Duration | undefined;
   /** At most 65,536 characters as JSON. Each run also gets `scheduledAt`: its time as ISO 8601 text in UTC. */
   readonly variables?: object | undefined;
-  /** What a time does while the run before has neither ended nor failed for good. Default: 'skip'. */
-  readonly overlap?: 'skip' | 'allow' | 'queue' | 'replace' | undefined;
-  /** Which times start after an outage or a pause: the latest, none, or the latest 100. Default: 'once'. */
+  /**
+   * What a time does while the run before has neither ended nor failed for good. Default: 'auto', which queues it behind a run that is
+   * being retried, lets `missed` decide behind one that waits for a worker, and otherwise skips it.
+   */
+  readonly overlap?: 'auto' | 'skip' | 'allow' | 'queue' | 'replace' | undefined;
+  /** Which times start after an outage: the latest, none, or the latest 100. Default: 'once'. */
   readonly missed?: 'once' | 'skip' | 'all' | undefined;
   /** Each run starts up to so much later than its time, but before the next time. Default: none. */
   readonly jitter?: Duration | undefined;
@@ -158,7 +161,7 @@ export interface Schedules {
    */
   pause(schedule: string | ScheduleName, options?: CallOptions): Promise<ScheduleChange>;
   /**
-   * Ends a pause. `missed` decides about the times that have passed in it.
+   * Ends a pause. The times that have passed in it start only with `missed: 'all'`.
    *
    * @example
    * await client.schedules.resume('ledger');

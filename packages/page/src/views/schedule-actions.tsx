@@ -13,6 +13,7 @@ import { RunLink } from './enqueue.tsx';
 const DAY_MS = 86_400_000;
 
 const OVERLAPS = {
+  auto: 'If a run is active, nothing starts.',
   skip: 'If a run is active, nothing starts.',
   allow: 'If a run is active, both go on.',
   queue: 'If a run is active, the new one waits for its end.',
@@ -20,7 +21,7 @@ const OVERLAPS = {
 } as const;
 
 const MISSED = {
-  once: 'Of the times that were missed in the pause, the latest starts now.',
+  once: 'Times that were missed in the pause are left out.',
   skip: 'Times that were missed in the pause are left out.',
   all: 'The times that were missed in the pause start now, at most 100.',
 } as const;

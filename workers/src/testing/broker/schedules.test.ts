@@ -22,7 +22,7 @@ test('the clock stops at each time, and a backfill adds only the times before th
   const firstMs = (Math.floor(nowMs() / DAY_MS) + 1) * DAY_MS;
   const days = (...numbers: number[]): string[] => numbers.map((day) => new Date(firstMs + day * DAY_MS).toISOString());
   const set = await schedules.set(settings);
-  expect(set).toMatchObject({ changed: true, attempts: 3, overlap: 'skip', missed: 'once', nextRunAt: days(0)[0], lastRun: undefined });
+  expect(set).toMatchObject({ changed: true, attempts: 3, overlap: 'auto', missed: 'once', nextRunAt: days(0)[0], lastRun: undefined });
   expect([await schedules.set(settings), await schedules.set(set)]).toMatchObject([{ changed: false }, { changed: false }]);
   await expect(schedules.set({ ...settings, variables: {} })).rejects.toThrow('input schema');
   await advance('3d');

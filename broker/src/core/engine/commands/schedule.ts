@@ -164,6 +164,8 @@ function pause(_p: Processing, draft: ScheduleDraft): Answer {
 function resume(p: Processing, draft: ScheduleDraft): Answer {
   if (!draft.progress.isPaused) return {};
   Object.assign(draft.progress, { isPaused: false, pausedByKey: -1n, changedAtMs: p.nowMs });
+  // A pause is meant to prevent runs, so only a schedule that asks for all times gets them.
+  if (draft.value.settings.missed !== 'ALL' && draft.progress.nextMs >= 0 && draft.progress.nextMs <= p.nowMs) draft.continueAfter(p.nowMs);
   draft.advance(true);
   draft.save();
   return { isChanged: true };

@@ -64,7 +64,9 @@ test.each([
   fleet.runTo(4);
   expect([fleet.started(), fleet.view(), failing()]).toMatchObject([started, { isPaused: true, pausedByKey: fleet.roots()[0] }, [1, 1]]);
   fleet.give('RESUME');
-  expect([fleet.started(), fleet.view()]).toMatchObject([[...started, 4], { isPaused: false, pausedByKey: -1n }]);
+  expect([fleet.started(), fleet.view()]).toMatchObject([started, { isPaused: false, pausedByKey: -1n }]);
+  fleet.runTo(5);
+  expect(fleet.started()).toEqual([...started, 5]);
 });
 
 test.each([

@@ -4,6 +4,7 @@ import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { hashOf } from '../../protocol/text-owner.ts';
 import { type ScheduleProgress, type ScheduleSettings, type ScheduleValue, scheduleProgress } from '../../protocol/values/schedule.ts';
+import { openRun, stateOfRun } from '../enqueue/open-run.ts';
 import { instanceValue } from '../lifecycle/element-context.ts';
 import type { Processing } from '../processing.ts';
 import { areSchedulesHeld, mayHaveCopy } from './placement.ts';
@@ -124,7 +125,7 @@ export class ScheduleDraft {
     if (overlap === 'ALLOW' || !(this.isBusy || (overlap === 'REPLACE' && progress.runKey >= 0))) {
       progress.backlog = 0;
       this.#start(timeMs);
-    } else if (overlap === 'SKIP' || this.#isQueueFull) return false;
+    } else if (overlap === 'SKIP' || overlap === 'AUTO' || this.#isQueueFull) return false;
     else if (overlap === 'QUEUE') progress.waiting = [...progress.waiting, timeMs];
     else {
       const run = this.#p.state.elements.get(progress.runKey);
@@ -216,16 +217,44 @@ export class ScheduleDraft {
   #offerTime(timeMs: number): boolean {
     const { progress } = this;
     if (this.offer(timeMs)) return true;
+    const holdUp = this.value.settings.overlap === 'AUTO' ? this.#holdUp : undefined;
+    if (holdUp !== undefined) return this.#queueBehind(holdUp, timeMs);
     if (progress.backlog === 0 || this.#isQueueFull || (this.#isRunActive && progress.lagMs === 0)) return false;
     progress.waiting = [...progress.waiting, timeMs];
     progress.deferred = [...progress.deferred, timeMs];
     return true;
   }
 
+  /** Why the last run does not get on. One that is only slow stands for the times that it overlaps. */
+  get #holdUp(): 'retry' | 'worker' | undefined {
+    const { runKey, lastRun } = this.progress;
+    if (!this.#isRunActive) return undefined;
+    const run = openRun(this.#p, runKey);
+    const state = run && stateOfRun(this.#p, run);
+    if (state === 'RETRYING' || lastRun.failedAttempts > 0) return 'retry';
+    return state === 'WAITING' ? 'worker' : undefined;
+  }
+
+  /** The lack of a worker is an outage, so `missed` decides. Returns false if a time is skipped. */
+  #queueBehind(holdUp: 'retry' | 'worker', timeMs: number): boolean {
+    const { progress } = this;
+    const rule = holdUp === 'retry' ? 'ALL' : this.value.settings.missed;
+    if (rule === 'SKIP' || progress.waiting.length >= WAITING_MAX) return false;
+    if (rule === 'ALL') {
+      this.addBacklog([timeMs]);
+      return true;
+    }
+    const earlier = progress.deferred.at(-1);
+    progress.waiting = [...progress.waiting.filter((other) => other !== earlier), timeMs];
+    progress.deferred = [...progress.deferred.slice(0, -1), timeMs];
+    return earlier === undefined;
+  }
+
   /** At the end of a deferred run, skips the times that it would have overlapped had it begun on time. So slow runs catch up, too. */
   #skipOverlapped(): void {
     const { progress } = this;
-    if (progress.lagMs <= 0 || !this.#isRunActive || this.value.settings.overlap !== 'SKIP') return;
+    const { overlap } = this.value.settings;
+    if (progress.lagMs <= 0 || !this.#isRunActive || (overlap !== 'SKIP' && overlap !== 'AUTO')) return;
     const overlapped = new Set(progress.deferred.filter((timeMs) => timeMs < this.#p.nowMs - progress.lagMs));
     progress.waiting = progress.waiting.filter((timeMs) => !overlapped.has(timeMs));
     progress.deferred = progress.deferred.filter((timeMs) => !overlapped.has(timeMs));

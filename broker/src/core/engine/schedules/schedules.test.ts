@@ -72,7 +72,7 @@ test.each([
 });
 
 test.each([
-  ['ONCE', [500], [500, 503]],
+  ['ONCE', [500], [500]],
   ['SKIP', [], []],
   ['ALL', range(501 - CAUGHT_UP_MAX, 500), range(501 - CAUGHT_UP_MAX, 503)],
 ] as const)('missed %s, in an outage and in a pause', (missed, afterOutage, afterPause) => {

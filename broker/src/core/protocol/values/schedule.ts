@@ -21,7 +21,8 @@ import { jobOptions } from './job-options.ts';
 /** A shape whose value is an interface. Declarations would otherwise spell out each nested shape, which exceeds a limit of the compiler. */
 type Named<T> = Field<T> & ShapeValues<T>;
 
-export const OVERLAPS = ['SKIP', 'ALLOW', 'QUEUE', 'REPLACE'] as const;
+export const OVERLAPS = ['SKIP', 'ALLOW', 'QUEUE', 'REPLACE', 'AUTO'] as const;
+export const AUTO_OVERLAP_LEVEL = 6;
 export const MISSED_RULES = ['ONCE', 'SKIP', 'ALL'] as const;
 /** UNSPECIFIED: the schedule has moved without it. Below level 4, only answers have INCIDENT. */
 const RUN_STATES = ['UNSPECIFIED', 'RUNNING', 'INCIDENT', 'COMPLETED', 'CANCELED', 'NOT_STARTED', 'FAILED'] as const;
@@ -45,7 +46,7 @@ const settings = shape({
   timeZone: text(),
   everyMs: int(),
   variables: documentText(),
-  overlap: word(OVERLAPS, 'SKIP'),
+  overlap: word(OVERLAPS, 'SKIP', { AUTO: AUTO_OVERLAP_LEVEL }),
   missed: word(MISSED_RULES, 'ONCE'),
   jitterMs: int(),
   /** Both are included; 0 for none. */
@@ -98,7 +99,7 @@ const progress = shape({
   pausedByKey: since(4, remoteKey()),
   /** Times that backfills and outages have added since a time last started at once. */
   backlog: since(4, int()),
-  /** With `overlap: SKIP`: the waiting times that came while the backlog ran. */
+  /** With SKIP and AUTO: the waiting times that came while the backlog ran, and the latest one that came without a worker. */
   deferred: since(4, list(int())),
   /** How late the last run began if it was one of those, -1 if it was of the backlog, and otherwise 0. */
   lagMs: since(4, int()),

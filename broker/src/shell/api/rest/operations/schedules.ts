@@ -8,7 +8,7 @@ import { date, document, flag, integer, key, list, object, optional, text, word 
 import { endMembers, endToWire, jobOptionsToJson } from './run-options.ts';
 
 /** In the order of the contract. Its enums for settings begin with a value for the default. */
-const OVERLAPS = ['skip', 'allow', 'queue', 'replace'] as const;
+const OVERLAPS = ['skip', 'allow', 'queue', 'replace', 'auto'] as const;
 const MISSED = ['once', 'skip', 'all'] as const;
 const STATES = ['unknown', 'running', 'incident', 'completed', 'canceled', 'notStarted'] as const;
 
@@ -170,7 +170,7 @@ export const scheduleOperations: readonly Operation[] = [
         timeZone: body.timeZone ?? '',
         everyMs: BigInt(body.everyMs ?? 0),
         variables: body.variables ?? '',
-        overlap: (OVERLAPS.indexOf(body.overlap ?? 'skip') + 1) as ScheduleOverlap,
+        overlap: (body.overlap === undefined ? 0 : OVERLAPS.indexOf(body.overlap) + 1) as ScheduleOverlap,
         missed: (MISSED.indexOf(body.missed ?? 'once') + 1) as ScheduleMissed,
         jitterMs: BigInt(body.jitterMs ?? 0),
         startAtMs: body.startAt === undefined ? undefined : firstMsOf(body.startAt),

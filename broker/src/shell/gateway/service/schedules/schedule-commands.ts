@@ -29,7 +29,7 @@ function steps<Request extends Named, Response>(
   method: string,
   intent: 'SET' | 'GET' | 'PAUSE' | 'RESUME' | 'RUN' | 'BACKFILL' | 'REMOVE',
   responseOf: (answer: Schedule['answer'], nowMs: number) => Response,
-  membersOf: (request: Request) => Partial<Schedule> | Refusal = () => ({}),
+  membersOf: (request: Request, context: GatewayContext) => Partial<Schedule> | Refusal = () => ({}),
 ) {
   return {
     name: `v1.${method}`,
@@ -43,7 +43,7 @@ function steps<Request extends Named, Response>(
         );
       const tenantId = checkedTenant(method, request.tenantId, context);
       if (isProblem(tenantId)) return tenantId;
-      const members = membersOf(request);
+      const members = membersOf(request, context);
       if (isProblem<Refusal>(members)) return members;
       return { valueType: 'SCHEDULE', intent, key: -1, value: schedule.codec.complete({ ...members, scheduleId, tenantId }) };
     },
@@ -65,8 +65,8 @@ export const setScheduleOnce: CommandRpc<wire.SetScheduleRequest, wire.SetSchedu
     'SetSchedule',
     'SET',
     (answer, nowMs) => ({ ...changeOf(answer), ...previewOf(answer.view, nowMs) }),
-    (request: wire.SetScheduleRequest) => {
-      const settings = settingsOf(request.settings);
+    (request: wire.SetScheduleRequest, { cluster }) => {
+      const settings = settingsOf(request.settings, cluster.upgrade?.level ?? 0);
       return isProblem(settings) ? settings : { settings };
     },
   ),

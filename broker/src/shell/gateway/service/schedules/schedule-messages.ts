@@ -11,7 +11,13 @@ import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { runTagProblem } from '../../../../core/protocol/tags.ts';
 import { jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
-import { MISSED_RULES, OVERLAPS, type ScheduleSettings, type ScheduleView } from '../../../../core/protocol/values/schedule.ts';
+import {
+  AUTO_OVERLAP_LEVEL,
+  MISSED_RULES,
+  OVERLAPS,
+  type ScheduleSettings,
+  type ScheduleView,
+} from '../../../../core/protocol/values/schedule.ts';
 import { jobOptionsOf, jobOptionsToWire } from '../enqueue/enqueue-command.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedVariables, durationMs } from '../request-fields.ts';
@@ -22,12 +28,13 @@ const PREVIEWED_TIMES = 3;
 /** A start that is so close to the present was probably read from a clock. */
 const NEAR_NOW_MS = 60_000;
 
-/** Checks the settings of a request, and completes them. */
-export function settingsOf(given: wire.ScheduleSettings | undefined): ScheduleSettings | Refusal {
+/** Checks the settings of a request, and completes them. `level`: the feature level in force. */
+export function settingsOf(given: wire.ScheduleSettings | undefined, level: number): ScheduleSettings | Refusal {
   if (given === undefined) return refuse(status.INVALID_ARGUMENT, "Expected 'settings' that say what starts and when, but there are none");
   const variables = checkedVariables(given.variables);
   if (isProblem(variables)) return variables;
-  const [overlap, missed] = [OVERLAPS[(given.overlap || 1) - 1], MISSED_RULES[(given.missed || 1) - 1]];
+  const usual = level < AUTO_OVERLAP_LEVEL ? 'SKIP' : 'AUTO';
+  const [overlap, missed] = [given.overlap ? OVERLAPS[given.overlap - 1] : usual, MISSED_RULES[(given.missed || 1) - 1]];
   if (overlap === undefined || missed === undefined)
     return refuse(status.INVALID_ARGUMENT, "Expected known values in 'overlap' and 'missed', but one is of a newer contract");
   const wrongTarget = targetProblem(given);
