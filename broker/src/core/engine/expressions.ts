@@ -6,7 +6,8 @@
 import { Envelope } from '../feel/envelope.ts';
 import type { Evaluation, Expression, FeelClock, Scope } from '../feel/expression.ts';
 import { toJson } from '../feel/json.ts';
-import { asInteger, asNumberText, type FeelValue, feelTypeName, isList } from '../feel/value.ts';
+import { isWhole } from '../feel/number.ts';
+import { asInteger, asNumberText, type FeelValue, feelTypeName, isList, isNumber } from '../feel/value.ts';
 import type { ModelText } from '../model/executable.ts';
 import { isProblem } from '../protocol/problem.ts';
 import { type Failure, failure } from './lifecycle/element-context.ts';
@@ -158,12 +159,18 @@ export function cachedListOf(p: Processing, expression: Expression, scopeKey: nu
   return list;
 }
 
-/** Evaluates a correlation key: a string, or a number without its fraction. */
+/** Evaluates a correlation key: a string, or a whole number. Zeebe cuts a fraction off, so that 12.5 takes the message for 12. */
 export function correlationKeyOf(p: Processing, expression: Expression, scope: Scope): string | Failure {
   const outcome = evaluate(p, expression, scope);
   if (isProblem(outcome)) return outcome;
   if (typeof outcome.value === 'string') return outcome.value.toWellFormed();
-  if (asNumberText(outcome.value) !== undefined) return String(asInteger(outcome.value));
+  const number = asNumberText(outcome.value);
+  if (isNumber(outcome.value) && !isWhole(outcome.value))
+    return failure(
+      'EXTRACT_VALUE_ERROR',
+      `Expected the correlation key '${expression.text}' to be a string or a whole number, but it is ${number}: convert it with string()`,
+    );
+  if (number !== undefined) return String(asInteger(outcome.value));
   return wrongType(expression.text, "either 'STRING' or 'NUMBER'", outcome);
 }
 
