@@ -45,9 +45,9 @@ test('the input schema converts each attempt anew, with its checkpoints', async 
   expect(variables).toEqual({ ids: new Set([1, 2]), since: new Date(5) });
 });
 
-test('a checkpoint that fetch leaves out does not reach the next attempt', async () => {
+test('a checkpoint reaches the next attempt, even if fetch does not name it', async () => {
   const variables = await secondAttempt({ fetch: ['a'], use: [retry()] }, { a: 0 }, (_, ctx) => ctx.progress({ a: 1, b: 1 }));
-  expect(variables).toEqual({ a: 1 });
+  expect(variables).toEqual({ a: 1, b: 1 });
 });
 
 test.each([0, 2_000])('what an outer interceptor did to a job of %i characters survives the repetition by an inner one', async (length) => {

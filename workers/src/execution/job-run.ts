@@ -181,9 +181,7 @@ export class JobRun implements AttemptScope {
     // The same text has been read before, so it has no problem.
     const job = from ?? (readJob(this.#raw, this.#held.cluster.id, this.codec !== undefined) as Job);
     if (!from && !this.#checkpoints) return job;
-    const { fetch } = this.#held.task;
-    const fetched = Object.entries(this.#checkpoints ?? {}).filter(([name]) => fetch.length === 0 || fetch.includes(name));
-    return copyOfJob(job, Object.fromEntries(fetched));
+    return copyOfJob(job, { ...this.#checkpoints });
   }
 
   progress(variables: object): void {

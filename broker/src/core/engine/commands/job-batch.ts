@@ -94,7 +94,8 @@ function collect(p: Processing, command: Command): Collected {
       collected.truncated = true;
       continue;
     }
-    const variables = variablesOf(p, row, fetchVariables);
+    const wanted = command.value.lostLeasesMax < 0 ? fetchVariables : withCheckpoint(p, key, row, fetchVariables);
+    const variables = variablesOf(p, row, wanted);
     const headers = headersOf(p, command, key, row);
     const size = Math.ceil((variables.length + headersLength(headers)) * 1.02) + JOB_OVERHEAD_BYTES;
     if (size > room) {
@@ -137,6 +138,13 @@ function headersOf(p: Processing, { value: batch }: Command, key: number, { valu
 function tenantsOf(p: Processing, { value: { type, tenantIds } }: Command): readonly string[] {
   const named = tenantIds.length > 1 ? [...new Set(tenantIds)] : [tenantIds[0] ?? '<default>'];
   return named.filter((tenantId) => !p.state.suspensions.hasJobType(tenantId, type));
+}
+
+/** What a job has written to its element has higher keys than the job. Zeebe's workers get only what they have named. */
+function withCheckpoint(p: Processing, key: number, { value: job, input }: JobRow, fetchVariables: readonly string[]): readonly string[] {
+  if (fetchVariables.length === 0 || input !== undefined) return fetchVariables;
+  const saved = [...p.state.variables.of(job.elementInstanceKey).values()].filter((variable) => variable.key > key);
+  return [...fetchVariables, ...saved.map(({ name }) => name)];
 }
 
 function variablesOf(p: Processing, { value: job, input }: JobRow, fetchVariables: readonly string[]): string {
