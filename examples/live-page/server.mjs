@@ -14,15 +14,15 @@ const WORDS = 'The broker keeps each word with the run, so reload this page when
 
 const PAGE = `<!doctype html><title>Story</title><progress></progress><p></p><script type="module">
 const [bar, text] = document.querySelectorAll('progress, p');
-let shown = 0;
+const parts = new Map();
 new EventSource(location.pathname + '/events').onmessage = (message) => {
-  const { kind, data, execution } = JSON.parse(message.data);
+  const { kind, data, part } = JSON.parse(message.data);
   if (kind === 'progress') bar.value = data.done / data.of;
   if (kind === 'state' && data.hasEnded) bar.remove(), message.target.close();
-  if (kind !== 'output') return;
-  // The job has begun again, for example on another worker.
-  if (execution > shown) [shown, text.textContent] = [execution, ''];
-  if (execution === shown) text.append(data.text);
+  if (kind === 'output') parts.set(part, (parts.get(part) ?? '') + data.text);
+  // The code that has emitted this part runs again, for example on another worker.
+  if (kind === 'discard') parts.delete(part);
+  text.textContent = [...parts.values()].join('');
 };
 </script>`;
 

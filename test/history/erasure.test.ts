@@ -11,7 +11,9 @@ import { millraceAt } from '../../broker/src/cli/clusters/printed.suite.ts';
 import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
 import { Fleet } from '../cluster/fleet.ts';
 import { inProcess } from '../cluster/in-process.ts';
+import { until } from '../cluster/until.ts';
 import { ask, postgresPrograms, startPostgres } from '../postgres-server.ts';
+import { all, offered } from '../runs/calls.ts';
 import { addCustomers, clientOf, deploy, keysOf, MODELS, PATIENT, PLACES, placesIn, SLOW, started, temporaryFolder } from './customers.ts';
 import { straight } from './models.ts';
 import { RestCaller } from './rest-caller.ts';
@@ -272,4 +274,28 @@ test.runIf(postgresPrograms !== undefined)('no table, index or TOAST file of Pos
   expect([await kindsWith('gone4711'), await kindsWith('kept4711')]).toEqual([[], ['i', 'r']]);
   const rows = JSON.stringify(await ask(server.url, "SELECT schema_to_xml('millrace_1', false, false, '')"));
   expect([placesIn(rows, 'kept4711'), (await keysOf(client)).length]).toEqual([PLACES, 4]);
+});
+
+test('an erasure takes the output of runs that the history has dropped, and leaves that of the others', SLOW, async () => {
+  const cluster = await started({ flags: { partitions: '2', keep: '1KB', clock: 'controlled' } });
+  const client = clientOf(cluster.broker(0));
+  const answer = async (customerId: string): Promise<string> => {
+    const { key } = await client.enqueue('answer', { customerId });
+    const { key: jobKey, leaseToken = '' } = await until(async () => (await offered(client, 'answer'))[0]);
+    await client.api.emitOutput({ jobKey, leaseToken, outputs: [{ name: 'text', data: { customerId } }] });
+    await client.completeJob({ jobKey, leaseToken });
+    return key;
+  };
+  const outputOf = (key: string): Promise<unknown> =>
+    all(client.runs.events(key)).then(
+      ([first]) => first?.data,
+      ({ code }: { code: string }) => code,
+    );
+  const dropped = await answer('gone');
+  await client.api.advanceClock({ duration: '1m' });
+  await expect.poll(() => keysOf(client), PATIENT).toEqual([]);
+  const kept = await answer('kept');
+  expect(await outputOf(dropped)).toEqual({ customerId: 'gone' });
+  await client.erase({ variable: 'customerId', value: 'gone' });
+  expect([await outputOf(dropped), await outputOf(kept)]).toEqual(['NOT_FOUND', { customerId: 'kept' }]);
 });

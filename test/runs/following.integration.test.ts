@@ -127,6 +127,44 @@ describe('one broker', () => {
     expect(outputs[2]?.execution).toBeGreaterThan(outputs[1]?.execution ?? Number.NaN);
   });
 
+  test.each(['sleep', 'attempt', 'try', 'silent try', 'from step', 'from step of an incident'])(
+    'a reader has the whole text after: %s',
+    async (way) => {
+      const [client, type] = [open(), way.replaceAll(' ', '-')];
+      const failures = new Set([way]);
+      const failOnce = (...ways: string[]): boolean => ways.some((one) => failures.delete(one));
+      const backoff = { from: 1, to: 1 };
+      serve(
+        workerOf(client).task(type, async (_job, ctx) => {
+          await ctx.emit('word', { text: 'a' });
+          await ctx.sleep('pause', way === 'sleep' ? '3s' : 1);
+          await ctx.emit('word', { text: 'b' });
+          if (failOnce('attempt')) throw new Error('cut off');
+          await ctx.step('write', () => ctx.emit('word', { text: 'c' }));
+          await ctx.emit('word', { text: 'd' });
+          const write = async (): Promise<void> => {
+            if (!failOnce('try', 'silent try')) return way === 'silent try' ? undefined : await ctx.emit('word', { text: 'e' });
+            await ctx.emit('word', { text: 'x' });
+            throw new Error('cut off');
+          };
+          await ctx.step('finish', write, { attempts: 2, backoff });
+          if (failOnce('from step', 'from step of an incident')) throw new NonRetryable('no paper');
+        }),
+      );
+      const { key } = await client.enqueue(type, {}, { backoff, onExhausted: way.endsWith('incident') ? 'incident' : 'fail' });
+      if (way.startsWith('from step')) {
+        await until(async () => (await client.runs.get(key))?.state === 'failed');
+        await client.runs.retry(key, { fromStep: 'write' });
+      }
+      const parts = new Map<number | undefined, string>();
+      for await (const { kind, data, part } of client.runs.events(key)) {
+        if (kind === 'output') parts.set(part, (parts.get(part) ?? '') + String(data['text']));
+        if (kind === 'discard') parts.delete(part);
+      }
+      expect([...parts.values()].join('')).toBe(way === 'silent try' ? 'abcd' : 'abcde');
+    },
+  );
+
   test('thousands of outputs keep their order, and one that is too large fails only its emit', async () => {
     const client = open();
     serve(
@@ -174,7 +212,7 @@ describe('one broker', () => {
       await all(client.runs.events(key));
       fixed.add(n);
       await client.runs.retry(key);
-      expect(told(await all(client.runs.events(key)))).toEqual(['page one 1', 'page one 1', 'page one 1', 'page two 1', 'page two 2']);
+      expect(told(await all(client.runs.events(key)))).toEqual(['page one 1', 'page one 1', 'page one 1', 'page two 1']);
     }
   });
 
@@ -201,7 +239,11 @@ describe('one broker', () => {
     for (let call = 0; call < 20; call++) await run.emit(...Array(15).fill({ text: 'x'.repeat(60_000) }));
     await run.complete();
     expect(await codeOf(all({ [Symbol.asyncIterator]: () => events }))).toBe('OUT_OF_RANGE');
-    expect(told(await all(client.runs.events(run.key)))).toHaveLength(34);
+    await expect(all(client.runs.events(run.key))).rejects.toMatchObject({
+      code: 'OUT_OF_RANGE',
+      message: expect.stringContaining('tail'),
+    });
+    expect(told(await all(client.runs.events(run.key, { after: 'tail' })))).toHaveLength(34);
   });
 
   test('a cursor stays with its run when another takes the id, and leads to no run with another id', async () => {

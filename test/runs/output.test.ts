@@ -1,6 +1,7 @@
 /** Tests the output of a run in the engine: while all is paged out and replayed, and while the run moves. */
 import { describe, expect, test } from 'vitest';
 import { OUTPUT_BYTES_MAX } from '../../broker/src/core/engine/state/outputs.ts';
+import { newEntry } from '../../broker/src/core/protocol/values/journal.ts';
 import { type OutputPage, outputItem } from '../../broker/src/core/protocol/values/run-output.ts';
 import { type Attempt, callJob, RunEngines } from './run-engines.ts';
 
@@ -14,7 +15,8 @@ function read(run: RunEngines, after = 0, key = run.key): OutputPage | undefined
   return answer?.valueType === 'RUN_OUTPUT' && answer.recordType === 'EVENT' ? answer.value.page : undefined;
 }
 
-const told = (page: OutputPage | undefined) => page?.items.map(({ name, execution }) => `${name}${execution}`).join(' ');
+const told = (page: OutputPage | undefined) =>
+  page?.items.map(({ name, execution, part }) => (name === '' ? `-${part}` : `${name}${execution}`)).join(' ');
 const rowCount = ({ engines }: RunEngines) =>
   engines.reduce((sum, { state: { outputs } }) => sum + outputs.heads.table.size + outputs.chunks.table.size, 0);
 
@@ -31,8 +33,36 @@ describe.each(['plain', 'restarted', 'moved'] as const)('%s', (mode) => {
     expect(emit(run, { ...second, leaseToken: first.leaseToken }, 3, ['d'])).toBe('NOT_FOUND');
     emit(run, second, 0, ['a']);
     run.end(second, 'COMPLETE');
-    expect([told(read(run)), told(read(run, 2)), told(read(run, -1))]).toEqual(['a1 b1 c1 a2', 'c1 a2', 'b1 c1 a2']);
-    expect(read(run, 4)).toMatchObject({ items: [], last: 4, state: 'COMPLETED', hasEnded: true });
+    expect([told(read(run)), told(read(run, 2)), told(read(run, -1))]).toEqual(['a1 b1 c1 -1 a2', 'c1 -1 a2', 'b1 c1 a2']);
+    expect(read(run, 5)).toMatchObject({ items: [], last: 5, state: 'COMPLETED', hasEnded: true });
+  });
+
+  test('a job that wakes or has a checkpoint goes on, and a failure discards only what is emitted again', () => {
+    const run = new RunEngines(mode);
+    const first = run.attempt();
+    emit(run, first, 0, ['a']);
+    run.park(first, newEntry.complete({ kind: 'SLEEP', name: 'nap', durationMs: 5_000 }));
+    run.move();
+    run.pass(10);
+    const second = run.attempt();
+    emit(run, second, 0, ['b']);
+    run.give('JOB', 'SAVE_CHECKPOINT', second.key, { leaseToken: second.leaseToken, variables: '{"page":1}' });
+    emit(run, second, 1, ['c']);
+    run.end(second, 'FAIL', { retries: 3 });
+    run.move();
+    run.pass(10);
+    emit(run, run.attempt(), 0, ['c']);
+    expect([told(read(run)), read(run)?.items.map(({ part }) => part)]).toEqual(['a1 b1 c1 -3 c2', [1, 2, 3, 3, 4]]);
+  });
+
+  test('a sweep lists the instances with output, and drops only that of ended ones', () => {
+    const run = new RunEngines(mode);
+    const sweep = (keys: readonly number[], after: number) => run.give('RUN_OUTPUT', 'SWEEP', -1, { keys, after })?.value;
+    const job = run.attempt();
+    emit(run, job, 0, ['a']);
+    expect([sweep([], 0), sweep([run.key], run.key), told(read(run))]).toMatchObject([{ keys: [run.key] }, { keys: [] }, 'a1']);
+    run.end(job, 'COMPLETE');
+    expect([sweep([run.key], run.key), rowCount(run)]).toMatchObject([{ keys: [] }, 0]);
   });
 
   test('past its limit a run loses its oldest output, but not the last of each name', () => {
@@ -88,6 +118,29 @@ describe.each(['plain', 'restarted', 'moved'] as const)('%s', (mode) => {
     run.end(run.attempt(), 'COMPLETE');
     expect(rowCount(run)).toBe(0);
   });
+});
+
+test('a report that is sent again adds only the lines that are new, also after the lease was extended', () => {
+  const run = new RunEngines('restarted');
+  const report = ({ key, leaseToken }: Attempt, offset: number, droppedLines: number, ...messages: string[]) => {
+    const lines = messages.map((message) => ({ level: 'INFO', message }) as const);
+    const answer = run.give('JOB_PROGRESS', 'REPORT', key, { leaseToken, offset, droppedLines, lines });
+    return answer?.valueType === 'JOB_PROGRESS' ? [answer.value.droppedLines, ...answer.value.lines.map(({ message }) => message)] : [];
+  };
+  const job = run.attempt();
+  expect(report(job, 0, 0, 'a', 'b')).toEqual([0, 'a', 'b']);
+  run.give('JOB', 'UPDATE_TIMEOUT', job.key, { leaseToken: job.leaseToken, timeout: 60_000 });
+  expect([report(job, 0, 1, 'b', 'c'), report(job, 0, 4, 'e'), report(job, 0, 4, 'e')]).toEqual([[0, 'c'], [1, 'e'], [0]]);
+  run.end(job, 'YIELD');
+  expect(report(run.attempt(), 0, 0, 'a')).toEqual([0, 'a']);
+});
+
+test('a checkpoint comes with the job, whatever its worker fetches', () => {
+  const run = new RunEngines('plain');
+  const job = run.attempt();
+  run.give('JOB', 'SAVE_CHECKPOINT', job.key, { leaseToken: job.leaseToken, variables: '{"page":3}' });
+  run.end(job, 'YIELD');
+  expect(run.offered('work', { fetchVariables: ['other'] })).toMatchObject([{ variables: '{"page":3}' }]);
 });
 
 test('a run stays plain while it emits and is read', () => {

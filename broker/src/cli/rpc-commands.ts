@@ -198,7 +198,10 @@ const messageCommands: readonly RpcCommand[] = [
     arguments: '<name>',
     options: [
       ['--correlation-key <text>', 'finds the instances that the message is for'],
-      ['--ttl <duration>', 'how long the broker keeps the message when no instance waits for it yet (default: 0, not at all)'],
+      [
+        '--ttl <duration>',
+        'how long the broker keeps the message when no instance waits for it yet (default: an hour, only for those that are open now; 0: not at all)',
+      ],
       ['--message-id <text>', 'the broker refuses a second message of this id while it keeps the first'],
       VARIABLES,
     ],

@@ -79,9 +79,10 @@ async function follow(call: CommandCall): Promise<boolean> {
   const unused = MANY.find((option) => !ONE.includes(option) && options.text(option) !== undefined);
   if (unused !== undefined) throw new UsageError(`--${unused} is not an option for watching one run`);
   for await (const event of client.runs.events(refOf(call), { after: options.text('after') })) {
-    const { kind, name, data, step, execution } = event;
+    const { kind, name, data, step, execution, part } = event;
     if (json) printResult(event, true);
     else if (kind === 'state') print(`state  ${name}`);
+    else if (kind === 'discard') print(`discard  part ${part}, whose code runs again`);
     else print([kind, ...(kind === 'output' ? [name, `#${execution}`, step ?? '-'] : []), stringifyJson(data)].join('  '));
   }
   return true;

@@ -169,7 +169,7 @@ describe('client', () => {
       client.evaluateConditional({ requestId: 'r-2' }),
     ]);
     for (const answer of answers) expect(answer.positions).toEqual([{ partitionId: 3, position: String(2n ** 60n) }]);
-    expect((await client.publishMessage({ name: 'paid' })).positions).toEqual([]);
+    expect((await client.publishMessage({ name: 'paid', timeToLive: 0 })).positions).toEqual([]);
   });
 
   it('tells where each command of Zeebe was written, if the gateway says it', async () => {
@@ -204,7 +204,7 @@ describe('client', () => {
       client.deploy({ name: 'order.bpmn', content: '' }),
       client.deleteResource({ resourceKey: '5' }),
       client.evaluateDecision({ decisionId: 'price' }),
-      client.publishMessage({ name: 'paid' }),
+      client.publishMessage({ name: 'paid', timeToLive: 0 }),
       client.broadcastSignal({ signalName: 'stop' }),
       client.evaluateConditional({}),
       client.completeJob(ofJob),

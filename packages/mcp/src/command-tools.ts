@@ -202,7 +202,7 @@ const writing: readonly CommandTool[] = [
     properties: {
       name: text('Name of the message'),
       correlationKey: text('Finds the instances that the message is for'),
-      ttl: text('How long the broker keeps it if no instance waits yet, such as 5m'),
+      ttl: text('How long the broker keeps it if no instance waits yet, such as 5m. Default: 1h, only for open instances'),
       onExhausted,
       queue,
       variables,

@@ -76,24 +76,36 @@ test('lines from info on are sent with their plain fields, and the logger gets t
   expect(log.info).toHaveBeenCalledWith('read', expect.objectContaining({ rows: 3, type: 'work' }));
 });
 
-test('lines beyond the limit and those of a failed call are counted', async () => {
-  const answer = vi.fn<() => Promise<void>>(async () => {}).mockRejectedValueOnce(new GatewayError('UNAVAILABLE', 'down'));
+test('a burst is sent whole, and only lines beyond what the history keeps are counted as dropped', async () => {
+  const { reports, run, messages } = reporting();
+  await run((_job, ctx) => {
+    for (let line = 0; line < 1_030; line++) ctx.log.info(String(line));
+  });
+  expect(messages()).toEqual(Array.from({ length: 1_000 }, (_, line) => String(30 + line)));
+  expect(reports.slice(0, 2)).toMatchObject([
+    { offset: 0, droppedLines: 30 },
+    { offset: 130, droppedLines: 0 },
+  ]);
+});
+
+test('lines are sent again with their offset through an outage, also when the handler has ended', async () => {
+  const answer = vi.fn<() => Promise<void>>(async () => {});
+  for (let call = 0; call < 20; call++) answer.mockRejectedValueOnce(new GatewayError('UNAVAILABLE', 'down'));
   const { timing, reports, run } = reporting({ answer });
-  await run(async (_job, ctx) => {
-    for (let line = 0; line < 130; line++) ctx.log.info(String(line));
+  const completed = await run(async (_job, ctx) => {
+    ctx.log.info('first');
     await pause(timing, 1_500);
     ctx.log.info('last');
-  }, 1_500);
-  expect(reports.map(({ lines = [], droppedLines }) => [lines.length, lines[0]?.message, droppedLines])).toEqual([
-    [100, '30', 30],
-    [1, 'last', 130],
-  ]);
+  }, 10_000);
+  expect([completed, reports.length]).toEqual([1, 21]);
+  expect(reports.at(-1)).toMatchObject({ offset: 0, droppedLines: 0, lines: [{ message: 'first' }, { message: 'last' }] });
 });
 
 test.each([
   ['refuses', () => Promise.reject(new GatewayError('NOT_FOUND', 'gone')), 0, 2],
   ['lacks the call', () => Promise.reject(new GatewayError('UNIMPLEMENTED', 'unknown')), 0, 1],
-  ['does not answer', () => new Promise<void>(() => {}), 1_000, 1],
+  ['does not answer', () => new Promise<void>(() => {}), 30_000, 1],
+  ['is full', () => Promise.reject(new GatewayError('RESOURCE_EXHAUSTED', 'full')), 0, 2],
 ])('a job completes although the broker %s', async (_name, answer, delayMs, calls) => {
   const { timing, log, reports, run } = reporting({ answer });
   const completed = await run(async (_job, ctx) => {

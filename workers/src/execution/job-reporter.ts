@@ -7,17 +7,21 @@ import type { JobStreamChannel } from '../connection/job-stream-channel.ts';
 import type { ProgressReport } from '../job/context.ts';
 import { failureOf, isError, messageOf } from '../job/errors.ts';
 import type { LogFields, Logger } from '../telemetry/log.ts';
-import type { Cancel, Timing } from '../time/timing.ts';
+import { type Cancel, pause, type Timing } from '../time/timing.ts';
 import type { Lease } from './lease.ts';
 
-/** Least time between two calls, in milliseconds. Only the last call of an attempt comes earlier. */
+/** Least time between two rounds of calls, in milliseconds. Only the last round of an attempt comes earlier. */
 const INTERVAL_MS = 1_000;
 /** Longest time of a call, in milliseconds. */
 const CALL_MS_MAX = 10_000;
 /** Longest time for which an outcome waits for the reports before it, in milliseconds. */
-const FLUSH_MS_MAX = 1_000;
-/** Most lines of one call. Older ones are dropped. */
-const LINES_MAX = 100;
+const FLUSH_MS_MAX = 30_000;
+/** The pause before a call is repeated while an outcome waits, in milliseconds. */
+const REPEAT_MS = 250;
+/** Most lines that wait, which is all that the history keeps of a job, and most of one call. */
+const LINES_MAX = { waiting: 1_000, perCall: 100 };
+/** After these, the outcome could not be sent either. */
+const OUTAGES: ReadonlySet<string | undefined> = new Set(['UNAVAILABLE', 'DEADLINE_EXCEEDED']);
 /** The broker keeps so many UTF-16 units of a text, and marks one that is longer. */
 const TEXT_LENGTH_MAX = 1_000;
 /** The envelope of a sealed text with so many bytes is no longer than that. */
@@ -42,8 +46,12 @@ interface ReporterParts {
 export class JobReporter {
   readonly #parts: ReporterParts;
   #progress: ProgressReport | undefined;
-  #lines: Line[] = [];
-  #droppedLines = 0;
+  readonly #lines: Line[] = [];
+  /** How many lines precede the waiting ones, and how many of those the broker knows of. The others were dropped. */
+  #first = 0;
+  #confirmed = 0;
+  /** Of the last call. */
+  #failure: string | undefined;
   #cancelTimer: Cancel | undefined;
   #sending: Promise<void> | undefined;
   #isUnsupported = false;
@@ -66,10 +74,8 @@ export class JobReporter {
   }
 
   addLine(level: LogLevel, message: string, fields: LogFields | undefined): void {
-    if (this.#lines.push({ level, message: this.#sendable(lineOf(message, fields, this.#parts.codec)) }) > LINES_MAX) {
-      this.#lines.shift();
-      this.#droppedLines += 1;
-    }
+    if (this.#lines.push({ level, message: this.#sendable(lineOf(message, fields, this.#parts.codec)) }) > LINES_MAX.waiting)
+      this.#forgetUntil(this.#first + 1);
     this.#plan();
   }
 
@@ -77,12 +83,27 @@ export class JobReporter {
   flush(): Promise<void> | undefined {
     if (!this.#sending && !this.#hasNews()) return undefined;
     return new Promise((resolve) => {
-      const cancel = this.#parts.timing.after(FLUSH_MS_MAX, resolve);
-      void Promise.resolve(this.#sending)
-        .then(() => this.#send())
-        .then(cancel)
-        .then(resolve);
+      const late = new AbortController();
+      const cancel = this.#parts.timing.after(FLUSH_MS_MAX, () => resolve(late.abort()));
+      void this.#sendRest(late.signal).then(cancel).then(resolve);
     });
+  }
+
+  async #sendRest(late: AbortSignal): Promise<void> {
+    const { timing, stop } = this.#parts;
+    await this.#sending;
+    await this.#send();
+    while (OUTAGES.has(this.#failure) && this.#hasNews() && !late.aborted) {
+      await pause(timing, REPEAT_MS, stop);
+      await this.#send();
+    }
+    if (this.#failure === undefined) return;
+    this.#progress = undefined;
+    this.#forgetUntil(this.#first + this.#lines.length);
+  }
+
+  #forgetUntil(count: number): void {
+    this.#first += this.#lines.splice(0, count - this.#first).length;
   }
 
   #sendable(text: string): string {
@@ -92,7 +113,7 @@ export class JobReporter {
   }
 
   #hasNews(): boolean {
-    return !this.#isUnsupported && (this.#progress !== undefined || this.#lines.length > 0);
+    return !this.#isUnsupported && !this.#parts.stop.aborted && (this.#progress !== undefined || this.#lines.length > 0);
   }
 
   /** The first call waits too, so a short job makes only the one before its outcome. */
@@ -104,34 +125,37 @@ export class JobReporter {
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
     if (this.#sending || !this.#hasNews()) return this.#sending;
-    this.#sending = this.#call().then(() => {
+    this.#sending = this.#round().then(() => {
       this.#sending = undefined;
       this.#plan();
     });
     return this.#sending;
   }
 
-  /** A call is not repeated, because it may have been written. Its lines count as dropped in the next one. */
+  async #round(): Promise<void> {
+    const end = this.#first + this.#lines.length;
+    do await this.#call();
+    while (this.#failure === undefined && this.#first < end);
+  }
+
+  /** Lines stay until the broker has them. The offset tells it which ones it has got before. */
   async #call(): Promise<void> {
     const { jobKey, gateway, channel, lease, log, stop } = this.#parts;
-    const request = {
-      jobKey,
-      leaseToken: lease.token ?? '',
-      progress: this.#progress,
-      lines: this.#lines,
-      droppedLines: this.#droppedLines,
-    };
-    this.#progress = undefined;
-    this.#lines = [];
-    this.#droppedLines = 0;
+    const [progress, lines, offset] = [this.#progress, this.#lines.slice(0, LINES_MAX.perCall), this.#confirmed];
+    const request = { jobKey, leaseToken: lease.token ?? '', progress, lines, droppedLines: this.#first - offset, offset };
+    const end = this.#first + lines.length;
     try {
       const limits = { deadlineMs: CALL_MS_MAX, signal: stop };
       await (channel?.reportProgress(request, limits) ?? gateway.reportProgress?.(request, limits));
+      [this.#confirmed, this.#failure] = [end, undefined];
     } catch (error) {
-      this.#droppedLines += request.droppedLines + request.lines.length;
-      this.#isUnsupported = statusOf(error) === 'UNIMPLEMENTED';
+      this.#failure = statusOf(error) ?? 'UNKNOWN';
+      this.#isUnsupported = this.#failure === 'UNIMPLEMENTED';
       log.debug('progress and log lines not sent', { jobKey, error: messageOf(error) });
+      if (OUTAGES.has(this.#failure) || this.#failure === 'RESOURCE_EXHAUSTED') return;
     }
+    if (this.#progress === progress) this.#progress = undefined;
+    this.#forgetUntil(end);
   }
 }
 

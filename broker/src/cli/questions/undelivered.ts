@@ -34,7 +34,10 @@ export async function undeliveredRemark(client: Client, message: SentMessage): P
       find(OPEN_SUBSCRIPTION),
     ]);
     if (waited.items.length + starting.items.length > 0 || waited.missingClusters !== undefined) return undefined;
-    const fate = timeToLive === undefined ? 'Without --ttl it is not kept.' : `It is kept for ${timeToLive}.`;
+    const fate =
+      timeToLive === undefined
+        ? 'Without --ttl it is kept for an hour, only for instances that are open now.'
+        : `It is kept for ${timeToLive}.`;
     const cause = `no instance waits for '${messageName}' with correlation key '${correlationKey}', and no process starts with it`;
     return `Nobody got the message: ${cause}. ${fate}${hint(open.items, messageName)}`;
   } catch (error) {

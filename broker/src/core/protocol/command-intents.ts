@@ -91,7 +91,7 @@ export const commandIntents = {
   JOB_LIMIT_USE: ['INSPECT'],
   JOB_GIVE_BACK: [],
   JOB_PROGRESS: ['REPORT'],
-  RUN_OUTPUT: ['EMIT', 'READ', 'FOLLOW', 'EXPIRE'],
+  RUN_OUTPUT: ['EMIT', 'READ', 'FOLLOW', 'EXPIRE', 'SWEEP'],
   FLEET: [
     'JOIN',
     'ADOPT',

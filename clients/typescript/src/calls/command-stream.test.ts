@@ -46,7 +46,7 @@ async function start(special: (call: Call, id: number) => void = () => {}, { isM
   });
   const client = createClient({ address: open.stub.address, env: {}, retry: false, headers: { team: 'a' } });
   open.client = client;
-  const publish = (name = 'usual', options?: CallOptions) => client.publishMessage({ name }, options);
+  const publish = (name = 'usual', options?: CallOptions) => client.publishMessage({ name, timeToLive: 0 }, options);
   const burst = () => Promise.all(Array.from({ length: 20 }, () => publish()));
   /** A stream may end at any time, so a command is repeated until it has not gone by a call. */
   const streamed = (name: string, options?: () => CallOptions): Promise<unknown> =>

@@ -84,7 +84,7 @@ it('spans each command once, and sends the trace along and into what begins', as
   client = createClient({ address: stub.address, env: {}, interceptors: [commandTracing({ api })] });
   await client.createInstance({ processId: 'p', variables: { id: 12345678901234567890n } });
   await client.createInstance({ processId: 'p', awaitResult: true });
-  await client.publishMessage({ name: 'm', variables: { _trace: 'mine' } });
+  await client.publishMessage({ name: 'm', timeToLive: 0, variables: { _trace: 'mine' } });
   await client.setVariables({ elementInstanceKey: '7', variables: { a: 1 } });
   const trace = `"_trace":{"traceparent":"${traceparent}"}`;
   expect(requests).toEqual([

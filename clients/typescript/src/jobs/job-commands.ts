@@ -127,6 +127,8 @@ export interface ReportProgressRequest extends HandOverJobRequest {
   readonly lines?: readonly { readonly level: 'INFO' | 'WARN' | 'ERROR'; readonly message: string }[] | undefined;
   /** How many lines the caller has dropped. Default: 0. */
   readonly droppedLines?: number | undefined;
+  /** How many lines, sent or dropped, the earlier calls with this lease token had. With it, a repeated call adds no line twice. */
+  readonly offset?: number | undefined;
 }
 
 /**

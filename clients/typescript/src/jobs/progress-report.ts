@@ -19,7 +19,7 @@ export function progressOutcome(request: ReportProgressRequest): Outcome {
   return { jobKey: report.jobKey, leaseToken: report.leaseToken, reportProgress: report };
 }
 
-function reportOf({ jobKey, leaseToken, progress, lines = [], droppedLines = 0 }: ReportProgressRequest) {
+function reportOf({ jobKey, leaseToken, progress, lines = [], droppedLines = 0, offset }: ReportProgressRequest) {
   const { done = 0, of = 0, message = '' } = progress ?? {};
   if (![done, of, droppedLines].every((count) => Number.isSafeInteger(count) && count >= 0))
     throw invalidArgument(`Expected whole numbers from 0, but the progress is ${done} of ${of}, with ${droppedLines} dropped lines`);
@@ -29,5 +29,6 @@ function reportOf({ jobKey, leaseToken, progress, lines = [], droppedLines = 0 }
     progress: progress && { done, total: of, message },
     lines: lines.map(({ level, message }) => ({ level: LEVELS[level] ?? 'info', message })),
     droppedLines: Math.min(droppedLines, 2 ** 32 - 1),
+    offset,
   };
 }

@@ -1,5 +1,6 @@
 /** Commands for messages, signals and conditions. */
 import type { Api } from '../api/gen/api.ts';
+import { MillraceError } from '../errors/errors.ts';
 import type { CallOptions } from '../options.ts';
 import type { Duration } from '../values/duration.ts';
 import type { Key, KeyInput, ProcessDefinitionKey, ProcessInstanceKey } from '../values/keys.ts';
@@ -13,7 +14,10 @@ export interface PublishMessageRequest {
    * instances.
    */
   readonly correlationKey?: string | undefined;
-  /** How long the message is kept when no instance waits for it. Default: 0. */
+  /**
+   * How long the message is buffered for whatever waits for it later; 0 drops it. Default: if nothing takes it, it is buffered for an
+   * hour, but only for the runs and instances that are open now. Zeebe drops it.
+   */
   readonly timeToLive?: Duration | undefined;
   /**
    * While a message is kept, others with its id are refused. This makes publishing safe to repeat.
@@ -118,10 +122,16 @@ export interface MessageCommands {
 export function createMessageCommands(api: Api): MessageCommands {
   return {
     async publishMessage(message, options) {
-      const { requestId } = message;
-      if (requestId !== undefined) {
-        const { messageKey, tenantId, positions } = await api.publishMessageOnce({ message, requestId }, options);
-        return { messageKey, tenantId, positions };
+      const { requestId, timeToLive } = message;
+      if (requestId !== undefined || timeToLive === undefined) {
+        const request = { message, requestId: requestId ?? '', bufferForOpen: timeToLive === undefined };
+        try {
+          const { messageKey, tenantId, positions } = await api.publishMessageOnce(request, options);
+          return { messageKey, tenantId, positions };
+        } catch (error) {
+          // Zeebe has only its own call.
+          if (requestId !== undefined || !MillraceError.is(error) || error.code !== 'UNIMPLEMENTED') throw error;
+        }
       }
       const { key, tenantId, positions } = await api.publishMessage(message, options);
       return { messageKey: key, tenantId, positions };

@@ -216,7 +216,8 @@ export interface Runs {
   ): AsyncIterable<RunSummary & { readonly cursor?: string | undefined }>;
   /**
    * Yields what a run emits, each once and in order, with its present state and progress. It reconnects, and ends with the run or when
-   * `signal` aborts. Errors: NOT_FOUND; OUT_OF_RANGE when the output behind `after` is not kept any more.
+   * `signal` aborts. Errors: NOT_FOUND; OUT_OF_RANGE when output that the reader lacks is not kept any more.
+   * `after` is the `cursor` of an event, or 'tail' for the oldest output that is still kept.
    *
    * @example
    * for await (const { kind, data } of client.runs.events({ job: 'answer', id: 'ada' })) if (kind === 'output') console.log(data);

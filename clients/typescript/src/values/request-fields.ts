@@ -143,7 +143,7 @@ const REQUEST_FIELDS: RequestFields = {
     operationReference: OPTIONAL,
   },
   saveCheckpoint: { jobKey: REQUIRED, leaseToken: REQUIRED, variables: REQUIRED, inStep: OPTIONAL },
-  reportProgress: { jobKey: REQUIRED, leaseToken: REQUIRED, progress: OPTIONAL, lines: OPTIONAL, droppedLines: OPTIONAL },
+  reportProgress: { jobKey: REQUIRED, leaseToken: REQUIRED, progress: OPTIONAL, lines: OPTIONAL, droppedLines: OPTIONAL, offset: OPTIONAL },
   handOverJob: { jobKey: REQUIRED, leaseToken: REQUIRED },
   writeJournal: {
     jobKey: REQUIRED,

@@ -8,6 +8,8 @@ export interface Piece {
   readonly name: string;
   readonly step: string | undefined;
   readonly execution: number;
+  /** Absent in output from before an upgrade, which only a higher execution of its step replaces. */
+  readonly part?: number | undefined;
   /** The member `text` of an output that has no other, as the tokens of an agent do. Otherwise JSON. */
   readonly text: string;
   readonly isText: boolean;
@@ -21,12 +23,14 @@ export interface Output {
 
 export const NO_OUTPUT: Output = { pieces: [], isCut: false };
 
-/** Adds the pieces. Of each step, only the highest execution stays. */
-export function withPieces({ pieces, isCut }: Output, added: readonly Piece[]): Output {
+/** Adds the pieces, and drops the `discarded` parts. */
+export function withPieces({ pieces, isCut }: Output, added: readonly Piece[], discarded: readonly number[] = []): Output {
   const all = [...pieces, ...added];
   const highest = new Map<Piece['step'], number>();
   for (const { step, execution } of all) highest.set(step, Math.max(execution, highest.get(step) ?? 0));
-  const valid = all.filter(({ step, execution }) => execution === highest.get(step));
+  const valid = all.filter(({ step, execution, part }) =>
+    part === undefined ? execution === highest.get(step) : !discarded.includes(part),
+  );
   let characters = 0;
   const dropped = valid.findLastIndex(({ text }, at) => valid.length - at > PIECES_MAX || (characters += text.length) > CHARACTERS_MAX);
   return { pieces: valid.slice(dropped + 1), isCut: isCut || dropped >= 0 };

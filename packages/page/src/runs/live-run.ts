@@ -13,7 +13,8 @@ const DRAW_MS = 40;
 type RunEvent = { readonly name: string } & (
   | { readonly kind: 'state'; readonly data: { readonly hasEnded: boolean } }
   | { readonly kind: 'progress'; readonly data: Partial<Reported> }
-  | { readonly kind: 'output'; readonly data: Readonly<Record<string, unknown>>; readonly step?: string; readonly execution: number }
+  | { readonly kind: 'discard'; readonly part: number }
+  | ({ readonly kind: 'output'; readonly data: Readonly<Record<string, unknown>> } & Pick<Piece, 'step' | 'execution' | 'part'>)
 );
 
 export class LiveRun {
@@ -52,7 +53,7 @@ export class LiveRun {
 
   #open(): void {
     if (this.#source !== undefined || this.#hasEnded.peek()) return;
-    const source = new EventSource(`/millrace/v1/runs/events?${new URLSearchParams({ key: this.#key, after: this.#cursor })}`);
+    const source = new EventSource(`/millrace/v1/runs/events?${new URLSearchParams({ key: this.#key, after: this.#cursor || 'tail' })}`);
     this.#source = source;
     source.onopen = () => {
       this.#isConnected.value = followsRun.value = true;
@@ -83,16 +84,17 @@ export class LiveRun {
       this.#hasEnded.value = event.data.hasEnded;
       if (event.data.hasEnded) this.#close();
       changes.value++;
-    } else if (event.kind === 'output') {
-      const { name, data, step, execution } = event;
+    } else if (event.kind === 'discard') this.#draw([event.part]);
+    else if (event.kind === 'output') {
+      const { name, data, step, execution, part } = event;
       const isText = typeof data['text'] === 'string' && Object.keys(data).length === 1;
       const text = isText ? String(data['text']) : jsonWithAllDigits(data, longNumbersIn(json));
-      if (this.#arrived.push({ name, step, execution, text, isText }) === 1) setTimeout(() => this.#draw(), DRAW_MS);
+      if (this.#arrived.push({ name, step, execution, part, text, isText }) === 1) setTimeout(() => this.#draw(), DRAW_MS);
     }
   }
 
-  #draw(): void {
-    this.output.value = withPieces(this.output.peek(), this.#arrived.splice(0));
+  #draw(discarded?: readonly number[]): void {
+    this.output.value = withPieces(this.output.peek(), this.#arrived.splice(0), discarded);
   }
 }
 

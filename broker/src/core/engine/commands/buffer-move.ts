@@ -4,9 +4,10 @@
  */
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { LEAVING } from '../../protocol/values/message.ts';
+import { EARLY_MS, LEAVING } from '../../protocol/values/message.ts';
 import { moveHold } from '../enqueue/holds.ts';
 import { isDraining, processesStartedBy } from '../lifecycle/claims.ts';
+import { isEarly, timeToSend } from '../lifecycle/early-messages.ts';
 import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
 import { expireMessage, offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
 import { decides } from '../lifecycle/routing.ts';
@@ -46,7 +47,7 @@ function move(p: Processing, key: number): boolean {
   if (hold !== undefined) moveHold(p, key, hold);
   const row = p.state.messages.get(key);
   // Without a time to live, it is only for subscriptions of this partition.
-  if (row === undefined || row.value.timeToLive <= 0) return false;
+  if (row === undefined || (row.value.timeToLive <= 0 && !isEarly(row.value))) return false;
   if (row.value.onlyProcessId !== LEAVING) send(p, key, row);
   // It has come from another partition, which gets the acknowledgement.
   else if (p.state.fleetDeliveries.pending.total === 0) expireMessage(p, key);
@@ -77,7 +78,8 @@ function send(p: Processing, messageKey: number, { value, processIds }: MessageR
   const { name, correlationKey, messageId, variables, tenantId, onlyProcessId, deadline } = value;
   if (deadline <= p.nowMs) return expireMessage(p, messageKey);
   const { era = 0, clusters = [] } = p.state.fleet.list ?? {};
-  const message = { name, correlationKey, messageId, variables, tenantId, onlyProcessId, processIds, timeToLive: deadline - p.nowMs };
+  const timeToLive = timeToSend(value, deadline - p.nowMs);
+  const message = { name, correlationKey, messageId, variables, tenantId, onlyProcessId, processIds, timeToLive };
   // This cluster holds the id, so no former owner needs to be asked.
   dispatchMessage(p, { ...message, isMoved: true, messageKey, era, asked: clusters.map(({ id }) => id) });
 }
@@ -92,6 +94,8 @@ export function bufferMoved(p: Processing, message: Value<'MESSAGE'>): void {
       expireMessage(p, key);
     }
   const key = p.nextKey();
-  p.emit('MESSAGE', 'PUBLISHED', key, { ...message, deadline: Math.min(Number.MAX_SAFE_INTEGER, p.nowMs + message.timeToLive) });
-  for (const subscription of offerToSubscriptions(p, key)) sendOffer(p, subscription);
+  const deadline = isEarly(message) ? message.openAt + EARLY_MS : Math.min(Number.MAX_SAFE_INTEGER, p.nowMs + message.timeToLive);
+  p.emit('MESSAGE', 'PUBLISHED', key, { ...message, deadline });
+  if (deadline <= p.nowMs) return expireMessage(p, key);
+  for (const subscription of offerToSubscriptions(p, key, true)) sendOffer(p, subscription);
 }

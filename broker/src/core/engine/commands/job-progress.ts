@@ -13,7 +13,13 @@ export const jobProgressCommands: Processors<'JOB_PROGRESS'> = {
     }
     const { processInstanceKey, processDefinitionKey, tenantId } = row.value;
     const attempt = lastAttempt(row);
-    p.answer(p.emit('JOB_PROGRESS', 'REPORTED', key, { ...value, attempt, processInstanceKey, processDefinitionKey, tenantId }));
+    const repeated = value.offset < 0 ? 0 : Math.max(0, (row.loggedLines ?? 0) - value.offset);
+    const news = {
+      offset: value.offset + repeated,
+      droppedLines: Math.max(0, value.droppedLines - repeated),
+      lines: value.lines.slice(Math.max(0, repeated - value.droppedLines)),
+    };
+    p.answer(p.emit('JOB_PROGRESS', 'REPORTED', key, { ...value, ...news, attempt, processInstanceKey, processDefinitionKey, tenantId }));
     return undefined;
   },
 };

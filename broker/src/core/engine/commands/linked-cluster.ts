@@ -7,6 +7,7 @@ import { ownerOf } from '../../protocol/text-owner.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
 import { changeHold, receiveHold } from '../enqueue/holds.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
+import { sentTimes } from '../lifecycle/early-messages.ts';
 import { startElsewhere, startInCluster, takesStart } from '../lifecycle/event-starts.ts';
 import {
   dispatchMessage,
@@ -116,8 +117,8 @@ function arrive(p: Processing, delivery: Delivery): void {
   const { name, correlationKey, messageId, timeToLive, variables, tenantId, onlyProcessId, processIds, isMoved } = delivery;
   // For a start, the former owners have been asked about the lock on the way. For a whole message, only about its id.
   const claim = onlyProcessId === '' || delivery.isFree ? 'THROWN' : 'AS_OWNER';
-  const draft = { name, correlationKey, messageId, timeToLive, variables, tenantId, onlyProcessId, processIds, claim } as const;
-  const message = valueTypes.MESSAGE.codec.complete(draft);
+  const draft = { name, correlationKey, messageId, variables, tenantId, onlyProcessId, processIds, claim } as const;
+  const message = valueTypes.MESSAGE.codec.complete({ ...draft, ...sentTimes(p, timeToLive) });
   if (delivery.isFree)
     return takesHere(p, correlationKey) ? void bufferMessage(p, message) : dispatchMessage(p, { ...delivery, asked: [] });
   const hold = holdOfDelivery(delivery);

@@ -8,8 +8,9 @@ import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { answerCorrelation } from '../lifecycle/answers.ts';
+import { withSentStart } from '../lifecycle/early-messages.ts';
 import { dropSubscription, isHeld, passToSuccessor, renewHeldOffer, reviewHeldOffer } from '../lifecycle/held-offers.ts';
-import { offerBuffered, rejectOffer, sendOffer } from '../lifecycle/messages.ts';
+import { expireTaken, offerBuffered, rejectOffer, sendOffer } from '../lifecycle/messages.ts';
 import { isOfPairing, isPairingOver } from '../lifecycle/pairing.ts';
 import { askedBefore, decides, forward, partitionOf } from '../lifecycle/routing.ts';
 import { shareMessage } from '../lifecycle/shared-messages.ts';
@@ -58,7 +59,7 @@ function create(p: Processing, command: Command): Rejection | undefined {
   }
   if (hasEndedHere(p, value)) return undefined;
   const key = p.nextKey();
-  p.emit('MESSAGE_SUBSCRIPTION', 'CREATED', key, value);
+  p.emit('MESSAGE_SUBSCRIPTION', 'CREATED', key, withSentStart(p, value));
   const isOffered = (value.pairing > 0 && renewHeldOffer(p, key, value)) || offerBuffered(p, key);
   if (!isOffered) acknowledge(p, 'CREATE', value);
   return undefined;
@@ -77,6 +78,7 @@ function correlate(p: Processing, command: Command): Rejection | undefined {
     interrupting: command.value.interrupting,
   });
   answerCorrelation(p, found.row.value);
+  expireTaken(p, found.row.value.messageKey);
   const { subscriptionKey, pairing } = found.row.value;
   if (!isPairingOver(p, subscriptionKey, pairing)) offerBuffered(p, found.key);
   else if (!command.value.interrupting) dropSubscription(p, found.key, found.row);

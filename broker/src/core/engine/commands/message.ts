@@ -4,12 +4,14 @@ import { counterOfKey } from '../../protocol/key.ts';
 import { holdOfMessage, isHeldId } from '../../protocol/legacy-holds.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { LEAVING } from '../../protocol/values/message.ts';
+import { EARLY_MS, LEAVING } from '../../protocol/values/message.ts';
 import { answerRepeat } from '../lifecycle/answers.ts';
 import { refuseMessage } from '../lifecycle/claims.ts';
+import { isEarly, timeToSend } from '../lifecycle/early-messages.ts';
 import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
 import {
   expireMessage,
+  expireTaken,
   expireUnlessAwaited,
   offerToStartEvents,
   offerToSubscriptions,
@@ -66,7 +68,7 @@ function publish(p: Processing, command: RecordOf<'MESSAGE'>): Rejection | undef
   const refused =
     refuseMessage(p, value) ??
     (isOfClient ? refuseForFullQueue(p, 'MESSAGE', value.tenantId, value.name, value.correlationKey) : undefined);
-  if (refused === undefined) p.answer(bufferMessage(p, value));
+  if (refused === undefined) p.answer(bufferMessage(p, value.openAt === 0 ? { ...value, openAt: p.nowMs } : value));
   return refused;
 }
 
@@ -79,17 +81,20 @@ export function bufferMessage(p: Processing, value: Value<'MESSAGE'>): RecordOf<
   if (!mayStay) return passOn(p, value);
   const key = p.nextKey();
   const timeToLive = waitsForTurn(p, { value, processIds: value.processIds }) ? TURN_MS_MAX : value.timeToLive;
-  const published = p.emit('MESSAGE', 'PUBLISHED', key, { ...value, deadline: deadlineOf(p.nowMs, timeToLive) });
+  const deadline = isEarly(value) ? value.openAt + EARLY_MS : deadlineOf(p.nowMs, timeToLive);
+  const published = p.emit('MESSAGE', 'PUBLISHED', key, { ...value, deadline });
   const offered = offerToSubscriptions(p, key);
   offerToStartEvents(p, key);
   expireUnlessAwaited(p, key);
+  if (offered.length === 0 && p.state.messages.get(key)?.processIds.length) expireTaken(p, key);
   for (const subscription of offered) sendOffer(p, subscription);
   return published;
 }
 
 /** Sends a message to a place of its key, as for a caller that is no proxy. A row for no process stays, and holds its id. */
 function passOn(p: Processing, value: Value<'MESSAGE'>): RecordOf<'MESSAGE'> {
-  const { name, correlationKey, timeToLive, variables, tenantId, onlyProcessId } = value;
+  const { name, correlationKey, variables, tenantId, onlyProcessId } = value;
+  const timeToLive = timeToSend(value, value.timeToLive);
   const key = p.nextKey();
   const published = p.emit('MESSAGE', 'PUBLISHED', key, { ...value, onlyProcessId: LEAVING, deadline: deadlineOf(p.nowMs, timeToLive) });
   if (value.messageId === '' || timeToLive <= 0) expireMessage(p, key);

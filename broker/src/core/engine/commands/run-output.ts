@@ -6,13 +6,15 @@ import { isAllowed } from '../../protocol/values/schedule.ts';
 import { presentWriters, writerOf } from '../events/run-output.ts';
 import { addOutput } from '../output/add-output.ts';
 import { answerOf, follow } from '../output/followers.ts';
-import type { Processors } from '../processing.ts';
-import { outputBytes } from '../state/outputs.ts';
+import type { Processing, Processors } from '../processing.ts';
+import { type OutputRow, outputBytes } from '../state/outputs.ts';
 
 /** Jobs of one process instance that emit at a time. */
 const WRITERS_MAX = 1_000;
 /** What one command lets expire. It ends with the instance that exceeds the bytes. */
 const EXPIRED = { instancesMax: 500, bytesMax: 8 * 1024 * 1024 };
+/** The instances that one answer to SWEEP lists. */
+const SWEPT_MAX = 500;
 
 export const runOutputCommands: Processors<'RUN_OUTPUT'> = {
   EMIT(p, { key, value }) {
@@ -50,9 +52,29 @@ export const runOutputCommands: Processors<'RUN_OUTPUT'> = {
       const row = outputs.get(key);
       if (row === undefined) break;
       bytes += outputBytes(row);
-      const { tenantId, bpmnProcessId } = row.head;
-      p.emit('RUN_OUTPUT', 'DROPPED', key, { processInstanceKey: key, tenantId, bpmnProcessId });
+      drop(p, key, row);
     }
     return undefined;
   },
+  SWEEP(p, { value: { keys, after } }) {
+    const { outputs, failedRuns } = p.state;
+    outputs.heads.require(keys.filter((key) => outputs.heads.has(key)));
+    // An erasure searches the failed runs of the state, too. The way to a retry has nothing to search.
+    const isSearched = (key: number): boolean => failedRuns.ofRun(key)?.value.nextKey === -1n;
+    let bytes = 0;
+    const left = keys.filter((key) => {
+      const row = outputs.get(key);
+      if (row?.end === undefined || isSearched(key) || isSearched(row.head.rootKey)) return false;
+      if (bytes >= EXPIRED.bytesMax) return true;
+      bytes += outputBytes(row);
+      drop(p, key, row);
+      return false;
+    });
+    p.answer(p.compose('RUN_OUTPUT', 'ANSWERED', -1, { keys: outputs.keysFrom(left[0] ?? after + 1, SWEPT_MAX) }));
+    return undefined;
+  },
 };
+
+function drop(p: Processing, key: number, { head: { tenantId, bpmnProcessId } }: OutputRow): void {
+  p.emit('RUN_OUTPUT', 'DROPPED', key, { processInstanceKey: key, tenantId, bpmnProcessId });
+}

@@ -3,6 +3,7 @@
 import { compileLookup } from '../../protocol/compile-lookup.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
 import { type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
+import { forgetParts } from '../output/parts.ts';
 import type { State } from '../state/state.ts';
 import { LOSSES_LEVEL } from '../upgrade/applier-levels.ts';
 import { type Applier, type Appliers, noStateChange } from './applier.ts';
@@ -116,7 +117,8 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     INHERITED: inheritMailbox,
     DELETED: noStateChange,
     SUPERSEDED: supersedeFailedRun,
-    RESTARTED: noStateChange,
+    RESTARTED: (state, { key }) => forgetParts(state, key),
+    UNREAD: noStateChange,
     SENT: (state, record) => state.enqueueRequests.rememberSent(record),
   },
   FAILED_RUN: failedRunEvents,

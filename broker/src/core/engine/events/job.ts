@@ -3,10 +3,11 @@
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { leasedJob, leaseTokenOf } from '../../protocol/values/job.ts';
+import { discardOpenParts, keepOpenParts } from '../output/parts.ts';
 import type { JobState, UserTaskState } from '../state/jobs.ts';
 import { JOB_STATE_AFTER } from '../state/run-state.ts';
 import type { State } from '../state/state.ts';
-import { type Appliers, noStateChange } from './applier.ts';
+import type { Appliers } from './applier.ts';
 
 type Record = RecordOf<'JOB'>;
 
@@ -25,7 +26,10 @@ export const jobEvents: Appliers<'JOB'> = {
   },
   COMPLETED: removeJob,
   TIMED_OUT: changeState,
-  FAILED: (state, record) => changeState(state, { ...record, value: { ...record.value, stackTrace: '' } }),
+  FAILED(state, record) {
+    changeState(state, { ...record, value: { ...record.value, stackTrace: '' } });
+    if (record.value.retries > 0) discardOpenParts(state, record.key, record.value);
+  },
   RETRIES_UPDATED: updateValue,
   CANCELED: removeJob,
   ERROR_THROWN(state, record) {
@@ -48,7 +52,7 @@ export const jobEvents: Appliers<'JOB'> = {
     updateJob(state, record, 'SUSPENDED');
     updateJob(state, record, 'ACTIVATABLE');
   },
-  CHECKPOINT_SAVED: noStateChange,
+  CHECKPOINT_SAVED: (state, { key, value }) => keepOpenParts(state, key, value),
   HANDED_OVER: updateValue,
   DELAYED: changeState,
   POSTPONED: changeState,
@@ -188,7 +192,9 @@ export const incidentEvents: Appliers<'INCIDENT'> = {
     const isOpen = job?.state === 'FAILED' || job?.state === 'ERROR_THROWN';
     // A job goes with its element, but for those that the end of the element waits for.
     const isAwaited = element?.state !== 'TERMINATING' || ENDING.has(job?.value.jobListenerEventType);
-    if (job !== undefined && isOpen && element !== undefined && isAwaited) state.jobs.put(record.value.jobKey, 'ACTIVATABLE', job.value);
+    if (job === undefined || !isOpen || element === undefined || !isAwaited) return;
+    state.jobs.put(record.value.jobKey, 'ACTIVATABLE', job.value);
+    discardOpenParts(state, record.value.jobKey, job.value);
   },
   MIGRATED: (state, record) => state.incidents.table.put(record.key, { value: record.value }),
 };

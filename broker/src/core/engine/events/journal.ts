@@ -1,6 +1,7 @@
 /** Appliers of the entries of journals. */
 
 import type { RecordOf } from '../../protocol/record.ts';
+import { entrySettled, entryWithdrawn } from '../output/parts.ts';
 import type { Entry, EntryRow } from '../state/journals.ts';
 import type { State } from '../state/state.ts';
 import type { Appliers } from './applier.ts';
@@ -12,6 +13,7 @@ export const journalEntryEvents: Appliers<'JOURNAL_ENTRY'> = {
   },
   SETTLED(state, record) {
     putEntry(state, record);
+    if (record.value.order > 0) entrySettled(state, record.value);
     if (record.value.kind !== 'STEP') return;
     forgetLostLeases(state, record.value);
     if (record.value.occurrence > 1) forgetEarlierFailure(state, record.value);
@@ -22,6 +24,7 @@ export const journalEntryEvents: Appliers<'JOURNAL_ENTRY'> = {
       for (const part of state.journals.loaded(state.journals.of(value.jobKey).fanOuts.keys(value.fanOutNumber)))
         state.journals.entries.delete(part);
     state.journals.entries.delete(key);
+    if (value.order > 0) entryWithdrawn(state, value);
     if (value.form !== 'PLAIN') state.sizes.note(value.processInstanceKey);
   },
 };

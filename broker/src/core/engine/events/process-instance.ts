@@ -4,8 +4,10 @@
  */
 
 import { documentOfVariables } from '../../protocol/document.ts';
+import { isJobDefinition } from '../../protocol/job-definition.ts';
 import { counterOfKey } from '../../protocol/key.ts';
 import type { RecordOf } from '../../protocol/record.ts';
+import { EARLY_LEVEL } from '../../protocol/values/message.ts';
 import { JOINING_GATEWAYS } from '../../protocol/values/process-instance.ts';
 import { type ElementInstanceRow, type ElementState, newElementRow } from '../state/element-instances.ts';
 import { idOfCreation } from '../state/failed-runs.ts';
@@ -79,6 +81,9 @@ function newRow(state: State, record: Record): ElementInstanceRow {
   const row = newElementRow(record.key, value, 'ACTIVATING');
   if (value.flowScopeKey < 0 && caller !== undefined) row.callDepth = caller.callDepth + 1;
   row.correlationLock = state.messageStarts.locks.get(record.key)?.correlationKey ?? '';
+  const definition = value.flowScopeKey < 0 && state.partition.level >= EARLY_LEVEL && state.definitions.get(value.processDefinitionKey);
+  // The job of a run has its start.
+  if (definition && !isJobDefinition(definition.value)) row.startedAt = record.timestampMs;
   return row;
 }
 

@@ -2,7 +2,8 @@
 
 import { isJobDefinition } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { type OutputHead, type OutputItem, outputHead } from '../../protocol/values/run-output.ts';
+import { isDiscard, type OutputHead, type OutputItem, outputHead, PARTS_LEVEL } from '../../protocol/values/run-output.ts';
+import { discardOpenParts, withParts } from '../output/parts.ts';
 import { itemBytes } from '../state/outputs.ts';
 import type { State } from '../state/state.ts';
 import { PROGRESS_LEVEL } from '../upgrade/applier-levels.ts';
@@ -14,21 +15,25 @@ const LATEST = { namesMax: 100, bytesMax: 128 * 1024 };
 export const runOutputEvents: Appliers<'RUN_OUTPUT'> = {
   EMITTED(state, { key: jobKey, value }) {
     const { processInstanceKey, leaseToken, offset, tenantId, bpmnProcessId, keepCompletedMs, keepFailedMs } = value;
-    const head = state.outputs.get(processInstanceKey)?.head ?? outputHead.initial;
-    const known = writerOf(head, jobKey, value);
-    const execution = known?.execution ?? head.execution + 1;
-    const items = value.items.map((item) => ({ ...item, execution: execution + item.execution }));
+    const headNow = (): OutputHead => state.outputs.get(processInstanceKey)?.head ?? outputHead.initial;
+    const known = writerOf(headNow(), jobKey, value);
+    if (known === undefined) discardOpenParts(state, jobKey, value);
+    const head = headNow();
+    const execution = known?.execution ?? head.execution + (head.continuedBy === jobKey ? 0 : 1);
+    const emitted = value.items.map((item) => ({ ...item, execution: execution + item.execution }));
+    const { items, ...more } = stored(state, head, jobKey, leaseToken === '', emitted);
     const others = known === undefined ? presentWriters(state, head) : head.writers.filter((writer) => writer !== known);
     const rootKey = state.sizes.rootOf(processInstanceKey);
     const next: OutputHead = {
       ...head,
+      ...more,
       tenantId,
       bpmnProcessId,
       rootKey: rootKey === processInstanceKey ? -1 : rootKey,
       origin: head.last === 0 ? value.origin : head.origin,
       execution: Math.max(head.execution, ...items.map((item) => item.execution)),
-      writers: [...others, { jobKey, leaseToken, count: offset + items.length, execution }],
-      latest: latestOf([...head.latest, ...items]),
+      writers: [...others, { jobKey, leaseToken, count: offset + emitted.length, execution }],
+      latest: latestOf([...head.latest, ...items.filter((item) => !isDiscard(item))]),
       keepCompletedMs,
       keepFailedMs,
     };
@@ -39,14 +44,28 @@ export const runOutputEvents: Appliers<'RUN_OUTPUT'> = {
 };
 
 export const jobProgressEvents: Appliers<'JOB_PROGRESS'> = {
-  REPORTED(
-    { partition, definitions, outputs },
-    { value: { hasProgress, done, total, message, processInstanceKey, processDefinitionKey } },
-  ) {
+  REPORTED({ partition, definitions, outputs, jobs }, { key, value }) {
+    const { hasProgress, done, total, message, processInstanceKey, processDefinitionKey, offset, droppedLines, lines } = value;
+    if (offset >= 0 && droppedLines + lines.length > 0) jobs.setLoggedLines(key, offset + droppedLines + lines.length);
     const definition = hasProgress && partition.level >= PROGRESS_LEVEL ? definitions.get(processDefinitionKey) : undefined;
     if (definition !== undefined && isJobDefinition(definition.value)) outputs.noteProgress(processInstanceKey, { done, total, message });
   },
 };
+
+/** The items as they are kept, with what they change in the head. `isCopy`: a retry brings them along, and a discard marks a gap. */
+function stored(
+  state: State,
+  head: OutputHead,
+  jobKey: number,
+  isCopy: boolean,
+  items: readonly OutputItem[],
+): Partial<OutputHead> & { readonly items: readonly OutputItem[] } {
+  if (state.partition.level < PARTS_LEVEL) return { items };
+  if (!isCopy) return { ...withParts(state, head, jobKey, items), continuedBy: jobKey };
+  const outputs = items.filter((item) => !isDiscard(item));
+  const lastPart = outputs.reduce((highest, { part }) => Math.max(highest, part), 0);
+  return { items: outputs, last: items.length - outputs.length, lastPart, continuedBy: lastPart > 0 ? jobKey : -1 };
+}
 
 /** A worker that has got its job once more goes on with the new token, and its offset says so. */
 export function writerOf(

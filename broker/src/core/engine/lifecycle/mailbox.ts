@@ -1,6 +1,7 @@
 /** Gives the messages of a run to its receives. Without an edition, no worker says that a receive has lost a race, so timing decides that. */
 import { messageNameIn } from '../../protocol/entry-values.ts';
 import { LOST, RETRIED } from '../../protocol/values/journal.ts';
+import { runView, UNREAD_LEVEL } from '../../protocol/values/run.ts';
 import type { Processing } from '../processing.ts';
 import type { Entry } from '../state/journals.ts';
 import { entryOfJob, overflowOf, settleEntry } from './journal.ts';
@@ -97,8 +98,13 @@ function winnerOver(p: Processing, { jobKey, openedAfter }: Entry): Entry | unde
   return undefined;
 }
 
-/** Must be called before an instance ends. */
+/** Must be called before an instance ends. Only a completion is alerted: a failure has its own alert, and a cancellation was asked for. */
 export function reportUnread(p: Processing, processInstanceKey: number): void {
   const count = p.state.journals.mailboxOf(processInstanceKey).size;
-  if (count > 0) p.effects.push({ kind: 'messagesUnread', processInstanceKey, count });
+  if (count === 0) return;
+  p.effects.push({ kind: 'messagesUnread', processInstanceKey, count });
+  const instance = p.state.elements.get(processInstanceKey);
+  if (instance?.state !== 'COMPLETING' || p.state.partition.level < UNREAD_LEVEL) return;
+  const [{ tenantId, bpmnProcessId }, view] = [instance, runView.complete({ unreadMessages: count })];
+  p.emit('RUN', 'UNREAD', processInstanceKey, { processInstanceKey, tenantId, bpmnProcessId, view });
 }

@@ -12,6 +12,7 @@ import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
 import { isSpentFor, type MessageRow, timeLeft } from '../state/messages.ts';
 import { refuseCorrelation } from './answers.ts';
 import { mayBeLockedElsewhere, mayBeLockedTwice, ownsText, processesStartedBy, sharedList, startsHere } from './claims.ts';
+import { isEarly, waitsFor } from './early-messages.ts';
 import type { ElementContext } from './element-context.ts';
 import { dispatchMessage } from './fleet-deliveries.ts';
 import { hasPlaces, nextPlaceOf } from './places.ts';
@@ -21,9 +22,9 @@ import { startByMessage } from './start.ts';
 
 /**
  * Offers a message to one waiting element of each process, the oldest element first, and to all enqueued jobs. Processes that
- * have had the message are left out. Returns the keys of the subscriptions.
+ * have had the message are left out. Returns the keys of the subscriptions. `isLate`: it has waited in another cluster.
  */
-export function offerToSubscriptions(p: Processing, messageKey: number): readonly number[] {
+export function offerToSubscriptions(p: Processing, messageKey: number, isLate = false): readonly number[] {
   const message = p.state.messages.get(messageKey);
   if (message === undefined) return [];
   const { tenantId, name, correlationKey, variables } = message.value;
@@ -31,7 +32,9 @@ export function offerToSubscriptions(p: Processing, messageKey: number): readonl
   for (const { key, bpmnProcessId } of p.state.messageSubscriptions.firstFreeOfEach(tenantId, name, correlationKey)) {
     const first = p.state.messageSubscriptions.get(key)?.value;
     if (first === undefined || isSpentFor(message, bpmnProcessId)) continue;
-    if (isShared(p, first)) offered.push(...shareMessage(p, { ...first, messageKey, variables }));
+    if (isLate && isEarly(message.value)) {
+      if (offered.length === 0 && waitsFor(p, messageKey, message, first) && offer(p, key, messageKey, message)) offered.push(key);
+    } else if (isShared(p, first)) offered.push(...shareMessage(p, { ...first, messageKey, variables }));
     else if (offer(p, key, messageKey, message)) offered.push(key);
   }
   return offered;
@@ -102,7 +105,8 @@ export function offerBuffered(p: Processing, subscriptionKey: number): boolean {
   if (row?.state !== 'CREATED') return false;
   const { tenantId, messageName, correlationKey, bpmnProcessId } = row.value;
   if (partitionOf(p, correlationKey) !== p.config.partitionId) return false;
-  const messageKey = oldestBuffered(p, { tenantId, bpmnProcessId, correlationKey }, messageName, subscriptionKey);
+  const isWanted = (key: number, message: MessageRow): boolean => key > subscriptionKey || waitsFor(p, key, message, row.value);
+  const messageKey = oldestBuffered(p, { tenantId, bpmnProcessId, correlationKey }, messageName, isWanted);
   const message = messageKey === undefined ? undefined : p.state.messages.get(messageKey);
   if (messageKey === undefined || message === undefined || !offer(p, subscriptionKey, messageKey, message)) return false;
   sendOffer(p, subscriptionKey);
@@ -123,11 +127,17 @@ export function waitsForTurn(p: Processing, message: MessageRow): boolean {
   return false;
 }
 
-/** Ends a message without a time to live that has been offered to all who get it. */
+/** Ends a message without a time to live that has been offered to all who get it. An early one stays, because they may refuse it. */
 export function expireUnlessAwaited(p: Processing, messageKey: number): void {
   const message = p.state.messages.get(messageKey);
-  if (message !== undefined && message.value.timeToLive <= 0 && !waitsForTurn(p, message))
+  if (message !== undefined && message.value.timeToLive <= 0 && !isEarly(message.value) && !waitsForTurn(p, message))
     p.emit('MESSAGE', 'EXPIRED', messageKey, message.value);
+}
+
+/** Ends an early message that an element has taken, or that has started a process. */
+export function expireTaken(p: Processing, messageKey: number): void {
+  const message = p.state.messages.get(messageKey);
+  if (message !== undefined && isEarly(message.value) && !waitsForTurn(p, message)) p.emit('MESSAGE', 'EXPIRED', messageKey, message.value);
 }
 
 /** The process and correlation key that a buffered message is searched for. */
@@ -141,9 +151,9 @@ function oldestBuffered(
   p: Processing,
   { tenantId, bpmnProcessId, correlationKey }: MessageReceiver,
   name: string,
-  subscriptionKey?: number,
+  isWanted?: (key: number, message: MessageRow) => boolean,
 ): number | undefined {
-  return p.state.messages.oldestFor(bpmnProcessId, { tenantId, name, correlationKey }, p.nowMs, subscriptionKey);
+  return p.state.messages.oldestFor(bpmnProcessId, { tenantId, name, correlationKey }, p.nowMs, isWanted);
 }
 
 /**

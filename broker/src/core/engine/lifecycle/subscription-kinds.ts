@@ -15,6 +15,7 @@ import { isProblem } from '../../protocol/problem.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { correlationKeyOf, evaluate, evaluateText, scopeOf, stringOf, wrongType } from '../expressions.ts';
 import type { Processing } from '../processing.ts';
+import { startOf, startToSend } from './early-messages.ts';
 import { type ElementContext, type Failure, failure } from './element-context.ts';
 import { decides, hasLeftRouting, partitionOf } from './routing.ts';
 import { openCopies } from './subscription-copies.ts';
@@ -111,6 +112,7 @@ export function subscribeToMessage(
     subscriptionPartitionId: partitionOf(p, correlationKey),
     tenantId: instance.tenantId,
     entryKey,
+    startedAt: startOf(p, instance),
   });
   sendSubscription(p, 'CREATE', value);
   openCopies(p, value);
@@ -144,7 +146,11 @@ export function sendSubscription(
   const { subscriptionPartitionId: partitionId } = value;
   if (value.pairing === 0 && hasLeftRouting(p, partitionId)) {
     // As the removed partition would have passed it on.
-    const request = { ...subscriptionRequest(p, value, firstCreating(p, partitionId)), askedPartitionId: partitionId };
+    const request = {
+      ...subscriptionRequest(p, value, firstCreating(p, partitionId)),
+      ...startToSend(p, value),
+      askedPartitionId: partitionId,
+    };
     return p.send(partitionOf(p, value.correlationKey), 'MESSAGE_SUBSCRIPTION', intent, -1, request);
   }
   send(p, partitionId, intent, value, partitionId === p.config.partitionId ? -1 : firstCreating(p, partitionId));
@@ -171,7 +177,8 @@ function send(
   value: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>,
   firstUnacknowledged: number,
 ): void {
-  p.send(partitionId, 'MESSAGE_SUBSCRIPTION', intent, -1, subscriptionRequest(p, value, firstUnacknowledged));
+  const request = subscriptionRequest(p, value, firstUnacknowledged);
+  p.send(partitionId, 'MESSAGE_SUBSCRIPTION', intent, -1, intent === 'CREATE' ? { ...request, ...startToSend(p, value) } : request);
 }
 
 /** A subscription as the partition of the message sees it. */

@@ -14,8 +14,8 @@ type Answer = RecordOf<'RUN_OUTPUT'>;
 /** `after`: see the record. */
 export function answerOf(p: Processing, key: number, after: number): Answer {
   const row = p.state.outputs.get(key);
-  const { origin, last, latest, progress, tenantId, bpmnProcessId } = row?.head ?? outputHead.initial;
-  const standing = row?.end === undefined ? standingOf(p, key) : { tenantId, bpmnProcessId, state: row.end.state, hasEnded: true };
+  const { origin, last, latest, progress, tenantId, bpmnProcessId, parts } = row?.head ?? outputHead.initial;
+  const standing = row?.end === undefined ? standingOf(p, key) : { tenantId, bpmnProcessId, state: row.end.state, hasEnded: true, parts };
   const items = row === undefined || after < 0 ? { items: latest } : p.state.outputs.read(row, after, PAGE_BYTES);
   return p.compose('RUN_OUTPUT', 'ANSWERED', key, { origin, page: outputPage.complete({ ...standing, ...items, last, progress }) });
 }

@@ -67,6 +67,8 @@ export interface ElementInstanceRow {
   readonly correlationLock: string;
   /** The native user task of this element; -1 for none. */
   readonly userTaskKey: number;
+  /** Of a process that is no run: milliseconds since 1970. 0 otherwise, and for one from before early messages. */
+  readonly startedAt: number;
 }
 
 type DraftRow = { -readonly [M in keyof ElementInstanceRow]: ElementInstanceRow[M] };
@@ -97,6 +99,7 @@ export function newElementRow(key: number, value: Value<'PROCESS_INSTANCE'>, sta
     callDepth: 0,
     correlationLock: '',
     userTaskKey: -1,
+    startedAt: 0,
   };
 }
 
@@ -325,5 +328,6 @@ function copyOf(row: ElementInstanceRow): DraftRow {
     callDepth: row.callDepth,
     correlationLock: row.correlationLock,
     userTaskKey: row.userTaskKey,
+    startedAt: row.startedAt,
   };
 }

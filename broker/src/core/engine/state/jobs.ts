@@ -34,6 +34,8 @@ export interface JobRow {
   readonly input?: string;
   /** Since it has last used an attempt or was parked. It does not move with the job, because a place is a key of this partition. */
   readonly givenBack?: GivenBack;
+  /** How many lines its present lease has logged or dropped. It does not move, so a report that is repeated after a move comes twice. */
+  readonly loggedLines?: number;
 }
 
 interface GivenBack {
@@ -140,7 +142,9 @@ export class Jobs {
     const before = this.get(key);
     const staysPlain = before?.input !== undefined && before.value.processDefinitionKey === value.processDefinitionKey;
     if (!staysPlain) this.#expand(before);
-    const row = staysPlain ? { state, value, input: before.input } : { state, value };
+    let row: JobRow = staysPlain ? { state, value, input: before.input } : { state, value };
+    if (before?.loggedLines !== undefined && value.leaseToken === before.value.leaseToken)
+      row = { ...row, loggedLines: before.loggedLines };
     const staysGivenBack = before?.givenBack !== undefined && state !== 'PARKED' && value.attempt === before.value.attempt;
     this.#put(key, staysGivenBack ? { ...row, givenBack: before.givenBack } : row, bucket);
   }
@@ -149,6 +153,11 @@ export class Jobs {
   setGivenBack(key: number, givenBack: GivenBack): void {
     const row = this.get(key);
     if (row !== undefined) this.table.put(key, { ...row, givenBack });
+  }
+
+  setLoggedLines(key: number, loggedLines: number): void {
+    const row = this.get(key);
+    if (row !== undefined) this.table.put(key, { ...row, loggedLines });
   }
 
   addPlain(key: number, value: Value<'JOB'>, input: string): void {

@@ -69,7 +69,7 @@ export class Messages {
       const group = groupOf(value);
       if (after === undefined) this.#leave(group, key);
       else this.#byName.add(group, key);
-      if (value.messageId === '' || value.timeToLive <= 0) return;
+      if (value.messageId === '' || (value.timeToLive <= 0 && value.openAt < 0)) return;
       const id = idName(value);
       if (after !== undefined) this.#byId.add(id, key);
       else this.#byId.remove(id, key);
@@ -82,13 +82,13 @@ export class Messages {
 
   /**
    * The oldest message of a name and correlation key that a process has not had, and that is not
-   * past its deadline. One without a time to live must be younger than the subscription.
+   * past its deadline. `isWanted` decides about those without a time to live.
    */
   oldestFor(
     bpmnProcessId: string,
     of: Pick<Value<'MESSAGE'>, 'tenantId' | 'name' | 'correlationKey'>,
     nowMs: number,
-    subscriptionKey = Number.POSITIVE_INFINITY,
+    isWanted?: (key: number, row: MessageRow) => boolean,
   ): number | undefined {
     const group = groupOf(of);
     const keys = this.#byName.of(group);
@@ -104,7 +104,7 @@ export class Messages {
       const key = keys[at] as number;
       const row = this.table.get(key);
       if (row === undefined || row.value.deadline <= nowMs || isSpentFor(row, bpmnProcessId)) continue;
-      if (row.value.timeToLive > 0 || key > subscriptionKey) return key;
+      if (row.value.timeToLive > 0 || isWanted?.(key, row) === true) return key;
     }
     if (firstPaged === undefined) return undefined;
     // Otherwise the first search after a start would fill the memory with the messages that the process has had.

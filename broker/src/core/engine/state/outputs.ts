@@ -73,6 +73,12 @@ export class Outputs {
     return this.heads.table.size === 0 ? undefined : this.heads.table.get(key);
   }
 
+  /** The lowest keys of instances with a head, in memory or not. */
+  keysFrom(fromKey: number, max: number): readonly number[] {
+    const keys = Float64Array.from(this.heads.allKeys().filter((key) => key >= fromKey));
+    return Array.from(keys.sort().subarray(0, max));
+  }
+
   /** When the next output goes. Milliseconds since 1970. */
   next(): number | undefined {
     if (this.heads.table.size === 0) return undefined;

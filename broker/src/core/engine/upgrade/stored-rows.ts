@@ -2,8 +2,9 @@
  * Completes the rows that an earlier release has stored. A row that keeps the value of a record lacks the fields that
  * its value type has got since; they get their initial values, as they do in an old record of the log.
  */
-import type { Field } from '../../protocol/field.ts';
+import { type Field, list, shape } from '../../protocol/field.ts';
 import { type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
+import { outputHead, outputItem } from '../../protocol/values/run-output.ts';
 import type { TableName } from '../state/tables.ts';
 
 type Members = Readonly<Record<string, unknown>>;
@@ -69,7 +70,7 @@ function completeCreate(row: Members): Members {
 
 /** A new table must say here what it keeps. Undefined: no value of a record, and its rows have got no member. */
 const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
-  'element-instances': undefined,
+  'element-instances': (row) => (row['startedAt'] === undefined ? { ...row, startedAt: 0 } : row),
   'taken-flows': undefined,
   variables: undefined,
   jobs: keeping('JOB'),
@@ -80,8 +81,8 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   erasures: undefined,
   'failed-runs': keeping('FAILED_RUN'),
   'failed-run-totals': undefined,
-  'output-heads': undefined,
-  'output-chunks': undefined,
+  'output-heads': completionOf(shape({ head: outputHead })),
+  'output-chunks': completionOf(shape({ items: list(outputItem) })),
   'output-totals': undefined,
   'journal-entries': keeping('JOURNAL_ENTRY'),
   'journal-calls': undefined,

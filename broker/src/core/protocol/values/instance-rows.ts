@@ -56,6 +56,7 @@ const element = shape({
   callDepth: int(),
   correlationLock: text(),
   userTaskKey: key(),
+  startedAt: since(6, int()),
 });
 
 const jobState = word(['ACTIVATABLE', 'ACTIVATED', 'FAILED', 'ERROR_THROWN', 'SUSPENDED', 'REPORTED', 'PARKED'], 'ACTIVATABLE', {

@@ -1,10 +1,13 @@
 /** Records of what a handler says while it works: its progress and its log. Only the history keeps them. */
-import { definitionKey, flag, int, key, list, shape, text, word } from '../field.ts';
+import { definitionKey, flag, int, key, list, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 export const LOG_LEVELS = ['INFO', 'WARN', 'ERROR'] as const;
 
-/** JOB_PROGRESS: a report about the job with the key of the record. The engine adds the fields from `attempt` on. */
+/** The feature level from which a report that is sent again adds no line twice. */
+export const NUMBERED_LINES_LEVEL = 6;
+
+/** JOB_PROGRESS: a report about the job with the key of the record. The engine adds the fields from `attempt` to `tenantId`. */
 export const jobProgress = valueType({
   number: 212,
   level: 3,
@@ -23,5 +26,7 @@ export const jobProgress = valueType({
     processInstanceKey: key(),
     processDefinitionKey: definitionKey(),
     tenantId: text('<default>'),
+    /** How many lines of this lease precede the dropped ones, which precede `lines`. -1: the worker does not count them. */
+    offset: since(NUMBERED_LINES_LEVEL, int(-1)),
   },
 });

@@ -6,6 +6,11 @@ import { claimFields } from './claim-fields.ts';
 import { firstAnswer } from './lasting-request.ts';
 import { idHold } from './run-id.ts';
 
+/** The feature level from which a message without a time to live is buffered for the instances that are open. */
+export const EARLY_LEVEL = 6;
+/** For how long, in milliseconds. */
+export const EARLY_MS = 3_600_000;
+
 /**
  * MESSAGE: a published message in the buffer of its correlation key's partition. Ours are the
  * intents from 100 on, `sourceKey` (a message that an element of another partition publishes here),
@@ -32,6 +37,8 @@ export const message = valueType({
     askedPartitionId: since(1, int()),
     ...claimFields,
     onlyProcessId: since(2, text()),
+    /** Of an early message: until something takes it, it waits for the instances that were open at this time. In PUBLISH, 0 is now. */
+    openAt: since(EARLY_LEVEL, int(-1)),
   },
 });
 
@@ -114,6 +121,8 @@ export const messageSubscription = valueType({
     pairing: since(2, int()),
     ...formerAddress,
     isShared: since(3, flag()),
+    /** When the instance began; 0 for long ago, and -1 if that is unknown. */
+    startedAt: since(EARLY_LEVEL, int(-1)),
   },
 });
 
@@ -151,6 +160,8 @@ export const processMessageSubscription = valueType({
     ...formerAddress,
     /** The wait that takes the message, in the journal of the element's job. */
     entryKey: since(3, key()),
+    /** When the instance began; 0 for long ago. */
+    startedAt: since(EARLY_LEVEL, int()),
   },
 });
 

@@ -1,11 +1,31 @@
 /** Records of what handlers emit, and of those who follow a run. `engine/output/README.md` explains them. */
-import { definitionKey, type FieldValue, flag, int, key, list, longText, remoteKey, shape, text, word } from '../field.ts';
+import { definitionKey, type FieldValue, flag, int, key, list, longText, remoteKey, shape, since, text, word } from '../field.ts';
+import { hashOf } from '../text-owner.ts';
 import { valueType } from '../value-type.ts';
 import { RUN_STATES } from './run.ts';
 import { scopes } from './schedule.ts';
 
-export const outputItem = shape({ name: text(), data: longText(), step: text(), execution: int() });
+/** The feature level from which output has parts, and that from which an erasure sweeps it. */
+export const PARTS_LEVEL = 6;
+export const SWEEP_LEVEL = 6;
+
+/** An item without a name is no output: it discards its `part`. */
+export const outputItem = shape({ name: text(), data: longText(), step: text(), execution: int(), part: since(PARTS_LEVEL, int()) });
 export type OutputItem = FieldValue<typeof outputItem>;
+
+export const discardOf = (part: number): OutputItem => outputItem.complete({ part });
+export const isDiscard = ({ name }: OutputItem): boolean => name === '';
+
+/** As `closedBy`: a replay would emit the part again. */
+export const OPEN = 0;
+
+/** See `engine/output/parts.ts`. `step` is the hash of its name, and `closedBy` that of the entry because of which a replay skips it. */
+const outputPart = shape({ jobKey: key(), step: int(), execution: int(), number: int(), closedBy: int(OPEN) });
+export type OutputPart = FieldValue<typeof outputPart>;
+
+export function entryHash({ name, occurrence }: { readonly name: string; readonly occurrence: number }): number {
+  return hashOf(`${occurrence} ${name}`) || 1;
+}
 
 /** `done` is -1 without a report, and `total` is 0 if it is unknown. */
 export const lastProgress = shape({ done: int(-1), total: int(), message: text() });
@@ -30,6 +50,10 @@ export const outputHead = shape({
   keepCompletedMs: int(),
   keepFailedMs: int(),
   hasFailed: flag(),
+  parts: since(PARTS_LEVEL, list(outputPart)),
+  lastPart: since(PARTS_LEVEL, int()),
+  /** The job that has emitted last, unless there was a discard since. Its next lease keeps the execution. */
+  continuedBy: since(PARTS_LEVEL, key()),
 });
 export type OutputHead = FieldValue<typeof outputHead>;
 
@@ -46,6 +70,8 @@ export const outputPage = shape({
   progress: lastProgress,
   /** Only for FOLLOW: the instance has moved, or has ended without output. */
   isGone: flag(),
+  /** Only of a run that has ended. */
+  parts: since(PARTS_LEVEL, list(outputPart)),
 });
 export type OutputPage = FieldValue<typeof outputPage>;
 
@@ -60,12 +86,14 @@ export function stampOf({ state, hasEnded, progress }: Pick<OutputPage, 'state' 
 
 /**
  * RUN_OUTPUT: EMIT and EMITTED have the key of a job, all others that of an instance. READ is answered at once, and FOLLOW when there
- * is more than its reader has seen. Both get ANSWERED, which is not written. DROPPED follows EXPIRE.
+ * is more than its reader has seen. Both get ANSWERED, which is not written. DROPPED follows EXPIRE and SWEEP.
+ * SWEEP drops the output of the ended instances in `keys`. Its ANSWERED has the next instances with output, behind the key `after`.
  */
 export const runOutput = valueType({
   number: 239,
   level: 5,
-  intents: { EMIT: 0, EMITTED: 1, READ: 2, FOLLOW: 3, ANSWERED: 4, EXPIRE: 5, DROPPED: 6 },
+  intents: { EMIT: 0, EMITTED: 1, READ: 2, FOLLOW: 3, ANSWERED: 4, EXPIRE: 5, DROPPED: 6, SWEEP: 7 },
+  intentLevels: { SWEEP: SWEEP_LEVEL },
   fields: {
     leaseToken: text(),
     /** How many outputs of this lease precede the items. */
@@ -87,5 +115,6 @@ export const runOutput = valueType({
     /** See {@link stampOf}. */
     seen: text(),
     page: outputPage,
+    keys: since(SWEEP_LEVEL, list(key())),
   },
 });

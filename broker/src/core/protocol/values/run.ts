@@ -30,6 +30,8 @@ export type RunState = (typeof RUN_STATES)[number];
 /** Of RUN SUPERSEDED: whether the later run has completed or failed, so that a bulk retry must skip the earlier one. */
 export const isOutdatedBy = (states: readonly RunState[]): boolean => !states.includes('CANCELED');
 
+export const UNREAD_LEVEL = 6;
+
 const view = shape({
   type: text(),
   businessId: text(),
@@ -76,6 +78,7 @@ export const runReports: Field<RunReports> & ShapeValues<RunReports> = reports;
  * REFER asks for the key to which the enqueue `requestId` is forwarded. A command with a key and an id is for the id's runs at that key.
  * DELETE deletes a run that has ended, and DELETED precedes the deletion of its history. SEAL begins the retry `requestId` of a failed
  * run, and UNSEAL ends one that has started no run. SUPERSEDE and SUPERSEDED say that another partition deletes a later run of its id.
+ * UNREAD: the run completes with `view.unreadMessages` in its mailbox.
  */
 export const run = valueType({
   number: 247,
@@ -102,8 +105,9 @@ export const run = valueType({
     UNSEAL: 31,
     SUPERSEDE: 32,
     SUPERSEDED: 33,
+    UNREAD: 40,
   },
-  intentLevels: { DELETE: 5, DELETED: 5, SEAL: 5, UNSEAL: 5, SUPERSEDE: 5, SUPERSEDED: 5, REFER: 5 },
+  intentLevels: { DELETE: 5, DELETED: 5, SEAL: 5, UNSEAL: 5, SUPERSEDE: 5, SUPERSEDED: 5, REFER: 5, UNREAD: UNREAD_LEVEL },
   fields: {
     processInstanceKey: key(),
     tenantId: text('<default>'),

@@ -161,6 +161,14 @@ test('a job type that keeps failing is reported again only after it has recovere
   expect(chat.texts.join().split('\n• ')).toEqual(['Millrace', ...lines]);
 });
 
+test('runs that have completed with unread messages are one line', async () => {
+  const { chat, exporter } = await begin();
+  const unread = { valueType: 'RUN', intent: 'UNREAD', value: { bpmnProcessId: 'job.cart', tenantId: '<default>' } };
+  await exporter.export(testBatch([unread, unread]));
+  await exporter.close?.();
+  expect(chat.texts).toEqual(['Millrace\n• 2 runs of `cart` completed with unread messages']);
+});
+
 test('runs that have ended as failed are one line for each outage', async () => {
   const { chat, exporter } = await begin();
   const run = (intent: string, to: string) => ({

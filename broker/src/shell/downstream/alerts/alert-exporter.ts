@@ -8,7 +8,7 @@ import type { FailingJobs, UnservedJobs } from '../exporters/thread-messages.ts'
 import { AlertPoster } from './alert-poster.ts';
 import { AlertQueue } from './alert-queue.ts';
 
-const KINDS = ['incident', 'no-worker', 'schedule', 'failing', 'failed'];
+const KINDS = ['incident', 'no-worker', 'schedule', 'failing', 'failed', 'unread'];
 /** A job type is reported again after it has not been failing for so long. */
 const RECOVERY_MS = 15 * 60_000;
 /** Or when so many times as many jobs fail, because a few that fail for hours must not hide an outage. */
@@ -50,6 +50,7 @@ export function createExporter(
         if (record.recordType !== 'EVENT') continue;
         if (record.valueType === 'INCIDENT' && kinds.includes('incident')) noteIncident(queue, record);
         if (record.valueType === 'RUN' && kinds.includes('failed')) noteFailedRun(queue, record);
+        if (record.valueType === 'RUN' && kinds.includes('unread')) noteUnread(queue, record);
         if (record.valueType === 'SCHEDULE' && kinds.includes('schedule')) noteSchedule(queue, record, failedRuns);
       }
       poster.wake();
@@ -94,6 +95,12 @@ function noteFailedRun(queue: AlertQueue, { intent, json }: ExportedRecord): voi
   if (intent !== 'FAILED') return;
   const { bpmnProcessId, errorMessage: error, tenantId } = (JSON.parse(json) as { value: RunValue }).value;
   queue.add({ kind: 'failed', name: jobTypeOfProcess(bpmnProcessId), tenantId, error, count: 1 });
+}
+
+function noteUnread(queue: AlertQueue, { intent, json }: ExportedRecord): void {
+  if (intent !== 'UNREAD') return;
+  const { bpmnProcessId, tenantId } = (JSON.parse(json) as { value: RunValue }).value;
+  queue.add({ kind: 'unread', name: jobTypeOfProcess(bpmnProcessId), tenantId, count: 1 });
 }
 
 /** Each record of a schedule repeats its last run. */

@@ -9,13 +9,13 @@ const LOOKALIKES: Readonly<Record<string, string>> = { '<': '‹', '>': '›', '
 
 /** Things of one kind that have gone wrong in the same way. */
 export interface Alert {
-  readonly kind: 'incident' | 'no-worker' | 'schedule' | 'failing' | 'failed';
+  readonly kind: 'incident' | 'no-worker' | 'schedule' | 'failing' | 'failed' | 'unread';
   /** The process, the job type or the schedule. */
   readonly name: string;
   readonly tenantId: string;
   readonly elementId?: string;
   readonly error?: string;
-  /** Incidents, waiting or retrying jobs, or runs that failed or did not start. */
+  /** Incidents, waiting or retrying jobs, or runs that failed, did not start or left messages unread. */
   readonly count: number;
 }
 
@@ -55,6 +55,7 @@ function lineOf({ kind, name, tenantId, elementId = '', error = '', count }: Ale
   const subject = quoted(name, NAME_LENGTH_MAX) + (tenantId === '<default>' ? '' : ` of tenant ${quoted(tenantId, NAME_LENGTH_MAX)}`);
   const counted = (noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
   if (kind === 'no-worker') return `No worker for ${subject}: ${counted('job')} waiting`;
+  if (kind === 'unread') return `${counted('run')} of ${subject} completed with unread messages`;
   const cause = quoted(error, ERROR_LENGTH_MAX);
   if (kind === 'failing') return `${subject} keeps failing, with ${counted('job')} to retry: ${cause}`;
   if (kind === 'failed') return `${counted('run')} of ${subject} failed: ${cause}`;

@@ -151,7 +151,7 @@ export class ReplicaHealth {
   }
 
   messagesUnread(processInstanceKey: number, count: number): void {
-    this.#options.log.info(
+    this.#options.log.warn(
       { ...this.#facts, run: this.#wireKey(processInstanceKey), count },
       "a run has ended with unread messages: 'millrace show' lists them",
     );

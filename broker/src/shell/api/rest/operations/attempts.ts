@@ -93,13 +93,15 @@ export const attemptOperations: readonly Operation[] = [
       jobLeaseToken: text,
       progress: optional(object({ done: int64, of: optional(int64), message: someText })),
       lines: optional(list(object({ level: optional(word(LOG_LEVELS)), message: text }))),
+      offset: optional(count),
     }),
-    request: ({ jobLeaseToken: leaseToken, progress, lines = [] }, { jobKey = 0n }) => ({
+    request: ({ jobLeaseToken: leaseToken, progress, lines = [], offset }, { jobKey = 0n }) => ({
       jobKey,
       leaseToken,
       progress: progress && { done: progress.done, total: progress.of ?? 0n, message: progress.message ?? '' },
       lines: lines.map(({ level = 'INFO', message }) => ({ level: LogLevel[`LOG_LEVEL_${level}`], message })),
       droppedLines: 0,
+      offset,
     }),
   }),
   command({

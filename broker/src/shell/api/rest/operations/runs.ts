@@ -30,7 +30,7 @@ import { withUniqueMembers } from '../unique-members.ts';
 import { requestOf, startMembers } from './enqueued-jobs.ts';
 
 const STATES = RUN_STATES.map((state) => state.toLowerCase());
-const KINDS = ['state', 'progress', 'output'];
+const KINDS = ['state', 'progress', 'output', 'discard'];
 const NARROWING: ReadonlySet<string> = new Set(['types', 'tags', 'queue', 'before', 'keys', 'errorHashCode']);
 
 const [someText, someInteger, someDate] = [optional(text), optional(integer), optional(date)];
@@ -192,7 +192,15 @@ export const runOperations: readonly Operation[] = [
     path: '/runs/events',
     summary: 'Streams the output, the state and the progress of a run as server-sent events. Last-Event-ID or after resumes it.',
     query: { key: key.schema, type: text.schema, id: text.schema, tenantId: text.schema, after: text.schema },
-    answer: object({ cursor: text, kind: word(KINDS), name: text, data: document, step: someText, execution: someInteger }).schema,
+    answer: object({
+      cursor: text,
+      kind: word(KINDS),
+      name: text,
+      data: document,
+      step: someText,
+      execution: someInteger,
+      part: someInteger,
+    }).schema,
     answerTypes: [EVENT_STREAM],
     run(request, _body, context) {
       const { after: _, ...query } = Object.fromEntries(request.query);

@@ -51,7 +51,7 @@ function itemOf({ name, data: given, step, repetition }: EmittedOutput): OutputI
   if (bytes > OUTPUT_BYTES_MAX)
     return invalid(`at most ${OUTPUT_BYTES_MAX} bytes in the output '${name}', but it has ${bytes}: emit it in parts`);
   const data = checkedVariables(given);
-  return isProblem(data) ? data : { name, data, step, execution: repetition };
+  return isProblem(data) ? data : { name, data, step, execution: repetition, part: 0 };
 }
 
 function isLonger(text: string, max: number): boolean {

@@ -9,7 +9,7 @@ import {
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { messageCorrelation } from '../../../../core/protocol/values/message.ts';
+import { EARLY_LEVEL, messageCorrelation } from '../../../../core/protocol/values/message.ts';
 import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
@@ -25,12 +25,15 @@ export const publish: CommandRpc<PublishMessageRequest, PublishMessageResponse> 
   operation: operations.publishMessage,
   codec: commandCodec(PublishMessageRequest, PublishMessageResponse),
   textOf: ({ message }) => message?.correlationKey ?? '',
-  prepare({ message, requestId }, context) {
+  prepare({ message, requestId, bufferForOpen }, context) {
     const refusal = requestIdRefusal(requestId);
     if (refusal !== undefined) return refusal;
     if (message === undefined) return refuse(status.INVALID_ARGUMENT, 'the field "message" is missing');
     const prepared = publishMessage.prepare(message, context);
-    return isProblem(prepared) ? prepared : withRequestId(prepared, requestId);
+    if (isProblem(prepared)) return prepared;
+    const isEarly = bufferForOpen === true && message.timeToLive <= 0n && (context.cluster.upgrade?.level ?? 0) >= EARLY_LEVEL;
+    if (!isEarly || prepared.valueType !== 'MESSAGE') return withRequestId(prepared, requestId);
+    return withRequestId({ ...prepared, value: { ...prepared.value, openAt: 0 } }, requestId);
   },
   respond(record, partition, _context, _request, position) {
     const published = expectRecord(record, 'MESSAGE');

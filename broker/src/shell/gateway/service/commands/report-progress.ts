@@ -1,10 +1,10 @@
-/** The command of millrace.v1.Progress. It cuts what is too long: a worker does not repeat a report, so a refusal would lose all of it. */
+/** The command of millrace.v1.Progress. It cuts what is too long: a refusal would lose all of a report. */
 
 import { withoutCredentials } from '@millrace/proto/redaction';
 import { LogLevel, ReportProgressRequest, ReportProgressResponse } from '@millrace/proto/v1/progress';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { jobProgress } from '../../../../core/protocol/values/job-progress.ts';
+import { jobProgress, NUMBERED_LINES_LEVEL } from '../../../../core/protocol/values/job-progress.ts';
 import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
@@ -21,7 +21,7 @@ export const reportProgress: CommandRpc<ReportProgressRequest, ReportProgressRes
   operation: operations.reportProgress,
   codec: commandCodec(ReportProgressRequest, ReportProgressResponse),
   keyOf: ({ jobKey }) => jobKey,
-  prepare({ jobKey, leaseToken, progress, lines, droppedLines }) {
+  prepare({ jobKey, leaseToken, progress, lines, droppedLines, offset = -1 }, { cluster }) {
     if (leaseToken === '') return NO_TOKEN;
     const [done, total] = [Number(progress?.done ?? 0), Number(progress?.total ?? 0)];
     if (![done, total].every((count) => Number.isSafeInteger(count) && count >= 0))
@@ -35,6 +35,7 @@ export const reportProgress: CommandRpc<ReportProgressRequest, ReportProgressRes
       message: keptText(progress?.message ?? ''),
       lines: kept,
       droppedLines: droppedLines + lines.length - kept.length,
+      offset: (cluster.upgrade?.level ?? 0) < NUMBERED_LINES_LEVEL ? -1 : offset,
     });
     return { valueType: 'JOB_PROGRESS', intent: 'REPORT', key: counterOfKey(jobKey), value };
   },

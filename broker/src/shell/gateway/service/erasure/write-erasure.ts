@@ -10,6 +10,7 @@ import { operations } from '../operations.ts';
 import { positionToken } from '../position-token.ts';
 import type { Refusal } from '../refusal.ts';
 import { submitCommand } from '../submit.ts';
+import { sweepOutput } from './sweep-output.ts';
 
 /** Keys of each kind that are written with one record. */
 const KEYS_PER_RECORD = 1_000;
@@ -51,6 +52,9 @@ async function writeAt(
   const [messages, refusals, evaluations] = [own(messageKeys), own(actionKeys), own(evaluationKeys)];
   const items = partition === context.router.deploymentNumber ? instanceKeys : [];
   const count = Math.max(messages.length, refusals.length, items.length, evaluations.length, rewritesHistory ? 1 : 0);
+  // Before the record from which the purge counts.
+  const unswept = rewritesHistory ? await sweepOutput(partition, context) : undefined;
+  if (unswept !== undefined) return unswept;
   let last: readonly PositionToken[] = [];
   for (let from = 0; from < count; from += KEYS_PER_RECORD) {
     const until = from + KEYS_PER_RECORD;

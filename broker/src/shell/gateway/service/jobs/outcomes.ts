@@ -68,9 +68,9 @@ export function settleOutcomes(
 function addOutcome(commands: CommandBatch<Settled>, outcome: Outcome): void {
   const { jobKey, leaseToken: jobLeaseToken, operationReference, complete, fail, throwError: error, extendLease: lease } = outcome;
   if (outcome.reportProgress !== undefined) {
-    const { progress, lines, droppedLines } = outcome.reportProgress;
+    const { progress, lines, droppedLines, offset } = outcome.reportProgress;
     if (complete ?? fail ?? error ?? lease ?? outcome.giveBack ?? outcome.writeJournal) commands.addRefused(NOT_ONLY_REPORT);
-    else commands.add(reportProgress, { jobKey, leaseToken: jobLeaseToken ?? '', progress, lines, droppedLines });
+    else commands.add(reportProgress, { jobKey, leaseToken: jobLeaseToken ?? '', progress, lines, droppedLines, offset });
   } else if (outcome.writeJournal !== undefined) {
     const { known, entries, park, marks } = outcome.writeJournal;
     if (complete ?? fail ?? error ?? lease ?? outcome.giveBack) commands.addRefused(TWO_KINDS);

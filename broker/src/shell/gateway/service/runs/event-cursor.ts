@@ -1,17 +1,23 @@
 /** Where a reader stands in the events of a run, and the events with which a page brings it up to date. */
 import { type RunEvent, RunEventKind } from '@millrace/proto/v1/runs';
 import { status } from '../../../../core/protocol/status.ts';
-import { stampOf } from '../../../../core/protocol/values/run-output.ts';
+import { isDiscard, stampOf } from '../../../../core/protocol/values/run-output.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { KeyedPage } from './run-output.ts';
 
 const FORM = /^(\d{1,18})\.(\d{1,15})\.(\d[oe]|)\.([0-9a-z]{1,7})$/;
+/** In place of a cursor: the reader is content with the output that is still kept. */
+const TAIL = 'tail';
 /** The stamp of a run without a report. */
 const NO_PROGRESS = '0';
 
 const TOO_OLD = refuse(
   status.OUT_OF_RANGE,
   "Expected the output behind the cursor, but it is not kept any more, or is of an earlier run: read again without 'after'",
+);
+const CUT = refuse(
+  status.OUT_OF_RANGE,
+  `Expected all output of the run, but its beginning is not kept any more: read the rest with '${TAIL}' as 'after'`,
 );
 
 export class EventCursor {
@@ -21,10 +27,12 @@ export class EventCursor {
   after = 0;
   #state = '';
   #progress = NO_PROGRESS;
+  #wantsTail = false;
 
   static parse(text: string): EventCursor | Refusal {
     const cursor = new EventCursor();
-    if (text === '') return cursor;
+    cursor.#wantsTail = text === TAIL;
+    if (text === '' || cursor.#wantsTail) return cursor;
     const [, key, after, state = '', progress = ''] = FORM.exec(text) ?? [];
     if (key === undefined) return refuse(status.INVALID_ARGUMENT, "Expected the cursor of an event in 'after', but got another text");
     [cursor.key, cursor.after, cursor.#state, cursor.#progress] = [BigInt(key), Number(after), state, progress];
@@ -32,7 +40,8 @@ export class EventCursor {
   }
 
   get text(): string {
-    return this.key === 0n ? '' : `${this.key}.${this.after}.${this.#state}.${this.#progress}`;
+    if (this.key === 0n) return this.#wantsTail ? TAIL : '';
+    return `${this.key}.${this.after}.${this.#state}.${this.#progress}`;
   }
 
   /** The reader has the last event of its run. */
@@ -45,6 +54,7 @@ export class EventCursor {
     const isOther = this.after > 0 && (page.origin !== this.key || page.last < this.after);
     // A reader that has begun before the first output must not miss any either.
     if (isOther || (this.key !== 0n && page.first > this.after + 1)) return TOO_OLD;
+    if (this.key === 0n && page.first > 1 && !this.#wantsTail) return CUT;
     [this.key, this.after] = [page.origin || page.key, page.items.length === 0 ? this.after : page.first - 1];
     const [state = '', progress = ''] = stampOf(page).split('.');
     const events: RunEvent[] = [];
@@ -56,9 +66,11 @@ export class EventCursor {
     };
     // A run emits while it is running, and takes all other states afterwards.
     if (page.state === 'RUNNING') addState();
-    for (const { name, data, step, execution } of page.items) {
+    for (const item of page.items) {
+      const { name, data, step, execution, part } = item;
       this.after++;
-      add({ kind: RunEventKind.RUN_EVENT_KIND_OUTPUT, name, data, step: step || undefined, execution });
+      if (isDiscard(item)) add({ kind: RunEventKind.RUN_EVENT_KIND_DISCARD, name: 'discard', data: '{}', part });
+      else add({ kind: RunEventKind.RUN_EVENT_KIND_OUTPUT, name, data, step: step || undefined, execution, part: part || undefined });
     }
     if (this.after < page.last) return events;
     if (progress !== this.#progress && progress !== NO_PROGRESS) {

@@ -102,11 +102,12 @@ async function changedRun(open: wire.Run, whole: wire.Run | undefined, context: 
 async function withInputAndResult(ended: Item<'runs'>, history: RunHistory): Promise<wire.GetRunResponse | Refusal> {
   const data = await history.dataOf(ended);
   if (isProblem(data)) return data;
+  const unread = await history.unreadOf(ended);
+  if (isProblem<Refusal>(unread)) return unread;
   const jobs = await history.partsOf('jobs', ended);
   if (isProblem<Refusal>(jobs)) return jobs;
-  return jobs.length === 0
-    ? {}
-    : { run: { ...runOfItem(ended), input: data.input, result: ended.state === 'COMPLETED' ? data.result : undefined } };
+  const result = ended.state === 'COMPLETED' ? data.result : undefined;
+  return jobs.length === 0 ? {} : { run: { ...runOfItem(ended), input: data.input, result, unreadMessages: unread || undefined } };
 }
 
 /** Only the state knows the mailbox that a failed run keeps for its retry. */

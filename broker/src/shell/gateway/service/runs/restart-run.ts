@@ -10,7 +10,7 @@ import { status } from '../../../../core/protocol/status.ts';
 import { JOB_ID_HEADER } from '../../../../core/protocol/values/job.ts';
 import { type JobOptions, jobOptions } from '../../../../core/protocol/values/job-options.ts';
 import type { RunView } from '../../../../core/protocol/values/run.ts';
-import type { OutputItem } from '../../../../core/protocol/values/run-output.ts';
+import { isDiscard, type OutputItem, outputItem, PARTS_LEVEL } from '../../../../core/protocol/values/run-output.ts';
 import { scheduleText } from '../../../../core/protocol/values/schedule.ts';
 import { RunCommand, RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -31,7 +31,7 @@ import { entriesOfKept, journalOf, keptEntryOf, wasUndone } from './kept-journal
 import { askEngine, runById, type Target } from './run-commands.ts';
 import type { RunHistory, RunVariables } from './run-history.ts';
 import { idInSequenceOf } from './run-messages.ts';
-import { newestOutput } from './run-output.ts';
+import { keptOutput } from './run-output.ts';
 
 const NO_JOB = EnqueueJobRequest.create();
 const SEAL_NAME_BYTES = 8;
@@ -64,7 +64,9 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
       retryOf: formerKey,
       ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER',
     } as const;
-    const items = JSON.parse(output || '[]') as OutputItem[];
+    const copied = (JSON.parse(output || '[]') as Partial<OutputItem>[]).map((item) => outputItem.complete(item));
+    const hasParts = (context.cluster.upgrade?.level ?? 0) >= PARTS_LEVEL;
+    const items = hasParts ? copied : copied.flatMap((item) => (isDiscard(item) ? [] : { ...item, part: 0 }));
     return { ...command, value: { ...command.value, enqueued, journal: entries, checkpoint, jobId, output: items } };
   },
   respond(record, partition) {
@@ -109,7 +111,7 @@ async function start(source: Source, change: Change, context: ServiceContext, re
   };
   const request = { job, journal, checkpoint, jobId, formerKey: BigInt(key), output: '' };
   if (journal.length > 0 && jobId !== '') {
-    const output = await newestOutput(BigInt(key), REQUEST_BYTES_MAX - RunToRestart.encode(request).finish().length, context);
+    const output = await keptOutput(BigInt(key), journal, REQUEST_BYTES_MAX - RunToRestart.encode(request).finish().length, context);
     if (isProblem<Refusal>(output)) return { ...output, isUnwritten: true };
     request.output = output;
   }

@@ -1,5 +1,6 @@
 /** Reads runs from the history for one call, as far as its caller may see them, and with all that was confirmed before. */
 import { documentOfVariables } from '../../../../core/protocol/document.ts';
+import { markOf } from '../../../../core/protocol/entry-values.ts';
 import { RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -47,6 +48,7 @@ export class RunHistory {
   readonly #scope: QuestionOptions;
   /** By collection and the key of the run. */
   readonly #readAhead = new Map<string, readonly Item<Part>[]>();
+  readonly #unread = new Map<string, number>();
 
   constructor(context: ServiceContext, operation: Operation, { caller }: Requester) {
     this.#context = context;
@@ -144,6 +146,28 @@ export class RunHistory {
       resultKey: result && BigInt(result.variableKey),
       checkpoint: documentOfVariables(variables.filter(({ scopeKey }) => scopeKey !== run.processInstanceKey)),
     };
+  }
+
+  /** The number of messages that were still in the mailbox of a run at its end. */
+  async unreadOf(run: Item<'runs'>): Promise<number | Refusal> {
+    return (
+      (this.#unread.has(run.processInstanceKey) ? undefined : await this.countUnread([run])) ??
+      this.#unread.get(run.processInstanceKey) ??
+      0
+    );
+  }
+
+  /** Does that for many runs of one partition with one question. */
+  async countUnread(runs: readonly Item<'runs'>[]): Promise<Refusal | undefined> {
+    const keys = runs.map(({ processInstanceKey }) => processInstanceKey);
+    const search = { filter: { processInstanceKey: { $in: keys }, correlationKey: markOf('MESSAGE') }, skipsTotal: true };
+    const found = await this.#ask({ partitions: [partitionOfKey(BigInt(keys[0] ?? 0))] }, (model, options) =>
+      allItems(model, 'journalEntries', search, PARTS_MAX, options),
+    );
+    if (isProblem<Refusal>(found)) return found;
+    const byRun = Map.groupBy(found, ({ processInstanceKey }) => processInstanceKey);
+    for (const key of keys) this.#unread.set(key, byRun.get(key)?.length ?? 0);
+    return undefined;
   }
 
   /** Reads the parts of many runs with few questions. Resolves with false if they are too large, and each must be read alone. */

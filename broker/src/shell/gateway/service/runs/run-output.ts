@@ -4,7 +4,15 @@ import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { WATCH_MS } from '../../../../core/protocol/values/instance-watch.ts';
-import { type OutputPage, runOutput } from '../../../../core/protocol/values/run-output.ts';
+import {
+  discardOf,
+  entryHash,
+  isDiscard,
+  type OutputItem,
+  type OutputPage,
+  outputPage,
+  runOutput,
+} from '../../../../core/protocol/values/run-output.ts';
 import { OutputAnswer, OutputQuery } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { refusalOfScope } from '../authorization/command-limits.ts';
 import { commandCodec } from '../command-codec.ts';
@@ -61,7 +69,8 @@ export const awaitOutput: CommandRpc<OutputQuery, OutputAnswer> = {
 };
 
 function pageOf(answer: OutputAnswer | Refusal): KeyedPage | Refusal {
-  return isProblem(answer) ? answer : { ...(JSON.parse(answer.page) as OutputPage), key: answer.key, origin: answer.origin };
+  if (isProblem(answer)) return answer;
+  return { ...outputPage.complete(JSON.parse(answer.page) as Partial<OutputPage>), key: answer.key, origin: answer.origin };
 }
 
 /** Follows moves. NOT_FOUND if the engine has nothing that the caller may see. */
@@ -91,16 +100,30 @@ export async function lastOutputs(key: bigint, context: ServiceContext, requeste
   return page.items.length === 0 ? undefined : { items: page.items.map(({ name, data }) => ({ name, data })) };
 }
 
-/** The newest output of an ended run that fits into `bytesMax`, as a JSON list; empty without any. It checks no permission. */
-export async function newestOutput(key: bigint, bytesMax: number, context: ServiceContext): Promise<string | Refusal> {
-  const texts: string[] = [];
+/**
+ * The output of an ended run that a retry with this journal does not emit again, as a JSON list; empty without any. It has the newest
+ * that fits into `bytesMax`, behind a discard if earlier output is missing. It checks no permission.
+ */
+export async function keptOutput(
+  key: bigint,
+  journal: readonly Parameters<typeof entryHash>[0][],
+  bytesMax: number,
+  context: ServiceContext,
+): Promise<string | Refusal> {
+  const [items, kept, repeated] = [[] as OutputItem[], new Set(journal.map(entryHash)), new Set<number>()];
+  let isCut = false;
   for (let [after, last] = [0, 1]; after < last;) {
     const page = await readOutput(key, after, context, {});
     if (isProblem<Refusal>(page)) return KEEPS_NONE.has(page.code) ? '' : page;
-    texts.push(...page.items.map((item) => JSON.stringify(item)));
+    items.push(...page.items);
+    for (const { number, closedBy } of page.parts) if (!kept.has(closedBy)) repeated.add(number);
+    isCut ||= page.first > after + 1;
     [after, last] = [page.first - 1 + page.items.length, page.last];
   }
+  for (const item of items) if (isDiscard(item)) repeated.add(item.part);
+  const texts = items.filter(({ part }) => !repeated.has(part)).map((item) => JSON.stringify(item));
   let bytes = 0;
   const dropped = texts.findLastIndex((text) => (bytes += Buffer.byteLength(text) + 1) > bytesMax);
-  return dropped === texts.length - 1 ? '' : `[${texts.slice(dropped + 1).join()}]`;
+  const all = [...(isCut || dropped >= 0 ? [JSON.stringify(discardOf(0))] : []), ...texts.slice(dropped + 1)];
+  return all.length === 0 ? '' : `[${all.join()}]`;
 }

@@ -34,7 +34,8 @@ export async function withPartsRead(run: Item<'runs'>, context: ServiceContext, 
     group.runs = undefined;
     const history = new RunHistory(context, operations.getRun, requester);
     try {
-      return (await history.readAhead(runs, ['variables', 'jobs'])) ? history : undefined;
+      const isCounted = (await history.countUnread(runs)) === undefined;
+      return isCounted && (await history.readAhead(runs, ['variables', 'jobs'])) ? history : undefined;
     } finally {
       if (groups.get(partition) === group) groups.delete(partition);
     }

@@ -76,11 +76,12 @@ function carriesPayload({ value }: AnyCommand): boolean {
 function effectOfKind(command: AnyCommand, state: State): CommandEffect {
   if (command.valueType === 'MESSAGE' || command.valueType === 'MESSAGE_CORRELATION') {
     if (state.messageSubscriptions.mayAwait(command.value)) return 'wakes';
-    return command.valueType === 'MESSAGE' && command.value.timeToLive > 0 ? 'buffers' : 'begins';
+    return command.valueType === 'MESSAGE' && (command.value.timeToLive > 0 || command.value.openAt >= 0) ? 'buffers' : 'begins';
   }
   if (command.valueType === 'SIGNAL') return state.signalSubscriptions.isAwaited(command.value) ? 'wakes' : 'begins';
   if (command.valueType === 'RUN' && command.intent === 'SEND') return command.value.orEnqueue.input === '' ? 'continues' : 'begins';
   if (command.valueType === 'JOB' && command.intent === 'SAVE_CHECKPOINT') return 'records';
+  if (command.valueType === 'RUN_OUTPUT' && command.intent === 'SWEEP') return 'relieves';
   if (command.valueType === 'RUN_OUTPUT') return command.intent === 'EMIT' ? 'emits' : 'waits';
   if (command.valueType !== 'SCHEDULE') return EFFECTS[command.valueType] ?? 'begins';
   // Services set their schedules at each start, and must be able to start to work a backlog off.
