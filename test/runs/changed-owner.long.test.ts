@@ -157,7 +157,7 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   const dropped = await client.enqueue('ordered', { n: 7 }, { sequence });
   await client.runs.cancel(dropped);
   await client.enqueue('ordered', { n: 6 }, { sequence });
-  await client.runs.retry(dropped);
+  await client.runs.retry(dropped, { ifState: 'canceled' });
   expect(await workOff(client, 'ordered', 7)).toEqual([1, 2, 3, 4, 5, 6, 7]);
   expect(placeOf(await client.enqueue('ordered', {}, { sequence }))).not.toBe(placeOf(dropped));
   expect([await isDuplicate(1), await isDuplicate(3)]).toEqual([true, true]);
@@ -266,7 +266,7 @@ test('a retry takes an id in a sequence from the former owner, so its cancellati
   const first = await enqueue();
   await workOff(client, 'ordered', 1);
   await change();
-  const retried = await client.runs.retry(first);
+  const retried = await client.runs.retry(first, { ifState: 'completed' });
   expect(await enqueue()).toMatchObject({ key: retried?.key, repeated: true });
   await client.runs.cancel(first);
   expect((await enqueue()).repeated).toBe(false);

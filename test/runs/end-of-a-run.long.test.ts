@@ -259,7 +259,7 @@ test('past the limit of failed runs, each entrance is refused, and a retry is th
   await expect(client.enqueue('a')).rejects.toThrow(cure);
   await client.runs.deleteAll({ job: 'a' });
   // The history knows the format of a run, too.
-  await client.runs.retry(await ended(client, 'a', {}, {}, 'complete'));
+  await client.runs.retry(await ended(client, 'a', {}, {}, 'complete'), { ifState: 'completed' });
   await endNext(client, 'a');
   await expect(client.enqueue('a')).rejects.toThrow(cure);
 });
@@ -319,7 +319,7 @@ test('the old key of a retried run works when the history no longer has it', SLO
   const canceled = await client.enqueue('c', {});
   await client.runs.cancel(canceled);
   const olds = [await ended(client, 'a', {}), await ended(client, 'b', {}, {}, 'complete'), canceled];
-  const keys = await Promise.all(olds.map(async (old) => (await client.runs.retry(old)).key));
+  const keys = await Promise.all(olds.map(async (old) => (await client.runs.retry(old, { ifState: ['failed', 'completed', 'canceled'] })).key));
   client = await loseHistory(cluster);
   expect(await all(client.instances.search({ filter: { processInstanceKey: { $in: olds.map(({ key }) => key) } } }))).toEqual([]);
   expect(await Promise.all(olds.map(async ({ key }) => (await client.runs.cancel(key))?.key))).toEqual(keys);

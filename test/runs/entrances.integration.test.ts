@@ -76,7 +76,7 @@ test('on the wire, a run without options has an incident, also as the retry of a
   const key = await enqueue({ type: 'bare' });
   expect(await endOf(client, 'bare')).toBe('incident');
   await client.runs.cancel(key);
-  await client.runs.retry(key);
+  await client.runs.retry(key, { ifState: 'canceled' });
   expect(await endOf(client, 'bare')).toBe('incident');
 });
 

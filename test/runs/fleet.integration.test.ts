@@ -82,7 +82,7 @@ describe('through a proxy', () => {
     expect(await all(bo.runs.list({}, { withData: true }))).toMatchObject([{ input: { n: 2 } }]);
     expect(await bo.runs.cancel(own)).toMatchObject({ state: 'canceled', input: undefined });
     expect(await bo.runs.get(own)).toBeUndefined();
-    expect(await bo.runs.retry(own)).toMatchObject({ state: 'waiting', input: undefined, tenantId: 't' });
+    expect(await bo.runs.retry(own, { ifState: 'canceled' })).toMatchObject({ state: 'waiting', input: undefined, tenantId: 't' });
     expect(await bo.runs.cancelAll({ state: 'waiting' })).toEqual({ count: 1, skipped: 0 });
     const forbidden = [{ job: 'shown' }, { job: ['mail', 'shown'] }, { state: 'waiting' }, { job: 'mail', tenantId: 'u' }] as const;
     for (const filter of forbidden)

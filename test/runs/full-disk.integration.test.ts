@@ -42,7 +42,7 @@ test('a full disk admits the retry of a run that has ended', { timeout: 3 * time
   const { key } = await client.enqueue('again', { n: 1 });
   await client.runs.cancel(key);
   await fill();
-  await client.runs.retry(key);
+  await client.runs.retry(key, { ifState: 'canceled' });
   const running = worker({ client, log: silentLogger })
     .task('again', ({ variables }) => variables)
     .run();

@@ -41,7 +41,7 @@ test('a cancellation and a failure free the id, and a retry takes it again', asy
   await client.runs.cancel(canceled);
   const failed = await enqueue('a', { onExhausted: 'fail' });
   expect(failed.repeated).toBe(false);
-  expect(await codeOf(client.runs.retry(canceled))).toBe('ALREADY_EXISTS');
+  expect(await codeOf(client.runs.retry(canceled, { ifState: 'canceled' }))).toBe('ALREADY_EXISTS');
   await finish(0);
   const { key } = await client.runs.retry(failed);
   expect(await enqueue('a')).toMatchObject({ key, repeated: true });

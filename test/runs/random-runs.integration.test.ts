@@ -43,9 +43,11 @@ class Trial {
       else if (run.isOpen) model.end(run, 'canceled');
     } else {
       const retried = (id === undefined ? undefined : model.openWith(run)[0]) ?? run;
+      // Only with an input is any ended run retried, also a completed or superseded one.
+      const options = retried.isOpen ? {} : { input: { n: retried.input } };
       const verdict = model.retry(retried);
-      if (verdict === 'refused') return expect(await codeOf(client.runs.retry(ref))).toBe('ALREADY_EXISTS');
-      const answer = await client.runs.retry(ref);
+      if (verdict === 'refused') return expect(await codeOf(client.runs.retry(ref, options))).toBe('ALREADY_EXISTS');
+      const answer = await client.runs.retry(ref, options);
       if (verdict === 'new key') retried.keys.push(answer.key);
       expect(answer).toMatchObject(this.#shown(retried));
     }

@@ -37,7 +37,7 @@ const plain: Story = {
     await stage.returns('completed', { ...VALUES, label: 'completed', by: 'release' });
     await stage.client.completeJob({ jobKey: stage.noted('held job'), variables: { by: 'holder' } });
     await stage.returns('held', { by: 'holder' });
-    await stage.client.runs.retry(stage.noted('canceled'));
+    await stage.client.runs.retry(stage.noted('canceled'), { ifState: 'canceled' });
     await echoed(stage, 'waiting', 'canceled');
     assert.deepEqual(stage.effects.toSorted(), ['canceled', 'waiting']);
   },

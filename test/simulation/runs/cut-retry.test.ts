@@ -1,5 +1,5 @@
 /** The old key of a retry leads to the new run, also if the call was cut short before its link. */
-import { RetryRunRequest, RunRef, RunsService } from '@millrace/proto/v1/runs';
+import { RetryRunWithRequest, RunRef, RunsService } from '@millrace/proto/v1/runs';
 import { afterEach, expect, test, vi } from 'vitest';
 import { runCommands } from '../../../broker/src/core/engine/commands/run.ts';
 import { partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
@@ -10,7 +10,7 @@ import { PartitionAdder } from '../world/partition-adder.ts';
 import { IdModel, type ModelRun } from './id-model.ts';
 import { createCluster, runCluster } from './stages.ts';
 import { WalkCaller } from './walk-caller.ts';
-import { stateOf, WalkClient } from './walk-client.ts';
+import { stateOf, WalkClient, wireState } from './walk-client.ts';
 import { closing, ONE_CALM_BROKER, withHistory } from './walk-stages.ts';
 import { WalkWorker } from './walk-worker.ts';
 
@@ -41,7 +41,8 @@ test.each(['failed', 'canceled'] as const)('the retry of a %s run loses its link
   const after = async (): Promise<void> => {
     for (const { walk, model } of walks) {
       const [{ key }, ref] = [model.runs[0] as ModelRun, RunRef.create({ type: walk.type, id: walk.id })];
-      const retry = () => client.call(RunsService.retryRun, RetryRunRequest.fromPartial({ ref }));
+      const ifStates = [wireState(end), wireState('waiting')];
+      const retry = () => client.call(RunsService.retryRunWith, RetryRunWithRequest.fromPartial({ ref, ifStates }));
       const stateAtOldKey = async () => await walk.get(key).then((run) => run && stateOf(run));
       const link = vi.spyOn(runCommands, 'LINK').mockReturnValue(rejection('INVALID_STATE', 'the link is lost'));
       expect(isProblem(await retry())).toBe(true);

@@ -24,6 +24,8 @@ export interface ModelRun {
   endsAsFailed: boolean;
   /** The labels of its unread messages, the oldest first. */
   mail: readonly number[];
+  /** The labels of the messages that its handler has taken. */
+  received: readonly number[];
   hasFailedAttempt: boolean;
   /** A worker has had it, or the run that it continues. */
   wasTaken: boolean;
@@ -133,7 +135,7 @@ export class IdModel {
   /** What the handler of a running run has done. It receives all messages before it completes. */
   handled(run: ModelRun, outcome: Outcome): void {
     if (outcome === 'call') this.children.push({ caller: run, state: 'waiting' });
-    if (outcome === 'complete') run.mail = [];
+    if (outcome === 'complete') [run.received, run.mail] = [run.mail, []];
     run.hasFailedAttempt ||= outcome === 'backOff' || outcome === 'giveUp';
     const states = {
       complete: 'completed',
@@ -169,7 +171,8 @@ export class IdModel {
     const isIdTaken = subject?.hasId === true && !isOpen(subject) && this.open.some(({ hasId }) => hasId);
     const isInTheWay = (effect: Effect): boolean => (effect === 'resumes' || effect === 'repeats') && isIdTaken;
     const listed = effectOf(cell) === 'reschedules' && subject?.wasTaken === true ? 'follows' : effectOf(cell);
-    const effect = isInTheWay(listed) ? 'refuses' : listed;
+    const isSuperseded = cell.call === 'retry' && subject?.state === 'failed' && this.#isSuperseded(subject);
+    const effect = isInTheWay(listed) || isSuperseded ? 'refuses' : listed;
     return { cell, effect, run: this.#take(effect, cell.call, draft, subject as ModelRun) };
   }
 
@@ -214,7 +217,7 @@ export class IdModel {
   }
 
   #start({ label, endsAsFailed, isDelayed, mail }: Draft & Pick<ModelRun, 'mail'>, state: ModelRun['state'], call: Call): ModelRun {
-    const marks = { hasFailedAttempt: false, wasTaken: false, isRetried: false, isOutdated: false };
+    const marks = { received: [], hasFailedAttempt: false, wasTaken: false, isRetried: false, isOutdated: false };
     const kind = { isDebounced: isDebounce(call), hasId: call !== 'sequence' };
     const run = {
       key: 0n,
@@ -241,7 +244,7 @@ export class IdModel {
   /** It goes to the back of its sequence. Of its id, no other run is open. */
   #restart(former: ModelRun, goesOn: boolean): ModelRun {
     former.isRetried = true;
-    const run = this.#start({ ...former, isDelayed: false, mail: goesOn ? former.mail : [] }, 'queued', former.hasId ? 'keep' : 'sequence');
+    const run = this.#start({ ...former, isDelayed: false, mail: [...former.received, ...former.mail] }, 'queued', former.hasId ? 'keep' : 'sequence');
     return Object.assign(run, { key: former.key, wasTaken: goesOn, former });
   }
 

@@ -132,7 +132,7 @@ test.each(['complete', 'giveUp'] as const)(
         mover.noteMoves();
         await worker.take();
         await worker.end(run, end);
-        await caller.call('retry', run);
+        await caller.call('retry + input', run);
         await caller.call('cancel', model.runs.at(-1));
         await client.pause(1_000);
         expect(await caller.call('sequence + fail')).toEqual([{ call: 'sequence + fail', state: 'canceled' }]);

@@ -80,8 +80,13 @@ test.each(['retry', 'retryAll'] as const)('%s brings the messages that a failed 
   expect(await calmWalks(createSeededRandom(1), [plan])).toMatchObject({ failure: '', marks: { walks: 1 } });
 });
 
+test('a retry leaves a failed run whose work a later one has done', { timeout: 600_000 }, async () => {
+  const plan: WalkPlan = { earlier: 'failed', first: { call: 'retry', state: 'completed' }, randomSteps: 0, pauseMsMax: 0 };
+  expect(await calmWalks(createSeededRandom(1), [plan])).toMatchObject({ failure: '', marks: { walks: 1 } });
+});
+
 test('a failed run takes messages after a retry that was refused', { timeout: 600_000 }, async () => {
-  const first = { call: 'retry', state: 'waiting' } as const;
+  const first = { call: 'retry + input', state: 'waiting' } as const;
   const plan: WalkPlan = { earlier: 'failed', first, after: ['send + alias'], randomSteps: 0, pauseMsMax: 0 };
   expect(await calmWalks(createSeededRandom(1), [plan])).toMatchObject({ failure: '', marks: { walks: 1 } });
 });

@@ -33,7 +33,7 @@ export const EFFECTS = {
   cancels: 'Cancels the run and its children, and frees its id',
   offers: 'Workers get the run now',
   resumes: 'The run gets all its attempts again, and keeps its finished steps and unread messages',
-  repeats: 'The run starts from the beginning, with the same options, and the same input unless the call has one',
+  repeats: 'The run starts from the beginning, with the same options and messages, and the same input unless the call has one',
   delivers: "Adds the message to the run's mailbox",
   forwards: 'The message goes to the earlier run that this one is waiting for',
 } as const;
@@ -91,8 +91,8 @@ export const RUN_CALLS = table(['get', 'cancel', 'retry', 'cancelAll', 'retryAll
   retrying: ['returns', 'cancels', 'offers', 'cancels', 'offers'],
   incident: ['returns', 'cancels', 'resumes', 'cancels', 'resumes'],
   failed: ['returns', 'ignores', 'resumes', 'ignores', 'resumes'],
-  completed: ['returns', 'ignores', 'repeats', 'ignores', 'repeats'],
-  canceled: ['returns', 'ignores', 'repeats', 'ignores', 'repeats'],
+  completed: ['returns', 'ignores', 'declines', 'ignores', 'repeats'],
+  canceled: ['returns', 'ignores', 'declines', 'ignores', 'repeats'],
 });
 
 /** With `alias`, the name is in `name_under_edition`. */
@@ -110,7 +110,7 @@ export const SENDS = table(['send', 'orEnqueue', 'send + alias', 'orEnqueue + al
   canceled: ['misses', 'starts', 'misses', 'starts'],
 });
 
-/** `ifState` does not name the state of the run. One that does changes nothing about a retry. */
+/** `ifState` does not name the state of the run. */
 export const REPAIRS = table(['retry + input', 'retry + ifState', 'delete', 'deleteAll'], {
   none: ['misses', 'misses', 'ignores', 'ignores'],
   delayed: ['offers', 'declines', 'declines', 'ignores'],

@@ -27,6 +27,8 @@ const PLACE = /^(\d{1,19})-(\d{1,16})$/;
 export interface KeptRun extends Omit<FailedRun, 'processInstanceKey' | 'nextKey' | 'options' | 'sealedUntil' | 'sealedBy'> {
   readonly key: string;
   readonly nextKey: string | undefined;
+  /** A retry of it has begun. */
+  readonly isSealed: boolean;
   readonly options: Omit<FailedRun['options'], 'runKey' | 'inSequence' | 'retryOf'>;
 }
 
@@ -69,17 +71,17 @@ export const failedRunsAt: CommandRpc<FailedRunsQuery, FailedRunsAnswer> = {
     const answer = expectRecord(record, 'FAILED_RUN');
     if (isProblem(answer)) return answer;
     const { found, cursor, lastCursor } = answer.value;
-    const runs = found.map((run) => JSON.stringify(keptRunOf(partition.number, run)));
+    const runs = found.map((run) => JSON.stringify(keptRunOf(partition.number, run, answer.timestampMs)));
     return { runs, cursor: cursor < 0 ? undefined : BigInt(cursor), lastCursor: BigInt(lastCursor) };
   },
 };
 
-function keptRunOf(partition: number, run: FailedRun): KeptRun {
+function keptRunOf(partition: number, run: FailedRun, nowMs: number): KeptRun {
   const { processInstanceKey, nextKey, tenantId, bpmnProcessId, view, endedAt, expiresAt, jobId, checkpoint, entries } = run;
   const { isSuperseded, isOutdated, isAway, place, hasLateMail, wasCutOff } = run;
   const { runKey: _runKey, inSequence: _inSequence, retryOf: _retryOf, ...options } = run.options;
   const keys = { key: String(wireKey(partition, processInstanceKey)), nextKey: nextKey < 0n ? undefined : String(nextKey) };
-  const standing = { isSuperseded, isOutdated, isAway, place, hasLateMail, wasCutOff };
+  const standing = { isSuperseded, isOutdated, isAway, place, hasLateMail, wasCutOff, isSealed: nowMs < run.sealedUntil };
   return { ...keys, ...standing, tenantId, bpmnProcessId, view, endedAt, expiresAt, options, jobId, checkpoint, entries };
 }
 

@@ -49,18 +49,13 @@ export function journalOf(
 ): JournalEntry[] | Refusal {
   const own = entries.filter(({ jobKey }) => jobKey === run.jobKey);
   const wasCutOff = run.wasCutOff === true && fromStep === '' && !wasUndone(own);
-  const settled = own
-    .filter(({ state, order }) => order !== null && state !== 'WITHDRAWN')
-    .sort((one, other) => (one.order ?? 0) - (other.order ?? 0));
+  const settled = settledOf(own);
   const children = fromStep === '' && !wasUndone(own) ? own.filter((entry) => hasForm(entry, 'KEPT_CHILD')) : [];
   const retried = keptOf(own, settled, fromStep, children, wasCutOff);
   if (isProblem<Refusal>(retried)) return retried;
   const { kept, childMarks } = retried;
   const staying = new Set(kept.map(({ entryKey }) => entryKey));
-  const messages = [
-    ...settled.filter((entry) => hasForm(entry, 'RECEIVE') && entry.state === 'COMPLETED' && !staying.has(entry.entryKey)),
-    ...entries.filter((entry) => hasForm(entry, 'MESSAGE')).sort((one, other) => Number(BigInt(one.entryKey) - BigInt(other.entryKey))),
-  ];
+  const messages = messagesOf(settled, entries).filter(({ entryKey }) => !staying.has(entryKey));
   const childRows = [...children, ...childMarks].map(({ name, value }) => ({
     kind: EntryKind.ENTRY_KIND_CALL,
     name,
@@ -76,6 +71,26 @@ export function journalOf(
       ...[...marks, ...messages].map((entry) => ({ ...wireEntry(entry), occurrence: 0 })),
     ]
   );
+}
+
+/** For a run that starts over: all its messages. It may have been started by one, and do nothing without that. */
+export function mailboxOf(run: Pick<Item<'runs'>, 'jobKey'>, entries: readonly Stored[]): JournalEntry[] | Refusal {
+  const messages = messagesOf(settledOf(entries.filter(({ jobKey }) => jobKey === run.jobKey)), entries);
+  return refuseIncomplete([], messages) ?? messages.map((entry) => ({ ...wireEntry(entry), occurrence: 0 }));
+}
+
+function settledOf(entries: readonly Stored[]): readonly Stored[] {
+  return entries
+    .filter(({ state, order }) => order !== null && state !== 'WITHDRAWN')
+    .sort((one, other) => (one.order ?? 0) - (other.order ?? 0));
+}
+
+/** Those that were received, and then the unread ones. */
+function messagesOf(settled: readonly Stored[], entries: readonly Stored[]): readonly Stored[] {
+  return [
+    ...settled.filter((entry) => hasForm(entry, 'RECEIVE') && entry.state === 'COMPLETED'),
+    ...entries.filter((entry) => hasForm(entry, 'MESSAGE')).sort((one, other) => Number(BigInt(one.entryKey) - BigInt(other.entryKey))),
+  ];
 }
 
 function keptOf(
@@ -136,7 +151,7 @@ function refuseIncomplete(kept: readonly Timeless[], messages: readonly Stored[]
   return (
     message &&
     cannot(
-      `Expected the whole message '${message.name}', but the history keeps long ones only of failed runs: retry without a step, and send it again`,
+      `Expected the whole message '${message.name}', but the history keeps long ones only of failed runs: enqueue the job again, and send the message`,
     )
   );
 }

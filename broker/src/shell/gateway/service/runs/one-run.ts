@@ -24,6 +24,7 @@ import { RunHistory } from './run-history.ts';
 import { reportsOf, runOfItem, stateWords } from './run-messages.ts';
 import { lastOutputs } from './run-output.ts';
 import { withPartsRead } from './shared-parts.ts';
+import { isFailureSuperseded } from './superseded-runs.ts';
 
 /** Most moves and retries of one run that are followed. */
 export const KEYS_MAX = 1_000;
@@ -161,8 +162,32 @@ export async function retryRunWith(
   if (old === undefined) return NO_RUN_TO_RETRY;
   const unfit = refuseRetry(ended?.state ?? 'FAILED', words);
   if (unfit !== undefined) return refuse(status.FAILED_PRECONDITION, unfit.problem);
-  const key = await restart(old, ended, { fromStep, input }, context, requester);
+  const isMeant = fromStep !== '' || input !== undefined;
+  const unasked = isMeant ? undefined : await refuseRepetition(old, ended, words.length > 0, context, requester);
+  const key = unasked ?? (await restart(old, ended, { fromStep, input }, context, requester));
   return isProblem(key) ? key : { run: await restartedRun(key, old, context, requester) };
+}
+
+/** Whoever retries a run may have seen it before another call or a later run did its work. `namesState`: the call expects this state. */
+async function refuseRepetition(
+  { key }: wire.Run,
+  ended: Item<'runs'> | undefined,
+  namesState: boolean,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Refusal | undefined> {
+  const state = (ended?.state ?? 'FAILED').toLowerCase();
+  if (state !== 'failed') {
+    const cure = `To run it again from the beginning, name the state '${state}' in ifState`;
+    const problem = `Expected to retry a run that has failed or not ended, but run ${key} is ${state}: nothing was changed. ${cure}`;
+    return namesState || ended?.parentProcessInstanceKey ? undefined : refuse(status.FAILED_PRECONDITION, problem);
+  }
+  const superseded = await isFailureSuperseded(key, ended, context, requester);
+  if (superseded !== true) return superseded || undefined;
+  return refuse(
+    status.ALREADY_EXISTS,
+    `Expected to retry run ${key}, but a later run with its id has superseded it: delete it. To repeat the work anyway, pass an input or a step`,
+  );
 }
 
 /** It has started, so these looks must not fail the call. A quick run has ended by now, and only the history has it. */

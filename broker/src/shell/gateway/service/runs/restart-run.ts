@@ -27,7 +27,7 @@ import { type Refusal, refuse } from '../refusal.ts';
 import { checkedVariables } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { FailedRuns, type KeptRun } from './failed-runs.ts';
-import { entriesOfKept, journalOf, keptEntryOf, wasUndone } from './kept-journal.ts';
+import { entriesOfKept, journalOf, keptEntryOf, mailboxOf, wasUndone } from './kept-journal.ts';
 import { askEngine, runById, type Target } from './run-commands.ts';
 import type { RunHistory, RunVariables } from './run-history.ts';
 import { idInSequenceOf } from './run-messages.ts';
@@ -254,11 +254,11 @@ async function sourceInHistory(run: Item<'runs'>, { fromStep, input }: Change, h
       status.FAILED_PRECONDITION,
       `Expected to retry run ${key}, but ${caller} has called it and no longer waits for it: retry that one`,
     );
-  const readsJournal = run.state === 'FAILED' || fromStep !== '';
-  const entries = readsJournal ? await history.partsOf('journalEntries', run) : [];
+  const keepsSteps = run.state === 'FAILED' || fromStep !== '';
+  const entries = await history.partsOf('journalEntries', run);
   if (isProblem<Refusal>(entries)) return entries;
-  const goesOn = readsJournal && !wasUndone(entries);
-  const journal = journalOf(run, entries, fromStep);
+  const goesOn = keepsSteps && !wasUndone(entries);
+  const journal = keepsSteps ? journalOf(run, entries, fromStep) : mailboxOf(run, entries);
   if (isProblem<Refusal>(journal)) return journal;
   const data = await history.dataOf(run);
   if (isProblem(data)) return data;

@@ -1,11 +1,11 @@
-/** Finds the runs that a bulk retry must skip, because it would repeat finished work or bring back an old input. */
+/** Finds the runs that a retry must leave, because it would repeat finished work or bring back an old input. */
 import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter } from '../../../downstream/read-model/questions.ts';
 import type { ServiceContext } from '../gateway-context.ts';
-import type { Operation } from '../operations.ts';
+import { type Operation, operations } from '../operations.ts';
 import type { Refusal } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
 import { FailedRuns, type KeptRun } from './failed-runs.ts';
@@ -140,6 +140,24 @@ export async function isSuperseded(
   const filter = { type, tenantId, businessId, ...ROOTS, ...successors, ...isLater };
   const later = await history.search({ filter, page: { limit: 1 } });
   return isProblem<Refusal>(later) ? later : later.items.length > 0;
+}
+
+/** The same for the retry of one run that has ended as failed. `ended`: what the history has of it. */
+export async function isFailureSuperseded(
+  key: bigint,
+  ended: Run | undefined,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<boolean | Refusal> {
+  const operation = operations.retryRun;
+  const [history, failedRuns] = [new RunHistory(context, operation, requester), new FailedRuns(context, operation, requester)];
+  const known = await supersededAmong(history, failedRuns, ended === undefined ? [] : [ended], {});
+  if (isProblem<Refusal>(known)) return known;
+  const kept = await failedRuns.find({ processInstanceKey: key });
+  if (kept === undefined || isProblem<Refusal>(kept)) return kept ?? known.size > 0;
+  // The later run may be its own retry, which this call completes.
+  if (kept.isSealed || kept.nextKey !== undefined) return false;
+  return known.size > 0 || (await isSuperseded(kept, operation, context, requester));
 }
 
 /** Whether the run `key` is known to be older than a failed one. It can keep their id, because a debounce does not take that. */
