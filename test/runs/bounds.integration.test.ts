@@ -1,7 +1,7 @@
 /** Every entrance takes the longest value of the contract, and refuses a longer one. */
 import { readFileSync } from 'node:fs';
 import type { Client, NewJournalEntry } from '@millrace/client';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { type Cluster, startCluster } from '../cluster/cluster.ts';
 import { connect } from '../cluster/connect.ts';
@@ -173,18 +173,18 @@ test.each([{}, { id: 'a', keepId: 0, ifExists: 'fail' } as const])(
   async (options) => {
     const [client, type] = [open(), `once-${options.id}`];
     await client.enqueue(type, {}, { ...options, requestId: 'r' });
-    const body = { type, id: options.id, ifExists: options.ifExists, requestId: 'r', lastingRequest: true };
+    const body = { type, id: options.id, ifExists: options.ifExists, requestId: 'r' };
     await rest('/enqueued-jobs', body);
     await rest('/enqueued-jobs/batch', { items: [{ type: 'any' }, body] });
     expect(await client.runs.count({ job: type })).toMatchObject({ waiting: 1 });
   },
 );
 
-test('a delay that may be a time is accepted with a warning', async () => {
-  const [client, warn] = [open(), vi.spyOn(process, 'emitWarning').mockReturnValue()];
-  onTestFinished(() => warn.mockRestore());
-  for (const delay of [30 * 86_400_000, '36500d'] as const) await client.enqueue('late', {}, { delay });
-  expect(warn).not.toHaveBeenCalled();
-  await client.enqueue('late', {}, { delay: Date.now() });
-  expect(warn.mock.calls).toEqual([[expect.stringContaining("pass it as 'at'"), { code: 'millrace-long-delay' }]]);
+test('a delay is exact, or refused if it may be a time or ends after the year 9999', async () => {
+  const client = open();
+  const { times } = (await client.runs.get(await client.enqueue('late', {}, { delay: '73000d' }))) ?? {};
+  expect(Date.parse(times?.dueAt ?? '') - Date.parse(times?.enqueuedAt ?? '')).toBe(73_000 * 86_400_000);
+  await expect(client.enqueue('late', {}, { delay: Date.now() })).rejects.toThrow("pass a time as 'at'");
+  expect(await codeOf(rest('/enqueued-jobs', { type: 'late', delayMs: Date.now() }))).toBe('INVALID_ARGUMENT');
+  await expect(client.enqueue('late', {}, { delay: '3650000d' })).rejects.toThrow('before the year 10000');
 });

@@ -213,7 +213,9 @@ describe('a condition that would be dropped', () => {
     ['{"filter":{"types":["a"]},"keys":[]}', /^400.*keys is empty/],
     ['{"filter":{"tags":["a\\":{"],"t\\u0061gs":["b"]}}', /^400.*'tags' is given twice/],
     ['{"filter":{"type":"a"}}', /^400.*unknown/],
-    ['{"filter":{"types":["a"],"queue":null},"pageToken":null}', /^200/],
+    ['{"filter":{"types":["a"],"queue":null}}', /^400.*queue is empty/],
+    ['{"filter":{"types":["a"]},"keys":null}', /^400.*keys is empty/],
+    ['{"filter":{"types":["a"]},"pageToken":null}', /^200/],
   ])('over REST: %s', async (body, answer) => {
     for (const verb of ['cancellation', 'retry']) expect(await post(`/millrace/v1/runs/batch/${verb}`, body)).toMatch(answer);
   });
@@ -230,8 +232,12 @@ describe('a condition that would be dropped', () => {
   test('is refused by the client', async () => {
     const filters = [{ job: '' }, { job: 'x'.repeat(1_000) }, { job: null }, { tags: null }, { before: null }, { before: '' }];
     const calls = filters.map((one) => client.runs.cancelAll({ state: 'retrying', ...one } as never));
+    for (const name of ['queue', 'state', 'tags', 'before', 'tenantId']) calls.push(client.runs.retryAll({ job: 'a', [name]: undefined }));
+    calls.push(client.api.deleteRuns({ filter: { types: ['a'], tags: undefined } }));
     calls.push(client.runs.cancelAll({ job: 'a' }, { dryRun: true } as never));
     expect(await Promise.all(calls.map(codeOf))).toEqual(calls.map(() => 'INVALID_ARGUMENT'));
+    const instances = { state: 'ACTIVE', businessId: { $eq: undefined, $exists: true } } as never;
+    await expect(client.batchOperations.start({ type: 'CANCEL_PROCESS_INSTANCE', instances })).rejects.toThrow('it is undefined');
   });
 
   test.each([

@@ -319,7 +319,9 @@ test('the old key of a retried run works when the history no longer has it', SLO
   const canceled = await client.enqueue('c', {});
   await client.runs.cancel(canceled);
   const olds = [await ended(client, 'a', {}), await ended(client, 'b', {}, {}, 'complete'), canceled];
-  const keys = await Promise.all(olds.map(async (old) => (await client.runs.retry(old, { ifState: ['failed', 'completed', 'canceled'] })).key));
+  const keys = await Promise.all(
+    olds.map(async (old) => (await client.runs.retry(old, { ifState: ['failed', 'completed', 'canceled'] })).key),
+  );
   client = await loseHistory(cluster);
   expect(await all(client.instances.search({ filter: { processInstanceKey: { $in: olds.map(({ key }) => key) } } }))).toEqual([]);
   expect(await Promise.all(olds.map(async ({ key }) => (await client.runs.cancel(key))?.key))).toEqual(keys);

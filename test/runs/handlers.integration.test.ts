@@ -334,7 +334,9 @@ test('a retry of an ended run has the same input, or is refused', async () => {
     return key;
   };
   for (const name of ['a\0b', 'a\ud800b'])
-    await expect(client.runs.retry(await canceled({ [name]: 1 }), { ifState: 'canceled' })).rejects.toThrow('which the history does not keep');
+    await expect(client.runs.retry(await canceled({ [name]: 1 }), { ifState: 'canceled' })).rejects.toThrow(
+      'which the history does not keep',
+    );
   const input = { 'millrace:result': 1, text: 'a\0\u2400\ufffd', inner: { 'a\0b': 2 } };
   const { key } = await client.runs.retry(await canceled(input), { ifState: 'canceled' });
   serve(broker.worker().task('odd-names', ({ variables }) => ({ got: variables })));

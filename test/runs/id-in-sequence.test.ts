@@ -47,6 +47,26 @@ test('a cancellation and a failure free the id, and a retry takes it again', asy
   expect(await enqueue('a')).toMatchObject({ key, repeated: true });
 });
 
+test('an id finds its open run in any sequence, and with the sequence also one of several or an ended one', async () => {
+  const { client, enqueue } = await start();
+  const [ref, { key }] = [{ job: 'book', id: 'a' }, await enqueue('a')];
+  expect(await client.runs.send(ref, 'note', {}, { orEnqueue: {} })).toEqual({ key, enqueued: false });
+  const other = await enqueue('a', { sequence: 'other' });
+  await expect(client.runs.cancel(ref)).rejects.toThrow('name its sequence');
+  expect(await client.runs.cancel({ ...ref, sequence: 'other' })).toMatchObject({ key: other.key });
+  expect(await client.runs.cancel(ref)).toMatchObject({ key });
+  expect(await client.runs.get({ ...ref, sequence: 'account' })).toMatchObject({ key, state: 'canceled' });
+  expect(await client.runs.get({ ...ref, sequence: 'third' })).toBeUndefined();
+});
+
+test('by default a failure holds its sequence up, so that its retry keeps the order', async () => {
+  const { client, enqueue, finish } = await start();
+  for (const id of ['old', 'new']) await enqueue(id);
+  expect([await finish(0), await finish()]).toEqual([['old'], []]);
+  await client.runs.retryAll({ job: 'book' });
+  expect([await finish(), await finish()]).toEqual([['old'], ['new']]);
+});
+
 test.each([{ ifExists: 'replace' }, { ifExists: 'after' }, { debounce: '1s' }])('%j is refused', async (options) => {
   const { enqueue } = await start();
   await expect(enqueue('a', options)).rejects.toThrow('because the sequence orders its runs');

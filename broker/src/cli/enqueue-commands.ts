@@ -81,6 +81,7 @@ export const enqueueCommands: readonly ClientCommand[] = [
     options: [
       ['--job <type>', 'with --id: the job type of the run, in place of a key'],
       ['--id <id>', 'with --job: the id of the run'],
+      ['--sequence <name>', 'with --id: the sequence of that run'],
       ['--data <json>', 'a JSON object, or @FILE with one'],
       ['--or-enqueue <json>', 'with --id: start the run with this input if none is open'],
     ],

@@ -62,6 +62,12 @@ function resultRequest(positional: readonly string[], options: CommandOptions): 
   return { ...createRequest(positional, options), ...wait, awaitResult: true };
 }
 
+/** The client's hint names its own option. */
+function rethrowWithFlag(error: unknown): never {
+  if (error instanceof Error) error.message = error.message.replace(/requestTimeout(?= sets how long)/, '--request-timeout');
+  throw error;
+}
+
 const instanceCommands: readonly RpcCommand[] = [
   {
     name: 'create-process-instance',
@@ -71,7 +77,7 @@ const instanceCommands: readonly RpcCommand[] = [
     options: [...CREATE_OPTIONS, ['--result', 'wait for the end'], ...RESULT_OPTIONS],
     run: (client, positional, options) =>
       options.isSet('result')
-        ? client.createInstance(resultRequest(positional, options))
+        ? client.createInstance(resultRequest(positional, options)).catch(rethrowWithFlag)
         : client.createInstance(createRequest(positional, options)),
   },
   {

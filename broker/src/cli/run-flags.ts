@@ -5,7 +5,7 @@ import type { CommandOptions } from './rpc-command.ts';
 
 export const RUN_FLAGS = [
   ['--queue <name>', 'runs in one queue share a limit, a suspension and counts'],
-  ['--on-exhausted <rule>', "after a job's last attempt: fail, which ends the run, or incident (default: fail)"],
+  ['--on-exhausted <rule>', "after a job's last attempt: fail, which ends the run, or incident (default: fail; in a sequence, incident)"],
   ['--keep-completed <duration>', "how long the history keeps a job that has completed; at most the broker's --keep"],
   ['--keep-failed <duration>', 'the same for one that has ended as failed'],
 ] as const;

@@ -15,25 +15,26 @@ const ERROR_LENGTH_MAX = 80;
 /** Time between two lines of progress, in milliseconds. */
 const PROGRESS_MS = 5_000;
 
-const ONE = ['key', 'job', 'id'];
+const ONE = ['key', 'job', 'id', 'sequence'];
 const MANY = ['job', 'queue', 'state', 'tags', 'before'];
 
 /** The key is the second argument. */
 export function refOf({ positional: [, key], options }: CommandCall): RunRef {
-  const [job, id] = [options.text('job'), options.text('id')];
-  if (key !== undefined && (job ?? id) === undefined) return keyOf(key);
-  if (key === undefined && job !== undefined && id !== undefined) return { job, id };
+  const [job, id, sequence] = [options.text('job'), options.text('id'), options.text('sequence')];
+  if (key !== undefined && (job ?? id ?? sequence) === undefined) return keyOf(key);
+  if (key === undefined && job !== undefined && id !== undefined) return { job, id, sequence };
   throw new UsageError('name the run by its key, or by --job and --id');
 }
 
 function filterOf({ options }: CommandCall): RunFilter {
-  return {
+  const all = {
     job: options.text('job'),
     queue: options.text('queue'),
     state: listOf(options, 'state') as RunState[] | undefined,
     tags: listOf(options, 'tags'),
     before: options.text('before'),
   };
+  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
 }
 
 function rowOf({ key, job, id, state, hasIncident, attempt, times, error = '', progress }: RunSummary): string[] {
@@ -67,7 +68,7 @@ async function list(call: CommandCall): Promise<boolean> {
 
 async function watch(call: CommandCall): Promise<boolean> {
   const { client, options, positional } = call;
-  if ((positional[1] ?? options.text('id')) !== undefined) return await follow(call);
+  if ((positional[1] ?? options.text('id') ?? options.text('sequence')) !== undefined) return await follow(call);
   for await (const run of client.runs.watch(filterOf(call), { after: options.text('after') }))
     if (call.json) printResult(run, true);
     else print(rowOf(run).join('  '));
@@ -120,17 +121,29 @@ async function deleteOne(call: CommandCall): Promise<boolean> {
 }
 
 async function extentOf(verb: keyof typeof DONE, filter: RunFilter, { client }: CommandCall): Promise<string> {
-  const counts = await client.runs.count(verb === 'retry' ? { ...filter, state: filter.state ?? 'failed' } : filter);
+  const counts = await client.runs.count(filter);
   const [all, over] = [Object.values(counts).reduce((sum, some) => sum + some), counts.completed + counts.canceled];
   if (verb !== 'delete') return `up to ${count(verb === 'cancel' ? all - over : all, 'run')}`;
   return `up to ${count(over + counts.failed, 'run')}, and any matching failed runs that the history no longer has`;
 }
 
+/** Keeps runs that are enqueued while a person reads the question out of the answer. The broker's clock may be ahead of this one. */
+async function withoutLaterRuns(filter: RunFilter, { client }: CommandCall): Promise<RunFilter> {
+  if (filter.before !== undefined) return filter;
+  let before = Date.now();
+  for await (const { times } of client.runs.list(filter, { limit: 1 }))
+    before = Math.max(before, Date.parse(times.enqueuedAt ?? '') + 1 || 0);
+  return { ...filter, before };
+}
+
 async function changeAll(verb: keyof typeof DONE, call: CommandCall): Promise<boolean> {
   const { client, options, json } = call;
-  const filter = filterOf(call);
+  let filter = filterOf(call);
   const rate = positiveNumber(options.text('rate'), '--rate');
   if (!options.isSet('yes')) {
+    const counted = verb === 'retry' ? { ...filter, state: filter.state ?? 'failed' } : filter;
+    // The broker must see that a filter has no condition.
+    filter = Object.keys(counted).length === 0 ? counted : await withoutLaterRuns(counted, call);
     const effect = `This would ${verb} ${await extentOf(verb, filter, call)}`;
     if (!(await isConfirmed(`${effect}. Go on?`, json))) {
       printError(`${effect}. Nothing was changed: add --yes to do it.`);
@@ -172,6 +185,7 @@ export const runsCommand: ClientCommand = {
     ['--job <type>', 'only runs of this job type'],
     ['--queue <name>', 'only runs in this queue'],
     ['--id <id>', 'with --job: the run with this id, in place of a key'],
+    ['--sequence <name>', 'with --id: the sequence of that run'],
     ['--state <list>', 'any of delayed, waiting, running, sleeping, retrying, completed, failed, canceled'],
     ['--tags <list>', 'only runs with all of these tags, with commas between them'],
     ['--before <time>', 'only runs that were enqueued before, such as 2030-03-01T08:00:00Z'],
@@ -180,7 +194,7 @@ export const runsCommand: ClientCommand = {
     ['--after <cursor>', 'of watch: continue behind the line of --json with this cursor'],
     ['--from-step <name>', 'of retry: run this step and all later ones again'],
     ['--variables <json>', 'of retry: a new input, as a JSON object or @FILE'],
-    ['--if-state <list>', 'of retry: only if the run is in one of these states'],
+    ['--if-state <list>', 'of retry: only if the run is in one of these states; a completed or canceled run needs it'],
     ['--rate <n>', 'of cancel-all, retry-all and delete-all: at most n runs per second'],
     ['--yes', 'of cancel-all, retry-all and delete-all: do not ask'],
   ],
@@ -191,7 +205,7 @@ export const runsCommand: ClientCommand = {
       throw new UsageError(`'${name}' is not an action: use ${Object.keys(ACTIONS).join(', ')}`);
     if (key !== undefined && !takes.includes('key'))
       throw new UsageError(`${name} takes no key: use get, cancel, retry or delete for one run`);
-    const unused = [...MANY, 'id', 'limit', 'fromStep', 'variables', 'ifState', 'rate', 'after'].find(
+    const unused = [...MANY, 'id', 'sequence', 'limit', 'fromStep', 'variables', 'ifState', 'rate', 'after'].find(
       (option) => !takes.includes(option) && call.options.text(option) !== undefined,
     );
     if (unused !== undefined) throw new UsageError(`--${unused.replace(/[A-Z]/, '-$&').toLowerCase()} is not an option of ${name}`);

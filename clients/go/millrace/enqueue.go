@@ -43,7 +43,7 @@ type JobOptions struct {
 	Backoff Backoff
 	// Priority: jobs of a type with a higher number are activated first. Default: 0.
 	Priority int32
-	// OnExhausted has the default ExhaustedFail.
+	// OnExhausted has the default ExhaustedFail, but ExhaustedIncident in a sequence.
 	OnExhausted Exhausted
 	// KeepCompleted and KeepFailed are how long the history keeps the run. Default, and at most: as
 	// the broker does. Negative: not at all.

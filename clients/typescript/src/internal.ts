@@ -11,6 +11,7 @@ export { checkEdition, FORMAT, FORMAT_OF_JOB } from './format.ts';
 export { failureBackoff } from './jobs/failure-backoff.ts';
 export { splitHeaders } from './jobs/job.ts';
 export { readJournal } from './jobs/journal.ts';
+export { checkDelay } from './values/duration.ts';
 export { parseJson, stringifyJson } from './values/json.ts';
 export { checkNames, checkNamesOfCall, type NamesOf } from './values/known-names.ts';
 export { describeIssues } from './values/standard-schema.ts';

@@ -47,6 +47,8 @@ export function isMembers(value: unknown): value is Members {
 
 /** Throws a `MillraceError` for what the client refuses without a codec, too. */
 export function pack(value: unknown, name = '', depth = 0): unknown {
+  // Once it is sealed, the client cannot see it.
+  if (typeof value === 'number' && !Number.isFinite(value)) checkVariables({ [name]: value });
   if (typeof value !== 'object' || value === null) return value;
   const reference = referenceOf(value);
   if (reference !== undefined) return new Written(reference.fields, reference);

@@ -44,7 +44,7 @@ const queue = text('Runs in one queue share a limit, a suspension and counts');
 const onExhausted: Schema = {
   type: 'string',
   enum: ['fail', 'incident'],
-  description: 'After the last attempt: fail (default) ends the run, incident waits for a person',
+  description: 'After the last attempt: fail (default) ends the run, incident (default in a sequence) waits for a person',
 };
 
 const reading: readonly Omit<CommandTool, 'annotations'>[] = [

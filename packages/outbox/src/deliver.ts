@@ -104,7 +104,8 @@ function jobOptionsOf(row: Row, options: RowOptions): EnqueueOptions {
     keep: { completed: options.keepCompletedMs, failed: options.keepFailedMs },
     ifExists,
     queue,
-    delay: Math.max(0, Math.min(delayMs, delayMs - row.age_ms)),
+    // The client takes a long delay only as text.
+    delay: `${Math.round(Math.max(0, Math.min(delayMs, delayMs - row.age_ms)))}ms`,
     at: options.atMs,
     // Also with a lasting request id, which does not cover a try after more than a day.
     tags: isKnownByTag(options) ? [...(options.tags ?? []), tagOf(row)] : options.tags,

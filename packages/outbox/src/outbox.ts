@@ -1,7 +1,16 @@
 /** Writes commands into the table, in the transaction of the application. */
 import { randomUUID } from 'node:crypto';
 import { type Duration, type EnqueueOptions, type JobDefinition, parseDuration } from '@millrace/client';
-import { checkEdition, checkNames, describeIssues, encodeVariables, FORMAT, type NamesOf, parseJson } from '@millrace/client/internal';
+import {
+  checkDelay,
+  checkEdition,
+  checkNames,
+  describeIssues,
+  encodeVariables,
+  FORMAT,
+  type NamesOf,
+  parseJson,
+} from '@millrace/client/internal';
 import { insertSql } from './gen/sql.ts';
 import { asQueryable, type Database } from './libraries.ts';
 import { checkedOptions, checkLengths, type RowOptions } from './row-options.ts';
@@ -147,6 +156,8 @@ function jobOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptio
   if (defaults.debounce !== undefined) throw invalid('Expected a job without a debounce, because the broker does not keep its id');
   if (typeof (own.backoff ?? {}) !== 'object') throw invalid("Expected a backoff such as { from: '1s', to: '1h' }");
   checkNames('options of backoff', own.backoff ?? {}, { from: true, to: true });
+  const delay = own.delay ?? (own.at === undefined ? defaults.delay : undefined);
+  checkDelay(delay);
   return {
     id: own.id,
     tenantId: own.tenantId ?? defaults.tenantId,
@@ -154,7 +165,7 @@ function jobOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptio
     priority: own.priority ?? defaults.priority,
     backoffFromMs: msOf(own.backoff?.from ?? defaults.backoff?.from),
     backoffToMs: msOf(own.backoff?.to ?? defaults.backoff?.to),
-    delayMs: msOf(own.delay ?? (own.at === undefined ? defaults.delay : undefined)),
+    delayMs: msOf(delay),
     keepMs: msOf(own.keepId ?? defaults.keepId),
     ...runOptionsOf(own, defaults),
   };

@@ -155,12 +155,13 @@ export class IdModel {
     if (caller.state === 'sleeping') caller.state = 'waiting';
   }
 
-  /** The newest open run. A retry and a message go to one whose turn it is. Of all calls, only `enqueue` finds an id in a sequence. */
+  /** The newest open run. A retry and a message go to one whose turn it is. In a sequence, other calls than `enqueue` find only an open run. */
   subjectOf(call: Call): ModelRun | undefined {
     const [open, last] = [this.open, this.runs.findLast(({ hasId }) => hasId)];
     if (open.length > 0 && !this.isSequence) return isRetry(call) || (isSend(call) && !isOrEnqueue(call)) ? this.#inTurn : open.at(-1);
     if (isOption(call)) return this.#holder ?? (last?.state === 'completed' ? undefined : last);
-    return this.isSequence || last?.hasLostId === true ? undefined : last;
+    if (this.isSequence) return open.find(({ hasId }) => hasId);
+    return last?.hasLostId === true ? undefined : last;
   }
 
   get #inTurn(): ModelRun | undefined {
@@ -244,7 +245,11 @@ export class IdModel {
   /** It goes to the back of its sequence. Of its id, no other run is open. */
   #restart(former: ModelRun, goesOn: boolean): ModelRun {
     former.isRetried = true;
-    const run = this.#start({ ...former, isDelayed: false, mail: [...former.received, ...former.mail] }, 'queued', former.hasId ? 'keep' : 'sequence');
+    const run = this.#start(
+      { ...former, isDelayed: false, mail: [...former.received, ...former.mail] },
+      'queued',
+      former.hasId ? 'keep' : 'sequence',
+    );
     return Object.assign(run, { key: former.key, wasTaken: goesOn, former });
   }
 

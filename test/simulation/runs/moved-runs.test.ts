@@ -91,6 +91,37 @@ test.each([
   }),
 );
 
+test('a list has each run once, whether that moves before or after its page', { timeout: 600_000 }, () =>
+  play(async ({ client, enqueue, move }) => {
+    const keys = [await enqueue('a'), await enqueue('b'), await enqueue('c'), await enqueue('d')];
+    await move(keys[0] as bigint);
+    const listed: string[] = [];
+    let pageToken = '';
+    do {
+      const page = await client.insist(RunsService.listRuns, ListRunsRequest.fromPartial({ filter: delayed, pageSize: 2, pageToken }));
+      if (pageToken === '') for (const key of keys.slice(1)) await move(await move(key));
+      listed.push(...page.runs.flatMap(({ tags }) => tags));
+      pageToken = page.nextPageToken;
+    } while (pageToken !== '');
+    expect(listed).toEqual(['a', 'd', 'c', 'b']);
+  }),
+);
+
+test('retryRuns leaves a run that moves after its retry, and matches again', { timeout: 600_000 }, () =>
+  play(async ({ client, enqueue, move }) => {
+    const keys = [await enqueue('a'), await enqueue('b')];
+    const request = { filter: RunFilter.fromPartial({ states: [RunState.RUN_STATE_DELAYED, RunState.RUN_STATE_WAITING] }), pageSize: 1 };
+    let page = await client.insist(RunsService.retryRuns, { ...request, pageToken: '' });
+    let met = page.count + page.skipped;
+    await move(keys[0] as bigint);
+    while (page.nextPageToken !== '') {
+      page = await client.insist(RunsService.retryRuns, { ...request, pageToken: page.nextPageToken });
+      met += page.count + page.skipped;
+    }
+    expect(met).toBe(2);
+  }),
+);
+
 test('a moved run keeps its enqueue time, also for the filter `before`', { timeout: 600_000 }, () =>
   play(async ({ client, enqueue, move, names }) => {
     const [key] = [await enqueue('moved'), await enqueue('stays')];

@@ -203,7 +203,8 @@ export const plantedBugs: readonly PlantedRunBug[] = [
   },
   {
     name: 'a refused retry leaves the mailbox of a failed run sealed',
-    stage: (random) => calmWalks(random, [planOf({ call: 'retry + input', state: 'waiting' }, { earlier: 'failed', after: ['send + alias'] })]),
+    stage: (random) =>
+      calmWalks(random, [planOf({ call: 'retry + input', state: 'waiting' }, { earlier: 'failed', after: ['send + alias'] })]),
     breaks: /^work stops: send \+ alias/,
     member: misreadingRun(({ intent }) => (intent === 'UNSEAL' ? { intent: 'GET' } : {})),
   },

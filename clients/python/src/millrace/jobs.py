@@ -71,7 +71,7 @@ class JobOptions:
     tenant_id: str | None = None
     """Default: the tenant of the client."""
     on_exhausted: OnExhausted | None = None
-    """Default: `fail`."""
+    """Default: `fail`, but `incident` in a sequence."""
     if_exists: IfExists | None = None
     """Needs an `id`; that of a definition is for its jobs that have one. Default: `keep`."""
     max_debounce: Duration | None = None

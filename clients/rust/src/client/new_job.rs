@@ -264,7 +264,7 @@ impl<Out> NewJob<Out> {
         self
     }
 
-    /// What becomes of the run after its last attempt. Default: [`OnExhausted::Fail`].
+    /// What becomes of the run after its last attempt. Default: [`OnExhausted::Fail`], but an incident in a sequence.
     pub fn on_exhausted(mut self, end: OnExhausted) -> Self {
         self.options.on_exhausted = Some(end);
         self

@@ -1,7 +1,7 @@
 /** Puts the generated calls on top of a transport. */
 import { randomUUID } from 'node:crypto';
 import type { Transport } from '../calls/transport.ts';
-import { invalidArgument } from '../errors/errors.ts';
+import { checkConditions } from '../values/conditions.ts';
 import { checkNames } from '../values/known-names.ts';
 import { CALL_OPTION_NAMES } from '../values/request-fields.ts';
 import { type ApiCodec, coded, codedStream } from './coded-calls.ts';
@@ -23,7 +23,7 @@ export function createApi(transport: Transport, codec?: ApiCodec): ClientApi {
   const open = codec === undefined ? openOver(transport) : codedStream(openOver(transport), codec);
   const check = (call: CallShape, request: object, options: object = {}): void => {
     checkMessage(call.request, request, 'request');
-    if (call.hasSelection) checkLists((request as Members)['filter'] ?? {});
+    if (call.hasSelection) checkConditions((request as Members)['filter'] ?? {});
     checkNames('options of a call', options ?? {}, CALL_OPTION_NAMES);
   };
   const calls = apiOver(
@@ -42,15 +42,6 @@ export function createApi(transport: Transport, codec?: ApiCodec): ClientApi {
 /** The calls for the client's other methods, which check their own requests and are wrapped by a codec as a whole. */
 export function createUncheckedApi(transport: Transport): Api {
   return apiOver(sendOver(transport), openOver(transport));
-}
-
-/** On the wire an empty list is no condition, so it would widen a bulk call. */
-function checkLists(filter: object): void {
-  const [name] = Object.entries(filter).find(([, value]) => Array.isArray(value) && value.length === 0) ?? [];
-  if (name === undefined) return;
-  throw invalidArgument(
-    `Expected at least one value in '${name}', but it is empty, which matches every run. Skip the call, or leave the condition out`,
-  );
 }
 
 /** An empty id of the caller stays, and turns the retries off. */

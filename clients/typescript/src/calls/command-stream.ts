@@ -14,7 +14,7 @@ import {
   type StreamedMethod,
 } from '@millrace/proto/v1/command_stream';
 import { STATUS_DETAILS } from '../errors/status-details.ts';
-import { failureOf, NO_BYTES, startUnaryCall, type Trailer, type UnaryCall, type UnaryDone } from './unary-call.ts';
+import { failureOf, NO_BYTES, NO_TRAILER, startUnaryCall, type UnaryCall, type UnaryDone } from './unary-call.ts';
 
 /** Time between two looks at deadlines and idleness, ms. An open stream keeps the process alive, so it must end soon. */
 export const TICK_MS = 50;
@@ -30,8 +30,6 @@ export const REQUEST_BYTES_MAX = 256 * 1024;
 const STREAM_BYTES = 1_000_000 - REQUEST_BYTES_MAX;
 /** Bytes of a command beside its request, at most. */
 const ENVELOPE_BYTES = 24;
-
-const NO_TRAILER: Trailer = { get: () => [] };
 
 interface OpenCommand extends StreamedCommand {
   readonly call: UnaryCall;

@@ -18,7 +18,7 @@ import type { Call, Interceptor } from './interceptor.ts';
 import { callWithRetries, type RetryPolicy, retryPolicy } from './retry.ts';
 import { RunningCalls } from './running-calls.ts';
 import type { AnsweredBy, CallTraits, Method, OpenStream, PinnedGateway, Transport } from './transport.ts';
-import { startUnaryCall, type UnaryDone } from './unary-call.ts';
+import { failureOf, NO_BYTES, NO_TRAILER, startUnaryCall, type UnaryDone } from './unary-call.ts';
 
 /** What a transport works with. */
 export interface GrpcTransportOptions {
@@ -115,6 +115,11 @@ export class GrpcTransport implements Transport {
     );
   }
 
+  /** Calls `abandon` when the gateway at `address` has fallen silent and another one answers. The result ends the watch. */
+  watch(address: string, abandon: (reason: string) => void): (() => void) | undefined {
+    return this.#closed === undefined ? this.#options.connections.watch(address, abandon, false) : undefined;
+  }
+
   /**
    * Takes no more calls. Ends streams and long calls at once, gives commands `graceMs` to end, then
    * ends them too; they reject with CLOSED. Always resolves. A second call changes nothing.
@@ -193,10 +198,12 @@ export class GrpcTransport implements Transport {
       const message = serialized(method, call.request);
       const details = { method: call.method, address: endpoint.address };
       const request = { path: method.path, message, metadata, deadlineMs: untilMs };
+      let isAbandoned = false;
       const done = once((failure, answer, trailer) => {
+        endWatch?.();
         call.signal?.removeEventListener('abort', cancel);
         remove();
-        if (!isLong) endpoint.silence.ended(failure?.code ?? status.OK);
+        if (!isLong) endpoint.silence.ended(isAbandoned ? status.CANCELLED : (failure?.code ?? status.OK));
         // The gateway itself ends a long call whose time is over.
         if (!isLong || failure?.code !== status.DEADLINE_EXCEEDED) endpoint.ended(failure?.code ?? status.OK);
         if (failure !== undefined) return reject(this.#failureOf(failure, call.signal, { ...details, requestBytes: message.length }));
@@ -210,6 +217,12 @@ export class GrpcTransport implements Transport {
         ? startUnaryCall(endpoint.client, request, done)
         : endpoint.startCommand(request, `${JSON.stringify(call.headers)}${authorization}`, done);
       if (!isLong) endpoint.silence.asked();
+      const abandon = (reason: string): void => {
+        isAbandoned = true;
+        done(failureOf(status.UNAVAILABLE, reason), NO_BYTES, NO_TRAILER);
+        cancel();
+      };
+      const endWatch = this.#options.connections.watch(endpoint.address, abandon, !isLong);
       const remove = this.#running.add(!isLong, cancel);
       call.signal?.addEventListener('abort', cancel, { once: true });
     });
@@ -246,9 +259,9 @@ export class GrpcTransport implements Transport {
       if (pinned !== undefined) pinned.chosen = { gateways, endpoint };
       this.#checkOpen(name, signal);
       const stream = openOn(endpoint.client, metadata, deadline);
-      const endWatch = gateways.watch(endpoint, (reason) => stream.call?.cancelWithStatus(status.UNAVAILABLE, reason));
+      const endWatch = gateways.watch(endpoint.address, (reason) => stream.call?.cancelWithStatus(status.UNAVAILABLE, reason));
       stream.on('status', ({ code }) => {
-        endWatch();
+        endWatch?.();
         endpoint.ended(code);
       });
       return { stream, address: endpoint.address, release: this.#track(stream, signal, authorization, slot.release) };

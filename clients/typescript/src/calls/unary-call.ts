@@ -51,6 +51,7 @@ export function startUnaryCall(client: Client, call: UnaryCall, done: UnaryDone)
 }
 
 export const NO_BYTES = Buffer.alloc(0);
+export const NO_TRAILER: Trailer = { get: () => [] };
 
 export function failureOf(code: number, details: string, metadata?: Trailer): CallFailure {
   return Object.assign(new Error(`${code} ${status[code]}: ${details}`), { code, details, metadata });

@@ -38,6 +38,8 @@ export class Connections {
   readonly commands: GatewayList;
   readonly #open: (isForJobStreams: boolean) => GatewayList;
   readonly #long: LongConnection[] = [];
+  /** Only for probes, which must not wait behind a large request. */
+  #probed: GatewayList | undefined;
 
   /** `open` makes a list of the gateways that shares no connection with another list. */
   constructor(commands: GatewayList, open: (isForJobStreams: boolean) => GatewayList) {
@@ -57,8 +59,14 @@ export class Connections {
     };
   }
 
+  /** {@link GatewayList.watch} for a call that is no stream. */
+  watch(address: string, abandon: (reason: string) => void, isCommand: boolean): (() => void) | undefined {
+    return this.commands.hasSeveral ? (this.#probed ??= this.#open(false)).watch(address, abandon, isCommand) : undefined;
+  }
+
   /** Closes all of them. */
   close(): void {
+    this.#probed?.close();
     this.commands.close();
     for (const { gateways } of this.#long) gateways.close();
   }

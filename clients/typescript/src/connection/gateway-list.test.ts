@@ -50,6 +50,7 @@ const create = (by: Client, signal?: AbortSignal): Promise<unknown> => by.create
 const refusedJob = (by: Client): Promise<void> =>
   expect(by.completeJob({ jobKey: key('1') })).rejects.toMatchObject({ code: 'UNAVAILABLE' });
 
+const never = (): Promise<never> => new Promise(() => undefined);
 const passTime = (spanMs: number): unknown => vi.setSystemTime(Date.now() + spanMs);
 
 /** The line to `lost` is cut, and a command has waited there for over a second. `giveUp` ends that command. */
@@ -120,6 +121,25 @@ describe('a silent gateway', () => {
     // Each client begins with a random gateway.
     await Promise.all(Array.from({ length: 8 }, () => create(client(line.address, survivor.address))));
     expect(creates(survivor)).toBe(8);
+  });
+
+  it.each([
+    ['a command that is unsafe to repeat', (by: Client) => create(by), false],
+    ['a call that waits', (by: Client) => by.createInstance({ processId: 'p', awaitResult: true }), false],
+    ['a call that is safe to repeat', (by: Client) => by.topology(), true],
+  ])('loses %s', async (_name, call, retryable) => {
+    vi.useRealTimers().useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] });
+    const unary = { createProcessInstance: never, createProcessInstanceWithResult: never, topology: never };
+    const gateways = [await startStubGateway({ unary }), await startStubGateway({ unary })];
+    opened.push(...gateways);
+    const lines = await Promise.all(gateways.map(lineTo));
+    let failure: unknown;
+    call(client(...lines.map(({ address }) => address))).catch((error: unknown) => (failure = error));
+    const called = () => gateways.findIndex(({ calls }) => Object.keys(unary).some((name) => calls.has(name)));
+    while (called() < 0) await pause(2);
+    lines[called()]?.cut();
+    while (failure === undefined) await vi.advanceTimersByTimeAsync(100).then(() => pause(2));
+    expect(failure).toMatchObject({ code: 'UNAVAILABLE', retryable, message: expect.stringContaining('it has fallen silent') });
   });
 
   it('loses its streams, which end with UNAVAILABLE', async () => {

@@ -6,7 +6,8 @@ import { StreamWatch } from './stream-watch.ts';
 /** The gateways of one cluster. */
 export class GatewayList {
   readonly #endpoints: readonly Endpoint[];
-  readonly #watches = new Map<Endpoint, StreamWatch>();
+  /** By address. */
+  readonly #watches = new Map<string, { readonly ofStreams: StreamWatch; readonly ofCommands: StreamWatch }>();
   /**
    * Index of the gateway that was chosen last. The first one is random, so that clients spread over
    * the gateways.
@@ -18,7 +19,11 @@ export class GatewayList {
     this.#last = Math.floor(Math.random() * endpoints.length);
     for (const endpoint of endpoints) {
       const others = endpoints.filter((other) => other !== endpoint);
-      if (others.length > 0) this.#watches.set(endpoint, new StreamWatch(endpoint, others));
+      if (others.length === 0) continue;
+      const { address, silence } = endpoint;
+      // The answer to any command shows life, so a busy client sends no probes.
+      const probe = async (): Promise<boolean> => !silence.isSilent(Date.now() + SILENCE_MAX_MS / 2) || (await endpoint.probe());
+      this.#watches.set(address, { ofStreams: new StreamWatch(endpoint, others), ofCommands: new StreamWatch({ address, probe }, others) });
     }
   }
 
@@ -65,9 +70,13 @@ export class GatewayList {
     });
   }
 
-  /** Calls `abandon` when the gateway of a stream has fallen silent and another one answers. The result ends the watch. */
-  watch(endpoint: Endpoint, abandon: (reason: string) => void): () => void {
-    return this.#watches.get(endpoint)?.add(abandon) ?? (() => undefined);
+  get hasSeveral(): boolean {
+    return this.#watches.size > 0;
+  }
+
+  /** Calls `abandon` when the gateway of a call has fallen silent and another one answers. The result ends the watch. */
+  watch(address: string, abandon: (reason: string) => void, isCommand = false): (() => void) | undefined {
+    return this.#watches.get(address)?.[isCommand ? 'ofCommands' : 'ofStreams'].add(abandon);
   }
 
   /** Closes all channels. */

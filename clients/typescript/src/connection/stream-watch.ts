@@ -1,5 +1,5 @@
 /**
- * Ends the streams of a gateway that has fallen silent, so that workers get their jobs from another one. Keepalive
+ * Ends the streams and calls of a gateway that has fallen silent, so that they go on with another one. Keepalive
  * would take a minute, because Zeebe's gateways punish more frequent pings.
  */
 import type { Endpoint } from './endpoint.ts';

@@ -1,6 +1,7 @@
 /** Actions with many instances or incidents, which the broker works on by itself. */
 
 import type { CallOptions } from '../options.ts';
+import { checkNestedConditions } from '../values/conditions.ts';
 import { type IncidentKey, type Key, type KeyInput, keyToWire, type ProcessInstanceKey } from '../values/keys.ts';
 import type { Incident, ProcessInstance } from './items.ts';
 import { askRest, type RestQuestion, type RestSettings, withQuestionDefaults } from './rest-calls.ts';
@@ -20,7 +21,7 @@ export interface BatchRequest {
     | 'DELETE_PROCESS_INSTANCE';
   /**
    * Selects running instances; for DELETE_PROCESS_INSTANCE, finished ones. An empty filter or list at
-   * any depth is refused, and so is a null that may stand for a missing value: write `{ state: 'ACTIVE' }` for all running instances.
+   * any depth is refused, and so are null and undefined: write `{ state: 'ACTIVE' }` for all running instances.
    */
   readonly instances?: FieldFilter<ProcessInstance>;
   /** Selects open incidents. Only for RESOLVE_INCIDENT. */
@@ -147,5 +148,6 @@ export function createBatchOperations(settings: RestSettings, items: BatchOperat
 
 /** JSON has no Infinity, which means no limit. */
 function bodyOf(request: Omit<BatchRequest, 'actor'>): object {
+  checkNestedConditions([request.instances ?? {}, request.incidents ?? {}]);
   return request.limit === Number.POSITIVE_INFINITY ? { ...request, limit: undefined } : request;
 }

@@ -1,6 +1,7 @@
 /** Finds the REST API of a cluster. */
 import { AdminService } from '@millrace/proto/v1/admin';
-import type { AnsweredBy, Transport } from '../calls/transport.ts';
+import type { GrpcTransport } from '../calls/grpc-transport.ts';
+import type { AnsweredBy } from '../calls/transport.ts';
 import { MillraceError } from '../errors/errors.ts';
 
 /** Where Camunda's REST API is by default. */
@@ -18,14 +19,16 @@ export interface RestGateway {
  * one that does not know its port is taken to have the usual one.
  */
 export class RestAddress {
-  readonly #transport: Transport;
+  readonly #transport: GrpcTransport;
   readonly #gateways: readonly RestGateway[];
   readonly #isGiven: boolean;
   #found: Promise<string> | undefined;
   /** What `#found` has resolved with. */
   #address: string | undefined;
+  /** The gateway of each address that was found. */
+  readonly #targets = new Map<string, string>();
 
-  constructor(given: string | undefined, transport: Transport, gateways: readonly RestGateway[]) {
+  constructor(given: string | undefined, transport: GrpcTransport, gateways: readonly RestGateway[]) {
     this.#transport = transport;
     this.#gateways = gateways;
     this.#isGiven = given !== undefined;
@@ -45,12 +48,19 @@ export class RestAddress {
     if (!this.#isGiven && address === this.#address) this.#found = undefined;
   }
 
+  /** Calls `abandon` when the gateway behind an address has fallen silent and another one answers. The result ends the watch. */
+  watch(address: string, abandon: (reason: string) => void): (() => void) | undefined {
+    const target = this.#targets.get(address);
+    return target === undefined ? undefined : this.#transport.watch(target, abandon);
+  }
+
   async #ask(): Promise<string> {
     try {
       const { port, target } = await this.#askGateway();
       const isEncrypted = this.#gateways.some((gateway) => gateway.target === target && gateway.isEncrypted);
       // The gateway knows its port, but not the host under which this program reaches it.
       this.#address = `${isEncrypted ? 'https' : 'http'}://${target.replace(/:\d+$/, '')}:${port}`;
+      this.#targets.set(this.#address, target);
       return this.#address;
     } catch (error) {
       this.#found = undefined;

@@ -139,6 +139,8 @@ async function send(
 ): Promise<RestAnswer> {
   const details = { method: name, address };
   const timeout = AbortSignal.timeout(timerMs(settings.deadlineMs));
+  const silence = new AbortController();
+  const endWatch = settings.address.watch(address, (reason) => silence.abort(new Error(reason)));
   let response: Response;
   let text: string;
   try {
@@ -146,7 +148,7 @@ async function send(
       method,
       headers: authorization === undefined ? headers : { ...headers, authorization },
       ...(body === undefined ? {} : { body }),
-      signal: signal === undefined ? timeout : AbortSignal.any([timeout, signal]),
+      signal: AbortSignal.any([timeout, silence.signal, ...(signal === undefined ? [] : [signal])]),
     });
     text = await response.text();
   } catch (error) {
@@ -163,6 +165,8 @@ async function send(
       details: { ...details, reason, ...(isUnsent(error) ? { notWritten: true } : {}) },
       cause: error,
     });
+  } finally {
+    endWatch?.();
   }
   if (response.ok) return { body: text === '' ? undefined : parsed(text), headers: response.headers };
   throw refused(response.status, text, details);

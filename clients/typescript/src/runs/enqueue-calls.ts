@@ -21,7 +21,7 @@ import type { CallOptions } from '../options.ts';
 import { itemError } from '../processes/instance-creation.ts';
 import { awaitResult } from '../processes/instance-result.ts';
 import { CALL_LIMITS, joinTurn } from '../processes/joined-creations.ts';
-import { type Duration, parseDuration } from '../values/duration.ts';
+import { checkDelay, type Duration, parseDuration } from '../values/duration.ts';
 import { keyFromWire } from '../values/keys.ts';
 import { checkNames, type NamesOf } from '../values/known-names.ts';
 import { type PositionToken, tokensFromWire } from '../values/position-token.ts';
@@ -49,10 +49,6 @@ const IF_EXISTS = ['keep', 'replace', 'fail', 'after'];
 const LASTING_PART = 2_000;
 /** Groups of up to 100 jobs in one call of a list. Each call waits for a commit. */
 const GROUPS_PER_CALL_MAX = 5;
-
-const YEAR_MS = 365.25 * 86_400_000;
-/** Every present time in ms since the epoch is above this. */
-const LONG_DELAY_MS = 50 * YEAR_MS;
 
 const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, requestId: true, at: true, tags: true, sequence: true };
 const OPTION_NAMES = { ...OWN_NAMES, ...CALL_OPTION_NAMES };
@@ -308,24 +304,12 @@ function withLatestWinning(request: EnqueueJobRequest): EnqueueJobRequest {
   return request.ifExists === IfExists.IF_EXISTS_AFTER ? { ...request, debounceMaxMs: request.debounceMaxMs ?? 0n } : request;
 }
 
-let hasWarnedOfDelay = false;
-
-/** It is not refused, because a program may park a job for good, until somebody retries it. */
-function warnOfLongDelay(delayMs: number): void {
-  if (hasWarnedOfDelay) return;
-  hasWarnedOfDelay = true;
-  process.emitWarning(
-    `A job is delayed by ${Math.floor(delayMs / YEAR_MS)} years. If its 'delay' is a time, such as Date.now(), pass it as 'at'. A delay given as text, such as '36500d', causes no warning.`,
-    { code: 'millrace-long-delay' },
-  );
-}
-
 /** Programs calculate a delay as the due time minus now, which can be negative, or pass that time itself. */
 function dueToWire(delay: EnqueueOptions['delay'], at: EnqueueOptions['at']): Pick<EnqueueJobRequest, 'delayMs' | 'atMs'> {
   const given: unknown = delay;
   if (given instanceof Date && at === undefined) return dueToWire(undefined, given);
   const delayMs = msOf(delay) ?? 0n;
-  if (typeof delay === 'number' && delay > LONG_DELAY_MS) warnOfLongDelay(delay);
+  checkDelay(delay);
   return { delayMs: delayMs < 0n ? 0n : delayMs, atMs: at === undefined ? undefined : timeToWire(at, 'at') };
 }
 

@@ -20,7 +20,7 @@ export interface JobDefaults {
   readonly backoff?: { readonly from?: Duration | undefined; readonly to?: Duration | undefined } | undefined;
   /** Jobs of a type with a higher number come first. Default: 0. */
   readonly priority?: number | undefined;
-  /** Time until workers get the job; a negative one means now. Default: none. */
+  /** Time until workers get the job; a negative one means now. A number over 50 years is refused: see `at`. Default: none. */
   readonly delay?: Duration | undefined;
   /** Needs an `id`. The job waits so long; a call with its id meanwhile replaces its input, and the wait begins anew. */
   readonly debounce?: Duration | undefined;
@@ -29,7 +29,8 @@ export interface JobDefaults {
   /** Needs a `debounce`. Further calls delay the job until at most so long after the first. Default: no limit. */
   readonly maxDebounce?: Duration | undefined;
   /**
-   * After the last attempt, `fail` ends the run and frees its id; with `incident` it waits for a person. Default: `fail`.
+   * After the last attempt, `fail` ends the run and frees its id; with `incident` it waits for a person. Default: `fail`, but
+   * `incident` in a sequence, which keeps its order.
    */
   readonly onExhausted?: 'incident' | 'fail' | undefined;
   /** How long the history keeps the run after it has ended so. Default, and at most: the broker's `--keep`. */
@@ -51,7 +52,8 @@ export interface EnqueueOptions extends JobDefaults {
   readonly id?: string | undefined;
   /**
    * For 24 hours, a call with this request id and the same type, `id` and `sequence` gets the first answer and changes nothing, whatever
-   * has become of the run. At most 128 characters. Default: only the client's own retries are recognized.
+   * has become of the run. With another input it gets INVALID_ARGUMENT. At most 128 characters.
+   * Default: only the client's own retries are recognized.
    */
   readonly requestId?: string | undefined;
   /** When workers get the job: a date, ms since the epoch, or ISO 8601 text with an offset. A time in the past means now. */

@@ -11,6 +11,7 @@ import type { Method, Transport } from '../calls/transport.ts';
 import { invalidArgument } from '../errors/errors.ts';
 import { stateFromWire } from '../jobs/journal.ts';
 import type { CallOptions } from '../options.ts';
+import { checkConditions } from '../values/conditions.ts';
 import { keyFromWire, keyToWire, type ProcessInstanceKey } from '../values/keys.ts';
 import { checkNames, type NamesOf } from '../values/known-names.ts';
 import { CALL_OPTION_NAMES } from '../values/request-fields.ts';
@@ -42,10 +43,11 @@ export function runCalls(transport: Transport, api: Api): Runs {
       if (rate !== undefined && !(Number.isInteger(rate) && rate >= 1))
         throw invalidArgument(`Expected a whole number of runs per second from 1 in 'rate', but got ${rate}`);
       const pageSize = Math.min(rate ?? 0, PAGE_SIZE);
-      // The generated calls refuse an empty list, which here stands for a condition that was left out.
+      // The generated calls refuse these, which here stand for a condition that was left out.
       const filter = Object.fromEntries(
-        Object.entries(filterOf(given, transport)).filter(([, one]) => !Array.isArray(one) || one.length > 0),
+        Object.entries(filterOf(given, transport)).filter(([, one]) => (Array.isArray(one) ? one.length > 0 : one !== undefined)),
       );
+      checkConditions(given);
       let [count, skipped, pageToken] = [0, 0, ''];
       for (;;) {
         const startMs = performance.now();
@@ -155,11 +157,14 @@ async function send(
 function refToWire(ref: RunRef<unknown, unknown>, transport: Transport): wire.RunRef {
   if (typeof ref !== 'object' || ref === null) return wire.RunRef.create({ key: keyToWire(ref) });
   if ('key' in ref) return refToWire(ref.key, transport);
-  checkNames('fields that name a run', ref, { job: true, id: true, tenantId: true });
+  checkNames('fields that name a run', ref, { job: true, id: true, sequence: true, tenantId: true });
   const { types, tenantId } = filterOf({ job: ref.job, tenantId: ref.tenantId }, transport);
   if (types.length !== 1 || typeof ref.id !== 'string')
     throw invalidArgument('Expected the key of a run, or { job, id } with a text as the id');
-  return { key: 0n, type: types[0] ?? '', id: ref.id, tenantId };
+  const { id, sequence } = ref;
+  if (sequence !== undefined && typeof sequence !== 'string')
+    throw invalidArgument(`Expected a sequence that is a text, but got ${typeof sequence}`);
+  return { key: 0n, type: types[0] ?? '', id, sequence, tenantId };
 }
 
 function filterOf(filter: RunFilter, transport: Transport): Api.RunFilter & Pick<wire.RunFilter, 'types' | 'tenantId'> {

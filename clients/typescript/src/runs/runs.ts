@@ -11,14 +11,19 @@ import type { JobDefinition, RunKey } from './job-definition.ts';
 export type RunState = 'delayed' | 'waiting' | 'running' | 'sleeping' | 'retrying' | 'completed' | 'failed' | 'canceled';
 
 /**
- * A key that a run has or had, an object with that key, or its job and id. Of several runs with one id, the newest is meant. A run in a
- * sequence is found only by its key.
+ * A key that a run has or had, an object with that key, or its job and id. Of several runs with one id, the newest is meant. Without
+ * `sequence`, an id that no other run has finds the only open run with it in any sequence.
  */
 export type RunRef<Out = Variables, Given = Variables> =
   | RunKey<Out>
   | bigint
   | { readonly key: RunKey<Out> }
-  | { readonly job: string | JobDefinition<unknown, Out, Given>; readonly id: string; readonly tenantId?: string | undefined };
+  | {
+      readonly job: string | JobDefinition<unknown, Out, Given>;
+      readonly id: string;
+      readonly sequence?: string | undefined;
+      readonly tenantId?: string | undefined;
+    };
 
 /** One enqueued, scheduled or called job, without its input and result. */
 export interface RunSummary<Out = Variables> {
@@ -94,7 +99,7 @@ export interface SendOptions<Given = Variables> extends CallOptions {
   readonly requestId?: string | undefined;
 }
 
-/** Selects runs. All conditions must hold. */
+/** Selects runs. All conditions must hold. A call that changes runs refuses a member that is present but undefined. */
 export interface RunFilter {
   /** A job, or any of several. */
   readonly job?:
@@ -148,8 +153,9 @@ export interface Runs {
   cancel<Out = Variables, Given = Variables>(ref: RunRef<Out, Given>, options?: CallOptions): Promise<Run<Out, Given> | undefined>;
   /**
    * Offers a delayed or retrying run now. A failed one gets its attempts again, and goes on behind its finished steps; a completed or
-   * canceled one starts over. One that had ended gets a new key. With `fromStep`, that step and all later ones run again. Errors:
-   * NOT_FOUND; ALREADY_EXISTS while another run has its id; FAILED_PRECONDITION for an unknown step, or a called run that has ended.
+   * canceled one starts over, but only with `ifState`, `input` or `fromStep`. One that had ended gets a new key. With `fromStep`, that step
+   * and all later ones run again. Errors: NOT_FOUND; ALREADY_EXISTS while another run has its id, or if a later one has superseded it and
+   * there is neither `input` nor `fromStep`; FAILED_PRECONDITION for its state, an unknown step, or a called run that has ended.
    */
   retry<Out = Variables, Given = Variables>(
     ref: RunRef<Out, Given>,
@@ -160,7 +166,7 @@ export interface Runs {
        * being undone.
        */
       readonly input?: NoInfer<Given> | undefined;
-      /** A state, or any of several. In another one, the call changes nothing and fails with FAILED_PRECONDITION. Default: any. */
+      /** A state, or any of several. In another one, the call changes nothing and fails with FAILED_PRECONDITION. */
       readonly ifState?: RunState | readonly RunState[] | undefined;
     },
   ): Promise<Run<Out, Given>>;

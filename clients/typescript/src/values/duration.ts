@@ -2,6 +2,9 @@
 import { readDurationMs } from '@millrace/proto/duration';
 import { invalidArgument } from '../errors/errors.ts';
 
+/** 50 years. Every present time in ms since the epoch is above this. */
+const NUMERIC_DELAY_MS_MAX = 50 * 365.25 * 86_400_000;
+
 /**
  * A duration: milliseconds as a number, or a number with a unit, such as '500ms', '1.5s', '5m',
  * '3h' or '2d'. At run time, options take every text that `parseDuration` reads. In typed code, write `parseDuration('1h30m')`.
@@ -27,6 +30,14 @@ export function parseDuration(duration: number | string): number {
   }
   // A backoff that keeps doubling must still fit the 64 bits of the wire.
   return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Math.round(spanMs), Number.MAX_SAFE_INTEGER));
+}
+
+/** Throws MillraceError INVALID_ARGUMENT for a number that is a time and no delay, such as `Date.now()`. */
+export function checkDelay(delay: unknown): void {
+  if (typeof delay === 'number' && delay > NUMERIC_DELAY_MS_MAX)
+    throw invalidArgument(
+      `Expected a 'delay' in ms, but ${delay} is over 50 years: pass a time as 'at', or so long a delay as text, such as '36500d'`,
+    );
 }
 
 function cureOf(text: string): string {

@@ -25,7 +25,7 @@ const CURES: ReadonlyMap<string, string> = new Map([
 
 /**
  * Returns the first such value, at any depth. The value must have no cycle. Members that are undefined or functions are left
- * out, and NaN and Infinity are null, as always in JSON. An object with `toJSON` is judged by its result, unless
+ * out, as always in JSON. An object with `toJSON` is judged by its result, unless
  * `countsAsError` is true for it.
  */
 export function lostValue(value: unknown, countsAsError?: (value: object) => boolean, key: string | number = ''): LostValue | undefined {
@@ -40,6 +40,8 @@ export function lostValue(value: unknown, countsAsError?: (value: object) => boo
     const written: unknown = toJSON.call(value, String(key));
     return typeof written === 'object' && written !== null ? lostInObject(written, countsAsError) : lostValue(written);
   }
+  if (typeof value === 'number')
+    return Number.isFinite(value) ? undefined : here(`${value}, which would become null: use null or a string`);
   return typeof value === 'symbol' ? here('a symbol: use a string') : undefined;
 }
 
@@ -55,7 +57,9 @@ function lostInObject(value: object, countsAsError?: (value: object) => boolean)
   }
   const members = value as Readonly<Record<string, unknown>>;
   if (typeof members['then'] === 'function') return here(PROMISE);
-  const problem = Object.getPrototypeOf(value) === Object.prototype ? undefined : problemOfInstance(value);
+  const isPlain = Object.getPrototypeOf(value) === Object.prototype;
+  if (!isPlain && tagOf(value) === 'Number') return lostValue(Number(value));
+  const problem = isPlain ? undefined : problemOfInstance(value);
   if (problem !== undefined) return here(problem);
   for (const name in members) {
     const member = members[name];

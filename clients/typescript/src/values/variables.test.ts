@@ -52,7 +52,6 @@ test('a promise in place of all variables, and a function in a list, are refused
 
 test.each<[unknown, string]>([
   [{ a: undefined, b: [undefined], c() {} }, '{"b":[null]}'],
-  [[Number.NaN, Number.NEGATIVE_INFINITY], '[null,null]'],
   [new Date(0), '"1970-01-01T00:00:00.000Z"'],
   [Buffer.from([1]), '{"type":"Buffer","data":[1]}'],
   [new URL('http://a/'), '"http://a/"'],
@@ -64,6 +63,14 @@ test.each<[unknown, string]>([
 ])('%o is written as JSON.stringify does it', (value, text) => {
   expect(encodeVariables({ value })).toBe(`{"value":${text}}`);
 });
+
+test.each([Number.NaN, Number.POSITIVE_INFINITY, Object(Number.NEGATIVE_INFINITY), { toJSON: () => Number.NaN }])(
+  'a number that is not finite is refused: %s',
+  (total) => {
+    for (const encode of [encodeVariables, encodeVariablesLeniently])
+      expect(() => encode({ lines: [{ total }] })).toThrow(/'lines\[0]\.total' is (NaN|-?Infinity), which would become null/);
+  },
+);
 
 test('commands send errors with their message and invalid dates as null, and warn once of each', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});

@@ -17,9 +17,14 @@ const PADS_LISTS = /\bcamunda-client-java\//;
 /** Conditions that leave nearly everything selected. */
 const BROAD_FIELDS: ReadonlySet<string> = new Set(['state', 'tenantId']);
 
-/** Throws a RequestError if the filter, or any part of it, is empty. */
-export function batchFilter<C extends 'processInstances' | 'incidents'>(json: string, request: Pick<RestRequest, 'header'>): Filter<C> {
-  const filter = withoutUnset(membersOf(readJson(encoder.encode(`{"filter":${json}}`))['filter'], 'the filter'));
+/** Throws a RequestError if the filter, or any part of it, is empty. `isCamundas`: clients of that API write null for what is not set. */
+export function batchFilter<C extends 'processInstances' | 'incidents'>(
+  json: string,
+  request: Pick<RestRequest, 'header'>,
+  isCamundas = false,
+): Filter<C> {
+  const given = membersOf(readJson(encoder.encode(`{"filter":${json}}`))['filter'], 'the filter');
+  const filter = isCamundas ? withoutUnset(given) : given;
   const oversized = oversizedFilter(filter);
   if (oversized !== undefined) throw invalidRequest(oversized.problem);
   const empty = emptyPart(filter, 'filter', PADS_LISTS.test(request.header('user-agent') ?? ''));

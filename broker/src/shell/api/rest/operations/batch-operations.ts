@@ -89,7 +89,7 @@ function forInstances<Body extends { readonly filter: string }>(
     answer: created.schema,
     run: async (request, bytes, context) => {
       const asked = readBody(withUniqueMembers(body), bytes);
-      const choice = { instances: batchFilter<'processInstances'>(asked.filter, request) };
+      const choice = { instances: batchFilter<'processInstances'>(asked.filter, request, true) };
       return await begin({ type, plan: planOf(asked), choice }, described.id, request, context);
     },
   };

@@ -20,6 +20,9 @@ const STATES = ['RUNNING', 'COMPLETED', 'CANCELED', 'INCIDENT', 'FAILED'] as con
 /** In the order of `IfExists`. */
 const IF_EXISTS = ['keep', 'replace', 'fail', 'after'] as const;
 
+/** 50 years. Every present time in ms since the epoch is above this. */
+const DELAY_MS_MAX = 50 * 365.25 * 86_400_000;
+
 const number = optional(integer);
 /** What a run starts with, however it is started. */
 export const startMembers = {
@@ -123,6 +126,7 @@ export function requestOf(body: Partial<Job> & Pick<Job, 'type' | keyof typeof s
   const { type, variables = '', id = '', requestId = '', attempts, priority = 0 } = body;
   const outside = [attempts ?? 0, priority].find((value) => (value | 0) !== value);
   if (outside !== undefined) throw invalidRequest(`'attempts' and 'priority' have 32 bits, which ${outside} does not fit`);
+  if ((body.delayMs ?? 0) > DELAY_MS_MAX) throw invalidRequest(`'delayMs' is ${body.delayMs}, which is over 50 years: pass a time as 'at'`);
   const ms = (value: number | undefined): bigint | undefined => (value === undefined ? undefined : BigInt(value));
   const options = { attempts, priority, backoffFromMs: ms(body.backoffFromMs), backoffToMs: ms(body.backoffToMs) };
   const times = { keepIdMs: ms(body.keepIdMs), delayMs: BigInt(body.delayMs ?? 0), debounceMs: BigInt(body.debounceMs ?? 0) };
@@ -141,7 +145,7 @@ export function requestOf(body: Partial<Job> & Pick<Job, 'type' | keyof typeof s
     tenantId: body.tenantId ?? '',
     id,
     requestId,
-    lastingRequest: body.lastingRequest,
+    lastingRequest: body.lastingRequest ?? (requestId !== '' || undefined),
     requestPart: 0,
     options: { ...options, ...endToWire(body) },
     ...times,

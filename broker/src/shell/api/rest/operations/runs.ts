@@ -31,10 +31,11 @@ import { requestOf, startMembers } from './enqueued-jobs.ts';
 
 const STATES = RUN_STATES.map((state) => state.toLowerCase());
 const KINDS = ['state', 'progress', 'output', 'discard'];
-const NARROWING: ReadonlySet<string> = new Set(['types', 'tags', 'queue', 'before', 'keys', 'errorHashCode']);
+/** The conditions beside those of `filter`. */
+const NARROWING: ReadonlySet<string> = new Set(['filter', 'keys', 'errorHashCode', 'ifStates']);
 
 const [someText, someInteger, someDate] = [optional(text), optional(integer), optional(date)];
-const named = { key: optional(key), type: someText, id: someText, tenantId: someText };
+const named = { key: optional(key), type: someText, id: someText, sequence: someText, tenantId: someText };
 const ref = object(named);
 const filter = optional(
   object({
@@ -80,8 +81,8 @@ const dateOf = (ms: bigint | undefined): string | undefined => (ms === undefined
 const msOf = (time: string | undefined): bigint | undefined => (time === undefined ? undefined : BigInt(Date.parse(time)));
 const stateOf = (state: string): RunState => (STATES.indexOf(state) + 1) as RunState;
 
-function refOf({ key: given = 0n, type = '', id = '', tenantId = '' }: ReturnType<typeof ref.read>): RunRef {
-  return { key: given, type, id, tenantId };
+function refOf({ key: given = 0n, type = '', id = '', sequence, tenantId = '' }: ReturnType<typeof ref.read>): RunRef {
+  return { key: given, type, id, sequence, tenantId };
 }
 
 function filterOf(given: ReturnType<typeof filter.read>): RunFilter {
@@ -96,22 +97,18 @@ function filterOf(given: ReturnType<typeof filter.read>): RunFilter {
   };
 }
 
-/**
- * The body of a call that changes runs. An empty list would select everything when a program has found nothing to change, so it is
- * refused. Serializers write null for what is not set, so that is refused only where no other condition narrows the call.
- */
+/** The body of a call that changes runs. Null or an empty list would select more when a program lacks a value, so both are refused. */
 function withoutEmptyConditions<Body>(shape: Shape<Body>): Shape<Body> {
   return withUniqueMembers({
     ...shape,
     read(json, at) {
       const body = shape.read(json, at);
-      const { filter: given, ...beside } = JSON.parse(json) as { readonly filter?: object | null };
-      const conditions = Object.entries<unknown>({ ...given, ...beside });
-      const narrowing = conditions.filter(([name]) => NARROWING.has(name));
-      const [empty] =
-        conditions.find(([, value]) => Array.isArray(value) && value.length === 0) ??
-        (narrowing.every(([, value]) => value === null) ? narrowing[0] : undefined) ??
-        [];
+      const members = JSON.parse(json) as { readonly filter?: object | null };
+      const conditions = [
+        ...Object.entries<unknown>({ ...members.filter }),
+        ...Object.entries<unknown>(members).filter(([name]) => NARROWING.has(name)),
+      ];
+      const [empty] = conditions.find(([, value]) => value === null || (Array.isArray(value) && value.length === 0)) ?? [];
       if (empty === undefined) return body;
       throw new RequestError(400, 'INVALID_ARGUMENT', `${empty} is empty: give it a value, or leave it out for all that match`);
     },
@@ -132,7 +129,7 @@ function runToJson(found: Run | undefined): object {
     throw new RequestError(
       404,
       'NOT_FOUND',
-      'there is no such run: there never was one, or it has ended and was deleted. A run in a sequence is found only by its key',
+      'there is no such run: there never was one, or it has ended and was deleted. To find an ended run in a sequence by its id, name the sequence',
     );
   const { input, result, progress, outputs, enqueuedAtMs, startedAtMs, dueAtMs, endedAtMs, changedAtMs, ...others } = found;
   return {
@@ -179,7 +176,7 @@ export const runOperations: readonly Operation[] = [
     method: 'GET',
     path: '/runs/item',
     summary: 'Returns a run by its key, or by its type and id.',
-    query: { key: key.schema, type: text.schema, id: text.schema, tenantId: text.schema },
+    query: { key: key.schema, type: text.schema, id: text.schema, sequence: text.schema, tenantId: text.schema },
     answer: run.schema,
     async run(request, _body, { gateway }) {
       const asked = refOf(ref.read(JSON.stringify(Object.fromEntries(request.query)), ''));
@@ -191,7 +188,7 @@ export const runOperations: readonly Operation[] = [
     method: 'GET',
     path: '/runs/events',
     summary: 'Streams the output, the state and the progress of a run as server-sent events. Last-Event-ID or after resumes it.',
-    query: { key: key.schema, type: text.schema, id: text.schema, tenantId: text.schema, after: text.schema },
+    query: { key: key.schema, type: text.schema, id: text.schema, sequence: text.schema, tenantId: text.schema, after: text.schema },
     answer: object({
       cursor: text,
       kind: word(KINDS),
@@ -239,7 +236,7 @@ export const runOperations: readonly Operation[] = [
     {
       id: 'retryRun',
       path: '/runs/retry',
-      summary: 'Offers a run now, or starts it again if it has ended.',
+      summary: 'Offers a run now, or resumes a failed one. With ifStates, a completed or canceled one starts over.',
       answer: object({ run }).schema,
     },
     withoutEmptyConditions(object({ ...named, fromStep: someText, input: optional(document), ifStates: optional(list(word(STATES))) })),

@@ -2,6 +2,7 @@
  * The state of a run is in the row of its job, and to read that is too slow for each of a million. These conditions follow from a filter,
  * so they change no answer, and let indexes rule out most runs first.
  */
+import { SEQUENCE_PREFIX } from '../../../../core/protocol/job-definition.ts';
 import type { RunState } from '../../../../core/protocol/values/run.ts';
 import { BACKING_OFF, PARKED_JOB } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
@@ -55,7 +56,16 @@ interface Candidates {
  */
 export function* withRunCandidates(dialect: Dialect, own: Sql, filter: LooseFilter = {}, isLaterPage = false): Statements<Sql> {
   const isOne = filter['processInstanceKey'] !== undefined;
-  const parts = isOne ? [] : [ofChanges(filter), ofQueue(filter), yield* ofTags(dialect, filter), ofStates(filter), yield* ofStart(filter)];
+  const parts = isOne
+    ? []
+    : [
+        ofChanges(filter),
+        ofQueue(filter),
+        ofSequences(dialect, filter),
+        yield* ofTags(dialect, filter),
+        ofStates(filter),
+        yield* ofStart(filter),
+      ];
   const { text, parameters } = joined('AND', [...parts.flatMap(({ row }) => row ?? []), own]);
   const selects = parts.flatMap(({ keys }) => keys ?? []);
   for (const select of selects) {
@@ -73,6 +83,13 @@ export function* withRunCandidates(dialect: Dialect, own: Sql, filter: LooseFilt
 
 function ofQueue({ queue }: LooseFilter): Candidates {
   return typeof queue === 'string' ? { keys: { text: QUEUED, parameters: [queue] } } : {};
+}
+
+/** The search for an id in any sequence must not read all runs of a job type that has none. */
+function ofSequences({ like }: Dialect, { businessId }: LooseFilter): Candidates {
+  if (!isObject(businessId) || businessId['$like'] !== `${SEQUENCE_PREFIX}*`) return {};
+  const { text, parameters } = like('business', `${SEQUENCE_PREFIX}*`);
+  return { keys: { text: `SELECT key FROM instance WHERE business IS NOT NULL AND ${text}`, parameters } };
 }
 
 /** Undefined unless the filter lists states. */

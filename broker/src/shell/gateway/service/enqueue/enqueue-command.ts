@@ -134,8 +134,8 @@ function digestOf(request: EnqueueJobRequest): string {
 function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   const { id, delayMs, debounceMs, keepIdMs } = request;
   const all = jobOptions.copy(jobOptionsOf(request.options, request.queue));
-  if (delayMs !== 0n) all.delayMs = durationMs(delayMs);
-  if (debounceMs !== 0n) all.debounceMs = durationMs(debounceMs);
+  if (delayMs !== 0n) all.delayMs = Number(delayMs);
+  if (debounceMs !== 0n) all.debounceMs = Number(debounceMs);
   if (keepIdMs !== undefined) all.keepIdMs = durationMs(keepIdMs);
   if (request.ifExists) all.ifExists = IF_EXISTS[request.ifExists - 1] ?? 'KEEP';
   if (request.atMs !== undefined) all.atMs = Math.max(0, Number(request.atMs));
@@ -180,6 +180,8 @@ function idProblem(request: EnqueueJobRequest): string | undefined {
 function runProblem(request: EnqueueJobRequest, { clock }: GatewayContext): string | undefined {
   const { debounceMs, debounceMaxMs, sequence, atMs = 0n, tags } = request;
   if (atMs > TIME_MS_MAX) return `Expected a time before the year 10000 in ms since the epoch, but it is ${atMs}`;
+  const waitMs = Math.max(Number(request.delayMs), Number(debounceMs));
+  if (waitMs > 0 && clock.nowMs() + waitMs > TIME_MS_MAX) return `Expected a delay that ends before the year 10000, but it is ${waitMs} ms`;
   // Zero is a common way to say "now", and the clock of a test may start there.
   if (atMs > 0n && atMs < TIME_MS_MIN && clock.nowMs() >= TIME_MS_MIN)
     return `Expected a time in ms since the epoch, but ${atMs} is in 1970: multiply seconds by 1000, and pass a duration as the delay`;

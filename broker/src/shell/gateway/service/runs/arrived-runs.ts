@@ -1,11 +1,11 @@
 /**
- * Finds the runs that have moved during a bulk call. Such a run gets a new key and place in the history, so the call's pages can miss
- * it. These pages follow them, and their token has the last key that was seen in each partition.
+ * Finds the runs that have moved during a list or a bulk call. Such a run gets a new key and place in the history, so the call's pages
+ * could miss it, or have it twice. `lastKeys` are those of the newest run of each partition when the call began.
  */
 import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter } from '../../../downstream/read-model/questions.ts';
+import type { Filter, Page, Search } from '../../../downstream/read-model/questions.ts';
 import { both } from '../../../downstream/read-model/whole-searches.ts';
 import type { Refusal } from '../refusal.ts';
 import type { RunHistory } from './run-history.ts';
@@ -14,6 +14,7 @@ import type { RunHistory } from './run-history.ts';
 const MOVES_MAX = 100;
 
 type Arrival = Item<'processInstances'>;
+type Run = Item<'runs'>;
 
 interface Arrived {
   readonly runs: readonly Item<'runs'>[];
@@ -26,36 +27,109 @@ export async function hasArrivals(history: RunHistory, filter: Filter<'runs'>, l
   return isProblem<Refusal>(arrivals) ? arrivals : arrivals.length > 0;
 }
 
-/** `lastKeys`: the newest run of each partition when the call began. Only an empty page is the last, because a run can move again. */
+/** A page, and its runs by the keys that they have in it. */
+export interface PlacedRuns {
+  readonly page: Page<'runs'>;
+  readonly runs: ReadonlyMap<string, Run>;
+}
+
+export function placedAsFound(page: Page<'runs'>): PlacedRuns {
+  return { page, runs: new Map(page.items.map((run) => [run.processInstanceKey, run])) };
+}
+
+/** Searches so that a run which has moved meanwhile is in the place that it had before. So all pages together have it once. */
+export async function searchInFormerPlaces(
+  history: RunHistory,
+  search: Search<'runs'> & { readonly filter: Filter<'runs'> },
+  lastKeys: readonly string[],
+): Promise<PlacedRuns | Refusal> {
+  const found = await history.search(search);
+  if (isProblem<Refusal>(found)) return found;
+  const haveMoved = (lastKeys.length > 1 || history.partitionCount > 1) && (await hasArrivals(history, search.filter, lastKeys));
+  if (haveMoved !== true) return haveMoved || placedAsFound(found);
+  const { tenantId, processDefinitionId, tags } = search.filter;
+  const { $or: _upToLastKeys, ...filter } = search.filter;
+  const orFormer = { tenantId, processDefinitionId, tags, $or: [filter, { nextKey: { $exists: true } }] };
+  const page = await history.search({ ...search, filter: both<'runs'>(orFormer, upTo(lastKeys)) }, false);
+  if (isProblem<Refusal>(page)) return page;
+  const runs = await presentRuns(history, orFormer, placedAsFound(page).runs, lastKeys);
+  return isProblem<Refusal>(runs) ? runs : { page, runs };
+}
+
+/** Follows the moves of former rows. It drops those that were retried or had moved before the call, and runs that do not match. */
+async function presentRuns(
+  history: RunHistory,
+  orFormer: Filter<'runs'>,
+  rows: PlacedRuns['runs'],
+  lastKeys: readonly string[],
+): Promise<PlacedRuns['runs'] | Refusal> {
+  const runs = new Map(rows);
+  const formerOnes = () => [...runs].filter(([, run]) => run.nextKey !== null);
+  for (let [moves, former] = [0, formerOnes()]; former.length > 0; [moves, former] = [moves + 1, formerOnes()]) {
+    const movedFromKey = { $in: former.map(([, run]) => run.processInstanceKey) };
+    const arrivals = moves < MOVES_MAX ? await history.arrivals(orFormer, { ...beyond(lastKeys), movedFromKey }, former.length) : [];
+    if (isProblem<Refusal>(arrivals)) return arrivals;
+    const $in = arrivals.map(({ processInstanceKey }) => processInstanceKey);
+    const later = $in.length === 0 ? [] : await history.all({ ...orFormer, processInstanceKey: { $in } }, $in.length);
+    if (isProblem<Refusal>(later)) return later;
+    const byKey = new Map<string | null, Run>(later.map((run) => [run.processInstanceKey, run]));
+    for (const [place, { nextKey }] of former) {
+      const next = byKey.get(nextKey);
+      if (next === undefined) runs.delete(place);
+      else runs.set(place, next);
+    }
+  }
+  return runs;
+}
+
+interface Walk {
+  readonly lastKeys: readonly string[];
+  /** The last key that earlier pages have seen in each partition. */
+  readonly seenKeys: readonly string[];
+  /** true: only the runs that {@link searchInFormerPlaces} may have missed, because the history has lost their former row. */
+  readonly onlyPlaceless: boolean;
+}
+
+/** Only an empty page is the last, because a run can move again. */
 export async function pageOfArrived(
   history: RunHistory,
   filter: Filter<'runs'>,
-  { lastKeys, seenKeys }: { readonly lastKeys: readonly string[]; readonly seenKeys: readonly string[] },
+  { lastKeys, seenKeys, onlyPlaceless }: Walk,
   limit: number,
 ): Promise<Arrived | Refusal> {
   const arrivals = await history.arrivals(filter, beyond(seenKeys), limit);
   if (isProblem<Refusal>(arrivals)) return arrivals;
   if (arrivals.length === 0) return { runs: [], seenKeys: undefined };
-  const $in = await enqueuedEarlier(history, filter, arrivals, lastKeys);
-  if (isProblem<Refusal>($in)) return $in;
+  const earlier = await enqueuedEarlier(history, filter, arrivals, lastKeys);
+  if (isProblem<Refusal>(earlier)) return earlier;
+  const formerKeys = onlyPlaceless ? earlier.map(({ formerKey }) => formerKey) : [];
+  const places = formerKeys.length === 0 ? [] : await history.all({ processInstanceKey: { $in: formerKeys } }, formerKeys.length);
+  if (isProblem<Refusal>(places)) return places;
+  const placed = new Set(places.map(({ processInstanceKey }) => processInstanceKey));
+  const $in = earlier.filter(({ formerKey }) => !placed.has(formerKey)).map(({ key }) => key);
   const runs = $in.length === 0 ? [] : await history.all(both<'runs'>(filter, { processInstanceKey: { $in } }), $in.length);
   if (isProblem<Refusal>(runs)) return runs;
   return { runs, seenKeys: [...byPartition([...seenKeys, ...arrivals.map(({ processInstanceKey }) => processInstanceKey)]).values()] };
 }
 
-/** The keys of the arrivals that had one up to `lastKeys` before. */
+interface Trace {
+  readonly key: string;
+  readonly formerKey: string;
+}
+
+/** The arrivals that had a key up to `lastKeys` before. */
 async function enqueuedEarlier(
   history: RunHistory,
   filter: Filter<'runs'>,
   arrivals: readonly Arrival[],
   lastKeys: readonly string[],
-): Promise<readonly string[] | Refusal> {
+): Promise<readonly Trace[] | Refusal> {
   const last = byPartition(lastKeys);
   const isEarlier = (key: string): boolean => BigInt(key) <= BigInt(last.get(partitionOfKey(BigInt(key))) ?? 0);
-  const earlier: string[] = [];
+  const earlier: Trace[] = [];
   let traces = arrivals.map(({ processInstanceKey: key, movedFromKey }) => ({ key, formerKey: movedFromKey ?? key }));
   for (let moves = 0; moves < MOVES_MAX; moves++) {
-    earlier.push(...traces.filter(({ formerKey }) => isEarlier(formerKey)).map(({ key }) => key));
+    earlier.push(...traces.filter(({ formerKey }) => isEarlier(formerKey)));
     const $in = traces.map(({ formerKey }) => formerKey).filter((key) => !isEarlier(key));
     if ($in.length === 0) break;
     const former = await history.arrivals(filter, { processInstanceKey: { $in } }, $in.length);
@@ -72,6 +146,10 @@ async function enqueuedEarlier(
 /** The last of `keys` in each partition. */
 function byPartition(keys: readonly string[]): ReadonlyMap<number, string> {
   return new Map(keys.map((key) => [partitionOfKey(BigInt(key)), key]));
+}
+
+export function upTo(lastKeys: readonly string[]): Filter<'runs'> {
+  return { $or: lastKeys.map(($lte) => ({ processInstanceKey: { $gte: String(wireKey(partitionOfKey(BigInt($lte)), 0)), $lte } })) };
 }
 
 /** The keys above `keys`, and all keys of the other partitions. */

@@ -11,22 +11,22 @@ import { operations } from '../operations.ts';
 import { NO_HISTORY } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
+import { placedAsFound } from './arrived-runs.ts';
+import { changeEach, changePage, type Done } from './change-runs.ts';
 import { type EndedRun, supersedeElsewhere } from './earlier-runs.ts';
 import type { KeptRun } from './failed-runs.ts';
-import { CHANGED, changeEach, filterToChange, refusalOfReadable, refuseUnconditional } from './many-runs.ts';
+import { CHANGED, filterToChange, refusalOfReadable, refuseUnconditional } from './many-runs.ts';
 import { KEYS_MAX, reach, targetOf } from './one-run.ts';
 import { deleteByKey } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { idInSequenceOf } from './run-messages.ts';
-import { cursorBehind, NEWEST_FIRST, ROOTS } from './run-pages.ts';
+import { NEWEST_FIRST, pageOf, ROOTS } from './run-pages.ts';
 import { hasHistory, includesFailed, type Narrowed, OF_STATE, stateOnlyRuns } from './state-only-runs.ts';
 
 const { RUN_STATE_COMPLETED, RUN_STATE_FAILED, RUN_STATE_CANCELED } = wire.RunState;
 const ENDS: readonly wire.RunState[] = [RUN_STATE_COMPLETED, RUN_STATE_FAILED, RUN_STATE_CANCELED];
 /** Most runs that one question finds beside those of a page. */
 const RELATED_MAX = 100_000;
-
-type Done = Pick<wire.DeleteRunsResponse, 'count' | 'skipped'>;
 
 export async function deleteRun(
   { ref }: wire.DeleteRunRequest,
@@ -89,12 +89,13 @@ async function deleteInHistory(
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.DeleteRunsResponse | Refusal> {
-  const found = await new RunHistory(context, operations.deleteRuns, requester).search({ filter, sort: NEWEST_FIRST, page }, true);
+  const history = new RunHistory(context, operations.deleteRuns, requester);
+  const found = await history.search({ filter, sort: NEWEST_FIRST, page }, true);
   if (isProblem<Refusal>(found)) return found;
   const isNone = found.items.length === 0 && page.after === undefined;
   const denied = isNone ? await refusalOfReadable(filter, operations.deleteRuns, context, requester) : undefined;
-  const done = denied ?? (await deleteEnded(found.items.map(endedOfItem), context, requester));
-  return isProblem(done) ? done : { ...done, nextPageToken: cursorBehind(found, page.limit) };
+  const runs = pageOf(history, placedAsFound(found), { sort: NEWEST_FIRST, limit: page.limit }, (cursor) => cursor);
+  return denied ?? (await changePage(runs, context, (slice) => deleteEnded(slice.map(endedOfItem), context, requester)));
 }
 
 function endedOf({ key, view, tenantId }: KeptRun): EndedRun {

@@ -1,12 +1,10 @@
 /** Reads the inputs and results for a page of a list. */
 import type { Run } from '@millrace/proto/v1/runs';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import type { Refusal } from '../refusal.ts';
 import type { KeptRun } from './failed-runs.ts';
 import type { RunHistory } from './run-history.ts';
-import { NEWEST_FIRST } from './run-pages.ts';
 
 /** A page ends before the run whose data would exceed this, unless that is its first. With the rest of the runs, it fits into a message. */
 const PAGE_DATA_BYTES_MAX = 1024 * 1024;
@@ -41,12 +39,4 @@ export function countFitting(runs: readonly KeptRun[]): number {
     if (index > 0 && bytes > PAGE_DATA_BYTES_MAX) return index;
   }
   return runs.length;
-}
-
-/** The token of the page that follows these runs, where their data has cut a page short. */
-export async function cursorBehindRuns(history: RunHistory, runs: readonly Item<'runs'>[]): Promise<string | Refusal> {
-  const filter = { processInstanceKey: { $in: runs.map(({ processInstanceKey }) => processInstanceKey) } };
-  const page = await history.search({ filter, sort: NEWEST_FIRST, page: { limit: runs.length } }, false);
-  if (isProblem<Refusal>(page)) return page;
-  return page.endCursor ?? refuse(status.UNAVAILABLE, 'the runs of this page were deleted while it was read: repeat the call');
 }

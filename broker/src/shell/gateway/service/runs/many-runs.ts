@@ -16,14 +16,15 @@ import { type Operation, operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import type { Requester } from '../submit.ts';
+import { changeEach, changePage, type Outcome, SKIPPED } from './change-runs.ts';
 import { FailedRuns, type KeptRun, runOfKept } from './failed-runs.ts';
-import { countFitting, cursorBehindRuns, dataOfPage } from './listed-data.ts';
+import { countFitting, dataOfPage } from './listed-data.ts';
 import { readEachOnce } from './moving-runs.ts';
 import { keptForRetry, restartEnded, restartKept } from './restart-run.ts';
 import { askEngine } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { RETRIABLE, runOfItem, stateWords } from './run-messages.ts';
-import { cursorBehind, linesOf, NEWEST_FIRST, NO_CURSOR, pageToCancel, pageToRetry, RETRIED_SLOWLY } from './run-pages.ts';
+import { hasKeysOfList, laterPage, linesOf, NO_CURSOR, newestPage, pageToCancel, pageToRetry, RETRIED_SLOWLY } from './run-pages.ts';
 import { hasHistory, type Narrowed, OF_STATE, refuseWithoutHistory, stateOnlyRuns } from './state-only-runs.ts';
 import { isSuperseded, supersededAmong } from './superseded-runs.ts';
 
@@ -35,20 +36,11 @@ const FILTER_TYPES_MAX = 1_000;
 const ERROR_LENGTH_MAX = 4_000;
 /** The runs of one call, and how many of them are under way together. */
 export const CHANGED = { limit: 500, atOnce: 250 };
-/** Refusals that are about one run, and do not stop the others. */
-const SKIPPED: ReadonlySet<number> = new Set([
-  status.NOT_FOUND,
-  status.ALREADY_EXISTS,
-  status.FAILED_PRECONDITION,
-  status.INVALID_ARGUMENT,
-]);
 
 const NO_FILTER = wire.RunFilter.create();
 const ALL_STATES = RUN_STATES.map((state) => wire.RunState[`RUN_STATE_${state}`]);
 
 type Run = Item<'runs'>;
-/** Whether a run was changed. One that has ended with its caller is neither counted nor skipped. */
-type Outcome = boolean | 'withCaller' | Refusal;
 
 export async function listRuns(
   request: wire.ListRunsRequest,
@@ -62,10 +54,9 @@ export async function listRuns(
   if (isProblem<Refusal>(matching)) return matching;
   const given = { ...(request.filter ?? NO_FILTER), tenantId: matching.tenantId };
   const limit = pageSize || LISTED_DEFAULT;
-  const history = new RunHistory(context, operations.listRuns, requester);
   const listed =
     hasHistory(context) && !pageToken.startsWith(OF_STATE)
-      ? await readEachOnce(matching, history, (filter) => listInHistory(request, filter, limit, history), context, requester)
+      ? await listInHistory(request, matching, limit, context, requester)
       : (refuseWithoutHistory(given, context) ?? { runs: [], nextPageToken: '' });
   if (isProblem(listed) || listed.nextPageToken !== '') return listed;
   const wanted = { filter: given, endedSinceMs: changedSinceMs, isBackward: true };
@@ -96,16 +87,21 @@ async function listInHistory(
   request: wire.ListRunsRequest,
   matching: Filter<'runs'>,
   limit: number,
-  history: RunHistory,
+  context: ServiceContext,
+  requester: Requester,
 ): Promise<wire.ListRunsResponse | Refusal> {
-  const { pageToken, changedSinceMs } = request;
+  const { pageToken, changedSinceMs, withData = false } = request;
+  const history = new RunHistory(context, operations.listRuns, requester);
   const filter = changedSinceMs === undefined ? matching : { ...matching, changeDate: { $gte: dateOf(changedSinceMs) } };
-  const page = await history.search({ filter, sort: NEWEST_FIRST, page: { limit, after: pageToken || undefined } });
+  const newest = (once: Filter<'runs'>) => newestPage(history, once, { limit, after: pageToken || undefined }, withData);
+  const page = await (hasKeysOfList(pageToken)
+    ? laterPage(history, filter, pageToken, limit)
+    : readEachOnce(filter, history, newest, context, requester));
   if (isProblem<Refusal>(page)) return page;
-  const data = request.withData === true ? await dataOfPage(history, page.items) : page.items.map(() => ({}));
+  const data = withData ? await dataOfPage(history, page.runs) : page.runs.map(() => ({}));
   if (isProblem<Refusal>(data)) return data;
-  const listed = page.items.slice(0, data.length);
-  const nextPageToken = listed.length < page.items.length ? await cursorBehindRuns(history, listed) : cursorBehind(page, limit);
+  const listed = page.runs.slice(0, data.length);
+  const nextPageToken = listed.length < page.runs.length && page.tokenBehind ? await page.tokenBehind(listed) : page.nextPageToken;
   if (isProblem<Refusal>(nextPageToken)) return nextPageToken;
   const runs = listed.map((item, index) => ({ ...listedItem(item), ...data[index] }));
   return { runs: runs.filter((_, index) => data[index] !== undefined), nextPageToken };
@@ -151,7 +147,7 @@ export async function cancelRuns(
   const limit = Math.min(pageSize || CHANGED.limit, CHANGED.limit);
   const found = await pageToCancel(history, filter, pageToken, limit);
   if (isProblem<Refusal>(found)) return found;
-  const { runs, nextPageToken, haveMoved = false } = found;
+  const { runs, haveMoved = false } = found;
   const refused = await (runs.length === 0 && pageToken === ''
     ? refusalOfReadable(filter, operations.cancelRuns, context, requester)
     : refusalOfAll(runs, context, requester));
@@ -175,16 +171,18 @@ export async function cancelRuns(
     }
     return await changeOpen('CANCEL', run, states, context, requester);
   };
-  const done = await changeEach(
-    runs.map((run) => [run]),
-    CHANGED.atOnce,
-    (run) => {
-      const outcome = cancel(run);
-      outcomes.set(run.processInstanceKey, outcome);
-      return outcome;
-    },
+  const cancelAndNote = (run: Run): Promise<Outcome> => {
+    const outcome = cancel(run);
+    outcomes.set(run.processInstanceKey, outcome);
+    return outcome;
+  };
+  return await changePage(found, context, (slice) =>
+    changeEach(
+      slice.map((run) => [run]),
+      CHANGED.atOnce,
+      cancelAndNote,
+    ),
   );
-  return isProblem(done) ? done : { ...done, nextPageToken };
 }
 
 type RetryRequest = wire.RetryRunsRequest & Narrowed & { readonly fromStep?: string };
@@ -248,7 +246,7 @@ async function retryInHistory(
   const history = new RunHistory(context, operations.retryRuns, requester);
   const found = await pageToRetry(history, filter, page.token, page.limit);
   if (isProblem<Refusal>(found)) return found;
-  const { runs, nextPageToken, atOnce = CHANGED.atOnce } = found;
+  const { runs, atOnce = CHANGED.atOnce } = found;
   const refused = await (runs.length === 0 && pageToken === ''
     ? refusalOfReadable(filter, operations.retryRuns, context, requester)
     : refusalOfAll(runs, context, requester));
@@ -258,7 +256,7 @@ async function retryInHistory(
   const superseded = await supersededAmong(history, new FailedRuns(context, operations.retryRuns, requester), isSingle ? [] : runs, filter);
   if (isProblem<Refusal>(superseded)) return superseded;
   const retriable = states.filter((state) => RETRIABLE.includes(state));
-  const done = await changeEach(linesOf(runs), atOnce, async (run) => {
+  const retry = async (run: Run): Promise<Outcome> => {
     if (superseded.has(run)) return false;
     if (run.isOpen) return retriable.length > 0 && (await changeOpen('RETRY', run, retriable, context, requester, fromStep));
     // The id can tell of a later run that the history of another partition has let expire.
@@ -266,8 +264,8 @@ async function retryInHistory(
     if (ofState !== undefined) return ofState;
     const key = await restartEnded(run, { fromStep }, history, context, requester);
     return isProblem(key) ? key : true;
-  });
-  return isProblem(done) ? done : { ...done, nextPageToken };
+  };
+  return await changePage(found, context, (slice) => changeEach(linesOf(slice), atOnce, retry));
 }
 
 /** The children that have inherited all of `tags`. Such tags select the caller, so the child stays if the caller does. */
@@ -310,32 +308,6 @@ async function changeOpen(
 ): Promise<boolean | Refusal> {
   const answer = await askEngine(intent, { processInstanceKey: BigInt(run.processInstanceKey), states, fromStep }, context, requester);
   return isProblem(answer) ? answer : answer.run !== undefined;
-}
-
-/** The runs of one line are changed one after another. */
-export async function changeEach<R>(
-  lines: readonly (readonly R[])[],
-  atOnce: number,
-  change: (run: R) => Promise<Outcome>,
-  skipped: ReadonlySet<number> = SKIPPED,
-): Promise<{ readonly count: number; readonly skipped: number } | Refusal> {
-  const done = { count: 0, skipped: 0 };
-  const left = lines.values();
-  let refusal: Refusal | undefined;
-  const work = async (): Promise<void> => {
-    for (const line of left)
-      for (const run of line) {
-        const result = refusal ?? (await change(run));
-        if (isProblem(result) && !skipped.has(result.code)) refusal = result;
-        else if (result !== 'withCaller') done[result === true ? 'count' : 'skipped']++;
-      }
-  };
-  await Promise.all(Array.from({ length: atOnce }, work));
-  if (refusal === undefined) return done;
-  // RESOURCE_EXHAUSTED would tell the client that nothing was written.
-  return done.count === 0
-    ? refusal
-    : refuse(status.UNAVAILABLE, `only some of the runs were changed, so repeat the call: ${refusal.problem}`);
 }
 
 function dateOf(ms: bigint): string {

@@ -23,6 +23,7 @@ import { askEngine, freeHolder, journalByKey, type Target } from './run-commands
 import { RunHistory } from './run-history.ts';
 import { reportsOf, runOfItem, stateWords } from './run-messages.ts';
 import { lastOutputs } from './run-output.ts';
+import { keyInAnySequence, keyInSequence, type Named } from './runs-in-sequences.ts';
 import { withPartsRead } from './shared-parts.ts';
 import { isFailureSuperseded } from './superseded-runs.ts';
 
@@ -35,7 +36,7 @@ const NOT_OPEN = refuse(status.NOT_FOUND, 'Expected a run that has not ended, bu
 
 const NO_RUN_TO_RETRY = refuse(
   status.NOT_FOUND,
-  'Expected a run to retry, but there never was one, or it has ended and was deleted. A run in a sequence is found only by its key',
+  'Expected a run to retry, but there never was one, or it has ended and was deleted. To find an ended run in a sequence by its id, name the sequence',
 );
 
 const OPERATIONS = {
@@ -153,7 +154,7 @@ export async function retryRunWith(
   const intent = input === undefined && words.length === 0 ? 'RETRY' : 'RETRY_WITH';
   const reached = await reach(intent, { ...target, fromStep, input: input ?? '', ifStates }, context, requester);
   const isOpen = isProblem(reached) ? reached.code === status.FAILED_PRECONDITION : reached.open !== undefined;
-  const unlinked = isOpen && target.id ? await linkOpenRetry(target, context, requester) : undefined;
+  const unlinked = isOpen && target.id && target.sequence === undefined ? await linkOpenRetry(target, context, requester) : undefined;
   if (unlinked !== undefined) return unlinked;
   if (isProblem(reached)) return reached;
   const { open, whole, ended, kept } = reached;
@@ -229,9 +230,9 @@ export async function getRunJournal(
   return await submitCommand(journalByKey, RunCommand.fromPartial({ processInstanceKey: reached.open.key }), context, requester);
 }
 
-export function targetOf(ref: wire.RunRef | undefined, context: ServiceContext): Target | Refusal {
-  const { key, type, id, tenantId: named } = ref ?? wire.RunRef.create();
-  if (key > 0n && type + id === '') return { processInstanceKey: key };
+export function targetOf(ref: wire.RunRef | undefined, context: ServiceContext): Named | Refusal {
+  const { key, type, id, tenantId: named, sequence } = ref ?? wire.RunRef.create();
+  if (key > 0n && type + id === '' && sequence === undefined) return { processInstanceKey: key };
   if (key !== 0n || id === '' || id.length > BUSINESS_ID_MAX || namesOfRun(id).id === '')
     return refuse(
       status.INVALID_ARGUMENT,
@@ -239,13 +240,13 @@ export function targetOf(ref: wire.RunRef | undefined, context: ServiceContext):
     );
   const problem = jobTypeProblem(type);
   const tenantId = problem === undefined ? checkedTenant('Runs', named, context) : refuse(status.INVALID_ARGUMENT, problem);
-  return isProblem(tenantId) ? tenantId : { type, id, tenantId };
+  return isProblem(tenantId) ? tenantId : { type, id, tenantId, sequence };
 }
 
 /** Gives the engine a command for the run, under the key that it has now. */
 export async function reach(
   intent: keyof typeof OPERATIONS,
-  first: Target | Refusal,
+  first: Named | Refusal,
   context: ServiceContext,
   requester: Requester,
   operation: Operation = OPERATIONS[intent],
@@ -253,7 +254,10 @@ export async function reach(
   if (isProblem(first)) return first;
   if (first.processInstanceKey !== undefined && isBelowAllKeys(first.processInstanceKey)) return {};
   const history = new RunHistory(context, operation, requester);
-  let target = first;
+  const keyed = (processInstanceKey: bigint): Target => ({ ...first, type: '', id: '', tenantId: '', processInstanceKey });
+  const inSequence = first.sequence === undefined ? 0n : await keyInSequence(first, history);
+  if (typeof inSequence !== 'bigint') return inSequence ?? {};
+  let target = inSequence === 0n ? first : keyed(inSequence);
   for (let keys = 0; keys < KEYS_MAX; keys++) {
     const answer = await askEngine(intent === 'READ' ? 'GET' : intent, target, context, requester);
     if (isProblem(answer)) return answer;
@@ -262,11 +266,13 @@ export async function reach(
     const unfreed = intent === 'CANCEL' ? await freeHolder(target, answer, context, requester) : undefined;
     if (unfreed !== undefined) return unfreed;
     if (answer.run !== undefined) return { open: answer.run, whole };
-    const next = await behindEnd(target, history, new FailedRuns(context, operation, requester));
+    const behind = await behindEnd(target, history, new FailedRuns(context, operation, requester));
+    const isMissed = typeof behind !== 'bigint' && !isProblem(behind) && (intent === 'CANCEL' || !(behind.ended ?? behind.kept));
+    const next = (target.id && isMissed ? await keyInAnySequence(target, history) : undefined) ?? behind;
     if (typeof next !== 'bigint') return next;
     if (next === target.processInstanceKey)
       return refuse(status.UNAVAILABLE, `run ${next} is just ending: repeat the call`, { name: 'NOT_WRITTEN' });
-    target = { ...first, type: '', id: '', tenantId: '', processInstanceKey: next };
+    target = keyed(next);
   }
   return refuse(
     status.FAILED_PRECONDITION,

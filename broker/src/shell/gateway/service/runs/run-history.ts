@@ -55,6 +55,10 @@ export class RunHistory {
     this.#scope = scopeOf(operation, caller);
   }
 
+  get partitionCount(): number {
+    return this.#context.repairs.partitionNumbers().length;
+  }
+
   /** Undefined if there is none, also if its partition is gone. */
   async byKey(key: bigint, timeoutMs = WAIT_MS): Promise<Item<'runs'> | Refusal | undefined> {
     const position = await positionOf(key, this.#context);
@@ -66,11 +70,17 @@ export class RunHistory {
   }
 
   /** `catchesUp`: waits for the latest writes, which by default only a first page does. */
-  async search(search: Search<'runs'>, catchesUp: boolean = search.page?.after === undefined): Promise<Page<'runs'> | Refusal> {
+  async search(
+    search: Search<'runs'>,
+    catchesUp: boolean = search.page?.after === undefined,
+    timeoutMs = WAIT_MS,
+  ): Promise<Page<'runs'> | Refusal> {
     const after = catchesUp ? await allPositions(this.#context) : [];
     return isProblem<Refusal>(after)
       ? after
-      : await this.#ask({ after }, (model, options) => model.search('runs', { ...search, mayShorten: true, skipsTotal: true }, options));
+      : await this.#ask({ after, timeoutMs }, (model, options) =>
+          model.search('runs', { ...search, mayShorten: true, skipsTotal: true }, options),
+        );
   }
 
   /** A page of one partition. It does not wait for the latest writes. */

@@ -29,7 +29,7 @@ export interface KeyedPage extends OutputPage, Omit<OutputAnswer, 'page'> {}
 
 export const NO_RUN = refuse(
   status.NOT_FOUND,
-  'Expected a run to follow, but there never was one, or it has ended and was deleted. A run in a sequence is found only by its key',
+  'Expected a run to follow, but there never was one, or it has ended and was deleted. To find an ended run in a sequence by its id, name the sequence',
 );
 
 function stepsOf(intent: 'READ' | 'FOLLOW'): Omit<CommandSteps<OutputQuery, OutputAnswer>, 'name'> {

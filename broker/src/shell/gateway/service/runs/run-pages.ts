@@ -1,11 +1,10 @@
-/** Finds the next page of a call that changes many runs. All that the next call must know is in the page token. */
-import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
+/** Finds the next page of a list, or of a call that changes many runs. All that the next call must know is in the page token. */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, Page } from '../../../downstream/read-model/questions.ts';
+import type { Filter, Page, Search } from '../../../downstream/read-model/questions.ts';
 import { type Refusal, refuse } from '../refusal.ts';
-import { hasArrivals, pageOfArrived } from './arrived-runs.ts';
+import { hasArrivals, type PlacedRuns, pageOfArrived, placedAsFound, searchInFormerPlaces, upTo } from './arrived-runs.ts';
 import type { RunHistory } from './run-history.ts';
 
 /** For runs that are large, or wait for each other. */
@@ -17,13 +16,18 @@ export const ROOTS = { parentProcessInstanceKey: { $exists: false } };
 const CHILDREN = { parentProcessInstanceKey: { $exists: true } };
 export const NO_CURSOR = '-';
 const OF_ARRIVED = 'arrived:';
+const KEYS_OF_LIST = '= ';
+/** Of the runs that have moved during a list, so many are checked for one that it has missed. */
+const ARRIVALS_CHECKED_MAX = 10_000;
 export const BAD_TOKEN = refuse(status.INVALID_ARGUMENT, 'Expected the page token of an earlier response, but got another text');
 
 type Run = Item<'runs'>;
 
-interface RunPage {
+export interface RunPage {
   readonly runs: readonly Run[];
   readonly nextPageToken: string;
+  /** The token that goes on behind some of the runs. Without it, the page cannot be cut short. */
+  readonly tokenBehind?: (runs: readonly Run[]) => Promise<string | Refusal>;
   /** Set if only so many of the runs may be changed together. */
   readonly atOnce?: number;
   /** An earlier page may have had them under their former keys. */
@@ -35,7 +39,7 @@ interface RunPage {
  * at the start. They end the second phase although callers start new children.
  */
 export async function pageToCancel(history: RunHistory, filter: Filter<'runs'>, token: string, limit: number): Promise<RunPage | Refusal> {
-  if (token.startsWith(OF_ARRIVED)) return await arrivedPage(history, filter, token, limit);
+  if (token.startsWith(OF_ARRIVED)) return await arrivedPage(history, filter, token, limit, false);
   const begun = token || (await firstTokenToCancel(history, filter));
   if (isProblem<Refusal>(begun)) return begun;
   const [after, phase = '', ...lastKeys] = begun.split(' ');
@@ -47,11 +51,11 @@ export async function pageToCancel(history: RunHistory, filter: Filter<'runs'>, 
   // Children must be up to date, because earlier pages have ended some with their callers.
   const page = await history.search({ ...search, page: { limit, after: after === NO_CURSOR ? undefined : after } }, isOfChildren);
   if (isProblem<Refusal>(page)) return page;
-  const [runs, cursor] = [page.items, cursorBehind(page, limit)];
-  if (cursor !== '') return { runs, nextPageToken: [cursor, phase, ...lastKeys].join(' ') };
-  if (phase !== 'roots') return await beforeArrived(history, filter, runs, lastKeys);
+  const found = pageOf(history, placedAsFound(page), { sort: search.sort, limit }, (cursor) => [cursor, phase, ...lastKeys].join(' '));
+  if (found.nextPageToken !== '') return found;
+  if (phase !== 'roots') return await beforeArrived(history, filter, found, lastKeys);
   const nextPageToken = [NO_CURSOR, 'children', ...lastKeys].join(' ');
-  return runs.length > 0 ? { runs, nextPageToken } : await pageToCancel(history, filter, nextPageToken, limit);
+  return found.runs.length > 0 ? { ...found, nextPageToken } : await pageToCancel(history, filter, nextPageToken, limit);
 }
 
 async function firstTokenToCancel(history: RunHistory, filter: Filter<'runs'>): Promise<string | Refusal> {
@@ -64,7 +68,9 @@ async function firstTokenToCancel(history: RunHistory, filter: Filter<'runs'>): 
 
 /** Finds as many runs as one call has the time and the memory for. The token has the newest keys, so a run that fails again is left. */
 export async function pageToRetry(history: RunHistory, filter: Filter<'runs'>, token: string, limit: number): Promise<RunPage | Refusal> {
-  const page = await (token.startsWith(OF_ARRIVED) ? arrivedPage : oldestPage)(history, filter, token, limit);
+  const page = await (token.startsWith(OF_ARRIVED)
+    ? arrivedPage(history, filter, token, limit, true)
+    : oldestPage(history, filter, token, limit));
   if (isProblem<Refusal>(page)) return page;
   const { runs } = page;
   const hasShortLines = linesOf(runs).every(({ length }) => length <= RETRIED_SLOWLY.limit);
@@ -78,42 +84,107 @@ async function oldestPage(history: RunHistory, filter: Filter<'runs'>, token: st
   if (!lastKeys.every(isKey)) return BAD_TOKEN;
   const after = place === NO_CURSOR ? undefined : place;
   if (lastKeys.length === 0) return { runs: [], nextPageToken: '' };
-  const page = await history.search({ filter: { ...filter, ...upTo(lastKeys) }, sort: OLDEST_FIRST, page: { limit, after } });
-  if (isProblem<Refusal>(page)) return page;
-  const [runs, cursor] = [page.items, cursorBehind(page, limit)];
-  return cursor === '' ? await beforeArrived(history, filter, runs, lastKeys) : { runs, nextPageToken: [cursor, ...lastKeys].join(' ') };
+  const search = { filter: { ...filter, ...upTo(lastKeys) }, sort: OLDEST_FIRST, page: { limit, after } };
+  const placed = await searchInFormerPlaces(history, search, lastKeys);
+  if (isProblem<Refusal>(placed)) return placed;
+  const page = pageOf(history, placed, { sort: OLDEST_FIRST, limit }, (cursor) => [cursor, ...lastKeys].join(' '));
+  return page.nextPageToken === '' ? await beforeArrived(history, filter, page, lastKeys) : page;
+}
+
+/** The first page of a list, or one whose token has no keys. `mayBeCut`: it needs a `tokenBehind` even if it is the last. */
+export async function newestPage(
+  history: RunHistory,
+  filter: Filter<'runs'>,
+  page: { readonly limit: number; readonly after: string | undefined },
+  mayBeCut: boolean,
+): Promise<RunPage | Refusal> {
+  const found = await history.search({ filter, sort: NEWEST_FIRST, page });
+  if (isProblem<Refusal>(found)) return found;
+  const goesOn = page.after === undefined && history.partitionCount > 1 && (mayBeCut || cursorBehind(found, page.limit) !== '');
+  const lastKeys = goesOn ? await history.lastKeys() : [];
+  if (isProblem<Refusal>(lastKeys)) return lastKeys;
+  return pageOf(history, placedAsFound(found), { sort: NEWEST_FIRST, limit: page.limit }, (cursor) => tokenOfList(cursor, lastKeys));
+}
+
+/** Base64 ends at the first `=`, so a gateway of the last release reads only the cursor. */
+function tokenOfList(cursor: string, lastKeys: readonly string[]): string {
+  return lastKeys.length === 0 ? cursor : [cursor, ...lastKeys].join(KEYS_OF_LIST);
+}
+
+export function hasKeysOfList(token: string): boolean {
+  return token.includes(KEYS_OF_LIST);
+}
+
+/** A later page of a list over several partitions, between which its runs can move. */
+export async function laterPage(history: RunHistory, filter: Filter<'runs'>, token: string, limit: number): Promise<RunPage | Refusal> {
+  const [after, ...lastKeys] = token.split(KEYS_OF_LIST);
+  if (!lastKeys.every(isKey)) return BAD_TOKEN;
+  const placed = await searchInFormerPlaces(history, { filter, sort: NEWEST_FIRST, page: { limit, after } }, lastKeys);
+  if (isProblem<Refusal>(placed)) return placed;
+  const page = pageOf(history, placed, { sort: NEWEST_FIRST, limit }, (cursor) => tokenOfList(cursor, lastKeys));
+  if (page.nextPageToken !== '') return page;
+  const missed = await pageOfArrived(history, filter, { lastKeys, seenKeys: lastKeys, onlyPlaceless: true }, ARRIVALS_CHECKED_MAX);
+  if (isProblem<Refusal>(missed)) return missed;
+  return missed.runs.length === 0
+    ? page
+    : refuse(status.ABORTED, 'runs have moved during this list, and the history no longer has their former places: list them again');
+}
+
+/** Its token is empty behind the last page. */
+export function pageOf(
+  history: RunHistory,
+  { page, runs }: PlacedRuns,
+  { sort, limit }: { readonly sort: Search<'runs'>['sort']; readonly limit: number },
+  tokenOf: (cursor: string) => string,
+): RunPage {
+  const cursor = cursorBehind(page, limit);
+  return {
+    runs: [...runs.values()],
+    nextPageToken: cursor && tokenOf(cursor),
+    async tokenBehind(some) {
+      const taken = new Set(some);
+      const $in = [...runs].filter(([, run]) => taken.has(run)).map(([key]) => key);
+      const found = await history.search({ filter: { processInstanceKey: { $in } }, sort, page: { limit: $in.length } }, false);
+      if (isProblem<Refusal>(found)) return found;
+      return found.endCursor === null
+        ? refuse(status.UNAVAILABLE, 'the runs of this page were deleted while it was read: repeat the call')
+        : tokenOf(found.endCursor);
+    },
+  };
 }
 
 /** The last page, unless a run has moved since the call began. */
 async function beforeArrived(
   history: RunHistory,
   filter: Filter<'runs'>,
-  runs: readonly Run[],
+  page: RunPage,
   lastKeys: readonly string[],
 ): Promise<RunPage | Refusal> {
   const goesOn = await hasArrivals(history, filter, lastKeys);
-  return isProblem(goesOn) ? goesOn : { runs, nextPageToken: goesOn ? tokenOfArrived(lastKeys, lastKeys) : '' };
+  return isProblem(goesOn) ? goesOn : { ...page, nextPageToken: goesOn ? tokenOfArrived(lastKeys, lastKeys) : '' };
 }
 
 function tokenOfArrived(seenKeys: readonly string[], lastKeys: readonly string[]): string {
   return [OF_ARRIVED + seenKeys.join(), ...lastKeys].join(' ');
 }
 
-async function arrivedPage(history: RunHistory, filter: Filter<'runs'>, token: string, limit: number): Promise<RunPage | Refusal> {
+async function arrivedPage(
+  history: RunHistory,
+  filter: Filter<'runs'>,
+  token: string,
+  limit: number,
+  onlyPlaceless: boolean,
+): Promise<RunPage | Refusal> {
   const [seen = '', ...lastKeys] = token.slice(OF_ARRIVED.length).split(' ');
   const seenKeys = seen.split(',');
   if (![...seenKeys, ...lastKeys].every(isKey)) return BAD_TOKEN;
-  const page = await pageOfArrived(history, filter, { lastKeys, seenKeys }, limit);
+  const page = await pageOfArrived(history, filter, { lastKeys, seenKeys, onlyPlaceless }, limit);
   if (isProblem<Refusal>(page)) return page;
   return { runs: page.runs, nextPageToken: page.seenKeys === undefined ? '' : tokenOfArrived(page.seenKeys, lastKeys), haveMoved: true };
 }
 
 function isKey(text: string): boolean {
   return /^\d{1,19}$/.test(text);
-}
-
-function upTo(lastKeys: readonly string[]): Filter<'runs'> {
-  return { $or: lastKeys.map(($lte) => ({ processInstanceKey: { $gte: String(wireKey(partitionOfKey(BigInt($lte)), 0)), $lte } })) };
 }
 
 /** Groups the runs that share an id or a sequence. */

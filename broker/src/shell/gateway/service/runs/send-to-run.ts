@@ -22,14 +22,17 @@ import { FailedRuns } from './failed-runs.ts';
 import { inHistory, KEYS_MAX, targetOf } from './one-run.ts';
 import { askEngine, type Target } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
+import { keyInAnySequence, keyInSequence, type Named } from './runs-in-sequences.ts';
 import { isSuperseded } from './superseded-runs.ts';
 
 /** A start may need a free id first, and then a definition. */
 const TRIES_MAX = 4;
+/** A run is started without a look into the sequences if the history lags more, ms. */
+const SEQUENCES_WAIT_MS = 1_000;
 const NO_REF = RunRef.create();
 const NO_RUN = refuse(
   status.NOT_FOUND,
-  "Expected a run to send the message to, but there is none, or it has ended or is ending. If it has failed, retry it first, which keeps its unread messages. Otherwise 'orEnqueue' starts one. A run in a sequence is found only by its key",
+  "Expected a run to send the message to, but there is none, or it has ended or is ending. If it has failed, retry it first, which keeps its unread messages. Otherwise 'orEnqueue' starts one.",
 );
 const IGNORED = { requestId: '', requestPart: 0, lastingRequest: undefined, ifExists: undefined, debounceMs: 0n, debounceMaxMs: undefined };
 
@@ -105,17 +108,16 @@ export async function sendToRun(given: SendToRunRequest, context: ServiceContext
   const target = targetOf(request.ref, context);
   if (isProblem(target)) return target;
   if (request.orEnqueue === undefined) {
-    const here = await sendToOpen(request, target, context, requester);
-    if (!isMissed(here) || !mayBeAway(target, context)) return here;
-    const away = await sendToFailedAway(request, target, context, requester);
-    // It may just have been retried.
-    return isMissed(away) ? await sendToOpen(request, target, context, requester) : away;
+    const outside = target.sequence === undefined ? await sendOutsideSequences(request, target, context, requester) : NO_RUN;
+    return isMissed(outside) && target.id ? await sendInSequence(request, target, context, requester) : outside;
   }
+  if (target.sequence !== undefined)
+    return refuse(status.INVALID_ARGUMENT, "Expected no sequence with 'orEnqueue': enqueue the run with its id first, and then send to it");
   const { type, tenantId = '' } = target;
   if (type === undefined)
     return refuse(status.INVALID_ARGUMENT, "Expected a job type and an id with 'orEnqueue', but the run is named by its key");
-  const failed = mayBeAway(target, context) ? await sendToFailedAway(request, target, context, requester) : NO_RUN;
-  if (!isMissed(failed)) return failed;
+  const unheld = await sendToOtherThanHolder(request, target, context, requester);
+  if (!isMissed(unheld)) return unheld;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const { result, holderKey } = await sendOnce(request, 0n, context, requester);
     if (!isMissed(result)) return result;
@@ -127,6 +129,44 @@ export async function sendToRun(given: SendToRunRequest, context: ServiceContext
   return refuse(status.UNAVAILABLE, 'the id or the definition of the run has not reached its partition yet: repeat the call', {
     name: 'NOT_WRITTEN',
   });
+}
+
+async function sendOutsideSequences(
+  request: SendToRunRequest,
+  target: Target,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Result> {
+  const here = await sendToOpen(request, target, context, requester);
+  if (!isMissed(here) || !mayBeAway(target, context)) return here;
+  const away = await sendToFailedAway(request, target, context, requester);
+  // It may just have been retried.
+  return isMissed(away) ? await sendToOpen(request, target, context, requester) : away;
+}
+
+/** Looks for the runs that the owner of the id does not know, and beside which it would start a second one. */
+async function sendToOtherThanHolder(
+  request: SendToRunRequest,
+  target: Target,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Result> {
+  const held = await askEngine('GET', target, context, requester);
+  if (isProblem(held) || held.run !== undefined) return isProblem(held) ? held : NO_RUN;
+  const failed = mayBeAway(target, context) ? await sendToFailedAway(request, target, context, requester) : NO_RUN;
+  return isMissed(failed) ? await sendInSequence(request, target, context, requester) : failed;
+}
+
+async function sendInSequence(request: SendToRunRequest, named: Named, context: ServiceContext, requester: Requester): Promise<Result> {
+  const history = new RunHistory(context, operations.sendToRun, requester);
+  const starts = request.orEnqueue !== undefined;
+  const key = await (named.sequence === undefined
+    ? keyInAnySequence(named, history, starts ? SEQUENCES_WAIT_MS : undefined)
+    : keyInSequence(named, history));
+  // New runs must start while the history is behind.
+  if (isProblem<Refusal>(key)) return starts && key.code !== status.FAILED_PRECONDITION ? NO_RUN : key;
+  if (key === undefined) return NO_RUN;
+  return await sendToOpen({ ...request, ref: { ...NO_REF, key }, orEnqueue: undefined }, { processInstanceKey: key }, context, requester);
 }
 
 /** A failed run stays where it is when its id gets another owner, which does not know of it. A proxy may learn of one during the call. */

@@ -94,7 +94,8 @@ public final class NewJob<O> {
 
   /**
    * Whether the run ends as failed after its last attempt: its steps are undone, and its caller
-   * gets a {@link StepFailed}. Default: true. With false, it stays open with an incident.
+   * gets a {@link StepFailed}. Default: true, except in a sequence. With false, it stays open with
+   * an incident.
    */
   public NewJob<O> failWhenExhausted(boolean fails) {
     request.getOptionsBuilder().setFailWhenExhausted(fails);
