@@ -17,6 +17,7 @@ import { answerRepeat } from '../lifecycle/answers.ts';
 import { refuseEra } from '../lifecycle/claims.ts';
 import { redirectRequest } from '../lifecycle/routing.ts';
 import { BUSINESS_ID_MAX, noneStartOf, startAtElements, startProcess } from '../lifecycle/start.ts';
+import { runsElsewhere } from '../lifecycle/stray-instances.ts';
 import { setLocal } from '../lifecycle/variables.ts';
 import type { Processing, Processors } from '../processing.ts';
 import { ALL_VARIABLES } from '../state/creations.ts';
@@ -63,7 +64,9 @@ function processIdOf(p: Processing, value: Command['value']): string {
 }
 
 function refuseRunning(p: Processing, { tenantId, businessId }: Command['value'], bpmnProcessId: string): Rejection | undefined {
-  if (businessId === '' || !p.state.creations.isRunning(tenantId, bpmnProcessId, businessId)) return undefined;
+  if (businessId === '') return undefined;
+  if (!p.state.creations.isRunning(tenantId, bpmnProcessId, businessId) && !runsElsewhere(p, { tenantId, bpmnProcessId, businessId }))
+    return undefined;
   return rejection(
     'ALREADY_EXISTS',
     `Expected to create an instance of process '${bpmnProcessId}' with business id '${businessId}', but one with this business id is running`,

@@ -2,6 +2,7 @@
  * Processor of PROCESS_INSTANCE_MIGRATION MIGRATE: moves a running instance to another definition,
  * completely or not at all.
  */
+
 import type { ExecutableElement } from '../../model/executable.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
@@ -11,6 +12,7 @@ import { contextOf, type ElementContext } from '../lifecycle/element-context.ts'
 import { recheckJoins } from '../lifecycle/joins.ts';
 import { leaveLock } from '../lifecycle/messages.ts';
 import { deleteProcessWhenUnused } from '../lifecycle/process-definition.ts';
+import { holdMigratedId, releaseBusinessId } from '../lifecycle/stray-instances.ts';
 import { migrateElement } from '../migration/element.ts';
 import { refuseEndlessJoin } from '../migration/joins.ts';
 import { type MigrationPlan, planMigration, refuseMigration } from '../migration/plan.ts';
@@ -46,8 +48,13 @@ function migrate(p: Processing, command: RecordOf<'PROCESS_INSTANCE_MIGRATION'>)
   if (isProblem(plan)) return plan;
   const refused = migrateAll(plan, checkJoins) ?? migrateCompensations(plan, checkCompensation);
   if (refused !== undefined) return refused;
+  const creation = p.state.creations.get(processInstanceKey);
   p.answer(p.emit('PROCESS_INSTANCE_MIGRATION', 'MIGRATED', processInstanceKey, command.value));
-  if (source.bpmnProcessId !== definition.value.bpmnProcessId) leaveLock(p, source);
+  if (source.bpmnProcessId !== definition.value.bpmnProcessId) {
+    leaveLock(p, source);
+    releaseBusinessId(p, processInstanceKey, creation);
+    holdMigratedId(p, processInstanceKey);
+  }
   recheckAllJoins(p, processInstanceKey);
   deleteProcessWhenUnused(p, source.processDefinitionKey);
   return undefined;

@@ -15,6 +15,7 @@ import { releaseLock } from '../lifecycle/messages.ts';
 import { deleteProcessWhenUnused } from '../lifecycle/process-definition.ts';
 import { isEmpty } from '../lifecycle/scope.ts';
 import { activateStartEvent } from '../lifecycle/start.ts';
+import { releaseBusinessId } from '../lifecycle/stray-instances.ts';
 import { ALL_VARIABLES } from '../state/creations.ts';
 import type { ElementBehavior } from './behavior.ts';
 
@@ -33,6 +34,7 @@ export const process: ElementBehavior = {
     answerResult(context);
     keepId(context.p, context.key);
     passTurn(context.p, context.key);
+    releaseBusinessId(context.p, context.key);
     returnToJob(context);
     reportUnread(context.p, context.key);
   },

@@ -19,7 +19,7 @@ type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 export const HELD_IDS: SharedLimit = { sharedMax: 10_000_000, tenantShare: 10_000, totalMax: 12_500_000 };
 
 /** An id is held for so long after the delay, in case the end of its run is lost with a cluster. Milliseconds. */
-const RUNNING_MS_MAX = 366 * 24 * 3_600_000;
+export const RUNNING_MS_MAX = 366 * 24 * 3_600_000;
 
 /** Undefined: the id of the command is free. */
 export function holderOf(p: Processing, creation: Creation): Hold | undefined {

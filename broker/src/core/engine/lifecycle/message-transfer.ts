@@ -1,6 +1,6 @@
 /**
  * After a change of the routing, each partition sends the lasting requests, messages, holds of ids, subscriptions and locks of all
- * correlation keys that have left it to the partitions that they belong to now.
+ * correlation keys that have left it to the partitions that they belong to now. For its instances, see `stray-instances.ts`.
  *
  * 1. The partition offers no further messages for these keys, and waits until all earlier offers are answered.
  *    Then nothing changes the rows any more, except that messages expire. Offers that are held for another cluster move along.
@@ -22,6 +22,7 @@ import { holdsOffer, isHeld } from './held-offers.ts';
 import { expireMessage, offerBuffered } from './messages.ts';
 import { isPairingOver } from './pairing.ts';
 import { askedBefore, completeRouting } from './routing.ts';
+import { holdOfInstance, isOfOwnInstance, STRAY_HOLDS_LEVEL } from './stray-instances.ts';
 
 /** Most rows of a slice, and the size of its variables after which no further row is added. */
 const SLICE_ROWS_MAX = 1_000;
@@ -41,7 +42,8 @@ type Content = Pick<Slice, 'messages' | 'subscriptions' | 'locks' | 'requests' |
 export function beginTransfer(p: Processing): void {
   const { partitionId } = p.config;
   const { partitionCount, previousCount } = p.routing;
-  const until = stage(p.state.lastingRequests.table.size > 0 ? 'requests' : 'messages');
+  const first = p.state.lastingRequests.table.size > 0 ? 'requests' : 'messages';
+  const until = stage(p.state.partition.level >= STRAY_HOLDS_LEVEL ? 'instances' : first);
   if (partitionId <= previousCount) p.emit('MESSAGE_TRANSFER', 'SENDING', -1, { partitionId, partitionCount, until });
 }
 
@@ -76,7 +78,7 @@ export function takeSlice(p: Processing, { partitionId, partitionCount, number, 
   p.emit('MESSAGE_TRANSFER', 'TAKEN', highest, { partitionId, partitionCount, number, lastKey, isLast });
   for (const { key, value } of content.requests) p.emit('LASTING_REQUEST', 'REMEMBERED', keyOffset + key, { answer: value });
   for (const { key, value } of content.messages) p.emitWhole('MESSAGE', 'PUBLISHED', keyOffset + key, value);
-  for (const { key, value } of content.holds) writeHold(p, 'HELD', keyOffset + key, value);
+  for (const { key, value } of content.holds) if (!isOfOwnInstance(p, value)) writeHold(p, 'HELD', keyOffset + key, value);
   for (const { key, value, hasHeldOffer } of content.subscriptions) {
     if (!hasHeldOffer && isPairingOver(p, value.subscriptionKey, value.pairing)) continue;
     p.emitWhole('MESSAGE_SUBSCRIPTION', 'CREATED', keyOffset + key, { ...value, variables: '{}' });
@@ -174,8 +176,9 @@ function add(
 ): void {
   const answer = table === STAGES.requests ? p.state.lastingRequests.table.get(key) : undefined;
   if (answer !== undefined) requests.push({ key, value: answer });
-  const hold = table === STAGES.messages ? p.state.runIds.table.get(key) : undefined;
-  if (hold !== undefined) holds.push({ key, value: hold.value });
+  const hold =
+    table === STAGES.instances ? holdOfInstance(p, key) : table === STAGES.messages ? p.state.runIds.table.get(key)?.value : undefined;
+  if (hold !== undefined) holds.push({ key, value: hold });
   const message = table === STAGES.messages ? p.state.messages.get(key) : undefined;
   const row = table === STAGES.subscriptions ? p.state.messageSubscriptions.get(key) : undefined;
   if (message !== undefined)
@@ -229,13 +232,13 @@ function isBehind(one: Place, other: Place): boolean {
 
 /** All rows behind a place, in an order that depends on the state alone. */
 function* placesBehind(p: Processing, from: Place): Generator<Place> {
-  const { buffered, messageSubscriptions, messageStarts, lastingRequests } = p.state;
-  const tables = [buffered.table, messageSubscriptions.table, messageStarts.locks];
-  for (let { table, piece, key: after } = from; table < tables.length; table++, piece = 0) {
+  const { buffered, messageSubscriptions, messageStarts, lastingRequests, creations } = p.state;
+  const tables = [creations.table, lastingRequests.table, buffered.table, messageSubscriptions.table, messageStarts.locks];
+  for (let { table, piece, key: after } = from; table < STAGES.others; table++, piece = 0) {
     for (; piece < PIECES; piece++, after = -1) {
-      const keys =
-        (table === STAGES.requests ? lastingRequests.table : tables[table])?.countersOf(piece).filter((key) => key > after) ?? [];
+      const keys = tables[table - STAGES.instances]?.countersOf(piece).filter((key) => key > after) ?? [];
       for (const [index, key] of keys.entries()) {
+        if (table === STAGES.instances) creations.paged.requireFrom(keys, index);
         if (table === STAGES.requests) lastingRequests.paged.requireFrom(keys, index);
         if (table === STAGES.messages) buffered.requireFrom(keys, index);
         if (table === STAGES.subscriptions) messageSubscriptions.paged.requireFrom(keys, index);
@@ -252,6 +255,7 @@ function hashAt(p: Processing, place: Place): number {
 
 function correlationKeyAt(p: Processing, { table, key }: Place): string {
   const { messages, runIds, messageSubscriptions, messageStarts } = p.state;
+  if (table === STAGES.instances) return p.state.creations.get(key)?.value.businessId ?? '';
   if (table === STAGES.messages) return messages.get(key)?.value.correlationKey ?? runIds.get(key)?.businessId ?? '';
   if (table === STAGES.subscriptions) return messageSubscriptions.get(key)?.value.correlationKey ?? '';
   return messageStarts.locks.get(key)?.correlationKey ?? '';

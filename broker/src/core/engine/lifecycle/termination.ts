@@ -19,6 +19,7 @@ import { createListenerJob, nextListener } from './listeners.ts';
 import { releaseLock } from './messages.ts';
 import { deleteProcessWhenUnused } from './process-definition.ts';
 import { childEnded, isScopeOpen } from './scope.ts';
+import { releaseBusinessId } from './stray-instances.ts';
 import { closeSubscriptions } from './subscriptions.ts';
 import { pendingBoundary, startPendingBoundary } from './trigger.ts';
 import { beginUndo } from './undo.ts';
@@ -154,6 +155,7 @@ export function finishTermination(context: ElementContext): void {
   if (context.instance.flowScopeKey < 0) {
     tellJobOfCancellation(context);
     passTurn(p, context.key);
+    releaseBusinessId(p, context.key);
   }
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_TERMINATED', context.key, context.value);
   if (context.instance.flowScopeKey < 0) {

@@ -9,6 +9,7 @@ import { handOverNext, sendRelease } from '../lifecycle/messages.ts';
 import { partitionIn } from '../lifecycle/pairing.ts';
 import { deleteProcessWhenUnused } from '../lifecycle/process-definition.ts';
 import { decides } from '../lifecycle/routing.ts';
+import { releaseBusinessId } from '../lifecycle/stray-instances.ts';
 import type { Processing } from '../processing.ts';
 import { scheduleStays } from '../schedules/moving.ts';
 import { type DepartureRow, FORWARDING_MS, type Move, targetOf } from '../state/moves.ts';
@@ -209,6 +210,7 @@ function leave(p: Processing, { value, sinceMs }: DepartureRow, { keys }: Move):
   const rejectionReason = `Expected to wait for the result, but the process instance has moved and goes on as ${otherKey}: the command has taken effect, so do not repeat it`;
   for (const key of [value.processInstanceKey, ...value.rows.userTasks.map((task) => task.key)])
     answerAwaited(p, { ...event, key, recordType: 'COMMAND_REJECTION', rejectionType: 'INVALID_STATE', rejectionReason });
+  for (const row of value.rows.creations) releaseBusinessId(p, row.key, row);
   // The messages that wait for a start lock follow it.
   for (const { key, ...lock } of value.rows.locks)
     if (decides(p, lock.correlationKey)) handOverNext(p, lock);

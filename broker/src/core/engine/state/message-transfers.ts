@@ -8,10 +8,10 @@ import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
 /**
- * What a partition sends, in this order: the rows of four tables, then that all other partitions have everything,
+ * What a partition sends, in this order: holds for its running instances, the rows of four tables, then that all other partitions have everything,
  * then the same to the deployment partition.
  */
-export const STAGES = { requests: -1, messages: 0, subscriptions: 1, locks: 2, others: 3, deployment: 4, end: 5 } as const;
+export const STAGES = { instances: -2, requests: -1, messages: 0, subscriptions: 1, locks: 2, others: 3, deployment: 4, end: 5 } as const;
 
 /** A place in this order. */
 export type Place = Value<'MESSAGE_TRANSFER'>['until'];
