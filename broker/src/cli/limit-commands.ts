@@ -28,7 +28,7 @@ async function limit({ client, positional: [name = ''], options, json }: Command
       );
     return true;
   }
-  await client.setJobLimit({ type, concurrency, rate, by });
+  await client.setJobLimit({ type, concurrency, rate, by, perCluster: options.isSet('perCluster') });
   const bounds = boundsText({ concurrency, rate, by });
   if (json) printResult({ type, concurrency, rate, by }, true);
   else if (bounds === '') print(`${kind} ${name} serves the values of ${by} in turn.`);
@@ -62,7 +62,8 @@ function printLimits(limits: readonly JobLimitUse[], isIncomplete: boolean): voi
     print('');
     printTable(['KEY', 'RUNNING', 'WAITING'], keys, { right: numbers, isCompact: true });
   }
-  for (const { type, awaitedPartitions, differsBetweenClusters } of limits) {
+  for (const { type, awaitedPartitions, differsBetweenClusters, perCluster } of limits) {
+    if (perCluster) print(`In a fleet, each cluster gets the whole limit of ${type}.`);
     if (awaitedPartitions.length > 0)
       print(`No job of ${type} starts until partition ${awaitedPartitions.join(' and ')} has the new limit.`);
     if (differsBetweenClusters) print(`The limit of ${type} is not the same in all clusters: set it again.`);
@@ -79,6 +80,7 @@ export const limitCommands: readonly ClientCommand[] = [
       ['--concurrency <n>', 'most jobs that run at once'],
       ['--rate <rate>', 'most jobs that start in a time, such as 50/s, 100/m or 5/10s'],
       ['--by <expression>', "count for each value of a FEEL expression, such as '=customer', and serve the values in turn"],
+      ['--per-cluster', 'in a fleet, give each cluster the whole limit instead of a share'],
       ['--queue', 'the name is that of a queue, whose runs share the limit'],
       ['--remove', 'remove the limit'],
     ],

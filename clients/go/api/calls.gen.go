@@ -638,6 +638,7 @@ func (client Client) GetResult(ctx context.Context, request GetResultRequest) (G
 // run already. Safe to repeat.
 //
 // Errors: INVALID_ARGUMENT when it limits nothing, a number is out of range, or By is no expression.
+// FAILED_PRECONDITION when the clusters of a fleet must share a concurrency below their number.
 func (client Client) SetJobLimit(ctx context.Context, request SetJobLimitRequest) (SetJobLimitResponse, error) {
 	c := client.converter(ctx)
 	w, answer := request.toWire(c), &millracepb.SetJobLimitResponse{}

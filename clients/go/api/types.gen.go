@@ -2533,6 +2533,9 @@ type JobLimit struct {
 	// A FEEL expression over the variables of a job, such as =customer. Concurrency and rate count for
 	// each of its values, and the values are served in turn. Empty: they count for the whole type.
 	By string
+
+	// In a fleet: each cluster gets the whole limit. Default: the clusters share it in equal parts.
+	PerCluster *bool
 }
 
 // SetJobLimitRequest is the limit to set.
@@ -6271,8 +6274,8 @@ type JobDelivery struct {
 	SentAt string
 
 	// Sent: no more is known, and only the job stream has acknowledgements. Acknowledged.
-	// Unacknowledged: it was given back after 10 s. Disconnected: it was given back when the stream
-	// ended.
+	// Unacknowledged: its job session did not fetch it in time, so it was given back. Disconnected: it
+	// was given back when the stream ended.
 	State string
 
 	// When it reached that state. Empty for Sent.

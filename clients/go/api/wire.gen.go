@@ -1065,6 +1065,9 @@ func (m JobLimit) toWire(c converter) *millracepb.JobLimit {
 	w.RateCount = m.RateCount
 	w.RatePeriodMs = milliseconds[int32](c, m.RatePeriod)
 	w.By = m.By
+	if m.PerCluster != nil {
+		w.PerCluster = Ptr(*m.PerCluster)
+	}
 	return w
 }
 
@@ -2710,6 +2713,9 @@ func jobLimitFrom(c converter, w *millracepb.JobLimit) (m JobLimit) {
 	m.RateCount = w.GetRateCount()
 	m.RatePeriod = duration(w.GetRatePeriodMs())
 	m.By = w.GetBy()
+	if has(w, "per_cluster") {
+		m.PerCluster = Ptr(w.GetPerCluster())
+	}
 	return m
 }
 

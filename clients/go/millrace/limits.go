@@ -21,6 +21,8 @@ type JobLimit struct {
 	// By is a FEEL expression over the variables of a job, such as "=customer". The limit counts for
 	// each of its values, and the values are served in turn. Default: it counts for the whole type.
 	By string
+	// PerCluster gives each cluster of a fleet the whole limit. Default: the clusters share it in equal parts.
+	PerCluster bool
 }
 
 // A Rate is a number of jobs in a time, up to 10,000 a second. They start evenly spaced.
@@ -75,6 +77,7 @@ func (c *Client) SetJobLimit(ctx context.Context, limit JobLimit) error {
 	}
 	_, err := c.API().SetJobLimit(ctx, api.SetJobLimitRequest{Limit: api.JobLimit{
 		Type: limit.Type, Concurrency: int32(limit.Concurrency), RateCount: int32(rate.Jobs), RatePeriod: rate.Per, By: limit.By,
+		PerCluster: &limit.PerCluster,
 	}})
 	return err
 }
@@ -104,6 +107,7 @@ func limitUseFrom(wire api.JobLimitUse) JobLimitUse {
 		AwaitedPartitions:      wire.AwaitedPartitions,
 		DiffersBetweenClusters: wire.DiffersBetweenClusters,
 	}
+	use.PerCluster = limit.PerCluster != nil && *limit.PerCluster
 	if limit.RateCount > 0 {
 		use.Rate = Rate{Jobs: int(limit.RateCount), Per: limit.RatePeriod}
 	}

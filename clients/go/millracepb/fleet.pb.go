@@ -494,7 +494,9 @@ type ClusterReport struct {
 	// those of the others after a restore or a promotion.
 	UninformedClusters []int32 `protobuf:"varint,15,rep,packed,name=uninformed_clusters,json=uninformedClusters,proto3" json:"uninformed_clusters,omitempty"`
 	// How much of its resources it uses.
-	Utilization   *ClusterUtilization `protobuf:"bytes,16,opt,name=utilization,proto3" json:"utilization,omitempty"`
+	Utilization *ClusterUtilization `protobuf:"bytes,16,opt,name=utilization,proto3" json:"utilization,omitempty"`
+	// Whether it writes an archive.
+	HasArchive    *bool `protobuf:"varint,17,opt,name=has_archive,json=hasArchive,proto3,oneof" json:"has_archive,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -639,6 +641,13 @@ func (x *ClusterReport) GetUtilization() *ClusterUtilization {
 		return x.Utilization
 	}
 	return nil
+}
+
+func (x *ClusterReport) GetHasArchive() bool {
+	if x != nil && x.HasArchive != nil {
+		return *x.HasArchive
+	}
+	return false
 }
 
 // Each figure is from 0 to 1, and is the highest among the brokers that lead a partition.
@@ -1744,9 +1753,11 @@ func (x *RemoveClusterResponse) GetList() *ClusterList {
 type DeclareClusterLostRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The cluster. For the home, call ForceHome first.
-	ClusterId     int32 `protobuf:"varint,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ClusterId int32 `protobuf:"varint,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	// Needed for a cluster with an archive. If it is promoted or restored later, work with its ids can run twice.
+	AbandonArchive *bool `protobuf:"varint,2,opt,name=abandon_archive,json=abandonArchive,proto3,oneof" json:"abandon_archive,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *DeclareClusterLostRequest) Reset() {
@@ -1784,6 +1795,13 @@ func (x *DeclareClusterLostRequest) GetClusterId() int32 {
 		return x.ClusterId
 	}
 	return 0
+}
+
+func (x *DeclareClusterLostRequest) GetAbandonArchive() bool {
+	if x != nil && x.AbandonArchive != nil {
+		return *x.AbandonArchive
+	}
+	return false
 }
 
 // Response of DeclareClusterLost.
@@ -1990,7 +2008,7 @@ const file_millrace_v1_fleet_proto_rawDesc = "" +
 	"\x0eformer_weights\x18\x0e \x01(\v2\x1a.millrace.v1.FormerWeightsH\x00R\rformerWeights\x88\x01\x01B\x11\n" +
 	"\x0f_former_weights\">\n" +
 	"\rFormerWeights\x12-\n" +
-	"\x04eras\x18\x01 \x03(\v2\x19.millrace.v1.OwnerWeightsR\x04eras\"\x94\x05\n" +
+	"\x04eras\x18\x01 \x03(\v2\x19.millrace.v1.OwnerWeightsR\x04eras\"\xca\x05\n" +
 	"\rClusterReport\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x05R\tclusterId\x12\x1a\n" +
@@ -2010,7 +2028,10 @@ const file_millrace_v1_fleet_proto_rawDesc = "" +
 	"\vsettled_era\x18\x0e \x01(\x05R\n" +
 	"settledEra\x12/\n" +
 	"\x13uninformed_clusters\x18\x0f \x03(\x05R\x12uninformedClusters\x12A\n" +
-	"\vutilization\x18\x10 \x01(\v2\x1f.millrace.v1.ClusterUtilizationR\vutilization\"R\n" +
+	"\vutilization\x18\x10 \x01(\v2\x1f.millrace.v1.ClusterUtilizationR\vutilization\x12$\n" +
+	"\vhas_archive\x18\x11 \x01(\bH\x00R\n" +
+	"hasArchive\x88\x01\x01B\x0e\n" +
+	"\f_has_archive\"R\n" +
 	"\x12ClusterUtilization\x12\x10\n" +
 	"\x03cpu\x18\x01 \x01(\x01R\x03cpu\x12\x16\n" +
 	"\x06memory\x18\x02 \x01(\x01R\x06memory\x12\x12\n" +
@@ -2095,10 +2116,12 @@ const file_millrace_v1_fleet_proto_rawDesc = "" +
 	"cluster_id\x18\x01 \x01(\x05R\tclusterId\x12#\n" +
 	"\rconfirm_empty\x18\x02 \x01(\bR\fconfirmEmpty\"E\n" +
 	"\x15RemoveClusterResponse\x12,\n" +
-	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list\":\n" +
+	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list\"|\n" +
 	"\x19DeclareClusterLostRequest\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\x01 \x01(\x05R\tclusterId\"u\n" +
+	"cluster_id\x18\x01 \x01(\x05R\tclusterId\x12,\n" +
+	"\x0fabandon_archive\x18\x02 \x01(\bH\x00R\x0eabandonArchive\x88\x01\x01B\x12\n" +
+	"\x10_abandon_archive\"u\n" +
 	"\x1aDeclareClusterLostResponse\x12,\n" +
 	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list\x12\x1d\n" +
 	"\awarning\x18\x02 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
@@ -2234,12 +2257,14 @@ func file_millrace_v1_fleet_proto_init() {
 	}
 	file_millrace_v1_fleet_proto_msgTypes[0].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[2].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[4].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[7].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[8].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[9].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[13].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[15].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[17].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[24].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[25].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[26].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[27].OneofWrappers = []any{}

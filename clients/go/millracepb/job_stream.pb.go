@@ -36,7 +36,7 @@ const (
 	JobsRevoked_REASON_CANCELED JobsRevoked_Reason = 1
 	// The lease has ended. Another worker may have the job.
 	JobsRevoked_REASON_TIMED_OUT JobsRevoked_Reason = 2
-	// The delivery was not acknowledged in time.
+	// The delivery was not acknowledged in time. Only brokers of older releases send it.
 	JobsRevoked_REASON_NOT_ACKNOWLEDGED JobsRevoked_Reason = 3
 )
 
@@ -1589,7 +1589,7 @@ type Subscribed struct {
 	Code int32 `protobuf:"varint,3,opt,name=code,proto3" json:"code,omitempty"`
 	// Text for people; empty for success.
 	Message string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
-	// Time in which a batch must be acknowledged, ms. 0: batches need no acknowledgement.
+	// Time in which a batch should be acknowledged, ms. 0: batches need no acknowledgement.
 	AckTimeoutMs int64 `protobuf:"varint,5,opt,name=ack_timeout_ms,json=ackTimeoutMs,proto3" json:"ack_timeout_ms,omitempty"`
 	// Credits that the server keeps for this subscription at most.
 	CreditsMax uint32 `protobuf:"varint,6,opt,name=credits_max,json=creditsMax,proto3" json:"credits_max,omitempty"`

@@ -40,12 +40,12 @@ type JobStreamClient interface {
 	// Pool: subscriptions that set `pool` share the credits of the stream's pool, so a job type
 	// without jobs ties up none. The pool is addressed as subscription 0.
 	//
-	// Delivery: the client acknowledges each batch. The server takes back a batch that is not
-	// acknowledged within `ack_timeout_ms`; the retries of its jobs do not change. After the
-	// acknowledgement, the job stays with the client until its outcome or the end of its lease.
+	// Delivery: the client acknowledges each batch. If it is late, it gets no more jobs until it
+	// sends something. A job stays with the client until its outcome or the end of its lease, unless
+	// the client closes its side without having acknowledged it.
 	//
 	// End: the client closes its side after its last outcome, then reads results until the server
-	// ends the stream with OK. When the stream breaks, acknowledged jobs keep their lease. The client
+	// ends the stream with OK. When the stream breaks, its jobs keep their lease. The client
 	// sends outcomes without a result again on its next stream. That is safe, because the outcome of
 	// a job that does not exist any more is answered with NOT_FOUND.
 	//
@@ -91,12 +91,12 @@ type JobStreamServer interface {
 	// Pool: subscriptions that set `pool` share the credits of the stream's pool, so a job type
 	// without jobs ties up none. The pool is addressed as subscription 0.
 	//
-	// Delivery: the client acknowledges each batch. The server takes back a batch that is not
-	// acknowledged within `ack_timeout_ms`; the retries of its jobs do not change. After the
-	// acknowledgement, the job stays with the client until its outcome or the end of its lease.
+	// Delivery: the client acknowledges each batch. If it is late, it gets no more jobs until it
+	// sends something. A job stays with the client until its outcome or the end of its lease, unless
+	// the client closes its side without having acknowledged it.
 	//
 	// End: the client closes its side after its last outcome, then reads results until the server
-	// ends the stream with OK. When the stream breaks, acknowledged jobs keep their lease. The client
+	// ends the stream with OK. When the stream breaks, its jobs keep their lease. The client
 	// sends outcomes without a result again on its next stream. That is safe, because the outcome of
 	// a job that does not exist any more is answered with NOT_FOUND.
 	//

@@ -39,7 +39,9 @@ type JobLimit struct {
 	RatePeriodMs int32 `protobuf:"varint,4,opt,name=rate_period_ms,json=ratePeriodMs,proto3" json:"rate_period_ms,omitempty"`
 	// A FEEL expression over the variables of a job, such as `=customer`. Concurrency and rate count for
 	// each of its values, and the values are served in turn. Empty: they count for the whole type.
-	By            string `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`
+	By string `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`
+	// In a fleet: each cluster gets the whole limit. Default: the clusters share it in equal parts.
+	PerCluster    *bool `protobuf:"varint,6,opt,name=per_cluster,json=perCluster,proto3,oneof" json:"per_cluster,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -107,6 +109,13 @@ func (x *JobLimit) GetBy() string {
 		return x.By
 	}
 	return ""
+}
+
+func (x *JobLimit) GetPerCluster() bool {
+	if x != nil && x.PerCluster != nil {
+		return *x.PerCluster
+	}
+	return false
 }
 
 // The limit to set.
@@ -553,14 +562,17 @@ var File_millrace_v1_limits_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_limits_proto_rawDesc = "" +
 	"\n" +
-	"\x18millrace/v1/limits.proto\x12\vmillrace.v1\"\x95\x01\n" +
+	"\x18millrace/v1/limits.proto\x12\vmillrace.v1\"\xcb\x01\n" +
 	"\bJobLimit\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12 \n" +
 	"\vconcurrency\x18\x02 \x01(\x05R\vconcurrency\x12\x1d\n" +
 	"\n" +
 	"rate_count\x18\x03 \x01(\x05R\trateCount\x12$\n" +
 	"\x0erate_period_ms\x18\x04 \x01(\x05R\fratePeriodMs\x12\x0e\n" +
-	"\x02by\x18\x05 \x01(\tR\x02by\"A\n" +
+	"\x02by\x18\x05 \x01(\tR\x02by\x12$\n" +
+	"\vper_cluster\x18\x06 \x01(\bH\x00R\n" +
+	"perCluster\x88\x01\x01B\x0e\n" +
+	"\f_per_cluster\"A\n" +
 	"\x12SetJobLimitRequest\x12+\n" +
 	"\x05limit\x18\x01 \x01(\v2\x15.millrace.v1.JobLimitR\x05limit\"\x15\n" +
 	"\x13SetJobLimitResponse\"+\n" +
@@ -638,6 +650,7 @@ func file_millrace_v1_limits_proto_init() {
 	if File_millrace_v1_limits_proto != nil {
 		return
 	}
+	file_millrace_v1_limits_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,

@@ -38,6 +38,7 @@ type LimitsClient interface {
 	// or run already. Safe to repeat.
 	//
 	// Errors: INVALID_ARGUMENT when it limits nothing, a number is out of range, or `by` is no expression.
+	// FAILED_PRECONDITION when the clusters of a fleet must share a concurrency below their number.
 	SetJobLimit(ctx context.Context, in *SetJobLimitRequest, opts ...grpc.CallOption) (*SetJobLimitResponse, error)
 	// Removes the limit of a job type. Safe to repeat.
 	RemoveJobLimit(ctx context.Context, in *RemoveJobLimitRequest, opts ...grpc.CallOption) (*RemoveJobLimitResponse, error)
@@ -95,6 +96,7 @@ type LimitsServer interface {
 	// or run already. Safe to repeat.
 	//
 	// Errors: INVALID_ARGUMENT when it limits nothing, a number is out of range, or `by` is no expression.
+	// FAILED_PRECONDITION when the clusters of a fleet must share a concurrency below their number.
 	SetJobLimit(context.Context, *SetJobLimitRequest) (*SetJobLimitResponse, error)
 	// Removes the limit of a job type. Safe to repeat.
 	RemoveJobLimit(context.Context, *RemoveJobLimitRequest) (*RemoveJobLimitResponse, error)

@@ -804,7 +804,7 @@ type JobDelivery struct {
 	// When it was written to the connection, by the clock of that gateway.
 	SentAt string `protobuf:"bytes,4,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"`
 	// `sent`: no more is known, and only the job stream has acknowledgements. `acknowledged`.
-	// `unacknowledged`: it was given back after 10 s. `disconnected`: it was given back when the stream ended.
+	// `unacknowledged`: its job session did not fetch it in time, so it was given back. `disconnected`: it was given back when the stream ended.
 	State string `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"`
 	// When it reached that state. Empty for `sent`.
 	SettledAt     string `protobuf:"bytes,6,opt,name=settled_at,json=settledAt,proto3" json:"settled_at,omitempty"`

@@ -120,7 +120,7 @@ export class Operator {
       drain: () => fleet.call(FleetService.drainCluster, { clusterId }),
       activate: () => fleet.call(FleetService.activateCluster, { clusterId }),
       remove: () => fleet.call(FleetService.removeCluster, { clusterId, confirmEmpty: false }),
-      lost: () => fleet.call(FleetService.declareClusterLost, { clusterId }),
+      lost: () => fleet.call(FleetService.declareClusterLost, { clusterId, abandonArchive: true }),
       force: () => fleet.call(FleetService.forceHome, { clusterId }),
     };
     return calls[change]();

@@ -158,7 +158,7 @@ test('a broker that opens its ports late is not told that it may be a clone', as
 
 test('a proxy learns the address of a promoted home from a cluster that was declared lost', async () => {
   const { fleet, scheduler, first, second, answerOf, listed } = await followedFleet();
-  await answerOf(fleet.call(FleetService.declareClusterLost, { clusterId: 1 }));
+  await answerOf(fleet.call(FleetService.declareClusterLost, { clusterId: 1, abandonArchive: true }));
   await scheduler.runFor(5_000);
   first.process.kill();
   await answerOf(Promise.resolve(second.standby?.promote('forced')));
@@ -173,7 +173,9 @@ test('a cluster that was declared lost becomes active by its promotion alone', a
   first.process.kill();
   await scheduler.runFor(3_000);
   await answerOf(fleet.call(FleetService.forceHome, { clusterId: 1 }));
-  const lost = await answerOf(fleet.call(FleetService.declareClusterLost, { clusterId: 0 }));
+  const refused = await answerOf(fleet.call(FleetService.declareClusterLost, { clusterId: 0 }));
+  expect(refused).toMatchObject({ problem: expect.stringMatching(/has an archive: promote its standby.*--abandon-archive/) });
+  const lost = await answerOf(fleet.call(FleetService.declareClusterLost, { clusterId: 0, abandonArchive: true }));
   expect(lost).toMatchObject({ list: { clusters: [{ state: ClusterState.CLUSTER_STATE_LOST }, {}] } });
   await answerOf(Promise.resolve(second.standby?.promote('forced')));
   expect(await listed()).toMatchObject({

@@ -1,5 +1,6 @@
 /** Job limits and suspensions reach a cluster that was not there when a proxy sent them. */
 import { expect, test } from 'vitest';
+import { termsOf } from '../../core/engine/limits/fleet-share.ts';
 import { LinkedClusters, model, spec } from './linked-clusters.suite.ts';
 
 const NONE = { concurrency: 0, rateCount: 0, ratePeriodMs: 0, by: '' };
@@ -11,6 +12,7 @@ function controlsOf(clusters: LinkedClusters, name: string): readonly object[] {
     return {
       limits: jobLimits
         .all()
+        .map(termsOf)
         .map(({ type, concurrency, rateCount, ratePeriodMs, by }) => ({ type, concurrency, rateCount, ratePeriodMs, by })),
       suspended: suspensions.named().map(({ value }) => value.name),
     };
@@ -24,7 +26,7 @@ async function caughtUp(clusters: LinkedClusters, name: string): Promise<void> {
 test('a cluster that joins has the limits and suspensions of the home before it is active, and enforces them', async () => {
   const clusters = await LinkedClusters.founded('a');
   await clusters.deploy('a', model('service-task.bpmn'));
-  await clusters.submit('a', 1, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 1 });
+  await clusters.submit('a', 1, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 1, isPerCluster: true });
   await clusters.submit('a', 1, 'SUSPENSION', 'SUSPEND', { kind: 'JOB_TYPE', name: 'mail' });
   await clusters.start('b', { clusterId: '1' });
   await clusters.submit('b', 1, 'JOB_LIMIT', 'SET', { type: 'own', concurrency: 5 });
@@ -78,7 +80,7 @@ test('a cluster that was declared lost gets them when it is activated', async ()
   const clusters = await LinkedClusters.founded('a', 'b');
   clusters.kill('b');
   await clusters.ok(clusters.fleet('a').declareClusterLost({ clusterId: 1 }, {}));
-  await clusters.submit('a', 1, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 1 });
+  await clusters.submit('a', 1, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 1, isPerCluster: true });
   await clusters.submit('a', 1, 'SUSPENSION', 'SUSPEND', { kind: 'JOB_TYPE', name: 'mail' });
   await clusters.start('b');
   await clusters.ok(clusters.fleet('a').activateCluster({ clusterId: 1 }, {}));
@@ -87,7 +89,7 @@ test('a cluster that was declared lost gets them when it is activated', async ()
 
 test('a copy does not undo a limit that has reached a cluster before the home', async () => {
   const clusters = await LinkedClusters.founded('a', 'b');
-  await clusters.submit('b', 1, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 1 });
+  await clusters.submit('b', 1, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 1, isPerCluster: true });
   await clusters.deploy('a', model('service-task.bpmn'));
   await caughtUp(clusters, 'b');
   expect(clusters.state('b').jobLimits.get('work')).toMatchObject({ concurrency: 1 });
@@ -96,11 +98,33 @@ test('a copy does not undo a limit that has reached a cluster before the home', 
 test('a forced home keeps what the former one has missed, and passes it on', async () => {
   const clusters = await LinkedClusters.founded('a', 'b');
   clusters.kill('a');
-  await clusters.submit('b', 1, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 1 });
+  await clusters.submit('b', 1, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 1, isPerCluster: true });
   await clusters.submit('b', 1, 'SUSPENSION', 'SUSPEND', { kind: 'JOB_TYPE', name: 'mail' });
   await clusters.ok(clusters.fleet('b').forceHome({ clusterId: 1 }, {}));
   await clusters.start('a');
   await clusters.until(() => clusters.state('a', 2).jobLimits.all().length > 0);
   const expected = { limits: [{ ...NONE, type: 'work', concurrency: 1 }], suspended: ['mail'] };
   expect([...controlsOf(clusters, 'a'), ...controlsOf(clusters, 'b')]).toEqual(Array(4).fill(expected));
+});
+
+test('the clusters share a limit, which is divided anew when one joins, and none is left without a slot', async () => {
+  const clusters = await LinkedClusters.founded('a');
+  const sharesOf = (name: string) =>
+    [1, 2].map((id) => clusters.state(name, id).jobLimits.get('work')).map((limit) => [limit?.concurrency, limit?.ratePeriodMs]);
+  await clusters.start('b', { clusterId: '1' });
+  await clusters.submit('a', 1, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 1 });
+  const add = () => clusters.fleet('a').addCluster({ cluster: spec('b') }, {});
+  expect(await clusters.run(add())).toMatchObject({ problem: expect.stringMatching(/'work' that 2 clusters can share.*--per-cluster/) });
+
+  await clusters.submit('a', 1, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 5, rateCount: 10, ratePeriodMs: 1_000 });
+  expect(sharesOf('a')).toEqual(Array(2).fill([5, 1_000]));
+  await clusters.ok(add());
+  expect([sharesOf('a'), sharesOf('b')]).toEqual([Array(2).fill([3, 2_000]), Array(2).fill([2, 2_000])]);
+  expect(controlsOf(clusters, 'b')).toEqual(controlsOf(clusters, 'a'));
+
+  clusters.kill('b');
+  await clusters.ok(clusters.fleet('a').declareClusterLost({ clusterId: 1 }, {}));
+  expect(sharesOf('a')).toEqual(Array(2).fill([3, 2_000]));
+  await clusters.ok(clusters.fleet('a').removeCluster({ clusterId: 1, confirmEmpty: false }, {}));
+  expect(sharesOf('a')).toEqual(Array(2).fill([5, 1_000]));
 });

@@ -115,12 +115,12 @@ const commands: readonly ClientCommand[] = [
     description:
       'stop waiting for a cluster that is down, until you activate or remove it; ids that it holds can then be used twice; says what that means first',
     arguments: '<id>',
-    options: [YES],
+    options: [YES, ['--abandon-archive', 'for a cluster with an archive, which you will neither promote nor restore']],
     async run(call) {
       const cluster = listed(await call.client.listClusters(), idOf(call));
       const { clusterId } = cluster;
       if (!(await isAccepted(call, costOfLoss(cluster), 'Declare it lost?'))) return false;
-      await call.client.declareClusterLost({ clusterId });
+      await call.client.declareClusterLost({ clusterId, abandonArchive: call.options.isSet('abandonArchive') });
       return done(call.json, `cluster ${clusterId} is lost: calls with ids no longer wait for it`, { clusterId });
     },
   },

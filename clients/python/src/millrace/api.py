@@ -1713,6 +1713,8 @@ class JobLimit:
     """A FEEL expression over the variables of a job, such as `=customer`. Concurrency and rate count for
     each of its values, and the values are served in turn. Empty: they count for the whole type.
     """
+    per_cluster: bool | None = None
+    """In a fleet: each cluster gets the whole limit. Default: the clusters share it in equal parts."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -3891,8 +3893,8 @@ class JobDelivery:
     """When it was written to the connection, by the clock of that gateway."""
     state: str
     """`sent`: no more is known, and only the job stream has acknowledgements. `acknowledged`.
-    `unacknowledged`: it was given back after 10 s. `disconnected`: it was given back when the stream
-    ended.
+    `unacknowledged`: its job session did not fetch it in time, so it was given back. `disconnected`: it
+    was given back when the stream ended.
     """
     settled_at: str
     """When it reached that state. Empty for `sent`."""
@@ -4932,6 +4934,7 @@ class Api:
         run already. Safe to repeat.
 
         Errors: INVALID_ARGUMENT when it limits nothing, a number is out of range, or `by` is no expression.
+        FAILED_PRECONDITION when the clusters of a fleet must share a concurrency below their number.
 
         Args:
             limit: It needs at least one of concurrency, rate and `by`.
@@ -7078,6 +7081,7 @@ _JOB_LIMIT = Shape(
     Field("rate_count", "rate_count", "scalar", "plain"),
     Field("rate_period", "rate_period_ms", "duration", "plain"),
     Field("by", "by", "scalar", "plain"),
+    Field("per_cluster", "per_cluster", "scalar", "optional"),
 )
 _REMOVE_JOB_LIMIT_RESPONSE = Shape(
     RemoveJobLimitResponse,

@@ -65,6 +65,7 @@ class LimitCommands:
         concurrency: int | None = None,
         rate: str | None = None,
         by: str | None = None,
+        per_cluster: bool = False,
     ) -> None:
         """Set the limit of a job type over all tenants, in place of the one that it has.
 
@@ -78,6 +79,7 @@ class LimitCommands:
                 `5/10s`; up to `10000/s`, with a period of up to a day.
             by: a FEEL expression over the variables of a job, such as `=customer`. The limit
                 counts for each of its values, and the values are served in turn.
+            per_cluster: give each cluster of a fleet the whole limit, instead of an equal share.
 
         """
         if concurrency is not None and not _is_count(concurrency):
@@ -91,6 +93,7 @@ class LimitCommands:
             rate_count=count,
             rate_period=timedelta(milliseconds=period_ms),
             by=by or "",
+            per_cluster=per_cluster,
         )
         await self._caller.api.set_job_limit(limit)
 

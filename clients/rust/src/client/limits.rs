@@ -21,6 +21,8 @@ pub struct JobLimit {
     pub rate: Option<(u32, Duration)>,
     /// The FEEL expression for whose values the limit counts.
     pub by: Option<String>,
+    /// Whether each cluster of a fleet gets the whole limit.
+    pub per_cluster: bool,
 }
 
 impl JobLimit {
@@ -49,6 +51,12 @@ impl JobLimit {
         self
     }
 
+    /// Gives each cluster of a fleet the whole limit, instead of an equal share.
+    pub fn per_cluster(mut self) -> Self {
+        self.per_cluster = true;
+        self
+    }
+
     fn into_wire(self) -> Result<wire::JobLimit, Error> {
         let count = |value: u128| i32::try_from(value).ok().filter(|value| *value > 0);
         let concurrency = self.concurrency.map_or(Ok(0), |jobs| {
@@ -61,7 +69,8 @@ impl JobLimit {
                 ))
             })
         })?;
-        Ok(wire::JobLimit { r#type: self.job_type, concurrency, rate_count, rate_period_ms, by: self.by.unwrap_or_default() })
+        let (by, per_cluster) = (self.by.unwrap_or_default(), Some(self.per_cluster));
+        Ok(wire::JobLimit { r#type: self.job_type, concurrency, rate_count, rate_period_ms, by, per_cluster })
     }
 
     fn from_wire(limit: wire::JobLimit) -> Self {
@@ -71,6 +80,7 @@ impl JobLimit {
             concurrency: (limit.concurrency > 0).then_some(limit.concurrency.unsigned_abs()),
             rate: (limit.rate_count > 0).then_some((limit.rate_count.unsigned_abs(), period)),
             by: Some(limit.by).filter(|by| !by.is_empty()),
+            per_cluster: limit.per_cluster.unwrap_or_default(),
         }
     }
 }

@@ -153,11 +153,15 @@ export interface FleetCommands {
   removeCluster(request: ClusterRequest & { readonly confirmEmpty?: boolean | undefined }, options?: CallOptions): Promise<void>;
   /**
    * Stops waiting for a cluster. The request, business and message ids that it holds can then be used a second time.
+   * FAILED_PRECONDITION for a cluster with an archive, which a promotion or a restore could bring back, unless you pass `abandonArchive`.
    *
    * @example
    * await client.declareClusterLost({ clusterId: 1 }, { onWarning: console.warn });
    */
-  declareClusterLost(request: ClusterRequest, options?: RiskyChangeOptions): Promise<void>;
+  declareClusterLost(
+    request: ClusterRequest & { readonly abandonArchive?: boolean | undefined },
+    options?: RiskyChangeOptions,
+  ): Promise<void>;
   /**
    * Makes a cluster the home while the present one does not answer. Deployments that the new home lacks are deleted
    * everywhere, and version numbers skip 1,000. With `alone`, sent to the cluster itself, a removed cluster or a restored
@@ -200,8 +204,9 @@ export function createFleetCommands(transport: Transport): FleetCommands {
     },
     drainCluster: change('drainCluster'),
     activateCluster: change('activateCluster'),
-    async declareClusterLost({ clusterId }, options) {
-      warn(await transport.unary(FleetService.declareClusterLost, { clusterId: checkedId(clusterId) }, CHANGE, options), options);
+    async declareClusterLost({ clusterId, abandonArchive }, options) {
+      const request = { clusterId: checkedId(clusterId), abandonArchive };
+      warn(await transport.unary(FleetService.declareClusterLost, request, CHANGE, options), options);
     },
     async forceHome({ clusterId, alone }, options) {
       warn(await transport.unary(FleetService.forceHome, { clusterId: checkedId(clusterId), alone }, CHANGE, options), options);

@@ -23,6 +23,8 @@ export interface JobLimit {
    * the values are served in turn. Default: it counts for the whole type.
    */
   readonly by?: string | undefined;
+  /** In a fleet: each cluster gets the whole limit. Default: the clusters share it in equal parts. */
+  readonly perCluster?: boolean | undefined;
 }
 
 /** A limit, and the jobs that it holds for. */
@@ -43,7 +45,8 @@ export interface JobLimitUse extends JobLimit {
 export interface LimitCommands {
   /**
    * Sets the limit of a job type, in place of the one that it has. It also holds for jobs that wait or run already.
-   * INVALID_ARGUMENT if it limits nothing, a number is out of range, or `by` is no expression.
+   * INVALID_ARGUMENT if it limits nothing, a number is out of range, or `by` is no expression. FAILED_PRECONDITION if
+   * the clusters of a fleet must share a concurrency below their number.
    *
    * @example
    * await client.setJobLimit({ type: 'charge-card', concurrency: 2, rate: '50/s', by: '=customer' });
@@ -89,10 +92,10 @@ const INT32_MAX = 2 ** 31 - 1;
 /** Creates the commands on top of the generated calls. */
 export function createLimitCommands(api: Api): LimitCommands {
   const commands: LimitCommands = {
-    async setJobLimit({ type, concurrency, rate, by = '' }, options) {
+    async setJobLimit({ type, concurrency, rate, by = '', perCluster }, options) {
       if (concurrency !== undefined && !isCount(concurrency))
         throw invalidArgument(`Expected a concurrency from 1 to 1000000, but got ${String(concurrency)}`);
-      await api.setJobLimit({ limit: { type, concurrency, ...rateToWire(rate), by } }, options);
+      await api.setJobLimit({ limit: { type, concurrency, ...rateToWire(rate), by, perCluster } }, options);
     },
     removeJobLimit: api.removeJobLimit,
     setQueueLimit: async ({ queue, ...limit }, options) => commands.setJobLimit({ ...limit, type: typeOfQueue(queue) }, options),
@@ -118,9 +121,9 @@ function rateToWire(rate: JobRate | undefined): Pick<Api.JobLimitInput, 'rateCou
 }
 
 function fromWire({ limit, ...use }: Api.JobLimitUse): JobLimitUse {
-  const { type, concurrency, rateCount, ratePeriod: ratePeriodMs, by } = limit;
+  const { type, concurrency, rateCount, ratePeriod: ratePeriodMs, by, perCluster } = limit;
   const unit = (['d', 'h', 'm', 's'] as const).find((one) => ratePeriodMs % parseDuration(`1${one}`) === 0) ?? 'ms';
   const length = ratePeriodMs / parseDuration(`1${unit}`);
   const rate = rateCount === 0 ? undefined : (`${rateCount}/${length === 1 ? '' : length}${unit}` as const);
-  return { type, concurrency: concurrency || undefined, rate, by: by || undefined, ...use };
+  return { type, concurrency: concurrency || undefined, rate, by: by || undefined, ...(perCluster && { perCluster }), ...use };
 }

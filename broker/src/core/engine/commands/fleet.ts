@@ -1,4 +1,5 @@
 /** Processors of FLEET. All but DISTRIBUTE run on the deployment partition, and answer with the last FLEET CHANGED. */
+
 import { entryOf, type FleetEntry, type FleetList, isNewerList } from '../../protocol/fleet-list.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -14,8 +15,10 @@ import { furthestOf, keepSchedule, scheduleOf } from '../fleet/schedule-copy.ts'
 import { giveUpHome, takeHome } from '../fleet/succession.ts';
 import { acknowledge, answerWhenDistributed, isProcessedDistribution, releaseCallers } from '../lifecycle/distribution.ts';
 import { endedPairings } from '../lifecycle/pairing.ts';
+import { hasOldShare, refuseTooSmall, termsOf } from '../limits/fleet-share.ts';
 import { rememberReleased } from '../move/released.ts';
 import type { Processing, Processor, Processors } from '../processing.ts';
+import { renewLimits } from './job-limit.ts';
 
 type Command = RecordOf<'FLEET'>;
 type Fleet = Command['value'];
@@ -78,6 +81,7 @@ function atSameList(processor: MemberProcessor): MemberProcessor {
 }
 
 function answer(p: Processing): undefined {
+  renewLimits(p, (limit) => hasOldShare(p, limit));
   answerWhenDistributed(p, p.compose('FLEET', 'CHANGED', -1, p.state.fleet.value ?? {}));
 }
 
@@ -97,6 +101,8 @@ function join(p: Processing, { value: { list, succession, identity, digest, keyF
       { name: 'FLEET_CHANGED' },
     );
   if (list.homeId === clusterId) {
+    const tooSmall = refuseTooSmall(p.state.jobLimits.all().map(termsOf), list);
+    if (tooSmall !== undefined) return tooSmall;
     const own = { ...entry, identity, timeline: timelineOf(p.state) };
     const revision = p.nextKey();
     const first = { ...withEntry(list, own), version: list.version + 1 };
@@ -192,7 +198,8 @@ function add(p: Processing, { list }: Fleet, { cluster }: Fleet): Rejection | un
     const state = isForeign ? 'active' : 'joining';
     const added = withEntry(list, { ...cluster, identity: '', state, joinedAt: list.version + 1, formerSets: [], heldHashes: [] });
     const isWeighted = list.nextWeights.length > 0 || cluster.weight !== DEFAULT_WEIGHT;
-    return decide(p, list, isWeighted && !isForeign ? withNextWeights(added) : added);
+    const tooSmall = refuseTooSmall(p.state.jobLimits.all().map(termsOf), added);
+    return tooSmall ?? decide(p, list, isWeighted && !isForeign ? withNextWeights(added) : added);
   }
   const isSame = entry.identity === '' ? entry.addresses.some((one) => addresses.includes(one)) : entry.identity === cluster.identity;
   if (isSame && entry.isForeign === isForeign) return decide(p, list, withEntry(list, { ...entry, addresses, site }));

@@ -1,12 +1,13 @@
 /** Processors of limits and their permits. See the README of `../limits`. */
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { LENDER_PARTITION_ID } from '../../protocol/values/job-limit.ts';
+import { DIVIDED_LIMITS_LEVEL, jobLimit, LENDER_PARTITION_ID } from '../../protocol/values/job-limit.ts';
 import { definitionsChanged } from '../fleet/definitions.ts';
 import { isHome } from '../fleet/membership.ts';
 import { acknowledge, answerWhenDistributed, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
 import { adopt, returnDue, takeGrants, unusedStarts } from '../limits/borrower.ts';
 import { answerBorrower, tellBorrowers, tellLender } from '../limits/exchange.ts';
+import { type LimitTerms, refuseTooSmall, shareOf, termsOf } from '../limits/fleet-share.ts';
 import { assignBuckets, compileKey } from '../limits/job-keys.ts';
 import { lendDue } from '../limits/lender.ts';
 import { limitUse } from '../limits/limit-use.ts';
@@ -16,8 +17,6 @@ import type { Limit } from '../state/job-limits.ts';
 import { intervalUsOf } from '../state/permit-pools.ts';
 
 type Command = RecordOf<'JOB_LIMIT'>;
-/** A limit as users set it. */
-type LimitTerms = Omit<Limit, 'revision' | 'keyRevision' | 'awaited' | 'partitionCount' | 'reserve' | 'keepsRate'>;
 
 /** Most job types with a limit. */
 const LIMITS_MAX = 1_000;
@@ -76,7 +75,7 @@ export function copyLimits(p: Processing, partitionId: number): void {
 
 /** Gives limits a new revision, which voids their permits and deals out reserves to the partitions that there are now. */
 export function renewLimits(p: Processing, isOutdated: (limit: Limit) => boolean = () => true): void {
-  for (const limit of p.state.jobLimits.all()) if (isOutdated(limit)) setEverywhere(p, limit);
+  for (const limit of p.state.jobLimits.all()) if (isOutdated(limit)) setEverywhere(p, termsOf(limit));
 }
 
 /** A cluster that joins a fleet, or returns to it, takes over the limits of the home. */
@@ -89,7 +88,10 @@ export function adoptLimits(p: Processing, ofHome: readonly LimitTerms[]): void 
 function setLimit(p: Processing, { value }: Command): Rejection | undefined {
   const problem = problemOf(value);
   if (problem !== undefined) return rejection('INVALID_ARGUMENT', problem);
-  const terms = { ...value, ratePeriodMs: value.rateCount === 0 ? 0 : value.ratePeriodMs };
+  const isDivided = !value.isPerCluster && p.state.partition.level >= DIVIDED_LIMITS_LEVEL;
+  const terms = { ...value, ratePeriodMs: value.rateCount === 0 ? 0 : value.ratePeriodMs, isDivided };
+  const tooSmall = refuseTooSmall([terms], p.state.fleet.list);
+  if (tooSmall !== undefined) return tooSmall;
   const before = p.state.jobLimits.get(value.type);
   if (before === undefined && p.state.jobLimits.table.size >= LIMITS_MAX)
     return rejection('INVALID_STATE', `Expected at most ${LIMITS_MAX} job types with a limit, but there are so many: remove one`);
@@ -112,8 +114,10 @@ function answerChange(p: Processing, event: Command): void {
   answerWhenDistributed(p, event);
 }
 
-function isSame(limit: Limit | undefined, { concurrency, rateCount, ratePeriodMs, by }: LimitTerms): boolean {
-  return limit?.concurrency === concurrency && limit.rateCount === rateCount && limit.ratePeriodMs === ratePeriodMs && limit.by === by;
+function isSame(limit: Limit | undefined, { concurrency, rateCount, ratePeriodMs, by, isDivided }: LimitTerms): boolean {
+  const terms = limit && termsOf(limit);
+  const isSameRate = terms?.rateCount === rateCount && terms.ratePeriodMs === ratePeriodMs;
+  return isSameRate && terms.concurrency === concurrency && terms.by === by && terms.isDivided === isDivided;
 }
 
 /** With another expression the keys are others, and have no past. */
@@ -121,24 +125,14 @@ function hasSameRate(before: Limit, limit: Limit): boolean {
   return limit.rateCount > 0 && before.keyRevision === limit.keyRevision && intervalUsOf(before) === intervalUsOf(limit);
 }
 
-function setEverywhere(p: Processing, { type, concurrency, rateCount, ratePeriodMs, by }: LimitTerms): Command {
+function setEverywhere(p: Processing, terms: LimitTerms): Command {
+  const { type, concurrency, rateCount, ratePeriodMs, by, isDivided } = terms;
   const before = p.state.jobLimits.get(type);
   const revision = p.nextKey();
   const keyRevision = before?.by === by ? before.keyRevision : revision;
   const { partitionCount } = p;
-  const limit = {
-    type,
-    concurrency,
-    rateCount,
-    ratePeriodMs,
-    by,
-    revision,
-    keyRevision,
-    awaited: [],
-    partitionCount,
-    reserve: 0,
-    keepsRate: false,
-  };
+  const share = { ...shareOf(p, terms), isDivided, ...(isDivided && { whole: { concurrency, ratePeriodMs } }) };
+  const limit = jobLimit.codec.complete({ type, rateCount, by, ...share, revision, keyRevision, partitionCount });
   const awaited = concurrency === 0 ? [] : Array.from({ length: partitionCount }, (_, index) => index + 1);
   const changed = change(p, revision, { ...limit, awaited });
   distribute(p, 'JOB_LIMIT', 'DISTRIBUTE_SET', revision, limit);

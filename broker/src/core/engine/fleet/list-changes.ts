@@ -43,9 +43,10 @@ export const lost: EntryChange = (entry, _asked, list) =>
 export const promoted: EntryChange = (entry) => (entry.state === 'joining' ? { ...entry, state: 'active' } : entry);
 
 /** Notes what a cluster says of itself. Identity and timeline are taken once. A higher `joinedAt` renews its pairings. */
-export const updated: EntryChange = (entry, { identity, timeline, partitionCount, routedCount, joinedAt }, list) => {
+export const updated: EntryChange = (entry, { identity, timeline, partitionCount, routedCount, joinedAt, hasArchive }, list) => {
   if (entry.identity === '') return { ...entry, identity, timeline, partitionCount, routedCount };
   if (entry.identity !== identity) return refused(entry, 'update', 'it has another identity');
+  if (hasArchive && !entry.hasArchive) return { ...entry, hasArchive };
   return joinedAt > entry.joinedAt ? { ...entry, joinedAt: list.version + 1 } : { ...entry, partitionCount, routedCount };
 };
 

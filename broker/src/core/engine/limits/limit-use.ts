@@ -2,17 +2,18 @@
 import { LISTED_KEYS_MAX, type LimitUse } from '../../protocol/values/job-limit.ts';
 import { keyOfBucket, type Limit } from '../state/job-limits.ts';
 import type { State } from '../state/state.ts';
+import { termsOf } from './fleet-share.ts';
 
 /** All limits, sorted by job type. With a `type`: only that one, with its keys. */
 export function limitUse(state: State, type = ''): LimitUse[] {
   const limits = state.jobLimits.all().filter((limit) => type === '' || limit.type === type);
   const queued = limits.length === 0 ? undefined : state.jobs.queue.countsByType();
   return limits.map((limit) => {
-    const { concurrency, rateCount, ratePeriodMs, by, awaited } = limit;
+    const { by, awaited } = limit;
     const counts = state.jobs.lanes.countsOf(limit.type);
     const waiting = counts.waiting + (queued?.get(limit.type) ?? 0);
     const keys = type === '' || by === '' ? [] : busiestKeys(state, limit);
-    return { type: limit.type, concurrency, rateCount, ratePeriodMs, by, running: counts.running, waiting, awaited, keys };
+    return { ...termsOf(limit), running: counts.running, waiting, awaited, keys };
   });
 }
 

@@ -143,7 +143,7 @@ test('a job keeps its lease and its token', () => {
 
 test('under a limit, a running job stays with its permit, and waiting ones obey the limit at the target', () => {
   const fleet = new MovingFleet([1, 1], [NEWS]);
-  for (const clusterId of [0, 1]) fleet.submit(clusterId, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 1 });
+  for (const clusterId of [0, 1]) fleet.submit(clusterId, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 2 });
   const keys = [1, 2, 3].map(() => fleet.create(NEWS));
   expect(activate(fleet, 0)).toHaveLength(1);
   expect(keys.map((key) => fleet.move(key, {}, 6)?.obstacle)).toEqual(['BUSY', 'NONE', 'NONE']);

@@ -2,8 +2,11 @@
 
 import { bytes, definitionKey, flag, int, list, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
-import { limitFields } from './job-limit.ts';
+import { dividedFlag, limitFields } from './job-limit.ts';
 import { suspensionFields } from './suspension.ts';
+
+/** When all clusters have this feature level, the list says which of them have an archive. */
+export const ARCHIVE_MARK_LEVEL = 6;
 
 /** See `ClusterEntry` in `fleet.proto`. */
 export const clusterEntry = shape({
@@ -34,6 +37,8 @@ export const clusterEntry = shape({
   formerWeights: since(3, list(list(int()))),
   /** Elements also subscribe for the keys of which it is a place by these, until it has looked for its strays. */
   strayWeights: since(3, list(list(int()))),
+  /** It has had an archive, from which a standby or a restore can bring its ids back. */
+  hasArchive: since(ARCHIVE_MARK_LEVEL, flag()),
 });
 
 /** See `ClusterList` in `fleet.proto`. */
@@ -160,6 +165,6 @@ export const fleetCopy = valueType({
     /** Of the last step for a cluster that is behind: the processes and job types that the home has suspended. */
     suspensions: list(shape(suspensionFields)),
     /** The same for the limits of job types. */
-    limits: list(shape(limitFields)),
+    limits: list(shape({ ...limitFields, isDivided: dividedFlag })),
   },
 });

@@ -5,6 +5,10 @@ import { valueType } from '../value-type.ts';
 /** The deployment partition decides about limits, and lends the permits. */
 export const LENDER_PARTITION_ID = 1;
 
+/** From this feature level, the clusters of a fleet share a new limit. */
+export const DIVIDED_LIMITS_LEVEL = 6;
+export const dividedFlag = since(DIVIDED_LIMITS_LEVEL, flag());
+
 export const limitFields = {
   type: text(),
   /** Most activated jobs; 0: any number. */
@@ -24,6 +28,8 @@ export const limitFields = {
  * - `awaited`: the partitions that have not told the lender yet which jobs run there.
  * - `reserve`: slots of every bucket that each of the first `partitionCount` partitions has without asking. 0 while one is awaited.
  * - `keepsRate`: at the lender, the starts of the revision before still count.
+ * - `isDivided`: the clusters of a fleet share it. Then `whole` is what was set, and the other fields are this cluster's share.
+ * - `isPerCluster`: of SET, that it is not to be divided.
  */
 export const jobLimit = valueType({
   number: 231,
@@ -38,6 +44,9 @@ export const jobLimit = valueType({
     partitionCount: int(),
     reserve: int(),
     keepsRate: since(3, flag()),
+    isDivided: dividedFlag,
+    whole: since(DIVIDED_LIMITS_LEVEL, shape({ concurrency: int(), ratePeriodMs: int() })),
+    isPerCluster: since(DIVIDED_LIMITS_LEVEL, flag()),
   },
 });
 
@@ -130,7 +139,13 @@ export const jobPermit = valueType({
 export const LISTED_KEYS_MAX = 100;
 
 const useFields = { running: int(), waiting: int() };
-const use = shape({ ...limitFields, ...useFields, awaited: list(int()), keys: list(shape({ key: text(), ...useFields })) });
+const use = shape({
+  ...limitFields,
+  ...useFields,
+  awaited: list(int()),
+  keys: list(shape({ key: text(), ...useFields })),
+  isDivided: dividedFlag,
+});
 export type LimitUse = FieldValue<typeof use>;
 
 /** JOB_LIMIT_USE: asks a partition for its limits and their use. With a `type`: for that one, with its busiest keys. INSPECTED is only an answer. */

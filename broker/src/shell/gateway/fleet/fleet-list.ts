@@ -42,5 +42,5 @@ function entryOfMessage({ timeline, state, foreign, routedPartitionCount, ...res
   // A state of a later release gets no new work.
   const name = (Object.keys(STATES) as FleetEntry['state'][]).find((known) => STATES[known] === state) ?? 'draining';
   const converted = { timeline: Number(timeline), formerWeights: rest.formerWeights?.eras.map(({ weights }) => weights) ?? [] };
-  return { ...rest, ...PLACE_OF_ALL, ...converted, state: name, isForeign: foreign, routedCount: routedPartitionCount };
+  return { ...rest, ...PLACE_OF_ALL, ...converted, state: name, isForeign: foreign, routedCount: routedPartitionCount, hasArchive: false };
 }

@@ -16,7 +16,7 @@ import { listMessage } from '../fleet/fleet-list.ts';
 import type { FleetService, ListAfterwards } from '../service/admin/fleet-service.ts';
 import type { Fleet, Inspection, MemberCluster } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
-import { refuseCopy, refuseForce, refuseRemoval } from './change-checks.ts';
+import { refuseCopy, refuseForce, refuseLoss, refuseRemoval } from './change-checks.ts';
 import type { Clusters } from './clusters.ts';
 import { found, foundAlone } from './founding.ts';
 import { candidateOf, refuseSameId, refuseSpec, refuseWeight } from './joining.ts';
@@ -71,7 +71,10 @@ export class BrokerFleet implements FleetService {
 
   drainCluster: FleetService['drainCluster'] = ({ clusterId: id }, requester) => this.#simpleChange('DRAIN', { id }, requester);
 
-  declareClusterLost: FleetService['declareClusterLost'] = ({ clusterId: id }, requester) => this.#simpleChange('LOSE', { id }, requester);
+  declareClusterLost: FleetService['declareClusterLost'] = async ({ clusterId: id, abandonArchive }, requester) => {
+    const plan: Plan = ({ fleet: { list } }) => (abandonArchive ? undefined : refuseLoss(list, id)) ?? changeCommand('LOSE', list, { id });
+    return afterwards(await this.#change(requester, plan));
+  };
 
   activateCluster: FleetService['activateCluster'] = async ({ clusterId: id }, requester) => {
     const changed = await this.#change(requester, async (survey) => {

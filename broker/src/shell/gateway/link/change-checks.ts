@@ -1,7 +1,7 @@
-/** The conditions of a removal and of a forced home that no single log can see. */
+/** The conditions of a removal, a loss and a forced home that no single log can see. */
 
 import type { ClusterRemainder } from '@millrace/proto/v1/fleet';
-import { entryOf, type FleetEntry, isLinked } from '../../../core/protocol/fleet-list.ts';
+import { entryOf, type FleetEntry, type FleetList, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { lastResort } from '../fleet/cures.ts';
@@ -64,6 +64,15 @@ export function refuseRemoval(survey: Survey, entry: FleetEntry, isConfirmedEmpt
 function reportsStarts(survey: Survey, entry: FleetEntry): boolean {
   const seen = survey.member(entry);
   return !isProblem(seen) && !seen.report.silentPartitions.includes(1);
+}
+
+/** A loss frees the ids of a cluster. If its archive then brings their work back, that is done twice. */
+export function refuseLoss(list: FleetList, id: number): Refusal | undefined {
+  const entry = entryOf(list, id);
+  if (entry?.hasArchive !== true || entry.state === 'lost') return undefined;
+  return precondition(
+    `${nameOf(entry)} has an archive: promote its standby with 'millrace admin promote --force', or restore it. If you declare it lost first, work with its ids can run twice. To accept that, run 'millrace clusters lost ${id} --abandon-archive'`,
+  );
 }
 
 /** Why a cluster should not be made the home by force. */

@@ -2,13 +2,16 @@
  * Brings the definitions of another cluster to those of the home. It compares the two, so the home keeps no queue for a cluster
  * that is down, and one that joins, returns or was restored needs no other way.
  */
+
 import { definitionKeys, definitionsDigest, nextDeployment } from '../../../core/engine/deployment/stored-deployments.ts';
+import { type LimitTerms, termsOf } from '../../../core/engine/limits/fleet-share.ts';
 import type { State } from '../../../core/engine/state/state.ts';
 import { ByteWriter } from '../../../core/protocol/bytes.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
 import { deployment } from '../../../core/protocol/values/deployment.ts';
 import { fleetCopy } from '../../../core/protocol/values/fleet.ts';
+import { DIVIDED_LIMITS_LEVEL } from '../../../core/protocol/values/job-limit.ts';
 import type { MemberCluster } from '../service/cluster-link.ts';
 import type { Refusal } from '../service/refusal.ts';
 
@@ -39,7 +42,7 @@ export async function copyDefinitions(state: State, cluster: MemberCluster, isBe
       revision,
       isBehind,
       suspensions: adopts ? state.suspensions.named().map((row) => row.value) : [],
-      limits: adopts ? state.jobLimits.all() : [],
+      limits: adopts ? limitsFor(state, seen.report.level) : [],
       digest: next === undefined ? digest : '',
     });
     const known = await cluster.submit({ valueType: 'FLEET_COPY', intent: 'APPLY', key: -1, value });
@@ -59,4 +62,9 @@ function* stepsTo(state: State, wanted: readonly number[], present: readonly num
   }
   for (const deletedKey of present) if (!isWanted.has(deletedKey)) yield { deletedKey };
   return undefined;
+}
+
+/** A cluster below the level cannot divide them. */
+function limitsFor({ jobLimits }: State, level: number): readonly LimitTerms[] {
+  return jobLimits.all().map((limit) => ({ ...termsOf(limit), isDivided: limit.isDivided && level >= DIVIDED_LIMITS_LEVEL }));
 }

@@ -92,7 +92,8 @@ export class FleetLink {
       fleet: () => this.#newest(),
       ended: () => replicas.repeatRequests(),
     });
-    answerAsLeader(member, platform.clock, () => this.#keeper.problems(), utilizationMeter(platform, dataDir), settings, this.#hold);
+    const ofBroker = () => ({ settings: settings(), hasArchive: barrier !== undefined });
+    answerAsLeader(member, platform.clock, () => this.#keeper.problems(), utilizationMeter(platform, dataDir), ofBroker, this.#hold);
     requests.answer('linkReturned', async () => {
       replicas.repeatRequests();
       return {};

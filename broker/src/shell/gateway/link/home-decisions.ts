@@ -2,6 +2,7 @@
 import { type FleetEntry, type FleetList, isLinked, isNewerList, pairingIn } from '../../../core/protocol/fleet-list.ts';
 import { isReweighing, placedEntries } from '../../../core/protocol/message-places.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
+import { ARCHIVE_MARK_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import type { Fleet, Inspection } from '../service/cluster-link.ts';
 import { changeCommand, fleetCommand } from './member-cluster.ts';
 
@@ -19,6 +20,9 @@ export function nextChange({ list, revision }: Fleet, seen: ReadonlyMap<number, 
     if (fleet?.endedPairings.some((pairing, otherId) => pairing > 0 && pairing === pairingIn(list, entry.id, otherId)))
       return changeCommand('UPDATE', list, { ...entry, joinedAt: entry.joinedAt + 1 });
   }
+  const unmarked = answering.find(({ entry, report }) => report.hasArchive === true && !entry.hasArchive);
+  if (unmarked !== undefined && readsArchiveMarks(list, seen))
+    return changeCommand('UPDATE', list, { ...unmarked.entry, hasArchive: true });
   const current = answering.filter(({ entry, report }) => isLinked(entry) && report.listVersion === list.version);
   const whole = current.filter(({ report }) => report.silentPartitions.length === 0);
   const complete = whole.filter(({ report }) => Number(report.revision) === revision).map(({ entry }) => entry);
@@ -33,6 +37,12 @@ export function nextChange({ list, revision }: Fleet, seen: ReadonlyMap<number, 
   if (settled !== undefined) return changeCommand('SETTLE', list, { id: settled.entry.id, heldHashes: settled.heldHashes });
   const isQuiet = current.length === answering.length && !current.some(({ fleet }) => isNewerList(list, fleet?.list));
   return isQuiet ? nextPlacing(list, new Map(current.map((one) => [one.entry.id, one]))) : undefined;
+}
+
+function readsArchiveMarks({ clusters }: FleetList, seen: ReadonlyMap<number, Inspection>): boolean {
+  return clusters.every(
+    ({ id, isForeign, state }) => isForeign || state === 'lost' || (seen.get(id)?.report.level ?? 0) >= ARCHIVE_MARK_LEVEL,
+  );
 }
 
 /** `current`: the clusters that answer. They all have this list. */

@@ -25,7 +25,7 @@ export function answerAsLeader(
   clock: Clock,
   problems: () => LeaderReport['problems'],
   measure: () => LeaderReport['utilization'],
-  settings: () => Settings,
+  ofBroker: () => Pick<LeaderReport, 'settings' | 'hasArchive'>,
   hold: Hold,
 ): void {
   const loads = new Map<number, { readonly atMs: number; readonly creates: number; readonly perSecond: number }>();
@@ -46,7 +46,7 @@ export function answerAsLeader(
       const { term, inbox } = replica.partition.status();
       const found = partitionId === 1 ? problems() : [];
       const load = { backlog: inbox.commands, instancesPerSecond: loadOf(partitionId), utilization: measure() };
-      return { ...report, ...load, partitionId, term, problems: found, settings: settings(), lacksSubscriptions: hold.lacksSubscriptions };
+      return { ...report, ...load, partitionId, term, problems: found, ...ofBroker(), lacksSubscriptions: hold.lacksSubscriptions };
     });
   });
   requests.answer('linkCommands', async (_, { address, commands }) => {

@@ -23,6 +23,7 @@ export interface LeaderReport extends PartitionReport {
   readonly settings?: Settings;
   /** See `StartHold`. */
   readonly lacksSubscriptions?: boolean;
+  readonly hasArchive?: boolean;
 }
 
 /** A problem would lose its status between brokers. */

@@ -192,6 +192,7 @@ export class OwnCluster implements MemberCluster {
         batchOperations: BigInt(sum(({ batchOperations }) => batchOperations)),
       },
       problems: [...(first?.problems ?? []), ...paused],
+      ...(reports.some(({ hasArchive }) => hasArchive) && { hasArchive: true }),
       uninformedClusters: [
         ...new Set(reports.flatMap(({ behind, lacksSubscriptions }) => (lacksSubscriptions === true ? [...behind, this.id] : behind))),
       ],

@@ -23,6 +23,7 @@ export const listJobLimits: QueryRpc<ListJobLimitsRequest, ListJobLimitsResponse
   },
 };
 
-function toWire({ running, waiting, keys, awaited, ...limit }: LimitUse): JobLimitUse {
+function toWire({ running, waiting, keys, awaited, isDivided, ...terms }: LimitUse): JobLimitUse {
+  const limit = isDivided ? terms : { ...terms, perCluster: true };
   return { limit, running, waiting, keys: [...keys], awaitedPartitions: [...awaited], differsBetweenClusters: false };
 }

@@ -980,6 +980,7 @@ class SyncApi:
         run already. Safe to repeat.
 
         Errors: INVALID_ARGUMENT when it limits nothing, a number is out of range, or `by` is no expression.
+        FAILED_PRECONDITION when the clusters of a fleet must share a concurrency below their number.
 
         Args:
             limit: It needs at least one of concurrency, rate and `by`.

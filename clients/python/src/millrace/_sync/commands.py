@@ -212,6 +212,7 @@ class SyncCommands:
         concurrency: int | None = None,
         rate: str | None = None,
         by: str | None = None,
+        per_cluster: bool = False,
     ) -> None:
         """Set the limit of a job type over all tenants, in place of the one that it has.
 
@@ -225,9 +226,10 @@ class SyncCommands:
                 `5/10s`; up to `10000/s`, with a period of up to a day.
             by: a FEEL expression over the variables of a job, such as `=customer`. The limit
                 counts for each of its values, and the values are served in turn.
+            per_cluster: give each cluster of a fleet the whole limit, instead of an equal share.
 
         """
-        return _run(self._inner.set_job_limit(job_type, concurrency=concurrency, rate=rate, by=by))
+        return _run(self._inner.set_job_limit(job_type, concurrency=concurrency, rate=rate, by=by, per_cluster=per_cluster))
 
     def remove_job_limit(self, job_type: str) -> bool:
         """Remove the limit of a job type. Return whether it had one."""

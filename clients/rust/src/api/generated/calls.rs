@@ -426,6 +426,7 @@ impl<'a> Api<'a> {
     /// run already. Safe to repeat.
     ///
     /// Errors: INVALID_ARGUMENT when it limits nothing, a number is out of range, or `by` is no expression.
+    /// FAILED_PRECONDITION when the clusters of a fleet must share a concurrency below their number.
     pub async fn set_job_limit(self, request: SetJobLimitRequest) -> Result<SetJobLimitResponse, Error> {
         let rpc = rpcs::SET_JOB_LIMIT;
         self.send(rpc, request).await

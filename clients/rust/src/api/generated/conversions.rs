@@ -2622,6 +2622,7 @@ impl IntoWire<contract::millrace::v1::JobLimit> for JobLimit {
             rate_count: self.rate_count,
             rate_period_ms: self.rate_period.into_wire()?,
             by: self.by,
+            per_cluster: self.per_cluster,
             ..Default::default()
         })
     }
@@ -2635,6 +2636,7 @@ impl FromWire<contract::millrace::v1::JobLimit> for JobLimit {
             rate_count: wire.rate_count,
             rate_period: FromWire::from_wire(wire.rate_period_ms),
             by: wire.by,
+            per_cluster: wire.per_cluster,
         }
     }
 }

@@ -4315,6 +4315,8 @@ pub struct JobLimit {
     /// A FEEL expression over the variables of a job, such as `=customer`. Concurrency and rate count for
     /// each of its values, and the values are served in turn. Empty: they count for the whole type.
     pub by: String,
+    /// In a fleet: each cluster gets the whole limit. Default: the clusters share it in equal parts.
+    pub per_cluster: Option<bool>,
 }
 
 impl JobLimit {
@@ -4326,6 +4328,7 @@ impl JobLimit {
             rate_count: Default::default(),
             rate_period: Default::default(),
             by: Default::default(),
+            per_cluster: Default::default(),
         }
     }
 
@@ -4355,6 +4358,13 @@ impl JobLimit {
     #[must_use]
     pub fn by(mut self, by: impl Into<String>) -> Self {
         self.by = by.into();
+        self
+    }
+
+    /// In a fleet: each cluster gets the whole limit. Default: the clusters share it in equal parts.
+    #[must_use]
+    pub fn per_cluster(mut self, per_cluster: bool) -> Self {
+        self.per_cluster = Some(per_cluster);
         self
     }
 }
@@ -10332,8 +10342,8 @@ pub struct JobDelivery {
     /// When it was written to the connection, by the clock of that gateway.
     pub sent_at: String,
     /// `sent`: no more is known, and only the job stream has acknowledgements. `acknowledged`.
-    /// `unacknowledged`: it was given back after 10 s. `disconnected`: it was given back when the stream
-    /// ended.
+    /// `unacknowledged`: its job session did not fetch it in time, so it was given back. `disconnected`: it
+    /// was given back when the stream ended.
     pub state: String,
     /// When it reached that state. Empty for `sent`.
     pub settled_at: String,

@@ -414,6 +414,7 @@ export interface Api {
    * run already. Safe to repeat.
    *
    * Errors: INVALID_ARGUMENT when it limits nothing, a number is out of range, or `by` is no expression.
+   * FAILED_PRECONDITION when the clusters of a fleet must share a concurrency below their number.
    *
    * It is retried after an unknown outcome.
    */
@@ -2841,6 +2842,8 @@ export declare namespace Api {
      * each of its values, and the values are served in turn. Empty: they count for the whole type.
      */
     readonly by?: string | undefined;
+    /** In a fleet: each cluster gets the whole limit. Default: the clusters share it in equal parts. */
+    readonly perCluster?: boolean | undefined;
   }
 
   /** How many jobs of a type may run, and how fast they may start. It counts over all tenants. */
@@ -2861,6 +2864,8 @@ export declare namespace Api {
      * each of its values, and the values are served in turn. Empty: they count for the whole type.
      */
     readonly by: string;
+    /** In a fleet: each cluster gets the whole limit. Default: the clusters share it in equal parts. */
+    readonly perCluster?: boolean | undefined;
   }
 
   /** The limit to set. */
@@ -5633,8 +5638,8 @@ export declare namespace Api {
     readonly sentAt: string;
     /**
      * `sent`: no more is known, and only the job stream has acknowledgements. `acknowledged`.
-     * `unacknowledged`: it was given back after 10 s. `disconnected`: it was given back when the stream
-     * ended.
+     * `unacknowledged`: its job session did not fetch it in time, so it was given back. `disconnected`: it
+     * was given back when the stream ended.
      */
     readonly state: string;
     /** When it reached that state. Empty for `sent`. */

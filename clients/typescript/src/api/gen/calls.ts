@@ -768,6 +768,7 @@ const JobLimit: MessageShape = {
   rateCount: { value: VALUES.int32 },
   ratePeriod: { value: VALUES.duration32, wireName: 'ratePeriodMs' },
   by: { value: VALUES.string },
+  perCluster: { value: VALUES.bool, hasPresence: true },
 };
 const SetJobLimitRequest: MessageShape = {
   limit: { message: JobLimit, hasPresence: true, isRequired: true },

@@ -119,22 +119,24 @@ const small: Shape<number> = {
 };
 
 const NOTHING = object({});
+const loss = object({ abandonArchive: optional(flag) });
 
 /** A header, because a body would turn the status 204 into 200. */
 function warned(warnings: readonly string[]): { readonly headers: Readonly<Record<string, string>> } {
   return { headers: warnings.length === 0 ? {} : { 'millrace-warning': warnings.join(' ') } };
 }
 
-/** Describes a change that needs only the id. */
+/** Describes a change that needs no more than the id. */
 function change(id: 'drainCluster' | 'activateCluster' | 'declareClusterLost', name: string, summary: string): Operation {
+  const shape: Shape<object> = id === 'declareClusterLost' ? loss : NOTHING;
   return {
     id,
     method: 'POST',
     path: `/clusters/{clusterId}/${name}`,
     summary,
+    ...(id === 'declareClusterLost' && { body: loss.schema }),
     run: async (request, bytes, context) => {
-      readBody(NOTHING, bytes);
-      const asked = { clusterId: idOf(request) };
+      const asked = { ...readBody(shape, bytes), clusterId: idOf(request) };
       const answer = accepted(await fleetOf(context)[id](asked, requesterOf(request)));
       return warned(id === 'declareClusterLost' ? fleetWarnings.declareClusterLost(asked, answer) : []);
     },

@@ -6,7 +6,7 @@ import { accepted } from '../../http/problem-document.ts';
 import { command, type Operation, requesterOf, writeJson } from '../operation.ts';
 import { flag, integer, list, object, optional, text } from '../shape.ts';
 
-const limitMembers = { type: text, concurrency: integer, rateCount: integer, ratePeriodMs: integer, by: text };
+const limitMembers = { type: text, concurrency: integer, rateCount: integer, ratePeriodMs: integer, by: text, perCluster: flag };
 const useMembers = { running: integer, waiting: integer };
 const limitUse = object({
   ...limitMembers,
@@ -32,7 +32,13 @@ export const jobLimitOperations: readonly Operation[] = [
       const { limits, isIncomplete, gaps } = accepted(
         await gateway.query(listJobLimits, { type: request.query.get('type') ?? '' }, requesterOf(request)),
       );
-      return { body: writeJson({ items: limits.map(({ limit, ...use }) => ({ ...limit, ...use })), isIncomplete, gaps }) };
+      return {
+        body: writeJson({
+          items: limits.map(({ limit, ...use }) => ({ ...limit, perCluster: limit?.perCluster === true, ...use })),
+          isIncomplete,
+          gaps,
+        }),
+      };
     },
   },
   command({
@@ -41,9 +47,9 @@ export const jobLimitOperations: readonly Operation[] = [
     path: '/job-limits',
     summary: 'Sets the concurrency, the rate and the key of a job type, for all workers. The default of ratePeriodMs is 1000.',
     rpc: setJobLimit,
-    body: object({ type: text, concurrency: count, rateCount: count, ratePeriodMs: count, by: optional(text) }),
-    request: ({ type, concurrency = 0, rateCount = 0, ratePeriodMs = 1_000, by = '' }) => ({
-      limit: { type, concurrency: int32(concurrency), rateCount: int32(rateCount), ratePeriodMs: int32(ratePeriodMs), by },
+    body: object({ type: text, concurrency: count, rateCount: count, ratePeriodMs: count, by: optional(text), perCluster: optional(flag) }),
+    request: ({ type, concurrency = 0, rateCount = 0, ratePeriodMs = 1_000, by = '', perCluster }) => ({
+      limit: { type, concurrency: int32(concurrency), rateCount: int32(rateCount), ratePeriodMs: int32(ratePeriodMs), by, perCluster },
     }),
   }),
   command({

@@ -2,7 +2,7 @@
 
 import * as wire from '@millrace/proto/v1/limits';
 import { status } from '../../../../core/protocol/status.ts';
-import { jobLimit } from '../../../../core/protocol/values/job-limit.ts';
+import { DIVIDED_LIMITS_LEVEL, jobLimit } from '../../../../core/protocol/values/job-limit.ts';
 import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
@@ -12,10 +12,13 @@ export const setJobLimit: CommandRpc<wire.SetJobLimitRequest, wire.SetJobLimitRe
   name: 'v1.SetJobLimit',
   operation: operations.setJobLimit,
   codec: commandCodec(wire.SetJobLimitRequest, wire.SetJobLimitResponse),
-  prepare: ({ limit }) =>
-    limit === undefined
-      ? refuse(status.INVALID_ARGUMENT, "'limit' is missing: name the job type, and a concurrency, a rate or an expression")
-      : { valueType: 'JOB_LIMIT', intent: 'SET', key: -1, value: jobLimit.codec.complete(limit) },
+  prepare({ limit }, { cluster }) {
+    if (limit === undefined)
+      return refuse(status.INVALID_ARGUMENT, "'limit' is missing: name the job type, and a concurrency, a rate or an expression");
+    // Below the level, every limit is per cluster.
+    const isPerCluster = limit.perCluster === true && (cluster.upgrade?.level ?? 0) >= DIVIDED_LIMITS_LEVEL;
+    return { valueType: 'JOB_LIMIT', intent: 'SET', key: -1, value: jobLimit.codec.complete({ ...limit, isPerCluster }) };
+  },
   respond: () => ({}),
 };
 

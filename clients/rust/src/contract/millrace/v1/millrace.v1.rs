@@ -4083,6 +4083,9 @@ pub struct ClusterReport {
     /// How much of its resources it uses.
     #[prost(message, optional, tag="16")]
     pub utilization: ::core::option::Option<ClusterUtilization>,
+    /// Whether it writes an archive.
+    #[prost(bool, optional, tag="17")]
+    pub has_archive: ::core::option::Option<bool>,
 }
 /// Each figure is from 0 to 1, and is the highest among the brokers that lead a partition.
 #[derive(Clone, Copy, PartialEq, ::prost::Message)]
@@ -4298,6 +4301,9 @@ pub struct DeclareClusterLostRequest {
     /// The cluster. For the home, call ForceHome first.
     #[prost(int32, tag="1")]
     pub cluster_id: i32,
+    /// Needed for a cluster with an archive. If it is promoted or restored later, work with its ids can run twice.
+    #[prost(bool, optional, tag="2")]
+    pub abandon_archive: ::core::option::Option<bool>,
 }
 /// Response of DeclareClusterLost.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -4730,7 +4736,7 @@ pub struct Subscribed {
     /// Text for people; empty for success.
     #[prost(string, tag="4")]
     pub message: ::prost::alloc::string::String,
-    /// Time in which a batch must be acknowledged, ms. 0: batches need no acknowledgement.
+    /// Time in which a batch should be acknowledged, ms. 0: batches need no acknowledgement.
     #[prost(int64, tag="5")]
     pub ack_timeout_ms: i64,
     /// Credits that the server keeps for this subscription at most.
@@ -4840,7 +4846,7 @@ pub mod jobs_revoked {
         Canceled = 1,
         /// The lease has ended. Another worker may have the job.
         TimedOut = 2,
-        /// The delivery was not acknowledged in time.
+        /// The delivery was not acknowledged in time. Only brokers of older releases send it.
         NotAcknowledged = 3,
     }
     impl Reason {
@@ -5234,6 +5240,9 @@ pub struct JobLimit {
     /// each of its values, and the values are served in turn. Empty: they count for the whole type.
     #[prost(string, tag="5")]
     pub by: ::prost::alloc::string::String,
+    /// In a fleet: each cluster gets the whole limit. Default: the clusters share it in equal parts.
+    #[prost(bool, optional, tag="6")]
+    pub per_cluster: ::core::option::Option<bool>,
 }
 /// The limit to set.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -7738,7 +7747,7 @@ pub struct JobDelivery {
     #[prost(string, tag="4")]
     pub sent_at: ::prost::alloc::string::String,
     /// `sent`: no more is known, and only the job stream has acknowledgements. `acknowledged`.
-    /// `unacknowledged`: it was given back after 10 s. `disconnected`: it was given back when the stream ended.
+    /// `unacknowledged`: its job session did not fetch it in time, so it was given back. `disconnected`: it was given back when the stream ended.
     #[prost(string, tag="5")]
     pub state: ::prost::alloc::string::String,
     /// When it reached that state. Empty for `sent`.

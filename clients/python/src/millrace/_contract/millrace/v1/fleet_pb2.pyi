@@ -86,7 +86,7 @@ class FormerWeights(_message.Message):
     def __init__(self, eras: _Optional[_Iterable[_Union[OwnerWeights, _Mapping]]] = ...) -> None: ...
 
 class ClusterReport(_message.Message):
-    __slots__ = ("cluster_id", "identity", "timeline", "level", "partition_count", "routed_partition_count", "silent_partitions", "list_version", "revision", "instances_per_second", "backlog", "left", "problems", "settled_era", "uninformed_clusters", "utilization")
+    __slots__ = ("cluster_id", "identity", "timeline", "level", "partition_count", "routed_partition_count", "silent_partitions", "list_version", "revision", "instances_per_second", "backlog", "left", "problems", "settled_era", "uninformed_clusters", "utilization", "has_archive")
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     IDENTITY_FIELD_NUMBER: _ClassVar[int]
     TIMELINE_FIELD_NUMBER: _ClassVar[int]
@@ -103,6 +103,7 @@ class ClusterReport(_message.Message):
     SETTLED_ERA_FIELD_NUMBER: _ClassVar[int]
     UNINFORMED_CLUSTERS_FIELD_NUMBER: _ClassVar[int]
     UTILIZATION_FIELD_NUMBER: _ClassVar[int]
+    HAS_ARCHIVE_FIELD_NUMBER: _ClassVar[int]
     cluster_id: int
     identity: str
     timeline: int
@@ -119,7 +120,8 @@ class ClusterReport(_message.Message):
     settled_era: int
     uninformed_clusters: _containers.RepeatedScalarFieldContainer[int]
     utilization: ClusterUtilization
-    def __init__(self, cluster_id: _Optional[int] = ..., identity: _Optional[str] = ..., timeline: _Optional[int] = ..., level: _Optional[int] = ..., partition_count: _Optional[int] = ..., routed_partition_count: _Optional[int] = ..., silent_partitions: _Optional[_Iterable[int]] = ..., list_version: _Optional[int] = ..., revision: _Optional[int] = ..., instances_per_second: _Optional[float] = ..., backlog: _Optional[int] = ..., left: _Optional[_Union[ClusterRemainder, _Mapping]] = ..., problems: _Optional[_Iterable[_Union[ClusterProblem, _Mapping]]] = ..., settled_era: _Optional[int] = ..., uninformed_clusters: _Optional[_Iterable[int]] = ..., utilization: _Optional[_Union[ClusterUtilization, _Mapping]] = ...) -> None: ...
+    has_archive: bool
+    def __init__(self, cluster_id: _Optional[int] = ..., identity: _Optional[str] = ..., timeline: _Optional[int] = ..., level: _Optional[int] = ..., partition_count: _Optional[int] = ..., routed_partition_count: _Optional[int] = ..., silent_partitions: _Optional[_Iterable[int]] = ..., list_version: _Optional[int] = ..., revision: _Optional[int] = ..., instances_per_second: _Optional[float] = ..., backlog: _Optional[int] = ..., left: _Optional[_Union[ClusterRemainder, _Mapping]] = ..., problems: _Optional[_Iterable[_Union[ClusterProblem, _Mapping]]] = ..., settled_era: _Optional[int] = ..., uninformed_clusters: _Optional[_Iterable[int]] = ..., utilization: _Optional[_Union[ClusterUtilization, _Mapping]] = ..., has_archive: bool = ...) -> None: ...
 
 class ClusterUtilization(_message.Message):
     __slots__ = ("cpu", "memory", "disk")
@@ -286,10 +288,12 @@ class RemoveClusterResponse(_message.Message):
     def __init__(self, list: _Optional[_Union[ClusterList, _Mapping]] = ...) -> None: ...
 
 class DeclareClusterLostRequest(_message.Message):
-    __slots__ = ("cluster_id",)
+    __slots__ = ("cluster_id", "abandon_archive")
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    ABANDON_ARCHIVE_FIELD_NUMBER: _ClassVar[int]
     cluster_id: int
-    def __init__(self, cluster_id: _Optional[int] = ...) -> None: ...
+    abandon_archive: bool
+    def __init__(self, cluster_id: _Optional[int] = ..., abandon_archive: bool = ...) -> None: ...
 
 class DeclareClusterLostResponse(_message.Message):
     __slots__ = ("list", "warning")

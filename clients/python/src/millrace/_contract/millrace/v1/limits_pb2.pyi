@@ -6,18 +6,20 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 DESCRIPTOR: _descriptor.FileDescriptor
 
 class JobLimit(_message.Message):
-    __slots__ = ("type", "concurrency", "rate_count", "rate_period_ms", "by")
+    __slots__ = ("type", "concurrency", "rate_count", "rate_period_ms", "by", "per_cluster")
     TYPE_FIELD_NUMBER: _ClassVar[int]
     CONCURRENCY_FIELD_NUMBER: _ClassVar[int]
     RATE_COUNT_FIELD_NUMBER: _ClassVar[int]
     RATE_PERIOD_MS_FIELD_NUMBER: _ClassVar[int]
     BY_FIELD_NUMBER: _ClassVar[int]
+    PER_CLUSTER_FIELD_NUMBER: _ClassVar[int]
     type: str
     concurrency: int
     rate_count: int
     rate_period_ms: int
     by: str
-    def __init__(self, type: _Optional[str] = ..., concurrency: _Optional[int] = ..., rate_count: _Optional[int] = ..., rate_period_ms: _Optional[int] = ..., by: _Optional[str] = ...) -> None: ...
+    per_cluster: bool
+    def __init__(self, type: _Optional[str] = ..., concurrency: _Optional[int] = ..., rate_count: _Optional[int] = ..., rate_period_ms: _Optional[int] = ..., by: _Optional[str] = ..., per_cluster: bool = ...) -> None: ...
 
 class SetJobLimitRequest(_message.Message):
     __slots__ = ("limit",)

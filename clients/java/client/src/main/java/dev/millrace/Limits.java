@@ -61,6 +61,15 @@ public final class Limits {
    *     number is out of range, or {@code by} is no expression
    */
   public void set(JobLimit limit) {
+    send(limit, false);
+  }
+
+  /** Like {@link #set}, but each cluster of a fleet gets the whole limit instead of a share. */
+  public void setPerCluster(JobLimit limit) {
+    send(limit, true);
+  }
+
+  private void send(JobLimit limit, boolean perCluster) {
     var period = limit.ratePeriod();
     if (period.isNegative()
         || period.compareTo(PERIOD_MAX) > 0
@@ -85,7 +94,8 @@ public final class Limits {
                             .concurrency(limit.concurrency())
                             .rateCount(limit.rateCount())
                             .ratePeriod(period)
-                            .by(limit.by())));
+                            .by(limit.by())
+                            .perCluster(perCluster)));
   }
 
   /** Removes the limit of a job type, and returns whether it had one. */

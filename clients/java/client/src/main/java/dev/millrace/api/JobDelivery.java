@@ -47,8 +47,8 @@ public final class JobDelivery {
 
   /**
    * {@code sent}: no more is known, and only the job stream has acknowledgements. {@code acknowledged}.
-   * {@code unacknowledged}: it was given back after 10 s. {@code disconnected}: it was given back when the stream
-   * ended.
+   * {@code unacknowledged}: its job session did not fetch it in time, so it was given back. {@code disconnected}: it
+   * was given back when the stream ended.
    */
   public String state() {
     return this.state;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import dev.millrace.ApiCalls;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 
 /** How many jobs of a type may run, and how fast they may start. It counts over all tenants. */
 @JsonAutoDetect(fieldVisibility = Visibility.ANY, getterVisibility = Visibility.NONE, isGetterVisibility = Visibility.NONE)
@@ -15,6 +16,7 @@ public final class JobLimit {
   private Integer rateCount;
   private Duration ratePeriod;
   private String by;
+  private Boolean perCluster;
 
   /** Makes one in which nothing is set. */
   public JobLimit() {}
@@ -25,6 +27,7 @@ public final class JobLimit {
     this.rateCount = wire.getRateCount();
     this.ratePeriod = Duration.ofMillis(wire.getRatePeriodMs());
     this.by = wire.getBy();
+    this.perCluster = wire.hasPerCluster() ? wire.getPerCluster() : null;
   }
 
   /** The job type. It need not be deployed yet. */
@@ -91,6 +94,17 @@ public final class JobLimit {
     return this;
   }
 
+  /** In a fleet: each cluster gets the whole limit. Default: the clusters share it in equal parts. */
+  public Optional<Boolean> perCluster() {
+    return Optional.ofNullable(this.perCluster);
+  }
+
+  /** In a fleet: each cluster gets the whole limit. Default: the clusters share it in equal parts. */
+  public JobLimit perCluster(boolean value) {
+    this.perCluster = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.JobLimit.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.JobLimit.newBuilder();
     ApiCalls.require(this.type, "type of JobLimit");
@@ -107,11 +121,14 @@ public final class JobLimit {
     if (this.by != null) {
       wire.setBy(this.by);
     }
+    if (this.perCluster != null) {
+      wire.setPerCluster(this.perCluster);
+    }
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {type, concurrency, rateCount, ratePeriod, by};
+    return new Object[] {type, concurrency, rateCount, ratePeriod, by, perCluster};
   }
 
   @Override
@@ -126,6 +143,6 @@ public final class JobLimit {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("JobLimit", "type concurrency rateCount ratePeriod by", fieldValues());
+    return ApiCalls.describe("JobLimit", "type concurrency rateCount ratePeriod by perCluster", fieldValues());
   }
 }

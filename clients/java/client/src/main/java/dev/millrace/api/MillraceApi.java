@@ -1292,6 +1292,7 @@ public final class MillraceApi {
    * run already. Safe to repeat.
    *
    * <p>Errors: INVALID_ARGUMENT when it limits nothing, a number is out of range, or {@code by} is no expression.
+   * FAILED_PRECONDITION when the clusters of a fleet must share a concurrency below their number.
    *
    * @throws MillraceException if the call fails
    */
@@ -1304,6 +1305,7 @@ public final class MillraceApi {
    * run already. Safe to repeat.
    *
    * <p>Errors: INVALID_ARGUMENT when it limits nothing, a number is out of range, or {@code by} is no expression.
+   * FAILED_PRECONDITION when the clusters of a fleet must share a concurrency below their number.
    *
    * @throws MillraceException if the call fails
    */
