@@ -6,11 +6,11 @@ import type { Cluster } from '../connection/cluster.ts';
 import type { RawJob } from '../connection/gateway.ts';
 import type { Slot, Slots } from '../flow-control/slots.ts';
 import type { ProgressReport } from '../job/context.ts';
-import { type LeaseLost, messageOf } from '../job/errors.ts';
+import type { LeaseLost } from '../job/errors.ts';
 import { type Job, readJob, storedBackoffOf } from '../job/job.ts';
 import { clients } from '../job/job-codec.ts';
 import { copyOfJob } from '../job/job-copy.ts';
-import { type Outcome, outcome } from '../job/outcome.ts';
+import type { Outcome } from '../job/outcome.ts';
 import type { HandlerRun } from '../steps/handler-run.ts';
 import type { StepTry } from '../steps/inside-step.ts';
 import { hasJournal, Journal } from '../steps/journal.ts';
@@ -22,7 +22,7 @@ import type { CallbackClock } from './callback-clock.ts';
 import { JobReporter, type LogLevel, warnOfSentFields } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
 import { type Output, OutputWriter } from './output-writer.ts';
-import { ProgressWriter } from './progress-writer.ts';
+import { ProgressWriter, refusedCheckpoint } from './progress-writer.ts';
 
 /** The client sends what options have under this key, so that a full broker knows the job as a part of accepted work. */
 const CALLER = Symbol.for('millrace.callerOfJob');
@@ -197,7 +197,7 @@ export class JobRun implements AttemptScope {
       text = encodeVariablesLeniently(packed);
     } catch (error) {
       // It is not thrown: a call from a timer of the handler would end the process.
-      this.refusal ??= outcome.fail(`A checkpoint was refused: ${messageOf(error)}`, { retries: 0, cause: error });
+      this.refusal ??= refusedCheckpoint(error);
       return;
     }
     // The values are those of this moment, in the form in which the broker would deliver them.

@@ -3,6 +3,7 @@
 import type { JobCodec } from '@millrace/client';
 import { type JobGateway, type RawJob, statusOf } from '../connection/gateway.ts';
 import { messageOf } from '../job/errors.ts';
+import { type Outcome, outcome } from '../job/outcome.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { afterHandler, type CallbackClock } from './callback-clock.ts';
 import type { Lease } from './lease.ts';
@@ -19,6 +20,11 @@ export interface ProgressParts {
   readonly callbacks?: CallbackClock | undefined;
   /** Cancels the call that is under way. */
   readonly stop: AbortSignal;
+}
+
+/** What takes the place of the handler's outcome if JSON could not hold a checkpoint. */
+export function refusedCheckpoint(error: unknown): Outcome {
+  return outcome.fail(`A checkpoint was refused: ${messageOf(error)}`, { retries: 0, cause: error });
 }
 
 export class ProgressWriter {

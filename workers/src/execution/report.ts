@@ -106,10 +106,15 @@ export function report(job: ReportedJob, outcome: Outcome, context: ReportContex
  */
 function withoutVariables(command: JobCommand, problem: string): FailCommand | undefined {
   if (command.kind === 'giveBack' || (command.kind === 'fail' && command.variables === undefined)) return undefined;
-  const reason = `The broker refused the outcome '${command.kind}': ${problem}`;
-  if (command.kind !== 'fail') return { kind: 'fail', retries: 0, message: shortened(reason), backoffMs: 0, variables: undefined };
-  const message = shortened(`${reason}. This failure has none of its variables: ${command.message}`);
+  const message = refusalText(command, problem);
+  if (command.kind !== 'fail') return { kind: 'fail', retries: 0, message, backoffMs: 0, variables: undefined };
   return { ...command, message, variables: undefined };
+}
+
+/** The message of the failure that takes the place of a refused outcome. */
+export function refusalText(refused: JobCommand | Outcome, problem: string): string {
+  const reason = `The broker refused the outcome '${refused.kind}': ${problem}`;
+  return shortened(refused.kind === 'fail' ? `${reason}. This failure has none of its variables: ${refused.message}` : reason);
 }
 
 /** The attempts to send one command. Only a failed one pays for an async function. */

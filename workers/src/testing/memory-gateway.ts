@@ -1,4 +1,5 @@
 /** A gateway in memory, with faults on demand: for tests of workers without a network. */
+
 import type { WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import {
   type CallLimits,
@@ -14,10 +15,12 @@ import {
   type Status,
   type Subscription,
 } from '../connection/gateway.ts';
+import { messageOf } from '../job/errors.ts';
 import { pause, type Timing } from '../time/timing.ts';
 import { MemoryJobStream } from './memory-job-stream.ts';
 import { type JobConsumer, MemoryJobs } from './memory-jobs.ts';
 import type { StepAnswers } from './memory-journal.ts';
+import { stored } from './stored-variables.ts';
 
 /** A command that a worker sent. */
 export interface ReceivedCommand {
@@ -242,6 +245,11 @@ class InMemoryGateway implements MemoryGateway {
   }
 
   #apply(jobKey: string, sent: JobCommand): void {
+    try {
+      if (sent.kind !== 'giveBack' && sent.variables) stored(sent.variables);
+    } catch (error) {
+      throw new GatewayError('INVALID_ARGUMENT', messageOf(error));
+    }
     // Tests compare whole commands, and a stack trace changes with every edit.
     const { stackTrace: _, ...command }: JobCommand & { readonly stackTrace?: string | undefined } = sent;
     this.commands.push({ jobKey, command, atMs: this.#timing.now(), taken: this.#jobs.isHeld(jobKey) });

@@ -1,7 +1,9 @@
 /** Runs a handler on a made-up job, without worker or broker, and returns its outcome. */
-import type { EnqueueOptions, VariableCodec } from '@millrace/client';
+
+import type { EnqueueOptions, JobCodec, VariableCodec } from '@millrace/client';
 import { checkEdition, parseJson } from '@millrace/client/internal';
 import type { AttemptScope } from '../execution/attempt.ts';
+import { refusedCheckpoint } from '../execution/progress-writer.ts';
 import { codecInterceptor } from '../interceptors/codec.ts';
 import { compose } from '../interceptors/compose.ts';
 import type { AnyInterceptor } from '../interceptors/interceptor.ts';
@@ -10,7 +12,7 @@ import { LeaseLost } from '../job/errors.ts';
 import { type AcceptedHandler, settle } from '../job/handler.ts';
 import type { Job, Variables } from '../job/job.ts';
 import { withVariables } from '../job/job-codec.ts';
-import { copyOf, copyOfJob } from '../job/job-copy.ts';
+import { copyOfJob } from '../job/job-copy.ts';
 import { comparable, isDeparture, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import type { Journal } from '../steps/journal.ts';
 import { guardingUndo } from '../steps/refusal.ts';
@@ -23,6 +25,7 @@ import { realTiming, type Timing } from '../time/timing.ts';
 import { packed, packedAnswers, sent } from './coded-values.ts';
 import { HandlerJournal } from './handler-journal.ts';
 import type { StepAnswers } from './memory-journal.ts';
+import { reported, stored } from './stored-variables.ts';
 
 /** The circumstances of a run. */
 export interface RunHandlerOptions {
@@ -73,7 +76,8 @@ export function testJob<V = Variables>(job: Partial<Job<V>> = {}): Job<V> {
 
 /**
  * Runs a handler alone. An error of the handler becomes an outcome, as in a worker. The outcome
- * equals the plain object that a test writes down.
+ * equals the plain object that a test writes down. Variables go through JSON in both directions, within the limits of a broker: a
+ * result that it would refuse fails the job, and such an input rejects the call.
  *
  * @example
  * const outcome = await runHandler(chargeCard, { variables: { total: 12 } });
@@ -88,12 +92,13 @@ export async function runHandler<V = Variables, C extends object = DurableContex
   const { codec, steps = {}, use = [] } = options;
   const run = handler as unknown as Run;
   const given = testJob<V>(job) as unknown as Job;
-  if (!codec) return comparable(await restarted(run, given, options));
+  if (!codec) return comparable(await reported(await restarted(run, { ...given, variables: stored(given.variables) }, options)));
   const own = codec.openJob([]);
   try {
-    const variables = sent(await own.encode(given.variables));
+    const variables = stored(await own.encode(given.variables));
     const coded = { ...options, use: [codecInterceptor(codec, undefined), ...use], steps: packedAnswers(steps, own) };
-    return comparable(await withVariables(await restarted(run, { ...given, variables }, coded), (written) => own.open(sent(written))));
+    const end = await reported(await restarted(run, { ...given, variables }, coded));
+    return comparable(await withVariables(end, (written) => own.open(written)));
   } catch (error) {
     return comparable(outcomeOfError(error));
   }
@@ -133,7 +138,15 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
   const handle = compose(options.use ?? [], (attempt, context) => settle(run(attempt, context), context));
   const stepRules = new StepRules({ trial: options.strict ? 'replay each step' : undefined });
   for (let given = first; ; given = copyOfJob(delivered, allCheckpoints())) {
-    const ctx = testContext(first, options, timing, (saved): boolean => {
+    let refusal: Outcome | undefined;
+    const ctx = testContext(first, options, timing, (variables): boolean => {
+      let saved: object;
+      try {
+        saved = options.codec ? packed(variables, options.codec.openJob([])) : stored(variables);
+      } catch (error) {
+        refusal ??= refusedCheckpoint(error);
+        return false;
+      }
       if (scope.latestRun?.admitCheckpoint() === false) return false;
       if (journal?.loneStep) ofStep = { saved: { ...unlessEnded(ofStep, journal)?.saved, ...saved }, after: journal.settled.length };
       else Object.assign(checkpoints, saved);
@@ -152,11 +165,7 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
       isWatched: true,
       isDraining: false,
       stepRules,
-      async enqueue(job, input, own) {
-        const variables = ((await scope.codec?.open(sent(input))) ?? sent(input)) as Variables;
-        await options.onEnqueue?.({ job: typeof job === 'string' ? job : job.type, variables, options: own });
-        return { key: '1' };
-      },
+      enqueue: (job, input, own) => enqueued(typeof job === 'string' ? job : job.type, input, own, scope.codec, options),
       get isReplay() {
         return given !== first || journal !== undefined;
       },
@@ -168,7 +177,8 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
       checkLease() {},
       readAgain: (from = delivered) => copyOfJob(from, allCheckpoints()),
     };
-    const end = guardingUndo(await handle(given, ctx, scope), journal);
+    const own = await handle(given, ctx, scope);
+    const end = guardingUndo(own.kind === 'later' || own.kind === 'giveBack' ? own : (refusal ?? own), journal);
     journal?.close();
     if (journal) ofStep = unlessEnded(ofStep, journal);
     // An undo with attempts of its own is tried again.
@@ -182,6 +192,18 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
     failure = problem === undefined ? end : outcome.fail(problem, { retries: 0 });
     if (!callsForUndo(failure) || !options.undo || !journals.beginUndoing()) return failure;
   }
+}
+
+async function enqueued(
+  job: string,
+  input: object | undefined,
+  own: EnqueueOptions,
+  codec: JobCodec | undefined,
+  { onEnqueue }: RunHandlerOptions,
+): Promise<{ readonly key: string }> {
+  const variables = codec ? ((await codec.open(sent(input))) as Variables) : stored(input ?? {});
+  await onEnqueue?.({ job, variables, options: own });
+  return { key: '1' };
 }
 
 /** As in the broker, the checkpoint of a step ends with the next step that is not tried again. */
@@ -204,7 +226,7 @@ export function testContext(job: Job, options: RunHandlerOptions, timing: Timing
     cluster: 'test',
     ...options.ctx,
     progress(variables) {
-      if (save(options.codec ? packed(variables, options.codec.openJob([])) : copyOf(variables))) options.ctx?.progress?.(variables);
+      if (save(variables)) options.ctx?.progress?.(variables);
     },
   };
 }

@@ -1,0 +1,45 @@
+/** A handler that runs alone gets and gives values as in a real worker. */
+import { expect, test } from 'vitest';
+import { Retryable } from '../job/errors.ts';
+import { runHandler } from './run-handler.ts';
+import { closed, setUpWorker } from './worker-setup.ts';
+
+const at = new Date(0);
+const nested = (depth: number): object => (depth === 0 ? {} : { inner: nested(depth - 1) });
+const REFUSED = [
+  ['a Map', () => new Map([[1, 2]]), 'a Map'],
+  ['5 MB', () => 'x'.repeat(5_000_000), '4 MiB'],
+  ['an integer beyond 64 bits', () => [2n ** 64n], '64 bits'],
+  ['deep nesting', () => nested(1_000), '1000 levels'],
+] as const;
+
+test('the input and the result go through JSON', async () => {
+  const variables = { at, id: 2n ** 64n - 1n, small: 7n, absent: undefined };
+  const end = await runHandler((job) => ({ seen: typeof job.variables.at, ...job.variables, now: at }), { variables });
+  const text = at.toISOString();
+  expect(end).toEqual({ kind: 'complete', variables: { seen: 'string', at: text, id: variables.id, small: 7, now: text } });
+});
+
+test.each(REFUSED)('%s is refused as an input, a result and a checkpoint', async (_, valueOf, problem) => {
+  const variables = { value: valueOf() };
+  const refusal = { kind: 'fail', retries: 0, message: expect.stringContaining(problem) };
+  await expect(runHandler(() => {}, { variables })).rejects.toThrow(problem);
+  expect(await runHandler(() => variables)).toMatchObject(refusal);
+  expect(await runHandler((_job, ctx) => ctx.checkpoint(variables))).toMatchObject(refusal);
+});
+
+test('a failure loses only the variables that are refused', async () => {
+  const end = await runHandler(() => Promise.reject(new Retryable('busy', { variables: { ids: new Set() } })));
+  expect(end).toEqual({ kind: 'fail', message: expect.stringMatching(/a Set.*busy$/), cause: expect.any(Retryable) });
+});
+
+test.each(REFUSED)('the gateway in memory refuses %s', async (_, valueOf, problem) => {
+  const { timing, gateway, declare } = setUpWorker();
+  const running = declare()
+    .task('work', () => ({ value: valueOf() }))
+    .run();
+  gateway.add('work');
+  await timing.advance(1_000);
+  await closed(running.drain(), timing);
+  expect(gateway.commands).toMatchObject([{ command: { kind: 'fail', retries: 0, message: expect.stringContaining(problem) } }]);
+});
