@@ -93,7 +93,7 @@ test('a job whose command fails waits before its next try, and is shown meanwhil
   const at = ['--address', broker.gateway];
   await millrace('deploy', model, ...at);
   await millrace('create', 'one', ...at);
-  const worker = launch('worker', 'work', '--handler', 'echo no JSON', ...at);
+  const worker = launch('worker', 'work', '--handler', 'echo no stock >&2; false', ...at);
   const outputOf =
     (...command: string[]) =>
     async () =>
@@ -102,9 +102,7 @@ test('a job whose command fails waits before its next try, and is shown meanwhil
   await expect.poll(outputOf('incidents'), polling).toContain('1 failed job will be tried again by itself');
   await expect.poll(outputOf('jobs', '--json'), polling).toContain('"retrying":1');
   worker.child.kill('SIGTERM');
-  expect((await worker.ended).errors).toMatch(
-    /^job \d+ failed, and is tried again after 10s: the handler printed something that is not a JSON object: no JSON\n/,
-  );
+  expect((await worker.ended).errors).toMatch(/^job \d+ failed, and is tried again after 10s: no stock\n/);
 });
 
 test('a broker starts, is worked with by commands, stops gracefully, and its log is sound and readable', async () => {

@@ -1,8 +1,10 @@
 /** Runs commands that need a client: opens it before and closes it after. */
+
 import { type Client, type ClientOptions, createClient, type Duration, MillraceError } from '@millrace/client';
 import { positiveNumber } from './arguments.ts';
 import type { CommandCall } from './client-command.ts';
 import { partialFetch } from './clusters/partial-answers.ts';
+import { nextSignal, secondSignal } from './next-signal.ts';
 import { print, printError, printResult } from './output.ts';
 import type { CommandOptions, RpcCommand } from './rpc-command.ts';
 import { runWorker } from './worker-command.ts';
@@ -66,10 +68,14 @@ export async function printRpc(command: RpcCommand, { client, positional, option
   if (remark !== undefined) printError(remark);
 }
 
-/** Runs a worker until SIGINT or SIGTERM. */
+/** Runs a worker until a signal. A second one stops its commands. */
 export async function startWorker(type: string, options: Readonly<Record<string, unknown>>): Promise<void> {
-  const stop = new AbortController();
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stop.abort());
+  const [stop, cutOff] = [new AbortController(), new AbortController()];
+  void nextSignal().then(async () => {
+    stop.abort();
+    await secondSignal();
+    cutOff.abort();
+  });
   const { handler, address, max, lease } = options;
   const settings = {
     type,
@@ -77,6 +83,7 @@ export async function startWorker(type: string, options: Readonly<Record<string,
     max: positiveNumber(typeof max === 'string' ? max : undefined, '--max') ?? 1,
     lease: (typeof lease === 'string' ? lease : '60s') as Duration,
     signal: stop.signal,
+    cutOff: cutOff.signal,
   };
   // A worker waits longer for a broker that comes back.
   await withClient(typeof address === 'string' ? address : undefined, (client) => runWorker(client, settings), {});

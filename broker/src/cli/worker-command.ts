@@ -3,12 +3,10 @@
  * input and prints variables to standard output.
  */
 
-import { spawn } from 'node:child_process';
 import { setTimeout as wait } from 'node:timers/promises';
-import { type Client, type Duration, type Job, MillraceError } from '@millrace/client';
-import { failureBackoff, parseJson } from '@millrace/client/internal';
-import { decodeText } from '../core/protocol/decode-text.ts';
-import { isProblem } from '../core/protocol/problem.ts';
+import { type Client, type Duration, type Job, MillraceError, parseDuration } from '@millrace/client';
+import { failureBackoff } from '@millrace/client/internal';
+import { type CommandEnd, runCommand } from './job-command.ts';
 import { printError } from './output.ts';
 import { printable } from './terminal.ts';
 
@@ -19,122 +17,145 @@ export interface WorkerSettings {
   /** Most jobs at a time. */
   readonly max: number;
   readonly lease: Duration;
+  /** No further job is requested. */
   readonly signal: AbortSignal;
+  /** Running commands are stopped, and their jobs given back. */
+  readonly cutOff: AbortSignal;
 }
 
-/**
- * Longest output of a command that is kept, bytes. The limit is for standard output and standard
- * error each.
- */
-const OUTPUT_BYTES_MAX = 4 * 1024 * 1024;
-/** Longest error message of a job, characters. The end of the output is kept. */
-const MESSAGE_MAX = 1000;
-/** Characters of a wrong output that the error message shows. */
-const SHOWN_MAX = 100;
 const POLL_TIMEOUT: Duration = '30s';
-/** Wait after a failed request for jobs, ms. */
+/** Wait after a failed call, ms. */
 const RETRY_PAUSE_MS = 1000;
+/** As in the SDKs. Asking for it also gives each job a lease token. */
+const LOST_LEASES_MAX = 5;
+/** Longest time between two renewals, ms. Only a renewal shows that a job was canceled. */
+const RENEWAL_MS_MAX = 5000;
+/** Codes for which a report is repeated: "Reporting an outcome" in docs/reference/worker-protocol.md. */
+const PASSING = /^(UNAVAILABLE|DEADLINE_EXCEEDED|CANCELLED|ABORTED|INTERNAL|UNKNOWN|DATA_LOSS|UNAUTHENTICATED|RESOURCE_EXHAUSTED)$/;
+
+const textOf = (error: unknown): string => (MillraceError.is(error) ? error.message : String(error));
+const isGone = (error: unknown): boolean => MillraceError.is(error) && error.code === 'NOT_FOUND';
+const isPassing = (error: unknown): boolean =>
+  MillraceError.is(error) && PASSING.test(error.code) && error.details.typedReason !== 'MESSAGE_TOO_LARGE';
 
 /**
  * Runs until the signal aborts. Requests only as many jobs as can run at once, and waits for
  * running commands at the end.
  */
 export async function runWorker(client: Client, settings: WorkerSettings): Promise<void> {
+  const { type, lease, signal, max } = settings;
+  const leaseMs = parseDuration(lease);
   const running = new Set<Promise<void>>();
-  while (!settings.signal.aborted) {
-    if (running.size >= settings.max) {
+  const announceWait = (): void => {
+    if (running.size > 0) printError('waiting for the running jobs. A second signal stops their commands');
+  };
+  signal.addEventListener('abort', announceWait);
+  while (!signal.aborted) {
+    if (running.size >= max) {
       await Promise.race(running);
       continue;
     }
     try {
-      const { type, lease, signal, max } = settings;
       const jobs = client.activateJobs(
-        { type, worker: 'millrace', lease, max: max - running.size, requestTimeout: POLL_TIMEOUT },
+        { type, worker: 'millrace', lease, max: max - running.size, requestTimeout: POLL_TIMEOUT, maxLostLeases: LOST_LEASES_MAX },
         { signal },
       );
       for await (const job of jobs) {
-        const done = work(client, job, settings.handler).finally(() => running.delete(done));
+        const done = new HeldJob(client, job, leaseMs, settings.cutOff).work(settings.handler).finally(() => running.delete(done));
         running.add(done);
       }
     } catch (error) {
-      if (settings.signal.aborted) break;
-      printError(`cannot get jobs: ${MillraceError.is(error) ? error.message : String(error)}`);
+      if (signal.aborted) break;
+      printError(`cannot get jobs: ${textOf(error)}`);
       await wait(RETRY_PAUSE_MS);
     }
   }
   await Promise.all(running);
 }
 
-/**
- * Runs the command for a job. Exit code 0 completes the job with the printed variables. Any other
- * code, or an output that is no JSON object, fails it with one retry less.
- */
-async function work(client: Client, job: Job, handler: string): Promise<void> {
-  try {
-    const outcome = resultOf(await runHandler(handler, job));
-    if ('problem' in outcome) return await fail(client, job, outcome.problem);
-    await client.completeJob({ jobKey: job.key, variables: outcome.variables });
-    process.stdout.write(`job ${job.key} completed\n`);
-  } catch (error) {
-    printError(`job ${job.key}: ${MillraceError.is(error) ? error.message : String(error)}`);
+/** One job, from its arrival until the broker has its outcome or the lease is lost. */
+class HeldJob {
+  readonly #client: Client;
+  readonly #job: Job;
+  readonly #leaseMs: number;
+  readonly #fenced: { readonly jobKey: Job['key']; readonly leaseToken: string | undefined };
+  /** Aborts when the job is not this worker's any more. Its reason is the cause in words. */
+  readonly #released = new AbortController();
+  readonly #stopped: AbortSignal;
+
+  constructor(client: Client, job: Job, leaseMs: number, cutOff: AbortSignal) {
+    this.#client = client;
+    this.#job = job;
+    this.#leaseMs = leaseMs;
+    this.#fenced = { jobKey: job.key, leaseToken: job.leaseToken };
+    this.#stopped = AbortSignal.any([this.#released.signal, cutOff]);
   }
-}
 
-async function fail(client: Client, job: Job, message: string): Promise<void> {
-  const retries = job.retries - 1;
-  const backoff = failureBackoff(retries);
-  await client.failJob({ jobKey: job.key, retries, message, backoff });
-  printError(
-    `job ${job.key} failed, and ${retries > 0 ? `is tried again after ${backoff}` : 'has no retries left'}: ${printable(message)}`,
-  );
-}
-
-/** Returns the printed variables, or why there are none. No output means no variables. */
-function resultOf({ code, output: bytes, errors }: HandlerResult): { readonly variables: object } | { readonly problem: string } {
-  if (code !== 0) return { problem: new TextDecoder().decode(errors).trim().slice(-MESSAGE_MAX) || `handler ended with ${code}` };
-  const output = decodeText(bytes);
-  if (isProblem(output)) return { problem: `the output of the handler ${output.problem}` };
-  if (output.trim() === '') return { variables: {} };
-  try {
-    const variables = parseJson(output);
-    if (typeof variables === 'object' && variables !== null && !Array.isArray(variables)) return { variables };
-  } catch {
-    // Reported below, like all other texts that are not a JSON object.
+  /** Never rejects. */
+  async work(handler: string): Promise<void> {
+    const { key, retries } = this.#job;
+    const { signal: released } = this.#released;
+    const renewing = this.#renew();
+    try {
+      const end = await runCommand(handler, this.#job, this.#stopped);
+      if (end) return await this.#report(end);
+      if (released.aborted) return printError(`job ${key}: its command was stopped, because ${String(released.reason)}`);
+      printError(`job ${key}: its command was stopped by the shutdown, and the job will run again`);
+      await this.#client.failJob({ ...this.#fenced, retries, message: 'given back by the worker' });
+    } catch (error) {
+      printError(`job ${key}: ${textOf(error)}`);
+    } finally {
+      this.#released.abort();
+      await renewing;
+    }
   }
-  return { problem: `the handler printed something that is not a JSON object: ${output.trim().slice(0, SHOWN_MAX)}` };
-}
 
-interface HandlerResult {
-  readonly code: number;
-  readonly output: Uint8Array;
-  readonly errors: Uint8Array;
-}
+  async #renew(): Promise<void> {
+    const { signal } = this.#released;
+    let endMs = performance.now() + this.#leaseMs;
+    while (!signal.aborted) {
+      try {
+        await wait(Math.max(0, Math.min(this.#leaseMs / 3, RENEWAL_MS_MAX, endMs - performance.now())), undefined, { signal });
+        const askedAtMs = performance.now();
+        if (askedAtMs >= endMs) return this.#released.abort('its lease could not be renewed');
+        const deadline = Math.ceil(Math.min(endMs - askedAtMs, RENEWAL_MS_MAX));
+        await this.#client.updateJobTimeout({ ...this.#fenced, timeout: this.#leaseMs }, { signal, deadline });
+        endMs = askedAtMs + this.#leaseMs;
+      } catch (error) {
+        if (isGone(error)) this.#released.abort('the job was canceled, or another worker has it');
+      }
+    }
+  }
 
-function runHandler(handler: string, job: Job): Promise<HandlerResult> {
-  return new Promise((resolve, reject) => {
-    const environment = {
-      MILLRACE_JOB_KEY: job.key,
-      MILLRACE_JOB_ID: job.id ?? job.key,
-      MILLRACE_JOB_TYPE: job.type,
-      MILLRACE_PROCESS_INSTANCE_KEY: job.processInstanceKey,
-    };
-    const child = spawn(handler, { shell: true, env: { ...process.env, ...environment } });
-    const [output, errors] = [collected(child.stdout), collected(child.stderr)];
-    child.on('error', reject);
-    child.on('close', (code) => resolve({ code: code ?? 1, output: Buffer.concat(output), errors: Buffer.concat(errors) }));
-    // A command may end without reading its input.
-    child.stdin.on('error', () => undefined);
-    child.stdin.end(job.variablesJson);
-  });
-}
+  async #report(end: CommandEnd): Promise<void> {
+    if ('problem' in end) return await this.#fail(end.problem, end.isFinal);
+    try {
+      await this.#persist(() => this.#client.completeJob({ ...this.#fenced, variables: end.variables }));
+      process.stdout.write(`job ${this.#job.key} completed\n`);
+    } catch (error) {
+      if (isGone(error) || isPassing(error)) throw error;
+      // Left alone, the job would come again after each lease.
+      await this.#fail(`the handler has succeeded, but the broker refused its output: ${textOf(error)}`, true);
+    }
+  }
 
-/** Returns a list that fills with the beginning of a stream. */
-function collected(stream: NodeJS.ReadableStream): readonly Buffer[] {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  stream.on('data', (chunk: Buffer) => {
-    if (size < OUTPUT_BYTES_MAX) chunks.push(chunk);
-    size += chunk.length;
-  });
-  return chunks;
+  async #fail(message: string, isFinal: boolean): Promise<void> {
+    const retries = isFinal ? 0 : this.#job.retries - 1;
+    const backoff = failureBackoff(retries);
+    await this.#persist(() => this.#client.failJob({ ...this.#fenced, retries, message, backoff }));
+    const next = retries > 0 ? `is tried again after ${backoff}` : 'has no retries left';
+    printError(`job ${this.#job.key} failed, and ${next}: ${printable(message)}`);
+  }
+
+  /** Repeats a report while the lease lasts. */
+  async #persist(send: () => Promise<unknown>): Promise<void> {
+    for (;;) {
+      try {
+        return void (await send());
+      } catch (error) {
+        if (!isPassing(error) || this.#stopped.aborted) throw error;
+      }
+      await wait(RETRY_PAUSE_MS);
+    }
+  }
 }
