@@ -1,4 +1,5 @@
 /** One call of a model through the AI SDK. The SDK runs no tool and repeats nothing: the broker does both. */
+
 import * as sdk from 'ai';
 import {
   type CallSettings,
@@ -18,6 +19,7 @@ import { isSigned, renderMessages, type SentReasoning } from './model-messages.t
 import { withProviderDefaults } from './provider-defaults.ts';
 import { readProviderError } from './provider-errors.ts';
 import { type OnText, streamedReply } from './streamed-reply.ts';
+import { usageOf } from './token-usage.ts';
 import type { Tool } from './tools.ts';
 
 /** Settings that the AI SDK passes to the provider, such as `temperature`, `maxOutputTokens` and `providerOptions`. */
@@ -75,11 +77,8 @@ async function generate(
   const last = messages.at(-1);
   const enforces = json !== undefined && (tools.size === 0 || (last?.role === 'user' && last.origin === 'correction'));
   const described = [...tools].map(([name, { description, schema }]) => [name, { description, inputSchema: jsonSchema(schema as object) }]);
-  const rendered = renderMessages(
-    [system, [...tools].map(([name, { description, schema }]) => [name, description, schema])],
-    messages,
-    reasoning,
-  );
+  const preamble = [system, [...tools].map(([name, { description, schema }]) => [name, description, schema])];
+  const rendered = renderMessages(preamble, messages, reasoning);
   const replies: RawReply[] = [];
   const result = await generateText({
     ...settings,
@@ -99,7 +98,7 @@ async function generate(
     const data = 'providerMetadata' in part && part.providerMetadata !== undefined && { providerData: part.providerMetadata };
     if (part.type === 'text' || part.type === 'reasoning') content.push({ type: part.type, text: part.text, ...data });
   }
-  const tokenUsage = { inputTokenCount: result.usage.inputTokens ?? 0, outputTokenCount: result.usage.outputTokens ?? 0 };
+  const tokenUsage = usageOf(raw, [preamble, rendered.messages]);
   const signed = content.some(isSigned) && { requestDigest: rendered.digest };
   return {
     message: { role: 'assistant', content, toolCalls: callsIn(raw), tokenUsage, ...signed },

@@ -26,6 +26,17 @@ const TOO_LONG = new RegExp(
 /** These come with 429, but only a payment ends them. */
 const NO_CREDIT = /insufficient_quota|spend_limit|insufficient balance/i;
 
+/** The statuses of errors that Anthropic and OpenAI name by a word in `type` or `code`. The first that matches counts. */
+const NAMED_STATUSES: readonly (readonly [RegExp, number])[] = [
+  [/rate_limit|insufficient_quota/, 429],
+  [/request_too_large/, 413],
+  [/authentication|invalid_api_key/, 401],
+  [/billing/, 402],
+  [/permission/, 403],
+  [/not_found/, 404],
+  [/invalid_request/, 400],
+];
+
 export interface ProviderError {
   /** `thinking`: Claude refuses reasoning that it signed for other messages. `final`: the same request would fail again. */
   readonly kind: 'too-long' | 'rate-limit' | 'thinking' | 'final' | 'passing';
@@ -52,13 +63,23 @@ export function readProviderError(error: unknown, nowMs: number): ProviderError 
   return { kind: isFinal ? 'final' : 'passing', askedMs, message };
 }
 
+/** The provider packages pass the error event of a stream on as it came. This gives it the form of an error in the body of a response. */
+export function errorOfStream(event: unknown): Error {
+  if (event instanceof Error) return event;
+  // The Responses API wraps its error once more.
+  const error = isObject(event) && isObject(event['error']) ? event['error'] : event;
+  return Object.assign(new Error('The stream of the model has failed'), { statusCode: 200, responseBody: asText({ error }) });
+}
+
 /** A gateway such as OpenRouter sends the status 200 before the model has answered, and then an error with its status in the body. */
 function lateErrorOf(body: string): { readonly status: number; readonly message: string } | undefined {
   const json = jsonIn(body);
   const error = isObject(json) ? json['error'] : undefined;
   if (error === undefined || error === null) return undefined;
   const message = `The provider answered with the status 200 and the error ${asText(shortened(error, QUOTE_LENGTH_MAX))}`;
-  return { status: Number(isObject(error) ? error['code'] : undefined), message };
+  const { code, statusCode, type } = isObject(error) ? error : ({} as Readonly<Record<string, unknown>>);
+  const named = NAMED_STATUSES.find(([words]) => words.test(asText([code, type])))?.[1];
+  return { status: Number(code) || Number(statusCode) || (named ?? Number.NaN), message };
 }
 
 /** `Retry-After` has seconds or a date (RFC 9110, 10.2.3). OpenAI and Azure also send milliseconds. */

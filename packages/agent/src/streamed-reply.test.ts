@@ -1,9 +1,11 @@
 /** An agent that streams: with the scripted model, and with a real provider package. */
+
 import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
 import { type LanguageModel, simulateReadableStream } from 'ai';
 import { expect, test } from 'vitest';
 import { agent } from './agent.ts';
 import { callModel } from './model-call.ts';
+import { readProviderError } from './provider-errors.ts';
 import { useShop } from './shop.suite.ts';
 import { scriptedModel } from './testing.ts';
 
@@ -68,4 +70,32 @@ test('reasoning keeps its signature, and is not emitted', async () => {
     model: 'claude',
     message: { content: [{ text: 'Hm', providerData: providerMetadata }, { text: 'Yes' }] },
   });
+});
+
+test.each([
+  ['counts on request', 2],
+  ['refuses the request for a count', 1],
+  ['never counts', 0],
+])('the tokens of a stream count with a server that %s', async (_, level) => {
+  const fetch = (_url: unknown, request?: RequestInit) => {
+    const isAsked = (request?.body as string).includes('"include_usage":true');
+    if (isAsked && level === 1) return Promise.resolve(new Response('unknown field stream_options', { status: 422 }));
+    const usage = isAsked && level === 2 ? [{ choices: [], usage: { prompt_tokens: 31, completion_tokens: 2 } }] : [];
+    return events([{ choices: [{ delta: { content: 'x'.repeat(3_000) }, finish_reason: 'stop' }] }, ...usage]).fetch();
+  };
+  const { tokenUsage } = (await ask(createOpenAICompatible({ name: 'local', ...events([]), fetch })('small'))).message;
+  if (level === 2) expect(tokenUsage).toEqual({ inputTokenCount: 31, outputTokenCount: 2 });
+  else expect([tokenUsage.inputTokenCount > 0, Math.round(tokenUsage.outputTokenCount / 100)]).toEqual([true, 10]);
+});
+
+test.each([
+  [{ code: 402, message: 'No credits' }, 'final'],
+  [{ code: 429, message: 'Slow down' }, 'rate-limit'],
+  [{ type: 'rate_limit_error', message: 'Slow down' }, 'rate-limit'],
+  [{ type: 'authentication_error', message: 'Wrong key' }, 'final'],
+  [{ type: 'overloaded_error', message: 'Overloaded' }, 'passing'],
+  [{ type: 'invalid_request_error', code: 'context_length_exceeded', message: 'Shorten it' }, 'too-long'],
+])('the error %o in a stream is %s', async (error, kind) => {
+  const thrown = await ask(createOpenAICompatible({ name: 'local', ...events([{ error }]) })('small')).catch((one: unknown) => one);
+  expect(readProviderError(thrown, 0)).toMatchObject({ kind, message: expect.stringContaining(error.message) });
 });

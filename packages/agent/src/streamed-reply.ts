@@ -1,7 +1,10 @@
 /** Asks a provider for a stream, and puts together the reply that it would have given at once. */
+
 import type { LanguageModelMiddleware } from 'ai';
 import { isObject } from './conversation.ts';
 import type { RawReply } from './ending.ts';
+import { errorOfStream } from './provider-errors.ts';
+import { askingForUsage } from './token-usage.ts';
 
 type Asking = Parameters<NonNullable<LanguageModelMiddleware['wrapGenerate']>>[0];
 type Part = Awaited<ReturnType<Asking['doStream']>>['stream'] extends ReadableStream<infer One> ? One : never;
@@ -15,7 +18,7 @@ const isWritten = (part: Part): part is WrittenPart => /^(text|reasoning)-(start
 
 /** Rejects with the provider's error, and if the stream ends before the reply does. */
 export async function streamedReply({ model, params }: Asking, onText: OnText): Promise<RawReply> {
-  const { stream } = await model.doStream({ ...params, includeRawChunks: true });
+  const { stream } = await openStream(model, { ...params, includeRawChunks: true });
   const content: RawReply['content'] = [];
   const open = new Map<string, Written>();
   let response: NonNullable<RawReply['response']> = {};
@@ -27,10 +30,21 @@ export async function streamedReply({ model, params }: Asking, onText: OnText): 
     else if (part.type === 'response-metadata') response = { ...response, ...part };
     else if (part.type === 'raw') response.body = bodyOf(part.rawValue) ?? response.body;
     else if (part.type === 'finish') finish = part;
-    else if (part.type === 'error') throw part.error;
+    else if (part.type === 'error') throw errorOfStream(part.error);
   }
   if (finish === undefined) throw new Error('Expected the end of the reply, but the stream of the model broke off');
   return { ...finish, content, response, warnings: [] };
+}
+
+async function openStream(model: Asking['model'], params: Asking['params']): Promise<Awaited<ReturnType<Asking['doStream']>>> {
+  const counting = askingForUsage(model);
+  try {
+    return await (counting ?? model).doStream(params);
+  } catch (error) {
+    // Some servers refuse the members of a request that they do not know.
+    if (!counting || !isObject(error) || (error['statusCode'] !== 400 && error['statusCode'] !== 422)) throw error;
+    return await model.doStream(params);
+  }
 }
 
 function write(part: WrittenPart, open: Map<string, Written>, content: RawReply['content']): void {

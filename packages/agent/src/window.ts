@@ -7,7 +7,7 @@ const STORED_BYTES_MAX = 1024 * 1024;
 /** What is left of them then, in bytes. A removal rewrites all that is stored, so it makes room for many turns. */
 const KEPT_BYTES_MAX = 0.75 * STORED_BYTES_MAX;
 /** Tokenizers differ by model. English prose has about 4 bytes a token; JSON, code and Chinese have fewer. */
-const BYTES_PER_TOKEN = 3;
+export const BYTES_PER_TOKEN = 3;
 /** Characters of a result or an event that the smallest window keeps. */
 const CUT_LENGTH_MIN = 200;
 
