@@ -32,14 +32,22 @@ function checkpoint({ page }, ctx) {
   throw new Retryable('asked to');
 }
 
+function refuse() {
+  throw new Retryable('asked to', { backoff: Number.NaN });
+}
+
 function handle(job, ctx) {
-  const { do: wish, ms, value, fail, address } = job.variables;
+  const { do: wish, ms, value, fail, address, bytes, step } = job.variables;
   if (wish === 'fail') throw new Retryable('asked to');
   if (wish === 'error') throw new BpmnError('REFUSED');
   if (wish === 'echo') return { value };
   if (wish === 'identify') return { id: job.id, key: job.key, headers: job.headers };
   if (wish === 'bad-result') return { value: BAD_TEXT };
   if (wish === 'bad-error') throw new Error(BAD_TEXT);
+  if (wish === 'not-finite') return { value: Number.NaN };
+  if (wish === 'large') return { value: 'x'.repeat(bytes) };
+  if (wish === 'unwritable') return { value: { toJSON: refuse } };
+  if (wish === 'bad-backoff') return step ? ctx.step('ask', refuse) : refuse();
   if (wish === 'crash') throw Object.create(null);
   if (wish === 'future') return sleep(ms).then(() => (fail ? Promise.reject(new Error('asked to')) : { done: true }));
   if (wish === 'sleep') return sleep(ms, { done: true }, { signal: ctx.signal });
@@ -59,7 +67,7 @@ async function sealingCodec(folder) {
 }
 
 const builder = worker({
-  address: env('ADDRESS'),
+  addresses: env('ADDRESS').split(','),
   max: Number(env('MAX')),
   lease: Number(env('LEASE_MS')),
   longPoll: Number(env('POLL_MS')),

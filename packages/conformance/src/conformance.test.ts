@@ -12,7 +12,7 @@ const here = fileURLToPath(new URL('../clients/', import.meta.url));
 const program = (name: string) => `${process.execPath} ${here}${name}`;
 const isLong = process.env['MILLRACE_TEST_LONG'] === '1';
 const short =
-  /^(outcome-|long-numbers|broken-json|canceled|attempt-|steps-|handle-(ends|changes)|job-attempt|job-progress|capacity|completion-gone|each-once|idle-types$|bad-text|handler-|decimal-|token-slow|end-idle)/;
+  /^(outcome-|long-numbers|broken-json|canceled|attempt-|steps-|handle-(ends|changes)|job-attempt|job-progress|capacity|completion-gone|each-once|idle-types$|bad-text|handler-|decimal-|result-|error-bad|gateway-frozen|drain-warning|token-slow|end-idle)/;
 const chosen = scenarios.filter(({ name }) => isLong || short.test(name));
 
 test('names are unique, and there are at least 25', () => {
@@ -49,6 +49,24 @@ test('a worker that completes every job alike fails the scenarios about odd hand
   const client = { command: `${process.execPath} --input-type=module -e "${code}"`, directory: here };
   const rows = await runScenarios(odd, { client, parallel: 2 });
   expect(rows.map(({ verdict, figures }) => [verdict, figures === 'did not run'])).toEqual(Array(4).fill(['fail', false]));
+}, 60_000);
+
+test('a worker that repeats finished work, alters NaN and stays with one gateway fails those scenarios', async () => {
+  const code = `import { worker } from '@millrace/worker';
+    const handle = ({ variables }) => {
+      if (variables.do === 'large') throw new Error('too large');
+      return variables.do === 'not-finite' ? { value: null } : { done: true };
+    };
+    worker({ address: process.env.ZEEBE_ADDRESS }).task('work', handle).run();`;
+  const names = ['result-not-finite', 'result-too-large', 'gateway-frozen'];
+  const client = { command: `${process.execPath} --input-type=module -e "${code}"`, directory: here };
+  const rows = await runScenarios(
+    scenarios.filter(({ name }) => names.includes(name)),
+    { client, parallel: 3, jobStream: true },
+  );
+  expect(rows.map(({ faults }) => faults[0])).toEqual(
+    [/altered result/, /without retries/, /next job/].map((text) => expect.stringMatching(text)),
+  );
 }, 60_000);
 
 /** For each scenario about jobs and steps: what a faulty worker changes in the `job` or the context `own` of a handler. */

@@ -98,6 +98,37 @@ const restart: Scenario = {
   },
 };
 
+/** The promise is 5 s. The rest is for a busy machine, ms. */
+const FAILOVER_MAX_MS = 8_000;
+
+const frozen: Scenario = {
+  name: 'gateway-frozen',
+  shows: `has two addresses, and works again within ${FAILOVER_MAX_MS / 1_000} s after the one that brought its last job has frozen`,
+  needsJobStream: true,
+  script: {},
+  settings: { relays: 2, pollMs: 30_000, leaseMs: 60_000 },
+  async judge(harness) {
+    const { jobs, log } = harness.gateway;
+    await harness.firstJobRequest();
+    const hasBrought = harness.relays.map((relay) => relay.watchFor('"complete"'));
+    jobs.add(JOB_TYPE, INSTRUCTIONS.complete);
+    if (!(await harness.waitUntil(() => jobs.ended === 1, 15_000))) throw new Error('Expected the first job to be done, but it was not');
+    // The worker asks for the next job, and the gateway then needs a moment to notice that this call has ended.
+    await harness.wait(500);
+    const used = harness.relays.find((_, index) => hasBrought[index]?.());
+    if (!used) throw new Error('Expected the job to pass one of the two addresses, but it did not');
+    used.freeze();
+    const fromMs = log.sinceMs();
+    await harness.wait(500);
+    jobs.add(JOB_TYPE, INSTRUCTIONS.complete);
+    const isBack = await harness.waitUntil(() => jobs.ended === 2, FAILOVER_MAX_MS - 500);
+    return {
+      faults: failedChecks([isBack, `Expected the next job to be done within ${FAILOVER_MAX_MS} ms, but it was not`]),
+      figures: isBack ? `back after ${Math.round(log.sinceMs() - fromMs)} ms` : 'not back',
+    };
+  },
+};
+
 const late = (name: string, byMs: number): Scenario => ({
   name,
   shows: `handles or gives back the job of a poll that is answered ${byMs / 1_000} s late, and never has two polls open`,
@@ -234,6 +265,7 @@ export const failureScenarios: readonly Scenario[] = [
   streamEnds('OK'),
   streamEnds('UNAVAILABLE'),
   restart,
+  frozen,
   idleStream,
   late('late-poll', 3_000),
   late('very-late-poll', 8_000),

@@ -2,6 +2,7 @@
  * Runs one client program beside a scripted gateway, and answers what a scenario wants to know of
  * both.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,6 +10,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type RecordedGateway, type Rpc, recordedGateway, type Script, type WireCall } from '@millrace/worker/testing';
+import { Relay } from './relay.ts';
 import { startTokenEndpoint, type TokenBehaviour, type TokenEndpoint } from './token-endpoint.ts';
 
 /** How the client under test is started. */
@@ -31,9 +33,11 @@ export interface WorkerSettings {
   readonly idleTypes?: readonly string[];
   /** Longest time of a handler, ms. Default: none. */
   readonly timeoutMs?: number;
+  /** The program gets the addresses of so many relays to the gateway, in place of its own. Default: 0. */
+  readonly relays?: number;
 }
 
-type FilledSettings = WorkerSettings & Required<Omit<WorkerSettings, 'idleTypes' | 'timeoutMs'>>;
+type FilledSettings = WorkerSettings & Required<Omit<WorkerSettings, 'idleTypes' | 'timeoutMs' | 'relays'>>;
 
 /** How the program ended after SIGTERM. */
 export interface ProgramExit {
@@ -73,7 +77,9 @@ export async function startHarness(scenario: string, client: ClientProgram, opti
   // Whether the gateway offers the job stream is no part of a scenario: a later script keeps it.
   const gateway: RecordedGateway = { ...recorded, follow: (next) => recorded.follow({ jobStream: script.jobStream ?? false, ...next }) };
   const endpoint = tokens && (await startTokenEndpoint(tokens));
-  return new Harness(scenario, client, { max: 4, leaseMs: 10_000, pollMs: 2_000, ...options.settings }, gateway, endpoint);
+  const settings = { max: 4, leaseMs: 10_000, pollMs: 2_000, ...options.settings };
+  const relays = await Promise.all(Array.from({ length: settings.relays ?? 0 }, () => Relay.start(gateway.address)));
+  return new Harness(scenario, client, settings, gateway, endpoint, relays);
 }
 
 /** A gateway and a client program while a scenario runs. */
@@ -82,6 +88,7 @@ export class Harness {
   /** The token endpoint, in scenarios that have one. */
   readonly tokens: TokenEndpoint | undefined;
   readonly settings: FilledSettings;
+  readonly relays: readonly Relay[];
   readonly #client: ClientProgram;
   readonly #env: NodeJS.ProcessEnv;
   #program: ChildProcess;
@@ -100,12 +107,15 @@ export class Harness {
     settings: FilledSettings,
     gateway: RecordedGateway,
     tokens: TokenEndpoint | undefined,
+    relays: readonly Relay[],
   ) {
+    this.relays = relays;
     this.gateway = gateway;
     this.tokens = tokens;
     this.settings = settings;
     this.#client = client;
-    this.#env = { ...process.env, ...environment(scenario, gateway.address, settings), ...tokenEnvironment(tokens, this.#folder) };
+    const addresses = relays.length > 0 ? relays.map(({ address }) => address) : [gateway.address];
+    this.#env = { ...process.env, ...environment(scenario, addresses, settings), ...tokenEnvironment(tokens, this.#folder) };
     [this.#program, this.#exitCode] = this.#start();
   }
 
@@ -201,6 +211,7 @@ export class Harness {
   async close(): Promise<void> {
     this.#signal('SIGKILL');
     this.tokens?.close();
+    for (const relay of this.relays) relay.close();
     rmSync(this.#folder, { recursive: true, force: true });
     await this.gateway.close();
   }
@@ -220,11 +231,12 @@ export class Harness {
  * The environment of the program. The names that do not begin with MILLRACE are those that Zeebe's
  * clients read by themselves.
  */
-function environment(scenario: string, address: string, settings: FilledSettings): Record<string, string> {
+function environment(scenario: string, addresses: readonly string[], settings: FilledSettings): Record<string, string> {
+  const [address = ''] = addresses;
   const { max, leaseMs, pollMs, idleTypes = [], timeoutMs = '' } = settings;
   const [host = '', port = ''] = address.split(':');
   return {
-    MILLRACE_CONFORMANCE_ADDRESS: address,
+    MILLRACE_CONFORMANCE_ADDRESS: addresses.join(','),
     MILLRACE_CONFORMANCE_SCENARIO: scenario,
     MILLRACE_CONFORMANCE_TYPE: JOB_TYPE,
     MILLRACE_CONFORMANCE_IDLE_TYPES: idleTypes.join(','),

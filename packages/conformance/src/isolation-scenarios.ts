@@ -3,12 +3,12 @@ import { type Harness, JOB_TYPE } from './harness.ts';
 import { failedChecks, INSTRUCTIONS, type Scenario } from './scenario.ts';
 
 /** Time for a worker to do a handful of jobs, ms. */
-const WORK_MAX_MS = 10_000;
-const DONE = /^\{\s*"done"\s*:\s*true\s*\}$/;
+export const WORK_MAX_MS = 10_000;
+export const DONE = /^\{\s*"done"\s*:\s*true\s*\}$/;
 
-const add = (harness: Harness, variables: string): string => String(harness.gateway.jobs.add(JOB_TYPE, variables));
+export const add = (harness: Harness, variables: string): string => String(harness.gateway.jobs.add(JOB_TYPE, variables));
 
-const callFor = (harness: Harness, rpc: 'CompleteJob' | 'FailJob', key: string) =>
+export const callFor = (harness: Harness, rpc: 'CompleteJob' | 'FailJob', key: string) =>
   harness.calls(rpc).find(({ request }) => request['jobKey'] === key)?.request;
 
 function idleTypes(name: string, max: number, count: number, limitMs: number): Scenario {
@@ -40,7 +40,10 @@ function idleTypes(name: string, max: number, count: number, limitMs: number): S
 }
 
 /** Runs odd jobs between ordinary ones. Resolves with their keys, and with what went wrong for the ordinary ones. */
-async function amongOthers(harness: Harness, instructions: readonly string[]): Promise<{ keys: string[]; faults: readonly string[] }> {
+export async function amongOthers(
+  harness: Harness,
+  instructions: readonly string[],
+): Promise<{ keys: string[]; faults: readonly string[] }> {
   await harness.firstJobRequest();
   const ordinary = [add(harness, INSTRUCTIONS.sleep(300))];
   const keys = instructions.map((variables) => add(harness, variables));
@@ -57,7 +60,7 @@ async function amongOthers(harness: Harness, instructions: readonly string[]): P
   return { keys, faults };
 }
 
-const outcomesOf = (harness: Harness, keys: readonly string[]): string =>
+export const outcomesOf = (harness: Harness, keys: readonly string[]): string =>
   keys.map((key) => (callFor(harness, 'CompleteJob', key) ? 'completed' : callFor(harness, 'FailJob', key) ? 'failed' : 'lost')).join(', ');
 
 function isFailedOnce(harness: Harness, key: string): boolean {

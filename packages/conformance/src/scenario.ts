@@ -66,6 +66,14 @@ export const INSTRUCTIONS = {
   badResult: '{"do":"bad-result"}',
   /** Fail with a message that is no valid Unicode. */
   badError: '{"do":"bad-error"}',
+  /** Complete with the variable `value`, which is NaN. */
+  notFinite: '{"do":"not-finite"}',
+  /** Complete with the variable `value`, a text of this length. */
+  large: (bytes: number) => `{"do":"large","bytes":${bytes}}`,
+  /** Complete with a result whose serialization fails. */
+  unwritable: '{"do":"unwritable"}',
+  /** Fail with the worst backoff that the types of the language allow, inside a step or not. */
+  badBackoff: (step: boolean) => `{"do":"bad-backoff","step":${step}}`,
   /** Leave the handler in the worst ordinary way of the language: a panic, an exit, a throw of what is no error. */
   crash: '{"do":"crash"}',
   /** Return a future that after this time gives { done: true }, or fails. */

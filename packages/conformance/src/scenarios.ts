@@ -1,10 +1,12 @@
 /** The list of all scenarios. */
+
 import { attemptScenarios } from './attempt-scenarios.ts';
 import { cancelScenarios } from './cancel-scenarios.ts';
 import { failureScenarios } from './failure-scenarios.ts';
 import { handleScenarios } from './handle-scenarios.ts';
 import { isolationScenarios } from './isolation-scenarios.ts';
 import { jobScenarios } from './job-scenarios.ts';
+import { resultScenarios } from './result-scenarios.ts';
 import type { Scenario } from './scenario.ts';
 import { shutdownScenarios } from './shutdown-scenarios.ts';
 import { stepScenarios } from './step-scenarios.ts';
@@ -14,6 +16,7 @@ import { tokenScenarios } from './token-scenarios.ts';
 export const scenarios: readonly Scenario[] = [
   ...jobScenarios,
   ...isolationScenarios,
+  ...resultScenarios,
   ...cancelScenarios,
   ...attemptScenarios,
   ...stepScenarios,

@@ -56,6 +56,24 @@ const deadline: Scenario = {
   },
 };
 
+const warning: Scenario = {
+  name: 'drain-warning',
+  shows: 'logs `worker-drain-cut-off` when its shutdown cuts a job off',
+  needsJobStream: true,
+  script: { jobs: [{ type: JOB_TYPE, count: 1, variables: INSTRUCTIONS.obey(false) }] },
+  settings: { leaseMs: 60_000 },
+  async judge(harness) {
+    await harness.firstJobRequest();
+    await harness.waitUntil(() => harness.timesPrinted('obeying') > 0, 10_000);
+    await harness.stopProgram(2 * SHUTDOWN_MAX_MS);
+    const hasWarned = await harness.waitUntil(() => harness.output.includes('worker-drain-cut-off'), 1_000);
+    return {
+      faults: failedChecks([hasWarned, 'Expected the warning worker-drain-cut-off in the output, but there was none']),
+      figures: hasWarned ? 'warned' : 'silent',
+    };
+  },
+};
+
 const unanswered: Scenario = {
   name: 'completion-without-answer',
   shows: 'ends within 10 s of SIGTERM although a completion is never answered',
@@ -96,4 +114,4 @@ const endIdle: Scenario = {
   },
 };
 
-export const shutdownScenarios: readonly Scenario[] = [drain, deadline, unanswered, endIdle];
+export const shutdownScenarios: readonly Scenario[] = [drain, deadline, warning, unanswered, endIdle];
