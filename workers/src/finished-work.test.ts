@@ -144,7 +144,7 @@ test('equal jobs run their steps once, although the first sleeps', async () => {
     await ctx.sleep('cooling-off', '6s');
     return { payment };
   });
-  for (const elementInstanceKey of ['1', '2']) gateway.add('pay', { elementInstanceKey } as object);
+  for (const elementInstanceKey of ['1', '2']) gateway.add('pay', { elementInstanceKey });
   await timing.advance(60_000);
   const results = commands().flatMap((command) => (command.kind === 'complete' ? [command.variables] : []));
   expect([payments, results]).toEqual([1, [{ payment: 1 }, { payment: 1 }]]);
@@ -180,6 +180,31 @@ test('a code or message that is no text reaches the broker as one', () => {
     { code: '404', message: '404' },
     { message: 'down' },
   ]);
+});
+
+test.each([
+  ['a sleep', (ctx: Context) => ctx.sleep('rest', 1.8e12), 'new Date(time)'],
+  ['a delay', (ctx: Context) => ctx.call('child', { job: 'child' }, {}, { delay: 1.8e12 }), "'at'"],
+])('a timestamp as %s is refused', async (_, handler, cure) => {
+  const { timing, gateway, start, commands } = setUp();
+  start({}, handler);
+  gateway.add('pay');
+  await timing.advance(1_000);
+  expect(commands()).toMatchObject([{ kind: 'fail', retries: -1, message: expect.stringContaining(cure) }]);
+});
+
+test('a job with the key of a running one and another id does not get its result', async () => {
+  const { timing, gateway, start, counted, commands } = setUp();
+  start({}, async () => {
+    const run = counted.runs;
+    await pause(timing, 1_000);
+    return { run };
+  });
+  const key = gateway.add('pay', { headersJson: '{"millrace:jobId":"1-a"}' });
+  await timing.advance(500);
+  gateway.add('pay', { key, headersJson: '{"millrace:jobId":"1-b"}' });
+  await timing.advance(5_000);
+  expect(commands()).toMatchObject([{ kind: 'complete', variables: { run: 2 } }]);
 });
 
 test('a drain names the jobs that it cuts off, and no others', async () => {

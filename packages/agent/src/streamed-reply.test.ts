@@ -78,7 +78,7 @@ test.each([
   ['never counts', 0],
 ])('the tokens of a stream count with a server that %s', async (_, level) => {
   const fetch = (_url: unknown, request?: RequestInit) => {
-    const isAsked = (request?.body as string).includes('"include_usage":true');
+    const isAsked = typeof request?.body === 'string' && request.body.includes('"include_usage":true');
     if (isAsked && level === 1) return Promise.resolve(new Response('unknown field stream_options', { status: 422 }));
     const usage = isAsked && level === 2 ? [{ choices: [], usage: { prompt_tokens: 31, completion_tokens: 2 } }] : [];
     return events([{ choices: [{ delta: { content: 'x'.repeat(3_000) }, finish_reason: 'stop' }] }, ...usage]).fetch();

@@ -215,7 +215,8 @@ export class JobRun implements AttemptScope {
   async emit(output: Output, run: object, step: StepTry | undefined): Promise<void> {
     if (this.#hasEnded || this.journal?.isParked) return;
     const [{ cluster, lease }, { timing, log, stop }] = [this.#held, this.#worker];
-    this.#output ??= new OutputWriter({ jobKey: this.#raw.key, gateway: cluster.gateway, lease, timing, log, stop, codec: this.codec });
+    const { codec, callbacks } = this;
+    this.#output ??= new OutputWriter({ jobKey: this.#raw.key, gateway: cluster.gateway, lease, timing, log, stop, codec, callbacks });
     await this.#output.add(output, run, step);
   }
 

@@ -1,4 +1,5 @@
 /** Sends what the handler of one job emits: docs/reference/worker-protocol.md, "Output". One call is under way at a time. */
+
 import { type Api, checkVariables, type JobCodec } from '@millrace/client';
 import { encodeVariables, parseJson } from '@millrace/client/internal';
 import { classifyError } from '../connection/error-class.ts';
@@ -10,6 +11,7 @@ import { encodeMarks } from '../steps/write-parts.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { backoffMs } from '../time/backoff.ts';
 import { pause, type Timing } from '../time/timing.ts';
+import { afterHandler, type CallbackClock } from './callback-clock.ts';
 import type { Lease } from './lease.ts';
 
 /** One call. It leaves the broker's limit room for what a codec adds. With so much queued, `emit` waits. */
@@ -37,6 +39,7 @@ interface Parts {
   readonly timing: Timing;
   readonly log: Logger;
   readonly codec: JobCodec | undefined;
+  readonly callbacks?: CallbackClock | undefined;
   /** Aborted when no call is repeated any more. */
   readonly stop: AbortSignal;
 }
@@ -182,15 +185,18 @@ export class OutputWriter {
   async #encoded(batch: readonly Queued[]): Promise<Api.EmittedOutput[] | undefined> {
     const { codec } = this.#parts;
     const outputs: Api.EmittedOutput[] = [];
+    const timed = <T>(call: () => T) => afterHandler(this.#parts, 'the codec', call);
     try {
       for (const { name, text, step, repetition } of batch) {
         const data = parseJson(text) as object;
         if (!codec) outputs.push({ name, data, step, repetition });
         else {
-          const marks = step ? await encodeMarks({ started: [{ kind: 'step', name: step, occurrence: 0 }] }, codec) : undefined;
+          const marks = step
+            ? await timed(() => encodeMarks({ started: [{ kind: 'step', name: step, occurrence: 0 }] }, codec))
+            : undefined;
           outputs.push({
             name: codec.redact(name),
-            data: await codec.encode(codec.unpack(data) as object),
+            data: await timed(() => codec.encode(codec.unpack(data) as object)),
             step: marks?.started[0]?.name,
             repetition,
           });

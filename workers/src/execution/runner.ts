@@ -9,11 +9,11 @@ import type { SourceCredits } from '../flow-control/credit-pool.ts';
 import type { HandlerScheduler } from '../flow-control/handler-scheduler.ts';
 import type { Slots } from '../flow-control/slots.ts';
 import { messageOf } from '../job/errors.ts';
-import { isProblem, type Job, readJob } from '../job/job.ts';
+import { isProblem, isSameJob, type Job, readJob } from '../job/job.ts';
 import { isOutcome, type Outcome, outcome } from '../job/outcome.ts';
 import { recorded } from '../job/run-result.ts';
 import { closeOn } from '../sources/source.ts';
-import { guardingUndo } from '../steps/refusal.ts';
+import { finalOutcome } from '../steps/refusal.ts';
 import type { Task } from '../task.ts';
 import type { FailureLog } from '../telemetry/failure-log.ts';
 import type { Logger } from '../telemetry/log.ts';
@@ -114,6 +114,10 @@ export class Runner {
     const earlier = this.#held.get(id);
     const delivery = { raw, credits, task, cluster, sinceMs: this.#context.scheduler.arrivedAtMs() };
     if (!earlier) return this.#begin(id, delivery);
+    if (!isSameJob(earlier, raw)) {
+      this.#takeAway(id, `The broker has given the key ${raw.key} to another job`);
+      return this.#begin(id, delivery);
+    }
     // A job that was failed or given back may arrive again before the result of that command,
     // because jobs and results take different ways. That is no duplicate.
     if (earlier.phase !== 'reporting' && !earlier.run?.journal?.isParked) {
@@ -277,7 +281,7 @@ export class Runner {
     if (!run) return this.#reportLate(held, own);
     held.run = undefined;
     held.journal = run.journal;
-    const end = own.kind === 'later' || own.kind === 'giveBack' ? own : guardingUndo(run.refusal ?? own, run.journal);
+    const end = finalOutcome(own, run.refusal, run.journal);
     const nowMs = timing.now();
     metricsOf(held.task.type).handlerMs += nowMs - run.beganAtMs;
     const written = run.end();
@@ -312,7 +316,8 @@ export class Runner {
     const { lease, redelivery } = held;
     const { lost } = lease;
     // Another worker has the job, or nobody: a command now could only do harm, unless it brings finished work.
-    if (lost && lost.why !== 'closing' && !(lost.why === 'ended' && isFinished(end))) return this.#abandon(held, gone(lost.message));
+    if (lost && lost.why !== 'closing' && !(lost.why === 'ended' && isFinished(end) && !this.#isDisplaced(held)))
+      return this.#abandon(held, gone(lost.message));
     if (redelivery && isFinished(end)) lease.token = redelivery.raw.leaseToken;
     report(held.raw, recorded(end, held.raw), this.#reportContext(held, lease.token, nowMs), (settled) => this.#finish(held, settled));
   }
@@ -320,11 +325,16 @@ export class Runner {
   /** Keeps the finished work of a handler that outlived its lease. If this worker has the job again, the result ends that attempt. */
   #reportLate(held: HeldJob, end: Outcome): void {
     const { timing, stop } = this.#context;
-    if (held.lease.lost?.why !== 'ended' || !isFinished(end) || stop.aborted) return;
+    if (held.lease.lost?.why !== 'ended' || !isFinished(end) || stop.aborted || this.#isDisplaced(held)) return;
     const { lease } = this.#held.get(held.id) ?? held;
     report(held.raw, recorded(end, held.raw), this.#reportContext(held, lease.token, timing.now()), ({ kind }) => {
       if (kind === 'completed' || kind === 'error-thrown') this.#takeAway(held.id, `An earlier attempt has ended job ${held.raw.key}`);
     });
+  }
+
+  /** Whether its key belongs to another job now. */
+  #isDisplaced(held: HeldJob): boolean {
+    return !isSameJob(held, this.#held.get(held.id) ?? held);
   }
 
   #reportContext(held: HeldJob, leaseToken: string | undefined, nowMs: number): ReportContext {

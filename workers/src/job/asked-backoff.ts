@@ -2,10 +2,7 @@
 import { inspect } from 'node:util';
 import { sdkFields } from '../execution/job-reporter.ts';
 import type { Logger } from '../telemetry/log.ts';
-import { type Duration, durationMs } from '../time/duration.ts';
-
-/** 31 years. Each timestamp since 2001 is larger. */
-const BACKOFF_MS_MAX = 1e12;
+import { type Duration, durationMs, PLAUSIBLE_MS_MAX } from '../time/duration.ts';
 
 const IGNORED = "backoff ignored: the default applies. Pass milliseconds, or a text with a unit such as '5s'";
 
@@ -14,7 +11,7 @@ export function askedBackoffMs(backoff: Duration | undefined, ctx: { readonly lo
   if (backoff === undefined) return undefined;
   try {
     const waitMs = durationMs(backoff);
-    if (waitMs <= BACKOFF_MS_MAX) return waitMs;
+    if (waitMs <= PLAUSIBLE_MS_MAX) return waitMs;
   } catch {
     // The warning shows the value.
   }

@@ -128,6 +128,15 @@ export function readJob(raw: RawJob, cluster: string, hasCodec: boolean): Job | 
   return variables === undefined ? withLazyVariables(job, text, hasCodec) : Object.assign(job, { variables: variables.object });
 }
 
+/** For two deliveries with one key. A broker whose data was wiped gives the same keys to other jobs. */
+export function isSameJob(one: Pick<RawJob, 'headersJson'>, other: Pick<RawJob, 'headersJson'>): boolean {
+  const [id, otherId] = [one, other].map(({ headersJson }) => {
+    const all = readObject('headers', headersJson);
+    return isProblem(all) ? undefined : splitHeaders(all.object).id;
+  });
+  return id === otherId;
+}
+
 const SOURCE = Symbol('variables');
 
 /** Has the JSON text until the variables are read. */

@@ -4,7 +4,7 @@ import type { EnqueueOptions, JobDefinition } from '@millrace/client';
 import { checkNames, encodeVariables, type NamesOf, parseJson, stringifyJson, timeToWire } from '@millrace/client/internal';
 import { checkNumber } from '../check-number.ts';
 import { type Duration, durationMs } from '../time/duration.ts';
-import { type Opening, remainingMs, safe } from './entries.ts';
+import { delayMs, type Opening, remainingMs, safe } from './entries.ts';
 import { byCodePoint, shown } from './names.ts';
 import type { CallAllOptions, ChildOptions } from './steps.ts';
 
@@ -129,7 +129,7 @@ function callOfJob(
     backoffToMs: msOf(backoff.to),
     failWhenExhausted: onExhausted === 'fail',
     queue: options.queue ?? defaults.queue,
-    delayMs: delay === undefined ? undefined : remainingMs(delay),
+    delayMs: delay === undefined ? undefined : delayMs(delay, "'at'"),
     atMs: options.at === undefined ? undefined : Math.max(0, Number(timeToWire(options.at, 'at'))),
     tags,
     keepCompletedMs: msOf(keep.completed),

@@ -6,7 +6,7 @@ import { checkNumber } from '../check-number.ts';
 import { askedBackoffMs } from '../job/asked-backoff.ts';
 import type { JobContext } from '../job/context.ts';
 import { Retryable } from '../job/errors.ts';
-import { type Duration, durationMs } from '../time/duration.ts';
+import { type Duration, durationMs, PLAUSIBLE_MS_MAX } from '../time/duration.ts';
 import { byCodePoint, entryName, PATCH_PREFIX, receiveName, shown } from './names.ts';
 import type { KeyOption, PatchOptions, ReceiveOptions, StepOptions, UndoOption, WaitOptions } from './steps.ts';
 
@@ -69,7 +69,7 @@ export function askedPauseMs(thrown: unknown, ctx: JobContext): number {
 /** The JSON text of a result; empty for none. */
 export function resultText(result: unknown): string {
   if (typeof result === 'function') throw new TypeError('Expected a result that can be written as JSON, but got a function: call it');
-  if (typeof result !== 'object' && typeof result !== 'symbol') return stringifyJson(result) ?? '';
+  if (typeof result !== 'object' && typeof result !== 'symbol' && typeof result !== 'number') return stringifyJson(result) ?? '';
   // As a variable it is checked and written in one go.
   return encodeVariables({ result }).slice('{"result":'.length, -1);
 }
@@ -78,7 +78,7 @@ export function sleepOf(time: Duration | Date, options: KeyOption | undefined): 
   checkNames('options of sleep', options ?? {}, { key: true });
   if (typeof time === 'string' && /^\d{4}-\d\d-/.test(time))
     throw new TypeError(`Expected a duration or a Date, but got the text ${shown(time)}. Pass new Date(text)`);
-  if (typeof time !== 'object') return { kind: 'sleep', durationMs: remainingMs(time) };
+  if (typeof time !== 'object') return { kind: 'sleep', durationMs: delayMs(time, 'new Date(time)') };
   const untilMs = typeof time?.getTime === 'function' ? time.getTime() : Number.NaN;
   if (Number.isNaN(untilMs)) throw new TypeError("Expected a duration such as '14d', or a valid Date");
   return { kind: 'sleep', untilMs: Math.max(0, untilMs) };
@@ -123,6 +123,15 @@ export function operandsOf(call: 'all' | 'race', given: object): readonly (reado
 /** `dueAt - Date.now()` is negative in the replay that follows its sleep or wait. */
 export function remainingMs(time: Duration): number {
   return safe(Math.max(0, parseDuration(time)));
+}
+
+/** Like {@link remainingMs}. `forTime` says what to pass for a point in time. */
+export function delayMs(time: Duration, forTime: string): number {
+  if (typeof time === 'number' && time > PLAUSIBLE_MS_MAX)
+    throw new RangeError(
+      `Expected a duration in ms, but ${time} is over 50 years. Pass a time as ${forTime}, or so long a wait as text, such as '36500d'`,
+    );
+  return remainingMs(time);
 }
 
 export function safe(milliseconds: number): number {

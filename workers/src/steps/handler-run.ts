@@ -71,9 +71,6 @@ export function pipelineRunOf(ctx: object): HandlerRun | undefined {
   return pipelineRuns.get((ctx as StepMembers).sleep);
 }
 
-/** 31 years. Each timestamp since 2001 is larger. */
-const PLAUSIBLE_SLEEP_MS_MAX = 1e12;
-
 export class HandlerRun {
   readonly #job: Job;
   readonly #ctx: JobContext;
@@ -96,7 +93,7 @@ export class HandlerRun {
       report: (progress) => (scope.latestRun === this ? scope.report?.(progress) : undefined),
       emit: (name, data) => this.#emit(name, data),
       step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
-      sleep: (name, time, options) => this.#use()?.open('sleep', name, options, () => sleepOf(this.#checked(time), options)) ?? never(),
+      sleep: (name, time, options) => this.#use()?.open('sleep', name, options, () => sleepOf(time, options)) ?? never(),
       waitFor: (name, options) => this.#use()?.open('wait', name, options, () => waitOf(name, options)) ?? never(),
       receive: (names, options) => this.#use()?.receive(names, options) ?? never(),
       call: (name, target, variables, options) =>
@@ -237,16 +234,6 @@ export class HandlerRun {
 
   #packed(value: unknown): object {
     return (this.#scope.codec?.pack(value) ?? passedOn(value)) as object;
-  }
-
-  /** A step cannot return a Date, so a timestamp in place of a duration is a likely slip. */
-  #checked<Time>(time: Time): Time {
-    if (typeof time === 'number' && time > PLAUSIBLE_SLEEP_MS_MAX)
-      this.#ctx.log.warn('sleep of decades: a number is a duration. For a point in time, pass new Date(time)', {
-        code: 'worker-sleep-implausible',
-        durationMs: time,
-      });
-    return time;
   }
 
   #ended(asked: Outcome): Outcome {

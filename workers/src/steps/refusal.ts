@@ -24,8 +24,13 @@ const finalMark = Symbol.for('millrace.finalFailure');
 /** Marks an uncaught `NonRetryable`, or final failure of a step or call. */
 export const asFinal = (end: Outcome): Outcome => Object.assign(end, { [finalMark]: true });
 
+/** How a delivery ends. `refusal` is that of a checkpoint, which takes the place of what the handler has decided. */
+export function finalOutcome(own: Outcome, refusal: Outcome | undefined, journal: Journal | undefined): Outcome {
+  return own.kind === 'later' || own.kind === 'giveBack' ? own : guardingUndo(refusal ?? own, journal);
+}
+
 /** No other failure may start an undo. In an old journal, steps fail by the attempts of their job. */
-export function guardingUndo(end: Outcome, journal: Journal | undefined): Outcome {
+function guardingUndo(end: Outcome, journal: Journal | undefined): Outcome {
   if (end.kind !== 'fail' || !journal || journal.isOld || finalMark in end || NonRetryable.is(end.cause)) return end;
   return journal.settled.some(({ hasUndo }) => hasUndo) ? asDeparture({ ...end }) : end;
 }

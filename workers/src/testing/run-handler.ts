@@ -15,7 +15,7 @@ import { withVariables } from '../job/job-codec.ts';
 import { copyOfJob } from '../job/job-copy.ts';
 import { comparable, isDeparture, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import type { Journal } from '../steps/journal.ts';
-import { guardingUndo } from '../steps/refusal.ts';
+import { finalOutcome } from '../steps/refusal.ts';
 import { retryMarkOf } from '../steps/step-failed.ts';
 import { StepRules } from '../steps/step-rules.ts';
 import type { Branches, DurableContext } from '../steps/steps.ts';
@@ -178,7 +178,7 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
       readAgain: (from = delivered) => copyOfJob(from, allCheckpoints()),
     };
     const own = await handle(given, ctx, scope);
-    const end = guardingUndo(own.kind === 'later' || own.kind === 'giveBack' ? own : (refusal ?? own), journal);
+    const end = finalOutcome(own, refusal, journal);
     journal?.close();
     if (journal) ofStep = unlessEnded(ofStep, journal);
     // An undo with attempts of its own is tried again.

@@ -3,6 +3,9 @@ import { type Duration, parseDuration } from '@millrace/client';
 
 export type { Duration };
 
+/** 50 years in milliseconds. A larger number is a timestamp in the place of a duration. */
+export const PLAUSIBLE_MS_MAX = 50 * 365.25 * 86_400_000;
+
 /**
  * Reads a duration in milliseconds. Throws for what is none (`MillraceError`), or is negative
  * (`RangeError`).
