@@ -3,11 +3,13 @@
 mod coded;
 mod commands;
 mod enqueue;
+mod gateways;
 mod instances;
 mod limits;
 mod new_job;
 mod results;
 mod resumed;
+mod route;
 mod rpc;
 mod runs;
 mod schedule;
@@ -31,11 +33,13 @@ use crate::random::random_part;
 use crate::{Auth, Error, environment};
 pub use commands::{Failure, Message};
 pub use enqueue::JobRun;
+use gateways::Gateways;
 pub use instances::{Instance, NewInstance};
 pub use limits::{JobLimit, JobLimitUse, JobLimits};
 pub use new_job::{IfExists, JobDefinition, NewJob, OnExhausted};
 pub use results::ResultError;
 pub(crate) use resumed::Resumed;
+pub(crate) use route::Route;
 use rpc::Policy;
 pub(crate) use rpc::Rpc;
 pub(crate) use runs::READ_OUTCOMES;
@@ -138,9 +142,7 @@ impl ClientBuilder {
             endpoints.push(endpoint);
         }
         Ok(Client {
-            commands: connect(&endpoints),
-            streams: connect(&endpoints),
-            endpoints: endpoints.into(),
+            gateways: Gateways::new(endpoints),
             auth,
             coding: self.coding.unmarked(),
             tenant_id: self.tenant_id.or_else(environment::tenant_id).unwrap_or_default(),
@@ -151,20 +153,10 @@ impl ClientBuilder {
     }
 }
 
-fn connect(endpoints: &[Endpoint]) -> Channel {
-    match endpoints {
-        [one] => one.connect_lazy(),
-        several => Channel::balance_list(several.iter().cloned()),
-    }
-}
-
 /// Sends commands. Clones share the connections.
 #[derive(Debug, Clone)]
 pub struct Client {
-    /// Commands do not share a connection with long calls, so none waits behind them.
-    commands: Channel,
-    streams: Channel,
-    endpoints: std::sync::Arc<[Endpoint]>,
+    gateways: std::sync::Arc<Gateways>,
     auth: Auth,
     coding: Coding,
     tenant_id: String,
@@ -204,9 +196,15 @@ impl Client {
             "BroadcastSignal",
             "EvaluateConditional",
         ];
-        let gateway = GatewayClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX);
+        let send = &send;
+        let routed = |request| async move {
+            let index = self.gateways.choose().await;
+            let gateway = GatewayClient::new(self.gateways.get(index).commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX);
+            let answer = send(gateway, request);
+            if let Some(call) = self.gateways.open(index) { call.answer(answer).await } else { answer.await }
+        };
         let rpc = Rpc::new(method).idempotent(!starts_something.contains(&method));
-        self.repeat(&rpc, message, |request| send(gateway.clone(), request)).await
+        self.repeat(&rpc, message, routed).await
     }
 
     /// Makes the attempts of a command with `send`, within its span.
@@ -302,19 +300,18 @@ impl Client {
     }
 
     /// For polls and push streams.
-    pub(crate) fn worker_gateway(&self) -> GatewayClient<Channel> {
-        GatewayClient::new(self.streams.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
+    pub(crate) fn worker_gateway(&self) -> GatewayClient<Route> {
+        GatewayClient::new(Route::streams(&self.gateways)).max_decoding_message_size(ANSWER_BYTES_MAX)
     }
 
     /// For outcomes and jobs.
-    pub(crate) fn job_streams(&self) -> JobStreamClient<Channel> {
-        JobStreamClient::new(self.streams.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
+    pub(crate) fn job_streams(&self) -> JobStreamClient<Route> {
+        JobStreamClient::new(Route::streams(&self.gateways)).max_decoding_message_size(ANSWER_BYTES_MAX)
     }
 
-    /// A connection of its own to a random gateway, because all calls of a job session must reach the same one.
-    pub(crate) fn job_session(&self) -> JobSessionClient<Channel> {
-        let endpoint = &self.endpoints[crate::random::random_index(self.endpoints.len())];
-        JobSessionClient::new(endpoint.connect_lazy()).max_decoding_message_size(ANSWER_BYTES_MAX)
+    /// All calls of a job session must reach the same gateway.
+    pub(crate) async fn job_session(&self) -> JobSessionClient<Route> {
+        JobSessionClient::new(Route::pinned(&self.gateways).await).max_decoding_message_size(ANSWER_BYTES_MAX)
     }
 
     pub(crate) fn tenant_ids(&self) -> Vec<String> {

@@ -7,10 +7,10 @@ use prost::bytes::Bytes;
 use tokio::time::{Instant, sleep};
 use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
-use tonic::{Code, Request, Status, Streaming};
+use tonic::{Code, Request, Streaming};
 
 use super::unary::Verbatim;
-use super::{ANSWER_BYTES_MAX, Client, Rpc};
+use super::{ANSWER_BYTES_MAX, Client, Route, Rpc};
 use crate::Error;
 use crate::random::random_part;
 
@@ -60,8 +60,8 @@ impl<Q: Message, A: Message + Default> Resumed<Q, A> {
     async fn receive(&mut self, client: &Client) -> Result<Option<A>, Error> {
         let (path, method) = (self.rpc.policy.path, self.rpc.policy.method());
         let send = |request: Request<Bytes>| async move {
-            let mut grpc = Grpc::new(client.streams.clone()).max_decoding_message_size(ANSWER_BYTES_MAX);
-            grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
+            let mut grpc = Grpc::new(Route::streams(&client.gateways)).max_decoding_message_size(ANSWER_BYTES_MAX);
+            grpc.ready().await?;
             grpc.server_streaming(request, PathAndQuery::from_static(path), Verbatim).await
         };
         let mut open = match self.open.take() {

@@ -8,7 +8,7 @@ use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Request, Response, Status};
 
 use super::enqueue::last_error;
-use super::{ANSWER_BYTES_MAX, Client, Policy, Rpc};
+use super::{ANSWER_BYTES_MAX, Client, Policy, Route, Rpc};
 use crate::Error;
 
 impl Client {
@@ -37,9 +37,9 @@ impl Client {
     }
 
     async fn unary(&self, policy: Policy, request: Request<Bytes>) -> Result<Response<Bytes>, Status> {
-        let channel = if policy.wait.is_some() { &self.streams } else { &self.commands };
-        let mut grpc = Grpc::new(channel.clone()).max_decoding_message_size(ANSWER_BYTES_MAX);
-        grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
+        let route = if policy.wait.is_some() { Route::streams(&self.gateways) } else { Route::commands(&self.gateways) };
+        let mut grpc = Grpc::new(route).max_decoding_message_size(ANSWER_BYTES_MAX);
+        grpc.ready().await?;
         grpc.unary(request, PathAndQuery::from_static(policy.path), Verbatim).await
     }
 }

@@ -10,9 +10,9 @@ use tokio::sync::{Notify, mpsc};
 use tokio::time::timeout;
 use tokio_stream::{Stream, StreamExt};
 use tonic::Code;
-use tonic::transport::Channel;
 
 use super::Requests;
+use crate::client::Route;
 use crate::contract::millrace::v1::job_session_client::JobSessionClient;
 use crate::contract::millrace::v1::{ExchangeWorkRequest, WorkResponse};
 use crate::random::random_id;
@@ -33,7 +33,7 @@ const POLL_MAX: Duration = Duration::from_secs(60);
 
 struct JobSession {
     client: Client,
-    gateway: JobSessionClient<Channel>,
+    gateway: JobSessionClient<Route>,
     id: String,
     opened: Notify,
     /// Limited by the credits.
@@ -45,8 +45,8 @@ pub(super) fn open(requests: Requests) -> impl Stream<Item = Result<WorkResponse
     let (client, settings) = (requests.session.client.clone(), &requests.session.settings);
     let wait = if settings.source == Source::Poll { settings.long_poll.clamp(POLL_MIN, POLL_MAX) } else { Duration::ZERO };
     let (incoming, messages) = mpsc::unbounded_channel();
-    let session = JobSession { gateway: client.job_session(), client, id: random_id(), opened: Notify::new(), incoming };
     tokio::spawn(async move {
+        let session = JobSession { gateway: client.job_session().await, client, id: random_id(), opened: Notify::new(), incoming };
         let error = tokio::select! {
             biased;
             error = session.receive(wait) => error,
