@@ -2,6 +2,9 @@
 
 mod common;
 mod defaults;
+#[cfg(feature = "codec")]
+mod finished_work;
+mod frozen_gateway;
 mod in_memory;
 mod service;
 

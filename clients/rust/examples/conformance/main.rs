@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use millrace::codec::{Codec, FolderKeys};
 use millrace::{Client, ClientBuilder, Job, JobError, Source, Task, Worker};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize, Serializer};
 use serde_json::json;
 use serde_json::value::{RawValue, to_raw_value};
 
@@ -29,6 +29,8 @@ struct Wish {
     r#do: String,
     ms: u64,
     fail: bool,
+    bytes: usize,
+    step: bool,
     plan: Vec<plan::Action>,
     plan_file: Option<String>,
     call: String,
@@ -48,6 +50,30 @@ impl Drop for Aborted {
     }
 }
 
+/// The results that the worker cannot write must reach it as they are.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Answer {
+    Json(Box<RawValue>),
+    NotFinite {
+        value: f64,
+    },
+    #[serde(serialize_with = "refuse")]
+    Unwritable(()),
+}
+
+fn refuse<S: Serializer>((): &(), _: S) -> Result<S::Ok, S::Error> {
+    panic!("asked to")
+}
+
+async fn answer(job: Job<Wish>) -> Result<Answer, JobError> {
+    match job.variables.r#do.as_str() {
+        "not-finite" => Ok(Answer::NotFinite { value: f64::NAN }),
+        "unwritable" => Ok(Answer::Unwritable(())),
+        _ => work(job).await.map(Answer::Json),
+    }
+}
+
 async fn work(job: Job<Wish>) -> Result<Box<RawValue>, JobError> {
     let wish = &job.variables;
     let duration = Duration::from_millis(wish.ms);
@@ -59,6 +85,11 @@ async fn work(job: Job<Wish>) -> Result<Box<RawValue>, JobError> {
         "identify" => return Ok(to_raw_value(&json!({ "id": job.id(), "key": job.key.to_string(), "headers": job.headers }))?),
         "bad-result" => return Ok(to_raw_value(&json!({ "value": bad_text() }))?),
         "bad-error" => return Err(std::io::Error::other(bad_text()).into()),
+        "large" => return Ok(to_raw_value(&json!({ "value": "x".repeat(wish.bytes) }))?),
+        "bad-backoff" => {
+            let ask = || async { Err::<(), _>(JobError::retry_after(Duration::MAX, "asked to")) };
+            if wish.step { job.step("ask", |_| ask()).await } else { ask().await }?;
+        }
         "crash" => std::panic::panic_any(2),
         // Every handler returns a future.
         "sleep" | "future" => tokio::time::sleep(duration).await,
@@ -108,7 +139,7 @@ async fn main() {
     let sealing = |folder| Codec::new().encrypt(FolderKeys::new(folder), "customer", ["secret"]).seal_texts();
     let codec = std::env::var("MILLRACE_CONFORMANCE_KEYS").ok().map(sealing);
     let settings = codec.into_iter().fold(Client::builder(), ClientBuilder::codec);
-    let client = settings.address(setting("ADDRESS")).build().expect("expected an address");
+    let client = setting("ADDRESS").split(',').fold(settings, ClientBuilder::address).build().expect("expected an address");
     let worker = Worker::new(client)
         .max(number("MAX") as usize)
         .lease(Duration::from_millis(number("LEASE_MS")))
@@ -117,7 +148,7 @@ async fn main() {
         .source(if std::env::args().any(|argument| argument == "poll") { Source::Poll } else { Source::Auto });
     let types = format!("{},{}", std::env::var("MILLRACE_CONFORMANCE_IDLE_TYPES").unwrap_or_default(), setting("TYPE"));
     let timeout = std::env::var("MILLRACE_CONFORMANCE_TIMEOUT_MS").ok().and_then(|text| text.parse().ok()).map(Duration::from_millis);
-    let task = |name| timeout.into_iter().fold(Task::new(name, work), Task::timeout);
+    let task = |name| timeout.into_iter().fold(Task::new(name, answer), Task::timeout);
     let worker = types.split(',').filter(|name| !name.is_empty()).fold(worker, |worker, name| worker.task(task(name)));
     if let Err(error) = worker.run_until(millrace::shutdown_signal()).await {
         eprintln!("{error}");

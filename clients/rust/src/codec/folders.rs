@@ -5,12 +5,11 @@ use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use tokio::task::spawn_blocking;
-
 use super::contents::{digest_of, random_bytes, random_id};
 use super::envelope::{OBJECT_ID_DIGITS, is_hex};
 use super::error::{CodecError, CodecFailure};
 use super::stores::{Key, KeyStore, ObjectStore, StoreError};
+use super::threads::in_pool;
 
 const DELETED: &str = "deleted";
 const KEY_DIGITS_MAX: usize = 15;
@@ -228,7 +227,7 @@ fn numbers_of(names: &[String]) -> impl Iterator<Item = u64> {
 async fn within<T: Send + 'static>(folder: &Path, work: impl FnOnce(&Path) -> Stored<T> + Send + 'static) -> Stored<T> {
     let folder = folder.to_owned();
     let missing = |folder: &Path| format!("expected the folder {}, but it is missing. Create or mount it", folder.display());
-    spawn_blocking(move || if folder.is_dir() { work(&folder) } else { Err(missing(&folder).into()) }).await?
+    in_pool(move || if folder.is_dir() { work(&folder) } else { Err(missing(&folder).into()) }).await?
 }
 
 fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {

@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use tokio::task::spawn_blocking;
-
 use super::Codec;
 use super::entries::{self, MESSAGE_BYTES_MAX};
 use super::envelope::MEMBER;
@@ -12,6 +10,7 @@ use super::marks::Owner;
 use super::matched_keys;
 use super::reader::Reader;
 use super::subjects::Subjects;
+use super::threads::in_pool;
 use super::writer::Writer;
 use crate::contract::millrace::v1::{JournalEntry, NewEntry};
 use crate::unopened::{INHERITED, Names};
@@ -141,7 +140,7 @@ impl Coding {
     ) -> Result<T, Error> {
         let Some(subjects) = self.0.clone() else { return Ok(given) };
         let permit = subjects.codec.threads.clone().acquire_owned().await;
-        let changed = spawn_blocking(move || {
+        let changed = in_pool(move || {
             let _permit = permit;
             work(&subjects, given)
         });

@@ -32,6 +32,7 @@ mod subjects;
 #[cfg(test)]
 mod tests;
 mod text;
+mod threads;
 mod writer;
 
 use std::fmt;

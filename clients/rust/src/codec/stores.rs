@@ -3,9 +3,8 @@
 use std::any::Any;
 use std::fmt;
 
-use tokio::runtime::Handle;
-
 use super::error::{CodecError, CodecFailure, Coded};
+use super::threads::wait_for;
 use super::{Codec, FolderKeys};
 
 /// Any error but a [`CodecError`] counts as a failure that may pass.
@@ -96,8 +95,10 @@ impl<S: KeyStore> BlockingKeys for S {
 }
 
 fn ask<T>(store: &str, call: impl Future<Output = Result<T, StoreError>>) -> Coded<T> {
-    Handle::current().block_on(call).map_err(|error| match error.downcast::<CodecError>() {
-        Ok(known) => *known,
-        Err(other) => CodecError::new(CodecFailure::Unavailable, format!("the {store} store of the codec has failed: {other}")),
+    wait_for(call).unwrap_or_else(|| Err("nobody waits for its answer any more".into())).map_err(|error| {
+        match error.downcast::<CodecError>() {
+            Ok(known) => *known,
+            Err(other) => CodecError::new(CodecFailure::Unavailable, format!("the {store} store of the codec has failed: {other}")),
+        }
     })
 }

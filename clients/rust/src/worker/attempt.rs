@@ -3,6 +3,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -89,7 +90,8 @@ pub(super) async fn attempt(handler: Handler, mut job: Job<String>, limit: Optio
     if let Some(claim) = &claim {
         claim.restore(&mut job.variables)?;
     }
-    let times_out_at = limit.and_then(|limit| Instant::now().checked_add(limit));
+    let decoded_in = || Duration::from_millis(claim.as_ref().map_or(0, |claim| claim.decoded_in_ms.swap(0, Relaxed)));
+    let times_out_at = limit.and_then(|limit| Instant::now().checked_add(limit.saturating_sub(decoded_in())));
     let signal = of_job.for_attempt(times_out_at);
     job.signal = signal.clone();
     let result = {

@@ -1,10 +1,22 @@
 //! Where the values of a job pass the codec.
 
-use super::held::Claim;
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep, timeout};
+use tracing::warn;
+
+use super::health::backoff_after;
+use super::held::{Claim, Phase};
 use super::job::JobError;
+use super::session::Session;
+use super::stop::STOP_GRACE;
 use crate::Error;
 use crate::contract::millrace::v1::NewEntry;
 use crate::contract::millrace::v1::outcome::Kind;
+
+/// No try to store a result begins after this time.
+const OUTAGE_MAX: Duration = Duration::from_secs(60);
+pub(super) const STORES_LATE: &str = "the stores of the codec have not answered within the timeout";
 
 /// Only the outage of a store leaves a job its retries.
 pub(super) fn failure_of(error: &Error) -> JobError {
@@ -25,18 +37,87 @@ impl Claim {
         outcome
     }
 
-    pub(super) async fn encode_outcome(&self, mut outcome: Kind) -> Result<Kind, JobError> {
+    pub(super) async fn encode_entries(&self, entries: &mut Vec<NewEntry>, has_names: bool) -> Result<(), JobError> {
+        *entries = self.coding.encode_entries(std::mem::take(entries), has_names).await.map_err(|error| failure_of(&error))?;
+        Ok(())
+    }
+}
+
+impl Session {
+    /// Takes the result or the BPMN error of a handler through the codec. The stores get the timeout anew, so that a slow handler does not
+    /// lose its result.
+    pub(super) async fn store_outcome(&self, claim: &Claim, mut outcome: Kind) -> Result<Kind, JobError> {
         let (variables, code) = match &mut outcome {
             Kind::Complete(complete) => (&mut complete.variables, ""),
             Kind::ThrowError(thrown) => (&mut thrown.variables, thrown.code.as_str()),
             _ => return Ok(outcome),
         };
-        *variables = self.coding.encode_with(std::mem::take(variables), &[code]).await.map_err(|error| failure_of(&error))?;
+        let (plain, keys) = (std::mem::take(variables), [code]);
+        *variables =
+            self.store(claim, "handler", self.tasks[claim.task].timeout, || claim.coding.encode_with(plain.clone(), &keys)).await?;
         Ok(outcome)
     }
 
-    pub(super) async fn encode_entries(&self, entries: &mut Vec<NewEntry>, has_names: bool) -> Result<(), JobError> {
-        *entries = self.coding.encode_entries(std::mem::take(entries), has_names).await.map_err(|error| failure_of(&error))?;
+    /// The same for entries among which are finished steps. It gives up before the timeout of the handler, whose failure would repeat them.
+    pub(super) async fn store_entries(&self, claim: &Claim, entries: &mut Vec<NewEntry>, has_names: bool) -> Result<(), JobError> {
+        // One at a time, because the codec remembers which names it has written.
+        for entry in std::mem::take(entries) {
+            let times_out_at = self.lock().claimed(claim).and_then(|held| held.times_out_at);
+            let limit = times_out_at.map(|at| at.saturating_duration_since(Instant::now()).mul_f64(0.9));
+            entries.extend(self.store(claim, "step", limit, || claim.coding.encode_entries(vec![entry.clone()], has_names)).await?);
+        }
         Ok(())
+    }
+
+    /// If a store fails, only the encoding is repeated: an ordinary failure of the job would repeat the work.
+    async fn store<T, Fut>(&self, claim: &Claim, subject: &str, limit: Option<Duration>, encode: impl Fn() -> Fut) -> Result<T, JobError>
+    where
+        Fut: Future<Output = Result<T, Error>>,
+    {
+        let (began_at, limit) = (Instant::now(), limit.unwrap_or(Duration::MAX));
+        let not_stored = |cause: &str| {
+            JobError::stopped(&format!(
+                "The {subject} has succeeded, but its result could not be stored: {cause}. Retrying the job runs the {subject} again"
+            ))
+        };
+        let tries = async {
+            for failures in 1.. {
+                let error = match encode().await {
+                    Err(error) if error.is_retryable() => error,
+                    result => return result.map_err(|error| failure_of(&error)),
+                };
+                if failures == 1 {
+                    let (job_type, error) = (&self.tasks[claim.task].job_type, error.message());
+                    warn!(
+                        code = "worker-result-not-stored",
+                        r#type = job_type,
+                        job_key = claim.key,
+                        error,
+                        "result not stored; trying again"
+                    );
+                }
+                let wait = backoff_after(failures);
+                if began_at.elapsed() + wait >= limit.min(OUTAGE_MAX) {
+                    return Err(not_stored(error.message()));
+                }
+                sleep(wait).await;
+            }
+            unreachable!("the loop ends with a result")
+        };
+        tokio::select! {
+            biased;
+            result = timeout(limit, tries) => result.unwrap_or_else(|_| Err(not_stored(STORES_LATE))),
+            () = self.until_stopped(claim) => Err(not_stored("the attempt has ended before the stores of the codec answered")),
+        }
+    }
+
+    /// Ready when the attempt has ended, but before the worker goes on without it.
+    async fn until_stopped(&self, claim: &Claim) {
+        loop {
+            sleep(STOP_GRACE / 4).await;
+            if !self.lock().claimed(claim).is_some_and(|held| matches!(held.phase, Phase::Working(_))) {
+                return sleep(STOP_GRACE / 4).await;
+            }
+        }
     }
 }

@@ -2,14 +2,14 @@
 
 use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
 use tonic::Code;
-use tracing::error;
+use tracing::{error, warn};
 
 use super::job::{BACKOFF_HEADER, Job, attempt_in, has_header};
 use super::job_log::JobLog;
@@ -32,6 +32,7 @@ const RENEWAL_TIMEOUT: Duration = Duration::from_secs(10);
 const RENEWAL_TIMEOUT_MIN: Duration = Duration::from_millis(100);
 /// How long a job may be held after its lease before that is reported.
 const LEAK_AFTER: Duration = Duration::from_secs(5);
+const LONG_RUNNING: Duration = Duration::from_secs(3_600);
 /// How often the shortest lease of the worker is checked, and the bounds of that time.
 const CHECKS_PER_LEASE: u32 = 30;
 const CHECK_MIN: Duration = Duration::from_millis(5);
@@ -54,6 +55,10 @@ pub(super) struct Claim {
     pub(super) session: Weak<Session>,
     pub(super) task: usize,
     pub(super) key: i64,
+    /// It is set before the handler begins.
+    pub(super) id: OnceLock<String>,
+    /// What the codec has taken before the first attempt, whose timeout includes it.
+    pub(super) decoded_in_ms: AtomicU64,
     pub(super) retries: i32,
     /// The number of the attempt. It is read only for a circuit breaker.
     pub(super) attempt: u32,
@@ -109,6 +114,7 @@ pub(super) struct Held {
     pub(super) lifetime: Duration,
     is_renewing: bool,
     is_leaked: bool,
+    is_noted_as_long: bool,
     /// The same job and its arrival, if it came again before the result of its last outcome.
     pub(super) redelivery: Option<(ActivatedJob, Instant)>,
 }
@@ -128,6 +134,8 @@ impl Held {
             session: Arc::downgrade(session),
             task,
             key: job.key,
+            id: OnceLock::new(),
+            decoded_in_ms: AtomicU64::new(0),
             retries: job.retries,
             attempt: session.settings.circuit_breaker.and_then(|_| attempt_in(&job.custom_headers)).unwrap_or(1),
             is_postponed: AtomicBool::new(false),
@@ -162,6 +170,7 @@ impl Held {
             lifetime: Duration::ZERO,
             is_renewing: false,
             is_leaked: false,
+            is_noted_as_long: false,
             redelivery: None,
         };
         held.begin_lease(arrived_at, session.lease(task), session.tasks[task].lifetime);
@@ -221,11 +230,25 @@ impl Session {
                 Phase::Working(_) if held.is_renewing || now < held.next_at => {}
                 Phase::Working(_) if now - held.arrived_at < held.lifetime => {
                     held.is_renewing = true;
+                    self.warn_if_long(held, now);
                     let limit = (held.ends_at - now).clamp(RENEWAL_TIMEOUT_MIN, RENEWAL_TIMEOUT);
                     tokio::spawn(self.clone().renew(held.claim.clone(), held.token.clone(), limit));
                 }
                 Phase::Working(_) => held.next_at = held.ends_at,
             }
+        }
+    }
+
+    fn warn_if_long(&self, held: &mut Held, now: Instant) {
+        let task = &self.tasks[held.claim.task];
+        let is_unlimited = task.timeout.is_none() && task.lifetime == Duration::MAX;
+        if is_unlimited && now - held.arrived_at >= LONG_RUNNING && !std::mem::replace(&mut held.is_noted_as_long, true) {
+            warn!(
+                code = "worker-job-long-running",
+                r#type = task.job_type,
+                job_key = held.claim.key,
+                "job has been running for an hour, and its lease is still renewed. If its handler can hang, set a timeout"
+            );
         }
     }
 

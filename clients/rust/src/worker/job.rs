@@ -16,7 +16,7 @@ use super::steps::{CHECKPOINT_HEADER, INTERRUPTED_HEADER, JOURNAL_HEADER};
 use crate::client::{object_text, time_of};
 use crate::contract::gateway_protocol::ActivatedJob;
 pub use error::JobError;
-pub(super) use error::{ALWAYS_INCIDENT, BPMN_ERROR, NON_RETRYABLE, text_of_panic};
+pub(super) use error::{ALWAYS_INCIDENT, BACKOFF_MAX, BPMN_ERROR, NON_RETRYABLE, text_of_panic, written};
 
 /// The work at one element of a process instance. Interceptors get it with the JSON text of its variables,
 /// handlers with a type of their own.
@@ -200,7 +200,8 @@ impl Job<String> {
 
 /// What a handler returned, as the text of a JSON object. A run may have any result; a process needs names for its variables.
 pub(super) fn result_text(result: &impl Serialize, is_run: bool, has_record: bool) -> Result<String, JobError> {
-    if is_run { crate::run_result::run_result_text(result, has_record) } else { object_text(result) }.map_err(JobError::permanent)
+    written(|| if is_run { crate::run_result::run_result_text(result, has_record) } else { object_text(result) })
+        .map_err(JobError::permanent)
 }
 
 #[cfg(test)]

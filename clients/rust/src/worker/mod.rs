@@ -306,6 +306,7 @@ impl Drop for Running {
             return;
         }
         self.session.end_demand();
+        self.session.warn_of_cut_off(Duration::ZERO);
         self.session.stop_all(StopReason::Closing);
         let (session, mut tasks) = (self.session.clone(), std::mem::take(&mut self.tasks));
         self.session.runtime.spawn(async move { session.drain(&mut tasks, Duration::ZERO).await });
@@ -335,6 +336,7 @@ impl Session {
         };
         self.settle(timeout.saturating_sub(began_at.elapsed()), is_settled).await;
         let stopped_at = tokio::time::Instant::now();
+        self.warn_of_cut_off(timeout);
         self.stop_all(StopReason::Closing);
         // A short timeout has left no time for the jobs that are on their way.
         self.settle(ARRIVALS.saturating_sub(began_at.elapsed()), |state| state.credits.all_requested() == 0).await;

@@ -9,10 +9,11 @@ use std::task::Poll;
 use std::time::Duration;
 
 use tokio::sync::oneshot;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
+use tracing::warn;
 
 use super::attempt::Contained;
-use super::coded::failure_of;
+use super::coded::{STORES_LATE, failure_of};
 use super::held::{Claim, Phase};
 use super::job::{ALWAYS_INCIDENT, Job, JobError};
 use super::quick::QUICK;
@@ -39,6 +40,8 @@ pub(super) struct End {
     signal: Signal,
     /// `None` when the handler was dropped, or never began.
     outcome: Option<Kind>,
+    /// The handler has, whatever became of its result.
+    has_succeeded: bool,
     took: Duration,
 }
 
@@ -70,15 +73,16 @@ impl Session {
             Ok(variables) => Kind::Complete(CompleteOutcome { variables, result: None }),
             Err(error) => self.outcome_of(&claim, error),
         });
+        let has_succeeded = matches!(outcome, Some(Kind::Complete(_) | Kind::ThrowError(_)));
         if let Some(plain) = outcome.take_if(|_| claim.coding.is_on()) {
-            let encoded = Box::pin(claim.encode_outcome(plain)).await.unwrap_or_else(|error| self.outcome_of(&claim, error));
+            let encoded = Box::pin(self.store_outcome(&claim, plain)).await.unwrap_or_else(|error| self.outcome_of(&claim, error));
             outcome = Some(claim.redacted(encoded));
         }
         if outcome.is_some() {
             claim.checkpoints.close().await;
             claim.flush_log(true).await;
         }
-        End { claim, signal, outcome, took }
+        End { claim, signal, outcome, has_succeeded, took }
     }
 
     fn may_begin(self: &Arc<Self>, claim: &Claim, now: Instant, has_seat: bool) -> bool {
@@ -101,7 +105,10 @@ impl Session {
             definition.compare(&job);
         }
         let mut job = match Job::from_wire(job, signal.clone()) {
-            Ok(job) => Some(Job { claim: Some(claim.clone()), ..job }),
+            Ok(job) => {
+                claim.id.get_or_init(|| job.id());
+                Some(Job { claim: Some(claim.clone()), ..job })
+            }
             Err(error) => {
                 self.lock().counts[task].unreadable += 1;
                 return Some(Err(error));
@@ -111,13 +118,17 @@ impl Session {
         job.iter().for_each(|job| self.keep_for_hook(job));
         if let Some(job) = job.as_mut().filter(|_| coding.is_on()) {
             let (text, task) = (std::mem::take(&mut job.variables), &self.tasks[task]);
+            let began_at = Instant::now();
+            let decoded = timeout(task.timeout.unwrap_or(Duration::MAX), coding.decode_job(text, task.names, task.hides_subject));
             tokio::select! {
                 _ = &mut woken => return None,
-                plain = Box::pin(coding.decode_job(text, task.names, task.hides_subject)) => match plain {
-                    Ok(plain) => job.variables = plain,
-                    Err(error) => return Some(Err(Box::pin(self.unreadable(&claim, failure_of(&error))).await)),
+                plain = Box::pin(decoded) => match plain {
+                    Ok(Ok(plain)) => job.variables = plain,
+                    Ok(Err(error)) => return Some(Err(Box::pin(self.unreadable(&claim, failure_of(&error))).await)),
+                    Err(_) => return Some(Err(JobError::failure(STORES_LATE.to_owned()))),
                 },
             }
+            claim.decoded_in_ms.store(began_at.elapsed().as_millis() as u64, Relaxed);
             self.keep_for_hook(job);
         }
         let mut work = None;
@@ -140,7 +151,12 @@ impl Session {
 
     /// It calls the backoff of the user, so the state must not be locked.
     pub(super) fn outcome_of(&self, claim: &Claim, error: JobError) -> Kind {
-        let own = |left| catch_unwind(AssertUnwindSafe(|| self.tasks[claim.task].backoff.as_ref().map(|backoff| backoff(left)))).ok()?;
+        let task = &self.tasks[claim.task];
+        let own = |left| {
+            let wait = catch_unwind(AssertUnwindSafe(|| task.backoff.as_ref().map(|backoff| backoff(left))));
+            wait.inspect_err(|_| warn!(code = "worker-backoff-ignored", r#type = task.job_type, "backoff panicked; the default applies"))
+                .ok()?
+        };
         let default = |left| if claim.has_backoff { Duration::ZERO } else { default_backoff(left) };
         claim.is_blamed.store(error.blames_job(), Relaxed);
         let needs_incident = claim.needs_incident(Some(&error));
@@ -159,7 +175,7 @@ impl Session {
             let (Some(held), Some(kind)) = (state.claimed(&end.claim), end.outcome) else { continue };
             match &mut held.phase {
                 Phase::Working(_) => self.report(&mut state, end.claim.key, Ok(kind)),
-                Phase::Stopping { kept, .. } if !matches!(kind, Kind::Fail(_)) && end.signal.keeps_work() => *kept = Some(Box::new(kind)),
+                Phase::Stopping { kept, .. } if end.has_succeeded && end.signal.keeps_work() => *kept = Some(Box::new(kind)),
                 Phase::Stopping { .. } | Phase::Reporting => {}
             }
         }

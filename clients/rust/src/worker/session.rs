@@ -15,13 +15,13 @@ use super::failures::FailureLog;
 use super::gates::Gate;
 use super::health::Health;
 use super::held::{Held, Phase};
-use super::job::has_header;
+use super::job::{Job, has_header};
 use super::metrics::{Metrics, TypeMetrics};
 use super::open_calls::OpenCalls;
 use super::readiness::Service;
 use super::run::Begun;
 use super::seats::Seats;
-use super::signal::WeakSignal;
+use super::signal::{Signal, StopReason, WeakSignal};
 use super::steps::JOURNAL_HEADER;
 use super::stream::{Outbox, SUBSCRIPTIONS_MAX};
 use super::{JobRef, Settings, Task};
@@ -204,6 +204,10 @@ impl Session {
             state.working += 1;
             return Some(begun);
         };
+        // A broker with new data uses the same keys for other jobs.
+        if earlier.claim.id.get().is_some_and(|id| Job::from_wire(job.clone(), Signal::default()).is_ok_and(|new| new.id() != *id)) {
+            self.stop(earlier, StopReason::Gone);
+        }
         if matches!(earlier.phase, Phase::Working(_)) {
             earlier.token = job.job_lease_token;
             if has_header(&job.custom_headers, JOURNAL_HEADER) {

@@ -1,12 +1,14 @@
 //! Jobs whose handlers are told to stop, and handlers that do not. The task of a handler may be blocked, so another
 //! one ends its job.
 
+use std::io::Write;
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::time::Instant;
+use tracing::subscriber::NoSubscriber;
 use tracing::warn;
 
 use super::held::{Claim, Held, Phase};
@@ -18,6 +20,8 @@ use crate::contract::millrace::v1::outcome::Kind;
 
 /// How long a handler may go on after its signal before it is abandoned.
 pub(super) const STOP_GRACE: Duration = Duration::from_millis(800);
+/// Jobs that a line of the log names, at most.
+const NAMED_JOBS_MAX: usize = 20;
 
 impl Claim {
     /// Ends the attempt if its lease is over. After the process has stood still, a handler can be ahead of the regular check.
@@ -48,6 +52,23 @@ impl Session {
 
     pub(super) fn stop_all(self: &Arc<Self>, reason: StopReason) {
         self.lock().held.values_mut().for_each(|held| self.stop(held, reason));
+    }
+
+    /// Names the jobs whose handlers still run at the deadline of a drain.
+    pub(super) fn warn_of_cut_off(&self, deadline: Duration) {
+        let name = |held: &Held| format!("{} {}", self.tasks[held.claim.task].job_type, held.claim.key);
+        let running: Vec<_> = self.lock().held.values().filter(|held| matches!(held.phase, Phase::Working(_))).map(name).collect();
+        if running.is_empty() {
+            return;
+        }
+        let (code, deadline_ms, count) = ("worker-drain-cut-off", deadline.as_millis(), running.len());
+        let jobs = running[..count.min(NAMED_JOBS_MAX)].join(", ");
+        let text = "drain deadline passed: running jobs are aborted, and will run again. Raise the drain deadline if they need longer";
+        warn!(code, deadline_ms, count, jobs, "{text}");
+        // Otherwise a program without a subscriber would repeat work at each deployment, and nobody would know.
+        if tracing::dispatcher::get_default(|dispatch| dispatch.is::<NoSubscriber>()) {
+            let _ = writeln!(std::io::stderr(), "{text} (code={code}, deadline_ms={deadline_ms}, count={count}, jobs={jobs})");
+        }
     }
 
     /// Stops the jobs that the broker has taken back, and drops their deliveries that wait.

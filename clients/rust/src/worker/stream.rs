@@ -166,6 +166,12 @@ impl Outbox {
         self.is_closing = true;
         self.wake();
     }
+
+    fn acknowledge(&mut self) {
+        for (subscription, sequence) in std::mem::take(&mut self.unacknowledged) {
+            self.control(Request::DeliveryAck(DeliveryAck { subscription, sequence }));
+        }
+    }
 }
 
 /// The messages of the worker, as gRPC takes them.
@@ -186,6 +192,10 @@ impl Stream for Requests {
             return Poll::Ready(None);
         }
         let tasks = (self.number * SUBSCRIPTIONS_MAX..self.session.tasks.len()).take(SUBSCRIPTIONS_MAX);
+        if outbox.is_closing {
+            // When our side closes, the broker takes back the jobs that are not acknowledged.
+            outbox.acknowledge();
+        }
         if outbox.controls.is_empty() {
             // Handlers that are about to end do so first. Then all of them share a message.
             let ready = outbox.queue.len();
@@ -300,9 +310,7 @@ impl Session {
         let mut state = self.lock();
         let outbox = &mut state.outboxes[number];
         if outbox.stream == stream {
-            for (subscription, sequence) in std::mem::take(&mut outbox.unacknowledged) {
-                outbox.control(Request::DeliveryAck(DeliveryAck { subscription, sequence }));
-            }
+            outbox.acknowledge();
         }
     }
 
@@ -404,7 +412,6 @@ impl Open<'_> {
         let session = self.session;
         match frame {
             Response::Jobs(batch) => {
-                // Without an acknowledgement the broker takes the jobs back.
                 let (subscription, sequence) = (batch.subscription, batch.sequence);
                 let Some(slot) = self.slot(subscription) else { return };
                 session.receive(slot, batch.jobs, Instant::now());

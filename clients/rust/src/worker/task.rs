@@ -10,10 +10,7 @@ use serde::de::DeserializeOwned;
 
 use super::attempt::attempt;
 use super::definition_check::DefinitionCheck;
-use super::job::{Job, JobError, result_text};
-
-/// A lease is not renewed any more after this time.
-const LIFETIME: Duration = Duration::from_secs(3_600);
+use super::job::{BACKOFF_MAX, Job, JobError, result_text};
 
 pub(super) type Work = Pin<Box<dyn Future<Output = Result<String, JobError>> + Send>>;
 pub(super) type Handler = Arc<dyn Fn(Job<String>) -> Work + Send + Sync>;
@@ -49,9 +46,8 @@ pub struct Task {
     pub(super) handler: Handler,
     pub(super) max: Option<usize>,
     pub(super) lease: Option<Duration>,
+    /// `Duration::MAX` for no limit.
     pub(super) lifetime: Duration,
-    /// The timeout does not add to it.
-    pub(super) has_own_lifetime: bool,
     pub(super) max_lost_leases: Option<u32>,
     pub(super) timeout: Option<Duration>,
     pub(super) variables: Vec<String>,
@@ -89,8 +85,7 @@ impl Task {
             handler: Arc::new(work),
             max: None,
             lease: None,
-            lifetime: LIFETIME,
-            has_own_lifetime: false,
+            lifetime: Duration::MAX,
             max_lost_leases: None,
             timeout: None,
             variables: Vec::new(),
@@ -114,10 +109,10 @@ impl Task {
         self
     }
 
-    /// Leases are not renewed any more after this time; with 0 they are never renewed. Default: 1 hour plus the timeout.
+    /// Leases are not renewed any more after this time; with 0 they are never renewed. Default: none, so they are renewed for as
+    /// long as the handler runs.
     pub fn max_lifetime(mut self, lifetime: Duration) -> Self {
         self.lifetime = lifetime;
-        self.has_own_lifetime = true;
         self
     }
 
@@ -128,12 +123,10 @@ impl Task {
     }
 
     /// The longest time of one call of the handler, without the time in interceptors. Then its signal is set, its
-    /// future is dropped, and the attempt fails. Default: none.
+    /// future is dropped, and the attempt fails. The stores of a codec count towards it, and get the same time again for the result.
+    /// Default: none.
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = Some(timeout);
-        if !self.has_own_lifetime {
-            self.lifetime = LIFETIME.saturating_add(timeout);
-        }
         self
     }
 
@@ -146,7 +139,7 @@ impl Task {
     /// The wait after a failure. The function gets the retries that are left. Default: 1 s, then 10 s, and
     /// 2 minutes before the last attempt. A job with a stored backoff has no default, and waits for the longer of the two.
     pub fn backoff(mut self, backoff: impl Fn(i32) -> Duration + Send + Sync + 'static) -> Self {
-        self.backoff = Some(Arc::new(backoff));
+        self.backoff = Some(Arc::new(move |retries_left| backoff(retries_left).min(BACKOFF_MAX)));
         self
     }
 
@@ -195,9 +188,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_timeout_adds_to_the_default_lifetime_only() {
-        let task = || Task::new("long", |_: Job<()>| async { Ok(()) });
-        assert_eq!(task().timeout(6 * LIFETIME).lifetime, 7 * LIFETIME);
-        assert_eq!(task().max_lifetime(LIFETIME).timeout(6 * LIFETIME).lifetime, LIFETIME);
+    fn only_an_explicit_lifetime_ends_renewals() {
+        let (task, hour) = (|| Task::new("long", |_: Job<()>| async { Ok(()) }), Duration::from_secs(3_600));
+        assert_eq!([task().lifetime, task().timeout(hour).lifetime], [Duration::MAX; 2]);
+        assert_eq!(task().max_lifetime(hour).timeout(6 * hour).lifetime, hour);
     }
 }

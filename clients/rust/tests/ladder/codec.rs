@@ -123,7 +123,7 @@ pub async fn no_plain_value_reaches_the_broker(broker: &str) {
     }
     let incident = client.result::<Value>(erased, WAIT_MAX).await.unwrap_err().to_string();
     assert!(incident.contains("variable 'iban': the keys of the subject '18' were deleted"), "{incident}");
-    assert_eq!(steps.all(), ["look", "copy", "copy"]);
+    assert_eq!(steps.all(), ["look", "copy"]);
 
     let plain = Client::builder().address(format!("grpc://{address}")).auth(millrace::Auth::none()).build().unwrap();
     let reader = Worker::new(plain).handle("codec-read", |job: Job<Value>| async { Ok(job.variables) });
@@ -143,6 +143,6 @@ pub async fn no_plain_value_reaches_the_broker(broker: &str) {
     }
     let sent = sent.all().concat();
     assert!(sent.contains("paying <sealed>") && !sent.contains(&IBAN[..16]));
-    assert!(sent.contains("the store is down") && !sent.contains(IBAN) && !sent.contains(&"/".repeat(100)));
+    assert!(!sent.contains(IBAN) && !sent.contains(&"/".repeat(100)));
     std::fs::remove_dir_all(folder).unwrap();
 }

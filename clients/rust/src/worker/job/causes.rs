@@ -6,6 +6,9 @@ use std::fmt;
 
 use super::error::{JobError, Origin, Reason, backtrace};
 
+/// Sources can form a cycle.
+const CAUSES_MAX: usize = 100;
+
 /// A `JobError` on its way through code that has another type of error.
 #[derive(Debug)]
 struct Carrier(Carried);
@@ -43,7 +46,7 @@ impl JobError {
 
     fn caused_by(error: &dyn Error, error_type: &'static str) -> Self {
         let mut text = error.to_string();
-        for cause in std::iter::successors(error.source(), |&cause| cause.source()) {
+        for cause in std::iter::successors(error.source(), |&cause| cause.source()).take(CAUSES_MAX) {
             if let Some(Carried(original)) = cause.downcast_ref() {
                 let mut reason = original.0.clone();
                 if let Reason::Failure { message, .. } = &mut reason {
@@ -95,6 +98,26 @@ mod tests {
         assert_eq!((permanent.may_pass(), permanent.to_string().as_str()), (false, "charging: no card"));
         assert_eq!(JobError::from(anyhow::Error::from(JobError::bpmn("REFUSED"))).bpmn_code(), Some("REFUSED"));
         assert_eq!(JobError::from_boxed(JobError::bpmn("REFUSED").into()).bpmn_code(), Some("REFUSED"));
+    }
+
+    #[derive(Debug)]
+    struct OwnSource;
+
+    impl fmt::Display for OwnSource {
+        fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("again")
+        }
+    }
+
+    impl Error for OwnSource {
+        fn source(&self) -> Option<&(dyn Error + 'static)> {
+            Some(self)
+        }
+    }
+
+    #[test]
+    fn a_cycle_of_sources_ends() {
+        assert_eq!(JobError::from(OwnSource).to_string().matches("again").count(), CAUSES_MAX + 1);
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use std::any::Any;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
 use serde::Serialize;
@@ -18,6 +19,8 @@ pub(in crate::worker) const BPMN_ERROR: &str = "BpmnError";
 pub(in crate::worker) const NON_RETRYABLE: &str = "NonRetryable";
 /// The retries with which a job gets an incident, even if it would otherwise end as failed.
 pub(in crate::worker) const ALWAYS_INCIDENT: i32 = -1;
+/// A longer wait of a job or step is cut to this, which the broker takes as a sleep too.
+pub(in crate::worker) const BACKOFF_MAX: Duration = Duration::from_secs(3_650 * 86_400);
 /// Longest type of a failure that a journal keeps, in characters.
 const TYPE_MAX: usize = 256;
 
@@ -59,7 +62,7 @@ impl JobError {
 
     /// The same with a text for people, and variables for the error event.
     pub fn bpmn_with(code: impl Into<String>, message: impl Into<String>, variables: &impl Serialize) -> Self {
-        match object_text(variables) {
+        match written(|| object_text(variables)) {
             Ok(variables) => Self(Reason::Bpmn { code: code.into(), message: message.into(), variables }),
             Err(problem) => Self::permanent(problem),
         }
@@ -81,7 +84,7 @@ impl JobError {
         Self(Reason::Failure {
             message: reason.to_string(),
             retries: None,
-            backoff: Some(backoff),
+            backoff: Some(backoff.min(BACKOFF_MAX)),
             trace: backtrace(),
             origin: Origin::Type("Retryable"),
         })
@@ -237,6 +240,13 @@ pub(in crate::worker) fn text_of_panic(reason: &(dyn Any + Send)) -> &str {
     reason.downcast_ref::<&str>().copied().or_else(|| reason.downcast_ref::<String>().map(String::as_str)).unwrap_or("without a text")
 }
 
+/// Writes the result of finished work. A panic of its serializer must not count as a failure of that work, which would be retried.
+pub(in crate::worker) fn written(write: impl FnOnce() -> Result<String, String>) -> Result<String, String> {
+    catch_unwind(AssertUnwindSafe(write)).unwrap_or_else(|reason| {
+        Err(format!("expected a result that can be written as JSON, but its serializer panicked: {}", text_of_panic(&*reason)))
+    })
+}
+
 /// Where the caller is, if `RUST_BACKTRACE` or `RUST_LIB_BACKTRACE` asks for it. Otherwise it is empty, and costs nothing.
 pub(super) fn backtrace() -> String {
     let trace = Backtrace::capture();
@@ -287,6 +297,7 @@ mod tests {
         assert_eq!(outcome(JobError::from(io), 3), fail(2, 2_000, "the service is down"));
         assert_eq!(outcome(JobError::permanent("no such card"), 3), fail(0, 0, "no such card"));
         assert_eq!(outcome(JobError::retry_after(Duration::from_secs(60), "busy"), 2), fail(1, 60_000, "busy"));
+        assert_eq!(outcome(JobError::retry_after(Duration::MAX, "never"), 2), fail(1, 315_360_000_000, "never"));
         let refused = Kind::ThrowError(ThrowErrorOutcome { code: "REFUSED".to_owned(), ..Default::default() });
         assert_eq!(outcome(JobError::bpmn("REFUSED"), 3), refused);
         assert_eq!(

@@ -17,6 +17,7 @@ use super::names::{EntryId, UNDO, entry_of, id_of};
 use super::replay::{Replay, new_step};
 use super::waiting::AWAITS_NO_STEP;
 use crate::client::Rpc;
+use crate::contract::millrace::v1::new_entry;
 use crate::contract::millrace::v1::{
     EntryKind, JournalEntry, JournalState, NewEntry, StepMarks, StepRef, WriteJournalRequest, WriteJournalResponse,
 };
@@ -225,9 +226,13 @@ impl Claim {
     }
 
     /// A mark has the name that the entry of its step will have.
-    async fn encode_write(&self, write: &mut Write) -> Result<(), JobError> {
+    async fn encode_write(&self, session: &Session, write: &mut Write) -> Result<(), JobError> {
         let has_names = self.has_names();
-        self.encode_entries(&mut write.entries, has_names).await?;
+        if self.coding.is_on() && write.entries.iter().any(|entry| matches!(entry.kind, Some(new_entry::Kind::Step(_)))) {
+            Box::pin(session.store_entries(self, &mut write.entries, has_names)).await?;
+        } else {
+            self.encode_entries(&mut write.entries, has_names).await?;
+        }
         let StepMarks { started, failed, .. } = &mut write.marks;
         for marks in [started, failed].into_iter().filter(|marks| !marks.is_empty()) {
             let mut steps = marks.drain(..).map(|mark| new_step(entry_of((EntryKind::Step, mark.name, mark.occurrence)), 0)).collect();
@@ -265,7 +270,7 @@ impl Session {
     /// Repeats a write until the lease ends. Returns whether the attempt goes on.
     async fn write_until_answered(self: &Arc<Self>, claim: &Arc<Claim>, replay: &Replay, mut write: Write) -> bool {
         let (began_at, park) = (Instant::now(), write.parks_after.is_some());
-        if let Err(error) = claim.encode_write(&mut write).await {
+        if let Err(error) = claim.encode_write(self, &mut write).await {
             claim.journal().lock().codec_failure = Some(error);
             return true;
         }

@@ -4,6 +4,8 @@
 //! handler, and whenever that is idle, hands one result over, lets steps begin, or writes to the journal.
 
 mod branches;
+#[cfg(feature = "testing")]
+mod broker_limits;
 mod call_options;
 mod calls;
 mod check_replay;

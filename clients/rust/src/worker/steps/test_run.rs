@@ -5,10 +5,12 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use prost::Message;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
+use super::broker_limits::{check_size, check_variables};
 use super::check_replay::Parked;
 use super::effects::Effects;
 use super::journal::{Journal, Write};
@@ -57,7 +59,7 @@ pub struct TestRun<Out> {
 }
 
 impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
-    /// A run of the handler with this input. It panics if the input is no JSON object.
+    /// A run of the handler with this input. It panics if the input is no JSON object, or a broker would refuse it.
     pub fn new<In, F, Fut>(handler: F, input: &impl Serialize) -> Self
     where
         In: DeserializeOwned + Send + 'static,
@@ -98,7 +100,7 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
     }
 
     /// Runs the handler until it returns. After an error, a further call goes on from the journal. It also fails if the worker would
-    /// refuse the handler, if nothing can end its wait, and after 1,000 replays.
+    /// refuse the handler, if a broker would refuse its result, if nothing can end its wait, and after 1,000 replays.
     pub async fn attempt(&mut self) -> Result<Out, JobError> {
         if self.is_undoing {
             return Err(JobError::permanent("expected an open run, but TestRun::undo has ended it. Make a new TestRun"));
@@ -106,7 +108,9 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         for _ in 0..REPLAYS_MAX {
             if let Some(result) = self.replay().await? {
                 (self.job.attempt, self.job.retries) = (Some(self.job.attempt() + 1), (self.job.retries - 1).max(1));
-                return Ok(read_run_result(&result?)?);
+                let text = result?;
+                check_variables(&text).map_err(|problem| JobError::permanent(format!("the broker refused the outcome: {problem}")))?;
+                return Ok(read_run_result(&text)?);
             }
         }
         Err(JobError::permanent(format!("expected the handler to end within {REPLAYS_MAX} replays, but it goes on")))
@@ -197,6 +201,7 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         replay.lock().end();
         let result = replay.with(|run, journal| run.outcome_of(journal, result));
         if let Some(write) = replay.with(Run::write_results) {
+            check_entries(&write)?;
             self.journal.write(write);
         }
         Ok(Some(result))
@@ -217,6 +222,7 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
 
     /// Returns whether the handler goes on.
     fn write(&mut self, replay: &Replay, mut write: Write) -> Result<bool, JobError> {
+        check_entries(&write)?;
         if let Some(restart) = write.entries.iter_mut().find_map(|entry| entry.restart.take()) {
             (self.effects.lock().variables, self.job.key) = (restart.variables, self.job.key + 1);
             self.journal.restart();
@@ -239,7 +245,13 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
     }
 }
 
+/// A fan-out is sent in parts.
+fn check_entries(write: &Write) -> Result<(), JobError> {
+    let checked = write.entries.iter().filter(|entry| entry.call_all.is_none()).try_for_each(|entry| check_size(entry.encoded_len()));
+    checked.map_err(|problem| JobError::permanent(format!("the broker refused to write the journal: {problem}")))
+}
+
 fn object_of(value: &impl Serialize) -> String {
-    let text = object_text(value).unwrap_or_else(|problem| panic!("{problem}"));
+    let text = object_text(value).and_then(|text| check_variables(&text).map(|()| text)).unwrap_or_else(|problem| panic!("{problem}"));
     if text.is_empty() { "{}".to_owned() } else { text }
 }

@@ -20,7 +20,7 @@ use super::undo::{Undo, UndoCode};
 use super::uses::{Use, sleep_of};
 use crate::contract::millrace::v1::{EntryKind, JournalEntry};
 use crate::worker::attempt::Unfinished;
-use crate::worker::job::{BPMN_ERROR, Job, JobError, NON_RETRYABLE, text_of_panic};
+use crate::worker::job::{BPMN_ERROR, Job, JobError, NON_RETRYABLE, text_of_panic, written};
 use crate::worker::output::{CURRENT_TRY, Try};
 use crate::worker::signal::Signal;
 use crate::worker::task::Backoff;
@@ -217,7 +217,7 @@ impl Use {
         Fut: Future<Output = Result<V, JobError>>,
     {
         let scope = Scope::Step(self.signal.identity());
-        let mut work = pin!(async { code(step).await.map(|value| result_text(&value)) });
+        let mut work = pin!(async { code(step).await.map(|value| written(move || result_text(&value))) });
         let result = poll_fn(|context| {
             let polled = catch_unwind(AssertUnwindSafe(|| scope.enter(|| work.as_mut().poll(context))));
             polled.unwrap_or_else(|reason| Poll::Ready(Err(JobError::of_type(PANIC, text_of_panic(&*reason).to_owned()))))

@@ -1,0 +1,35 @@
+//! The blocking threads of all codecs. Handlers can fill those of their own runtime, which must not hold up other jobs.
+
+use std::cell::RefCell;
+use std::sync::LazyLock;
+
+use tokio::runtime::{Builder, Handle, Runtime};
+use tokio::task::JoinError;
+use tokio_util::sync::CancellationToken;
+
+/// Only its blocking pool is used.
+static POOL: LazyLock<Runtime> = LazyLock::new(|| {
+    Builder::new_current_thread().thread_name("millrace-codec").build().expect("a runtime without drivers needs no resource")
+});
+
+thread_local! {
+    /// Canceled when nobody waits for the work of this thread any more.
+    static UNWANTED: RefCell<CancellationToken> = RefCell::default();
+}
+
+pub(super) async fn in_pool<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, JoinError> {
+    let (runtime, unwanted) = (Handle::current(), CancellationToken::new());
+    let _on_drop = unwanted.clone().drop_guard();
+    let in_thread = move || {
+        // Stores use the sockets and timers of the caller's runtime.
+        let _entered = runtime.enter();
+        UNWANTED.set(unwanted);
+        work()
+    };
+    POOL.spawn_blocking(in_thread).await
+}
+
+/// Waits for a store within [`in_pool`]. `None` if the caller has left, so that a store that hangs keeps no thread.
+pub(super) fn wait_for<T>(answer: impl Future<Output = T>) -> Option<T> {
+    Handle::current().block_on(UNWANTED.with_borrow(Clone::clone).run_until_cancelled(answer))
+}
