@@ -270,14 +270,14 @@ final class Journal {
     if (texts == null) {
       return plain;
     }
-    return plain.stream().map(this::hidden).flatMap(List::stream).toList();
-  }
-
-  private List<NewEntry> hidden(NewEntry plain) {
     // Only a step has done work that a failure of the job would repeat.
-    return plain.hasStep() && texts.asksStore(plain)
-        ? storage().store(() -> texts.hide(plain))
-        : texts.hide(plain);
+    var hasSteps = plain.stream().anyMatch(NewEntry::hasStep);
+    var hidden = new ArrayList<NewEntry>();
+    for (var entry : plain) {
+      var mayFail = hasSteps && texts.asksStore(entry);
+      hidden.addAll(mayFail ? storage().store(() -> texts.hide(entry)) : texts.hide(entry));
+    }
+    return hidden;
   }
 
   /** It gives up before the timeout of the handler, whose failure would repeat the step. */

@@ -2,7 +2,9 @@ package dev.millrace;
 
 import java.util.StringJoiner;
 import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
+import org.slf4j.helpers.NOPLoggerFactory;
 import org.slf4j.spi.DefaultLoggingEventBuilder;
 import org.slf4j.spi.LoggingEventAware;
 import org.slf4j.spi.LoggingEventBuilder;
@@ -34,6 +36,14 @@ final class LogLine {
   LogLine setCause(Throwable cause) {
     event = event.setCause(cause);
     return this;
+  }
+
+  /** For a line that a program without a provider must not miss. */
+  void logOrPrint(String message) {
+    log(message);
+    if (LoggerFactory.getILoggerFactory() instanceof NOPLoggerFactory) {
+      System.err.println(message + fields); // NOPMD - There is no logger.
+    }
   }
 
   void log(String message) {

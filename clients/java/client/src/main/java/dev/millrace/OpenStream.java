@@ -211,6 +211,10 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
 
   /** Returns the messages to send now. The session is locked. */
   private List<WorkRequest> next() {
+    if (isClosing && !unacknowledged.isEmpty()) {
+      // When our side closes, the broker takes back the jobs that are not acknowledged.
+      acknowledge();
+    }
     var messages = new ArrayList<>(controls);
     controls.clear();
     var outcomes = queue;

@@ -223,6 +223,10 @@ final class Session {
     var settings = tasks.get(task);
     var earlier = held.get(job.getKey());
     if (earlier != null) {
+      if (!idOf(job).equals(idOf(earlier.wire))) {
+        // A broker with new data uses the same keys for other jobs.
+        earlier.abort(Lost.GONE);
+      }
       if (earlier.hasEnded()) {
         // Jobs and results take different ways: this one may have been failed or given back.
         if (earlier.redelivery != null) {
@@ -246,6 +250,15 @@ final class Session {
     held.put(job.getKey(), fresh);
     waiting.add(fresh);
     wakeRunner();
+  }
+
+  private String idOf(ActivatedJob job) {
+    try {
+      return new Job(job, client.json, null).id();
+    } catch (IllegalArgumentException unreadable) {
+      // Such a job fails before its handler.
+      return "";
+    }
   }
 
   /**

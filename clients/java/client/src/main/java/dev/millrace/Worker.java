@@ -465,7 +465,7 @@ public final class Worker implements AutoCloseable {
           .addKeyValue("deadlineMs", session.options.drainTimeout.toMillis())
           .addKeyValue("count", running.size())
           .addKeyValue("jobs", String.join(", ", running.stream().limit(NAMED_JOBS_MAX).toList()))
-          .log(
+          .logOrPrint(
               "drain deadline passed: running jobs are aborted, and will run again. Raise the drain deadline if they need longer");
     }
   }
