@@ -20,7 +20,7 @@ function pageModule(name: string): Promise<unknown> {
 test.each([
   ['{n} processes', '1 process', '2 processes'],
   ['{n} jobs are open', '1 job is open', '2 jobs are open'],
-  ['{n} jobs are waiting too long for a worker', '1 job is waiting too long for a worker', '2 jobs are waiting too long for a worker'],
+  ['{n} schedules are paused by a failure', '1 schedule is paused by a failure', '2 schedules are paused by a failure'],
   ['{n} tasks are open', '1 task is open', '2 tasks are open'],
   ['Deploy {n} files', 'Deploy 1 file', 'Deploy 2 files'],
   ['Migrate {n} instances', 'Migrate 1 instance', 'Migrate 2 instances'],

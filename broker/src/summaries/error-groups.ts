@@ -3,6 +3,8 @@ import { commonMessage } from '../core/protocol/error-pattern.ts';
 
 /** What the statistic `errors` says about one error at one element of one process definition. */
 interface VersionErrors {
+  /** If it is given, the groups of tenants stay apart. */
+  readonly tenantId?: string;
   readonly processDefinitionId: string;
   readonly elementId: string;
   readonly errorType: string;
@@ -22,7 +24,7 @@ interface VersionErrors {
 export function acrossVersions<Group extends VersionErrors>(groups: readonly Group[]): readonly Group[] {
   const joined = new Map<string, Group>();
   for (const group of groups) {
-    const name = JSON.stringify([group.processDefinitionId, group.elementId, group.errorType, group.errorHashCode]);
+    const name = JSON.stringify([group.tenantId, group.processDefinitionId, group.elementId, group.errorType, group.errorHashCode]);
     const known = joined.get(name);
     joined.set(name, known === undefined ? group : together(known, group));
   }

@@ -36,10 +36,10 @@ export function link(path: string, query: Query = {}): string {
   return given.length === 0 ? path : `${path}?${new URLSearchParams(given).toString()}`;
 }
 
-/** Shows another view. */
-export function go(to: string): void {
+/** Shows another view. With `pushState`, the browser's way back leads to the present one. */
+export function go(to: string, how: 'pushState' | 'replaceState' = 'pushState'): void {
   const isOtherView = new URL(to, location.href).pathname !== location.pathname;
-  history.pushState(null, '', to);
+  history[how](null, '', to);
   address.value = read();
   if (!isOtherView) return;
   const main = document.querySelector('main');

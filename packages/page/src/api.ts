@@ -1,6 +1,7 @@
 /** Asks questions and sends commands to the broker that served the page. */
 
 import { decodeStoredXml } from '../../../broker/src/core/model/xml/xml-encoding.ts';
+import { withoutCommand } from '../../../broker/src/core/protocol/legacy-texts.ts';
 import type { MemberBuild } from '../../../broker/src/shell/cluster/upgrade/feature-level.ts';
 import type { CollectionName, Item } from '../../../broker/src/shell/downstream/read-model/collections.ts';
 import type { Filter, Freshness, Page, Search, Statistics } from '../../../broker/src/shell/downstream/read-model/questions.ts';
@@ -10,7 +11,7 @@ import type { BrokerView, ClusterView } from '../../../broker/src/shell/gateway/
 import { noteBrokerTime } from './broker-clock.ts';
 import { noteAnswer, noteLost } from './connection.ts';
 import { server } from './fleet.ts';
-import { longNumbersIn, parseWithAllDigits } from './long-numbers.ts';
+import { parseWithAllDigits } from './long-numbers.ts';
 import { isSignedOut, personHeader } from './person.ts';
 import { t } from './words.ts';
 
@@ -76,7 +77,7 @@ async function send(method: string, path: string, body: unknown, headers: Readon
 async function refusalOf(response: Response): Promise<Refusal> {
   const text = await response.text();
   try {
-    return new Refusal((JSON.parse(text) as { readonly detail?: string }).detail ?? text);
+    return new Refusal(withoutCommand((JSON.parse(text) as { readonly detail?: string }).detail ?? text));
   } catch {
     return new Refusal(`${response.status} ${response.statusText}`);
   }
@@ -252,26 +253,27 @@ export async function formOf(userTaskKey: string): Promise<object | undefined> {
   return typeof answer?.schema === 'string' ? (JSON.parse(answer.schema) as object) : answer?.schema;
 }
 
-/** What a form gets. `longNumbers` are texts in `variables`, see `long-numbers.ts`. */
+/** The variables that a user task sees. */
 export interface FormVariables {
-  readonly variables: Readonly<Record<string, unknown>>;
-  readonly longNumbers: ReadonlySet<string>;
+  /** An object with all of them. */
+  readonly json: string;
+  /** The names of those that belong to the whole instance. */
+  readonly shared: ReadonlySet<string>;
 }
 
-/** Returns the variables that a user task sees. */
 export async function variablesOf(userTaskKey: string): Promise<FormVariables> {
   const path = `/v2/user-tasks/${userTaskKey}/effective-variables/search?truncateValues=false`;
   const response = await send('POST', path, { page: { limit: VARIABLES_MAX } }, {});
   if (!response.ok) throw await refusalOf(response);
-  const { items } = (await response.json()) as { readonly items: readonly Pick<Item<'variables'>, 'name' | 'value'>[] };
+  const { items } = (await response.json()) as { readonly items: readonly Item<'variables'>[] };
   return {
-    variables: Object.fromEntries(items.map(({ name, value }) => [name, parseWithAllDigits(value)])),
-    longNumbers: longNumbersIn(items.map(({ value }) => value).join()),
+    json: `{${items.map(({ name, value }) => `${JSON.stringify(name)}:${value}`).join()}}`,
+    shared: new Set(items.filter(({ scopeKey, processInstanceKey }) => scopeKey === processInstanceKey).map(({ name }) => name)),
   };
 }
 
 /** Most variables that a form gets. */
-const VARIABLES_MAX = 1_000;
+const VARIABLES_MAX = 10_000;
 
 const files = new Map<string, Promise<string>>();
 /** Most files that are kept in memory. */

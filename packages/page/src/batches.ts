@@ -4,6 +4,7 @@
  */
 import { signal } from '@preact/signals';
 import { type Filter, type Item, ownCommand, search } from './api.ts';
+import { brokerNowMs } from './broker-clock.ts';
 
 /** Items that the broker works on each second. */
 export const ITEMS_PER_S = 50;
@@ -15,25 +16,41 @@ export interface Wanted {
   readonly type: Batch['batchOperationType'];
   readonly instances?: Filter<'processInstances'>;
   readonly incidents?: Filter<'incidents'>;
+  readonly incidentKeys?: readonly string[];
   /** Only the first ones. */
   readonly limit?: number;
   /** What belongs to the type. `label`: what people call the items. */
   readonly plan?: object;
 }
 
-/** Returns how many items there are at present. */
-export async function countOf(wanted: Wanted): Promise<number> {
-  return Number((await ownCommand('/batch-operations', { ...wanted, isPreview: true }))['total']);
+/** What a dialog shows, and what its button then acts on. */
+export interface Counted {
+  readonly n: number;
+  /** It leaves out what matches only later. */
+  readonly wanted: Wanted;
+}
+
+/** Counts the instances that match, or their incidents. */
+export async function counted({ instances, ...action }: Wanted): Promise<Counted> {
+  const { total, itemKeys } = await ownCommand('/batch-operations', { ...action, instances, isPreview: true });
+  const [n, keys] = [Number(total), itemKeys as readonly string[] | undefined];
+  if (keys === undefined) {
+    // The broker lists no keys for so many.
+    const startDate = { ...(instances?.startDate as object | undefined), $lte: new Date(brokerNowMs()).toISOString() };
+    return { n, wanted: { ...action, instances: { ...instances, startDate }, limit: n } };
+  }
+  if (action.type === 'RESOLVE_INCIDENT') return { n, wanted: { ...action, incidentKeys: keys } };
+  return { n, wanted: { ...action, instances: { ...instances, processInstanceKey: { $in: keys } } } };
 }
 
 /** Operations that this page has begun: they are shown until the reader closes them. */
 const begun = signal<ReadonlySet<string>>(new Set());
 
 /** Sets one variable. `json` stays as it is written, so that long numbers keep all digits. */
-export async function beginToSet(instances: Filter<'processInstances'>, name: string, json: string): Promise<void> {
+export async function beginToSet(wanted: Wanted, name: string, json: string): Promise<void> {
   JSON.parse(json);
   const plan = `{"variables":{${JSON.stringify(name)}:${json}}}`;
-  await begin(`{"type":"ADD_VARIABLE","instances":${JSON.stringify(instances)},"plan":${plan}}`);
+  await begin(`${JSON.stringify(wanted).slice(0, -1)},"plan":${plan}}`);
 }
 
 /** Lets the broker begin. A text is a request that is already JSON. */

@@ -1,12 +1,23 @@
 /** Why instances stand still: incidents, grouped by their error, or by element when one outage has several texts. */
 import { acrossVersions, messageOf, together } from '../../../broker/src/summaries/error-groups.ts';
 import { link, type Query } from './address.ts';
-import type { Filter, Statistics } from './api.ts';
+import { type Filter, type Statistics, search, statistics } from './api.ts';
+import { DEFAULT_TENANT } from './person.ts';
 import { timeCondition } from './time-window.ts';
 import { headOf } from './trace-in-message.ts';
 
 /** Incidents with the same error at the same element. */
-export type ErrorGroup = Statistics['errors']['item'];
+export type ErrorGroup = Statistics['errors']['item'] & { readonly tenantId: string };
+
+/** Returns the groups of open incidents. Two tenants may have a process with the same id. */
+export async function errorGroups(filter?: Filter<'incidents'>): Promise<readonly ErrorGroup[]> {
+  const groups = await statistics('errors', { filter });
+  const $in = [...new Set(groups.map(({ processDefinitionKey }) => processDefinitionKey))];
+  if ($in.length === 0) return [];
+  const { items } = await search('processDefinitions', { filter: { processDefinitionKey: { $in } }, page: { limit: $in.length } });
+  const tenants = new Map(items.map(({ processDefinitionKey, tenantId }) => [processDefinitionKey, tenantId]));
+  return groups.map((group) => ({ ...group, tenantId: tenants.get(group.processDefinitionKey) ?? DEFAULT_TENANT }));
+}
 
 /** What incidents are grouped by. */
 export type Grouping = 'error' | 'element';
@@ -17,6 +28,7 @@ export interface Cause
     ErrorGroup,
     | 'processDefinitionKey'
     | 'processDefinitionId'
+    | 'tenantId'
     | 'elementId'
     | 'incidentCount'
     | 'processInstanceCount'
@@ -33,11 +45,11 @@ export interface Cause
 }
 
 /** Returns the address of a cause. */
-export function causeAddress({ processDefinitionId, elementId, errorHashCode, errorType }: ErrorGroup, by: Grouping = 'error'): string {
-  const place = [processDefinitionId, elementId];
-  return by === 'element'
-    ? link('/incidents', { by, group: place.join(' ') })
-    : link('/incidents', { group: [...place, errorType, errorHashCode].join(' ') });
+export function causeAddress(group: ErrorGroup, by: Grouping = 'error'): string {
+  const { processDefinitionId, elementId, errorHashCode, errorType, tenantId } = group;
+  const error = by === 'element' ? [] : [errorType, errorHashCode];
+  const parts = [processDefinitionId, elementId, ...error, ...(tenantId === DEFAULT_TENANT ? [] : [tenantId])];
+  return link('/incidents', { by: by === 'element' ? by : undefined, group: parts.join(' ') });
 }
 
 /** Returns which cause an address chooses. It may name a version of the process by its key. */
@@ -65,10 +77,11 @@ export function incidentFilter(query: Query): Filter<'incidents'> {
   return { processDefinitionId: query['process'], tenantId: query['tenant'], creationTime: timeCondition(query) };
 }
 
-/** Selects the open incidents of a cause, within the filters of an address. */
-export function incidentsOf({ processDefinitionKeys, elementId, errors }: Cause, query: Query): Filter<'incidents'> {
+/** Selects the open incidents that a cause has counted, within the filters of an address. */
+export function incidentsOf({ processDefinitionKeys, elementId, errors, lastCreationTime }: Cause, query: Query): Filter<'incidents'> {
   return {
     ...incidentFilter(query),
+    creationTime: { ...timeCondition(query), $lte: lastCreationTime },
     processDefinitionKey: { $in: processDefinitionKeys },
     elementId,
     errorHashCode: { $in: errors.map(({ errorHashCode }) => errorHashCode) },
@@ -78,6 +91,6 @@ export function incidentsOf({ processDefinitionKeys, elementId, errors }: Cause,
 }
 
 /** Returns the message of a group without its stack trace. */
-export function errorText(group: ErrorGroup): string {
+export function errorText(group: Statistics['errors']['item']): string {
   return headOf(messageOf(group)) || group.errorType;
 }

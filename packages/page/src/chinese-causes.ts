@@ -24,4 +24,9 @@ export const chineseCauses = {
   'Drag to see the rest': '拖动可查看其余部分',
   '{n} suspended': '{n} 个已挂起',
   Live: '实时',
+  'Other instances have called them. Cancel those.': '它们由其他实例调用。请取消那些实例。',
+  'No instance of this version is running.': '此版本没有运行中的实例。',
+  'The first of these events continues it:': '以下事件中最先发生的一个将使其继续：',
+  '(the message {name} with the correlation key {key})': '（消息 {name}，关联键 {key}）',
+  '(the signal {name})': '（信号 {name}）',
 } as const;

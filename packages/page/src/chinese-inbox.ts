@@ -23,4 +23,6 @@ export const chineseInbox = {
   'Choose another one from the list.': '请从列表中另选一个。',
   'The inbox needs to know who you are.': '待办需要知道您是谁。',
   'Start the broker with --access, and give people the permission “tasks”.': '请用 --access 启动 Broker，并授予用户“tasks”权限。',
+  'Its instance is suspended. The task can be completed when that is resumed.': '其实例已挂起。恢复后才能完成此任务。',
+  'This page cannot store files, so {fields} is switched off.': '此页面无法保存文件，因此 {fields} 已停用。',
 } as const;

@@ -58,12 +58,28 @@ export const chineseRuns = {
   'It waits for a worker whose code fits its steps.': '正在等待代码与其步骤匹配的 Worker。',
   'Failed runs': '失败的运行',
   'or failed': '或失败',
-  'The run has changed meanwhile, or cannot be retried.': '该运行已发生变化，或无法重试。',
   'Changes of runs': '运行的批量变更',
   'Done: {n} runs.': '已完成：{n} 次运行。',
   'So far: {n} runs.': '目前已处理：{n} 次运行。',
-  'Skipped: {n}. They had changed, or were refused: try one by itself to see why.':
-    '已跳过 {n} 个。它们已发生变化或被拒绝：单独操作其中一个可查看原因。',
   'Keep this page open.': '请保持此页面打开。',
   'freed an id': '释放了 ID',
+  'The run has changed meanwhile, so nothing was done. Close this dialog to see its state.':
+    '该运行已发生变化，因此未执行任何操作。关闭此对话框可查看其状态。',
+  'A job that it has called has not ended. Cancel that first.': '它调用的作业尚未结束。请先取消该作业。',
+  'This applies to the newest {n} runs that match.': '此操作适用于符合条件的最新 {n} 次运行。',
+  'Done: at least {n} runs. An answer was lost, so some may not be counted.':
+    '已完成：至少 {n} 次运行。有一个响应丢失，部分运行可能未计入。',
+  'Skipped: {n}. They are superseded by a later run with the same id, or have changed meanwhile. Dismiss superseded runs.':
+    '已跳过 {n} 个。它们已被相同 ID 的后续运行取代，或已发生变化。请删除被取代的运行。',
+  'Skipped: {n}. They had ended or changed meanwhile.': '已跳过 {n} 个。它们已结束或已发生变化。',
+  'Skipped: {n}. A job that they have called has not ended.': '已跳过 {n} 个。它们调用的作业尚未结束。',
+  'It has replaced the earlier run': '它取代了之前的运行',
+  'Sequence {name}': '序列 {name}',
+  'Queue {name}': '队列 {name}',
+  'A search finds keys, tags, the beginning of an id, and name=value of a whole variable. It finds no field inside a variable.':
+    '搜索可查找键、标签、ID 的开头，以及整个变量的 名称=值，但无法查找变量内部的字段。',
+  '{n} schedules are paused by a failure': '{n} 个计划因失败而暂停',
+  'The schedule {id} starts nothing until it is resumed.': '计划 {id} 在恢复之前不会启动任何运行。',
+  'This span has more than {n} times. Backfill it in parts.': '此时间段包含超过 {n} 个时间点。请分段补跑。',
+  'This starts up to {n} runs.': '最多将启动 {n} 次运行。',
 } as const;

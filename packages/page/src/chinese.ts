@@ -268,7 +268,7 @@ export const chinese = {
   'Worker statistics cover the latest {n} jobs.': 'Worker 的数字来自最近 {n} 个作业。',
   'No jobs are open.': '没有未完成的作业。',
   '{n} jobs are open': '{n} 个作业未完成',
-  '{n} jobs are waiting too long for a worker': '{n} 个作业久等 Worker',
+  '{n} jobs are waiting for a worker, the oldest for {age}': '{n} 个作业正在等待 Worker，最久的已等待 {age}',
   'Nothing needs attention.': '没有需要人处理的事。',
   '{instance} waits for you.': '{instance} 在等你。',
   'What happened': '发生了什么',

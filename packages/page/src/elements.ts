@@ -2,7 +2,9 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { Comparable } from '../../../broker/src/summaries/equal-elements.ts';
-import { diagramOf, type Item } from './api.ts';
+import type { Query } from './address.ts';
+import { diagramOf, type Item, search } from './api.ts';
+import { useAnswer } from './use-answer.ts';
 import { t } from './words.ts';
 
 export interface Element extends Comparable {
@@ -13,6 +15,8 @@ export interface Element extends Comparable {
   readonly type: string;
   /** Whether it is an intermediate timer event. */
   readonly isTimer: boolean;
+  /** Where its sequence flows lead. */
+  readonly nextIds: readonly string[];
 }
 
 export type Elements = ReadonlyMap<string, Element>;
@@ -51,6 +55,10 @@ function awaitedBy(element: globalThis.Element, byId: ReadonlyMap<string | null,
 function elementsOf(xml: string): Elements {
   const nodes = [...new DOMParser().parseFromString(xml, 'text/xml').getElementsByTagNameNS(BPMN, '*')];
   const byId = new Map(nodes.map((node) => [node.getAttribute('id'), node]));
+  const flows = Map.groupBy(
+    nodes.filter(({ localName }) => localName === 'sequenceFlow'),
+    (flow) => flow.getAttribute('sourceRef'),
+  );
   const found = nodes
     .filter(({ localName }) => FLOW_ELEMENT.test(localName))
     .map((element): [string, Element] => {
@@ -58,7 +66,8 @@ function elementsOf(xml: string): Elements {
       const isTimer =
         element.localName === 'intermediateCatchEvent' && element.getElementsByTagNameNS(BPMN, 'timerEventDefinition').length > 0;
       const name = element.getAttribute('name')?.replace(/\s+/g, ' ').trim() || unnamed(element.localName, id);
-      return [id, { id, name, type: element.localName, isTimer, awaited: awaitedBy(element, byId) }];
+      const nextIds = (flows.get(id) ?? []).map((flow) => flow.getAttribute('targetRef') ?? '');
+      return [id, { id, name, type: element.localName, isTimer, nextIds, awaited: awaitedBy(element, byId) }];
     });
   return new Map(found);
 }
@@ -75,6 +84,17 @@ export function useElements(processDefinitionKeys: readonly string[]): ReadonlyM
         .then((elements) => (known.value = new Map([...known.value, [key, elements]])));
   }, [wanted]);
   return known.value;
+}
+
+/** Returns the elements of the process and version that an address names, by default of the latest version. */
+export function useElementsOfFilter({ process, tenant, version }: Query): Elements | undefined {
+  const { value: key } = useAnswer(JSON.stringify([process, tenant, version]), async () => {
+    if (process === undefined) return undefined;
+    const ofVersion = version === undefined ? { isLatestVersion: true } : { version: Number(version) };
+    const { items } = await search('processDefinitions', { filter: { processDefinitionId: process, tenantId: tenant, ...ofVersion } });
+    return items[0]?.processDefinitionKey;
+  });
+  return useElements(key === undefined ? [] : [key]).get(key ?? '');
 }
 
 /** Returns the name of an element instance. */

@@ -1,8 +1,7 @@
 /** Decides where a search leads: to the run that it names, to a list of runs, or to the instances. */
 import { isJobDefinition } from '../../../broker/src/core/protocol/job-definition.ts';
 import { link } from './address.ts';
-import { search } from './api.ts';
-import { instanceFilter } from './instances.ts';
+import { listInstances } from './exact-first.ts';
 import { listRuns } from './runs/questions.ts';
 import { nameOfRun, runsAddress, selectionOf } from './runs/selection.ts';
 
@@ -14,16 +13,18 @@ export async function addressOfSearch(find: string, atRuns: { readonly tenant: s
   const fallback = link(atRuns ? '/runs' : '/instances', { ...atRuns, find });
   if (find === '') return fallback;
   try {
-    const instances = atRuns
-      ? []
-      : (await search('processInstances', { filter: instanceFilter({ find }), page: { limit: MATCHES_MAX } })).items;
+    const matches = atRuns ? [] : (await listInstances({ find }, MATCHES_MAX)).items;
+    const exact = matches.filter(({ businessId }) => businessId === find);
+    const instances = exact.length > 0 ? exact : matches;
     const [tenant = atRuns?.tenant, ...others] = new Set(instances.map(({ tenantId }) => tenantId));
     if (others.length > 0 || instances.some((one) => !isJobDefinition({ versionTag: one.processDefinitionVersionTag }))) return fallback;
     const selection = selectionOf({ tenant, find });
-    const { items, totalItems } = await listRuns(selection, MATCHES_MAX);
+    const { items } = await listRuns(selection, MATCHES_MAX);
     const [named, another] = items.filter((run) => nameOfRun(run) === find || run.processInstanceKey === find);
-    if (named !== undefined && another === undefined && totalItems === items.length) return `/runs/${named.processInstanceKey}`;
-    return items.length > 0 ? runsAddress(selection) : fallback;
+    if (named !== undefined && another === undefined) return `/runs/${named.processInstanceKey}`;
+    if (items.length > 0) return runsAddress(selection);
+    const tagged = { tenantId: selection.tenantId, tags: [find] };
+    return (await listRuns(tagged, 1)).items.length > 0 ? runsAddress(tagged) : fallback;
   } catch {
     // That view asks again, and says what is wrong.
     return fallback;

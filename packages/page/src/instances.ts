@@ -1,10 +1,12 @@
 /** Turns the filters in the address into a question about instances. */
 
+import { namesOfRun } from '../../../broker/src/core/protocol/job-definition.ts';
 import type { Query } from './address.ts';
 import type { Filter, Item } from './api.ts';
 import type { State } from './parts/state.tsx';
 import { timeCondition } from './time-window.ts';
 import { variableTexts } from './variable-texts.ts';
+import { t } from './words.ts';
 
 type InstanceFilter = Filter<'processInstances'>;
 
@@ -55,5 +57,6 @@ export function instanceFilter({ process, tenant, version, at, error, state, fin
 
 /** The business id, or the key if there is none. */
 export function titleOf({ businessId, processInstanceKey }: Pick<Item<'processInstances'>, 'businessId' | 'processInstanceKey'>): string {
-  return businessId ?? processInstanceKey;
+  const { sequence } = namesOfRun(businessId ?? '');
+  return sequence === '' ? (businessId ?? processInstanceKey) : t('Sequence {name}', { name: sequence });
 }

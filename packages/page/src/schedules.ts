@@ -20,6 +20,7 @@ export interface Schedule {
   readonly isPaused: boolean;
   /** The run whose failure has paused it. */
   readonly pausedByRunKey?: string;
+  readonly startAt?: string;
   readonly endAt?: string;
   readonly nextRunAt?: string;
   readonly lastRun?: {

@@ -29,7 +29,7 @@ export function t(text: Text, values: Readonly<Record<string, string | number>> 
   });
 }
 
-const COUNTED = /(\{n\} (?:process(?=es)|instance|incident|job|run|task|file))e?s\b( are\b| wait\b)?/;
+const COUNTED = /(\{n\} (?:process(?=es)|instance|incident|job|run|task|file|schedule))e?s\b( are\b| wait\b)?/;
 const VERBS: Readonly<Record<string, string>> = { ' are': ' is', ' wait': ' waits' };
 
 /** "1 job is open" instead of "1 jobs are open". */

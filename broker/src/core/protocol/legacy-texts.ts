@@ -37,7 +37,7 @@ const PATTERNS: readonly (readonly [RegExp, Reason | ((number: number) => Reason
 
 /** The reason of a refusal that has come without one. */
 export function reasonOfText(problem: string): Reason | undefined {
-  const text = problem.replace(REJECTED, '');
+  const text = withoutCommand(problem);
   for (const [pattern, reason] of PATTERNS) {
     const found = pattern.exec(text);
     if (found !== null) return typeof reason === 'function' ? reason(Number(found[1])) : reason;
@@ -86,4 +86,9 @@ export function saysWaitsForSignal(errorMessage: string): boolean {
 
 export function saysLostLease(errorMessage: string): boolean {
   return errorMessage.startsWith(LOST_ITS_LEASE);
+}
+
+/** Returns a refusal without the name of its command and its code, which tell people nothing. */
+export function withoutCommand(problem: string): string {
+  return problem.replace(REJECTED, '');
 }

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { assignUserTask, claimUserTask } from '../actions.ts';
 import { changes } from '../connection.ts';
+import { parseWithAllDigits } from '../long-numbers.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { attempt } from '../parts/dialog.tsx';
 import { labelled } from '../parts/json.tsx';
@@ -15,7 +16,8 @@ import { Due, nameOf, Origin } from './task-facts.tsx';
 import { type Member, openTask, type Task } from './tasks.ts';
 
 /** A task without a form shows its variables, because its people do not write JSON. */
-function Confirmation({ data: { variables }, isSending, complete }: FormlessProps): JSX.Element {
+function Confirmation({ data: { json }, isSending, complete }: FormlessProps): JSX.Element {
+  const variables = parseWithAllDigits(json) as object;
   return (
     <>
       <dl>

@@ -2,6 +2,7 @@
 
 import type { JSX } from 'preact';
 import { brokerNowMs } from '../broker-clock.ts';
+import { withTenants } from '../tenants.ts';
 import { age, clock, duration, t } from '../words.ts';
 import type { Task } from './tasks.ts';
 
@@ -22,10 +23,10 @@ export function Due({ task: { dueDate } }: { readonly task: Task }): JSX.Element
   );
 }
 
-export function Origin({ task: { processName, processDefinitionId, creationDate } }: { readonly task: Task }): JSX.Element {
+export function Origin({ task: { processName, processDefinitionId, tenantId, creationDate } }: { readonly task: Task }): JSX.Element {
   return (
     <span class="dim origin">
-      {processName ?? processDefinitionId} · {t('waiting for {time}', { time: age(creationDate) })}
+      {withTenants(processName ?? processDefinitionId, tenantId)} · {t('waiting for {time}', { time: age(creationDate) })}
     </span>
   );
 }

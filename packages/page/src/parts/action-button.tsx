@@ -7,6 +7,15 @@ interface ActionButtonProps extends ButtonHTMLAttributes<HTMLButtonElement> {
   readonly allowed: boolean;
 }
 
-export function ActionButton({ allowed, disabled, ...others }: ActionButtonProps): JSX.Element | null {
-  return allowed ? <button type="button" {...others} disabled={disabled === true || connection.value.isLost} /> : null;
+export function ActionButton({ allowed, disabled, onClick, ...others }: ActionButtonProps): JSX.Element | null {
+  if (!allowed) return null;
+  return (
+    <button
+      type="button"
+      {...others}
+      disabled={disabled === true || connection.value.isLost}
+      // The first click of a double click may have its answer before the second one comes.
+      onClick={(event) => (event.detail > 1 ? event.preventDefault() : onClick?.(event))}
+    />
+  );
 }

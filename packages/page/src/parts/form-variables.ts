@@ -45,6 +45,19 @@ export function withOptionalEnvelopes(schema: object, variables: Members): objec
   }) as object;
 }
 
+/** The form with its file pickers switched off, and their labels. The broker stores no files, so a chosen one would be lost. */
+export function withoutFilePickers(schema: object, variables: Members): { readonly schema: object; readonly pickers: readonly string[] } {
+  const pickers: string[] = [];
+  const changed = JSON.parse(JSON.stringify(schema), (_name, part: unknown) => {
+    if (!isObject(part) || part['type'] !== 'filepicker') return part;
+    const key = String(part['key']);
+    pickers.push(typeof part['label'] === 'string' ? part['label'] : key);
+    // A required file that the process has not got yet keeps the task from being completed without it.
+    return { ...part, readonly: true, ...(!isBlank(variables[key]) && { validate: {} }) };
+  }) as object;
+  return { schema: changed, pickers };
+}
+
 function withCopies(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withCopies);
   return isObject(value) ? openingVariables(value) : value;

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { link } from '../address.ts';
 import { type Filter, type Item, search } from '../api.ts';
+import { titleOf } from '../instances.ts';
 import { useAnswer } from '../use-answer.ts';
 import { clock, t } from '../words.ts';
 
@@ -20,6 +21,8 @@ const WORDS = {
   'RUN LINK': 'retried',
   'RUN CANCEL': 'cancelled',
   'RUN FREE': 'freed an id',
+  'RUN SEND': 'published a message',
+  'RUN DELETE': 'deleted history',
   'PROCESS_INSTANCE CANCEL': 'cancelled',
   'INSTANCE_SUSPENSION SUSPEND': 'suspended',
   'INSTANCE_SUSPENSION RESUME': 'resumed',
@@ -67,6 +70,23 @@ function wordOf({ valueType, intent }: Action): string {
   return name in WORDS ? t(WORDS[name as keyof typeof WORDS]) : name;
 }
 
+/** The gateway gives these in the course of a retry or a deletion. */
+const STEPS: ReadonlySet<string> = new Set(['RUN SEAL', 'RUN UNSEAL', 'RUN SUPERSEDE', 'RUN REFER']);
+
+/** The retry of a run that has ended begins with a command that finds no open run, and ends with the link to the new one. */
+function withoutSteps(actions: readonly Action[]): readonly Action[] {
+  const links = actions.filter(({ valueType, intent, refusal }) => valueType === 'RUN' && intent === 'LINK' && refusal === null);
+  const isLinked = ({ actor, time, processInstanceKey: key }: Action): boolean =>
+    links.some((link) => {
+      const laterMs = Date.parse(link.time) - Date.parse(time);
+      return link.actor === actor && link.processInstanceKey === (key ?? link.processInstanceKey) && laterMs >= 0 && laterMs < PAUSE_MAX_MS;
+    });
+  return actions.filter((action) => {
+    const name = `${action.valueType} ${action.intent}`;
+    return !STEPS.has(name) && !(name === 'RUN RETRY' && action.refusal !== null && isLinked(action));
+  });
+}
+
 /** Groups alike actions. The latest comes first. */
 function groupsOf(actions: readonly Action[]): readonly (readonly Action[])[] {
   const groups: Action[][] = [];
@@ -109,7 +129,9 @@ function Line({ group }: { readonly group: readonly Action[] }): JSX.Element | n
       <td title={wordOf(latest)}>{wordOf(latest)}</td>
       <td>
         {instances > 1 && t('{n} instances', { n: instances })}
-        {instances === 1 && <a href={link(`/instances/${processInstanceKey}`)}>{businessId ?? processInstanceKey}</a>}
+        {instances === 1 && processInstanceKey !== null && (
+          <a href={link(`/instances/${processInstanceKey}`)}>{titleOf({ businessId, processInstanceKey })}</a>
+        )}
       </td>
       <Result group={group} />
     </tr>
@@ -132,7 +154,8 @@ export function LatestActions({
       page: { limit: READ_MAX },
     }),
   );
-  if (value === undefined || value.items.length === 0) return null;
+  const actions = withoutSteps(value?.items ?? []);
+  if (actions.length === 0) return null;
   return (
     <section>
       <h2>{t('Latest actions')}</h2>
@@ -147,7 +170,7 @@ export function LatestActions({
           </tr>
         </thead>
         <tbody>
-          {groupsOf(value.items)
+          {groupsOf(actions)
             .slice(0, SHOWN_MAX)
             .map((group) => (
               <Line key={group[0]?.actionKey} group={group} />

@@ -1,5 +1,6 @@
 /** Shows how far actions with many instances are. */
 import type { JSX } from 'preact';
+import { withoutCommand } from '../../../../broker/src/core/protocol/legacy-texts.ts';
 import { link } from '../address.ts';
 import { command, type Item, statistics } from '../api.ts';
 import { type Batch, forget, ITEMS_PER_S, refusalsIn, shownBatches, shownKey } from '../batches.ts';
@@ -149,7 +150,8 @@ function RunLine({ run }: { readonly run: Run }): JSX.Element {
       )}
       {refusals.map(({ itemKey, processInstanceKey, errorMessage }) => (
         <span key={itemKey} class="reason">
-          <a href={link(`/instances/${processInstanceKey}`)}>{processInstanceKey}</a> <span class="bad">{errorMessage}</span>
+          <a href={link(`/instances/${processInstanceKey}`)}>{processInstanceKey}</a>{' '}
+          <span class="bad">{withoutCommand(errorMessage ?? '')}</span>
         </span>
       ))}
     </section>

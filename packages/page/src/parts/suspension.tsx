@@ -5,6 +5,7 @@ import { distinctSuspensions } from '../../../../broker/src/summaries/distinct-s
 import { link } from '../address.ts';
 import { command, type Filter, type Item, ownCommand, search } from '../api.ts';
 import { may, mayOperateTenant } from '../permissions.ts';
+import { nameOfType } from '../queues.ts';
 import { ofProcess, tenantChoices, tenantFields, withTenants } from '../tenants.ts';
 import { useAnswer } from '../use-answer.ts';
 import { clock, t } from '../words.ts';
@@ -38,7 +39,7 @@ async function change(target: Target, verb: 'suspension' | 'resumption', more: o
 }
 
 function nameOf(target: Target): string {
-  return target.kind === 'PROCESS_INSTANCE' ? target.processInstanceKey : withTenants(target.name, target.tenantId);
+  return target.kind === 'PROCESS_INSTANCE' ? target.processInstanceKey : withTenants(nameOfType(target.name), target.tenantId);
 }
 
 function askToSuspend(target: Target): void {
@@ -53,7 +54,7 @@ function askToSuspend(target: Target): void {
 
 function askToSuspendType(name: string, choices: readonly string[]): void {
   ask({
-    title: t('Suspend {name}', { name }),
+    title: t('Suspend {name}', { name: nameOfType(name) }),
     preview: t(PREVIEWS.JOB_TYPE),
     fields: [...tenantFields(choices), { name: 'reason', label: t('Reason') }],
     button: t('Suspend'),

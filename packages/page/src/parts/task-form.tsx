@@ -1,14 +1,21 @@
 /** The form of a user task, with the button that completes the task. */
 import type { JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { completeUserTask } from '../actions.ts';
 import { type FormVariables, formOf, type Item, variablesOf } from '../api.ts';
 import { connection } from '../connection.ts';
-import { jsonWithAllDigits } from '../long-numbers.ts';
 import { t } from '../words.ts';
 import { ActionButton } from './action-button.tsx';
-import { envelopesIn, formVariables, openingVariables, PartOfEnvelope, withOptionalEnvelopes } from './form-variables.ts';
+import {
+  envelopesIn,
+  formVariables,
+  openingVariables,
+  PartOfEnvelope,
+  withOptionalEnvelopes,
+  withoutFilePickers,
+} from './form-variables.ts';
 import { labelled } from './json.tsx';
+import { StoredValues } from './unedited-values.ts';
 
 type Task = Item<'userTasks'>;
 
@@ -22,6 +29,7 @@ interface FormAnswer {
 
 /** What the page needs of the form library. */
 interface Form {
+  importSchema(schema: object, data: Variables): Promise<unknown>;
   submit(): FormAnswer;
   /** `changed` tells the data of the form, with the members that no field shows. */
   on(event: 'submit' | 'changed', listener: (answer: FormAnswer) => void): void;
@@ -44,32 +52,50 @@ function Unreadable({ schema, variables }: { readonly schema: object; readonly v
   return <p class="dim">{t('The form cannot show {values}. A field that you leave empty keeps its value.', { values })}</p>;
 }
 
-function DeployedForm({ schema, data: { variables, longNumbers }, isSending, complete }: DeployedFormProps): JSX.Element {
+/** What a person does to change a field. */
+const INPUT_EVENTS = ['pointerdown', 'keydown', 'input', 'change', 'click'] as const;
+
+/** In a long form, the field may be far above the button. */
+function showFirstError(container: HTMLElement): void {
+  const field = container.querySelector('.fjs-has-errors');
+  field?.scrollIntoView({ block: 'center' });
+  field?.querySelector<HTMLElement>('input, textarea')?.focus({ preventScroll: true });
+}
+
+function DeployedForm({ schema: deployed, data: { json, shared }, isSending, complete }: DeployedFormProps): JSX.Element {
   const container = useRef<HTMLDivElement>(null);
   const [form, setForm] = useState<Form>();
   const [partOf, setPartOf] = useState<string>();
+  const values = useMemo(() => new StoredValues(deployed, json), [deployed]);
+  const { schema, pickers } = useMemo(() => withoutFilePickers(deployed, values.shown), [deployed]);
   useEffect(() => {
     let opened: Form | undefined;
     let isOver = false;
-    void import('./form-viewer.ts').then(async ({ createForm }) => {
-      if (isOver || container.current === null) return;
-      const before = openingVariables(variables);
-      const options = { container: container.current, schema: withOptionalEnvelopes(schema, variables), data: before };
-      opened = (await createForm(options)) as unknown as Form;
-      let now = before;
+    void import('./form-viewer.ts').then(async (viewer) => {
+      const element = container.current;
+      if (isOver || element === null) return;
+      const before = openingVariables(values.shown);
+      let [now, untouched]: [Variables, Variables | undefined] = [before, undefined];
+      for (const name of INPUT_EVENTS) element.addEventListener(name, () => (untouched ??= structuredClone(now)), { capture: true });
+      element.addEventListener('input', ({ target }) => {
+        if (target instanceof HTMLInputElement && target.closest('.fjs-form-field-number')) values.noteTyped(target.value);
+      });
+      opened = new viewer.Form({ container: element }) as unknown as Form;
       opened.on('changed', ({ data: changed }) => {
         now = changed;
       });
       // Some forms have a button of their own that sends them.
       opened.on('submit', ({ data: given, errors }) => {
         setPartOf(undefined);
+        if (Object.keys(errors).length > 0) return void requestAnimationFrame(() => showFirstError(element));
         try {
-          if (Object.keys(errors).length === 0) complete(jsonWithAllDigits(formVariables(given, before, now), longNumbers));
+          complete(values.toJson(formVariables(given, before, now), now, untouched ?? now, shared));
         } catch (error) {
           if (!(error instanceof PartOfEnvelope)) throw error;
           setPartOf(error.variable);
         }
       });
+      await opened.importSchema(withOptionalEnvelopes(schema, values.shown), before);
       setForm(opened);
     });
     return () => {
@@ -79,7 +105,10 @@ function DeployedForm({ schema, data: { variables, longNumbers }, isSending, com
   }, [schema]);
   return (
     <>
-      <Unreadable schema={schema} variables={variables} />
+      <Unreadable schema={schema} variables={values.shown} />
+      {pickers.length > 0 && (
+        <p class="warning">{t('This page cannot store files, so {fields} is switched off.', { fields: pickers.join(t(', ')) })}</p>
+      )}
       <div ref={container} class="deployed-form" />
       {partOf !== undefined && (
         <p class="bad" role="alert">
@@ -122,6 +151,8 @@ function JsonForm({ isSending, complete }: FormlessProps): JSX.Element {
 
 interface TaskFormProps {
   readonly task: Task;
+  /** The form stays, so that nothing typed is lost, but cannot be sent. */
+  readonly isSuspended?: boolean;
   readonly onCompleted?: () => void;
   /** What completes a task that has no form. Default: a field for JSON. */
   readonly Formless?: (props: FormlessProps) => JSX.Element;
@@ -131,7 +162,7 @@ interface TaskFormProps {
  * The form is loaded once: what the reader has typed must not change by itself. Without a connection it is loaded when
  * there is one again.
  */
-export function TaskForm({ task: { userTaskKey }, onCompleted, Formless = JsonForm }: TaskFormProps): JSX.Element {
+export function TaskForm({ task: { userTaskKey }, isSuspended = false, onCompleted, Formless = JsonForm }: TaskFormProps): JSX.Element {
   const [form, setForm] = useState<{ readonly schema: object | undefined; readonly data: FormVariables }>();
   const [problem, setProblem] = useState<string>();
   const [isSending, setSending] = useState(false);
@@ -153,8 +184,12 @@ export function TaskForm({ task: { userTaskKey }, onCompleted, Formless = JsonFo
   };
   return (
     <>
-      {form?.schema !== undefined && <DeployedForm schema={form.schema} data={form.data} isSending={isSending} complete={complete} />}
-      {form !== undefined && form.schema === undefined && <Formless data={form.data} isSending={isSending} complete={complete} />}
+      {form?.schema !== undefined && (
+        <DeployedForm schema={form.schema} data={form.data} isSending={isSending || isSuspended} complete={complete} />
+      )}
+      {form !== undefined && form.schema === undefined && (
+        <Formless data={form.data} isSending={isSending || isSuspended} complete={complete} />
+      )}
       {problem !== undefined && (
         <p class="bad" role="alert">
           {problem}

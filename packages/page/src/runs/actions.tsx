@@ -1,7 +1,7 @@
 /** What can be done with one run, with chosen ones, and with all that match. Each asks first. */
 import type { JSX } from 'preact';
 import { go } from '../address.ts';
-import { type Filter, ownCommand, type Page, search } from '../api.ts';
+import { type Filter, ownCommand, search } from '../api.ts';
 import type { Text } from '../chinese.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask, attempt, type Field } from '../parts/dialog.tsx';
@@ -15,8 +15,12 @@ import { nameOfRun, type Run, type RunState, runsAddress, type Selection, STATE_
 
 /** Entries of a journal whose names are offered. */
 const STEPS_MAX = 1_000;
+/** A dialog for no more runs names each of them to the broker. For more, it names the time of the newest. */
+const KEYS_MAX = 2_000;
 /** An input with more members cannot be edited here. */
 const INPUT_MEMBERS_MAX = 1_000;
+
+const CHANGED = 'The run has changed meanwhile, so nothing was done. Close this dialog to see its state.';
 
 interface Action {
   readonly word: Text;
@@ -110,71 +114,107 @@ function buttonOf({ word }: Action): string {
   return t(word === 'Cancel' ? 'Confirm the cancellation' : word);
 }
 
+/** Refuses unless the run is still in one of the states, and has the same key. */
+async function changeExactly(verb: Action['verb'], run: Run, states: readonly RunState[]): Promise<void> {
+  const body = { filter: filterOf({ tenantId: run.tenantId }, states), keys: [run.processInstanceKey] };
+  let [pageToken, isSkipped]: [unknown, boolean] = [undefined, false];
+  do {
+    const { count, skipped, nextPageToken } = await ownCommand(`/runs/batch/${verb}`, { ...body, pageToken });
+    if (count !== 0) return;
+    [pageToken, isSkipped] = [nextPageToken, isSkipped || skipped !== 0];
+  } while (pageToken !== undefined);
+  throw new Error(t(isSkipped && verb === 'deletion' ? 'A job that it has called has not ended. Cancel that first.' : CHANGED));
+}
+
+/** `input` is JSON. */
+async function restart({ processInstanceKey: key, state }: Run, fromStep: string | undefined, input: string | undefined): Promise<void> {
+  // An old key leads to the run that replaced it, which may be in the same state again.
+  const { totalItems } = await search('runs', { filter: { processInstanceKey: key, nextKey: { $exists: true } }, page: { limit: 0 } });
+  if (totalItems > 0) throw new Error(t(CHANGED));
+  const members = JSON.stringify({ key, fromStep, ifStates: [state.toLowerCase()] }).slice(0, -1);
+  const answer = await ownCommand('/runs/retry', input === undefined ? `${members}}` : `${members},"input":${input}}`);
+  const { key: nextKey } = answer['run'] as { readonly key: string };
+  if (nextKey !== key) go(`/runs/${nextKey}`);
+}
+
 async function askForOne(action: Action, run: Run): Promise<void> {
   const [steps, inputs] = await Promise.all([stepFields(action, [run]), inputFields(action, run)]);
+  const { tenantId, type, isOpen, state } = run;
   ask({
     title: `${t(action.word)}: ${nameOfRun(run)}`,
     preview: t(action.effect),
     fields: [...steps, ...inputs],
     button: buttonOf(action),
     async run({ fromStep, input }) {
-      const { processInstanceKey: key, tenantId, type, isOpen } = run;
-      if (action.verb === 'deletion') {
-        await ownCommand('/runs/deletion', { key });
-        return go(runsAddress({ tenantId, type, state: 'FAILED' }));
-      }
-      const corrected = input === undefined || input === inputs[0]?.value ? '' : `,"ifStates":["failed"],"input":${checkedInput(input)}`;
-      if (isOpen && action.verb === 'retry' && !fromStep && corrected === '') {
-        // With its states, so that a run which has completed meanwhile does not start over.
-        const { count } = await ownCommand('/runs/batch/retry', { filter: filterOf({ tenantId }, action.states), keys: [key] });
-        if (count === 0) throw new Error(t('The run has changed meanwhile, or cannot be retried.'));
-        return;
-      }
-      const body = `${JSON.stringify({ key, fromStep }).slice(0, -1)}${corrected}}`;
-      const answer = (await ownCommand(`/runs/${action.verb}`, body)) as { readonly run?: { readonly key: string } };
-      if (answer.run !== undefined && answer.run.key !== key) go(`/runs/${answer.run.key}`);
+      const corrected = input === undefined || input === inputs[0]?.value ? undefined : checkedInput(input);
+      if (action.verb === 'retry' && (!isOpen || fromStep || corrected !== undefined)) return await restart(run, fromStep, corrected);
+      // A run that goes on changes its state by itself. A failed one does so only if somebody has retried it.
+      await changeExactly(action.verb, run, state === 'FAILED' ? [state] : action.states);
+      if (action.verb === 'deletion') go(runsAddress({ tenantId, type, state: 'FAILED' }));
     },
   });
 }
 
-function filterOf({ tenantId, type, queue, tags }: Selection, states: readonly RunState[]): object {
+function filterOf({ tenantId, type, queue, tags }: Selection, states: readonly RunState[], before?: Date): object {
   return {
     tenantId,
     types: type && [type],
     queue,
     tags: tags?.length ? tags : undefined,
     states: states.map((state) => state.toLowerCase()),
+    before,
   };
 }
 
-function scopeOf({ tenantId, type, queue, state, tags = [], errorHashCode }: Selection): string {
+function scopeOf({ tenantId, type, queue, state, tags = [], errorHashCode, exceptErrors }: Selection): string {
   const parts = [
     type ?? t('All job types'),
     queue && `${t('Queue')} ${queue}`,
     state && t(STATE_WORDS[state]),
     ...tags,
     errorHashCode !== undefined && t('this error'),
+    exceptErrors && t('Other errors'),
   ];
   return withTenants(parts.filter(Boolean).join(' · '), tenantId);
 }
 
-function reachOf({ totalItems: n, hasMoreTotalItems }: Page<'runs'>): string {
-  return t(hasMoreTotalItems ? 'This applies to all that match: more than {n} runs.' : 'This applies to all that match: {n} runs.', { n });
+/** The runs that a dialog counts. Those that match only later stay as they are. */
+interface Reach {
+  readonly text: string;
+  readonly keys?: readonly string[];
+  readonly before?: Date;
+}
+
+function keysOf(runs: readonly Run[]): readonly string[] {
+  return runs.map(({ processInstanceKey }) => processInstanceKey);
+}
+
+async function reachOf(selection: Selection, filter: Filter<'runs'>): Promise<Reach> {
+  const { items, totalItems: n, hasMoreTotalItems } = await listRuns(selection, KEYS_MAX, filter);
+  const text = t(hasMoreTotalItems ? 'This applies to all that match: more than {n} runs.' : 'This applies to all that match: {n} runs.', {
+    n,
+  });
+  if (n <= items.length) return { text, keys: keysOf(items) };
+  // The broker's filters cannot leave errors out.
+  if (selection.exceptErrors)
+    return { text: t('This applies to the newest {n} runs that match.', { n: items.length }), keys: keysOf(items) };
+  return { text, before: new Date(Math.max(...items.map(({ startDate }) => Date.parse(startDate))) + 1) };
 }
 
 /** `listed`: some of the runs, or with `areAll` the only ones that are changed. */
 async function askForMany(action: Action, selection: Selection, listed: readonly Run[], areAll: boolean): Promise<void> {
   const title = `${t(action.word)}: ${areAll ? t('{n} runs', { n: listed.length }) : scopeOf(selection)}`;
-  const states = selection.state === undefined ? action.states : [selection.state];
-  const matching = areAll ? undefined : await listRuns(selection, 0, { ...FITTING[action.verb], state: { $in: states } });
-  const body = {
-    filter: filterOf(selection, states),
-    errorHashCode: selection.errorHashCode,
-    keys: areAll ? listed.map(({ processInstanceKey }) => processInstanceKey) : undefined,
-  };
+  const offered = selection.state === undefined ? action.states : [selection.state];
+  // Chosen runs that have failed keep to that state, as a single one does.
+  const states = areAll && listed.every(({ state }) => state === 'FAILED') ? (['FAILED'] as const) : offered;
+  const { text, keys, before }: Reach = areAll
+    ? { text: '', keys: keysOf(listed) }
+    : await reachOf(selection, { ...FITTING[action.verb], state: { $in: states } });
+  if (keys?.length === 0) return ask({ title, preview: t('No run matches.') });
+  const body = { filter: filterOf(selection, states, before), errorHashCode: selection.errorHashCode, keys };
   ask({
     title,
-    preview: `${t(action.effect)} ${matching === undefined ? '' : reachOf(matching)}`,
+    preview: `${t(action.effect)} ${text}`,
     fields: await stepFields(action, listed),
     button: buttonOf(action),
     run: ({ fromStep }) => void changeRuns({ title, verb: action.verb, body: { ...body, fromStep } }),

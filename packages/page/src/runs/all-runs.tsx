@@ -42,7 +42,10 @@ function Filters({ selection, types }: { readonly selection: Selection; readonly
       )}
       <label>
         {t('Job type')}
-        <select value={type} onChange={({ currentTarget }) => set({ type: currentTarget.value, errorHashCode: undefined })}>
+        <select
+          value={type}
+          onChange={({ currentTarget }) => set({ type: currentTarget.value, errorHashCode: undefined, exceptErrors: undefined })}
+        >
           {[...names].map((name) => (
             <option key={name} value={name}>
               {name || t('all')}

@@ -18,7 +18,15 @@ interface Progress {
   readonly skipped: number;
   readonly pageToken?: unknown;
   readonly problem?: string | undefined;
+  /** A call has failed, and may have changed runs that are not counted. */
+  readonly isUncertain?: boolean;
 }
+
+const SKIPPED = {
+  retry: 'Skipped: {n}. They are superseded by a later run with the same id, or have changed meanwhile. Dismiss superseded runs.',
+  cancellation: 'Skipped: {n}. They had ended or changed meanwhile.',
+  deletion: 'Skipped: {n}. A job that they have called has not ended.',
+} as const;
 
 const shown = signal<ReadonlyMap<BulkChange, Progress>>(new Map());
 
@@ -59,21 +67,21 @@ export async function changeRuns(change: BulkChange): Promise<void> {
     } while (progress.pageToken !== undefined && progress.state === 'running');
     note(change, { state: progress.pageToken === undefined ? 'done' : 'stopped' });
   } catch (error) {
-    note(change, { state: 'stopped', problem: (error as Error).message });
+    note(change, { state: 'stopped', isUncertain: true, problem: (error as Error).message });
   }
   bulkChangesUnderWay.value--;
   bulkChangeCount.value++;
 }
 
 function Line({ change, progress }: { readonly change: BulkChange; readonly progress: Progress }): JSX.Element {
-  const { state, count: n, skipped, problem } = progress;
+  const { state, count: n, skipped, problem, isUncertain } = progress;
+  const done = isUncertain ? 'Done: at least {n} runs. An answer was lost, so some may not be counted.' : 'Done: {n} runs.';
   const isBusy = state === 'running' || state === 'stopping';
   return (
     <section class="run">
       <b>{change.title}</b>
       <span role="status">
-        {t(state === 'done' ? 'Done: {n} runs.' : 'So far: {n} runs.', { n })}{' '}
-        {skipped > 0 && t('Skipped: {n}. They had changed, or were refused: try one by itself to see why.', { n: skipped })}
+        {t(state === 'done' ? done : 'So far: {n} runs.', { n })} {skipped > 0 && t(SKIPPED[change.verb], { n: skipped })}
       </span>
       {isBusy && <span class="dim">{t('Keep this page open.')}</span>}
       {problem !== undefined && (

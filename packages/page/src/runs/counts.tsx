@@ -24,7 +24,7 @@ export function StateTabs({ selection, types }: { readonly selection: Selection;
       {[undefined, ...RUN_STATES].map((state) => (
         <a
           key={state ?? ''}
-          href={runsAddress({ ...selection, state, errorHashCode: undefined })}
+          href={runsAddress({ ...selection, state, errorHashCode: undefined, exceptErrors: undefined })}
           aria-current={state === selection.state ? 'true' : undefined}
         >
           {state === undefined ? t('all') : <StateWord state={STATE_WORDS[state]} />}{' '}

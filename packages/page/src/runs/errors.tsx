@@ -9,8 +9,10 @@ import { clock, count, t } from '../words.ts';
 import type { RunError } from './questions.ts';
 import { type Run, runsAddress } from './selection.ts';
 
-function errorAddress({ tenantId, type, errorHashCode }: RunError): string {
-  return runsAddress({ tenantId, type, state: 'FAILED', errorHashCode: errorHashCode ?? undefined });
+function errorAddress({ tenantId, type, errorHashCode }: RunError, all: readonly RunError[]): string {
+  if (errorHashCode !== null) return runsAddress({ tenantId, type, state: 'FAILED', errorHashCode });
+  const exceptErrors = all.flatMap((one) => (one.tenantId === tenantId && one.type === type ? (one.errorHashCode ?? []) : []));
+  return runsAddress({ tenantId, type, state: 'FAILED', exceptErrors });
 }
 
 /** Each job type gets a row before any gets its next, so that one with many errors hides no other. */
@@ -22,8 +24,8 @@ function inTurns(errors: readonly RunError[]): readonly RunError[] {
     .map(([, error]) => error);
 }
 
-function ErrorRow({ error }: { readonly error: RunError }): JSX.Element {
-  const [to, type] = [errorAddress(error), withTenants(error.type, error.tenantId)];
+function ErrorRow({ error, to }: { readonly error: RunError; readonly to: string }): JSX.Element {
+  const type = withTenants(error.type, error.tenantId);
   const text = error.errorHashCode === null ? t('Other errors') : headOf(error.commonErrorMessage) || t('failed');
   return (
     <Row to={to}>
@@ -67,7 +69,7 @@ export function ErrorTable({ errors, rowsMax }: { readonly errors: readonly RunE
         {inTurns(errors)
           .slice(0, rowsMax)
           .map((error) => (
-            <ErrorRow key={errorAddress(error)} error={error} />
+            <ErrorRow key={errorAddress(error, errors)} error={error} to={errorAddress(error, errors)} />
           ))}
       </tbody>
     </table>

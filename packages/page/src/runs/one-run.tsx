@@ -1,7 +1,8 @@
 /** One run: its state, its output, its timeline, its input and its result. */
 import type { ComponentChildren, JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { namesOfRun } from '../../../../broker/src/core/protocol/job-definition.ts';
+import { address, go, link } from '../address.ts';
 import type { Text } from '../chinese.ts';
 import { SameCommand } from '../parts/command.tsx';
 import { LatestActions } from '../parts/latest-actions.tsx';
@@ -73,6 +74,29 @@ function Reason({ run, details }: Props): JSX.Element {
   return <WhyItWaits details={details} />;
 }
 
+/** A run that was started again leads to the new one, unless the address asks for this one. */
+function Restarts({ nextKey }: { readonly nextKey: string | null }): JSX.Element {
+  const { path, query } = address.value;
+  const { earlier, stay } = query;
+  useEffect(() => {
+    if (nextKey !== null && stay === undefined) go(link(`/runs/${nextKey}`, { earlier: path[1] }), 'replaceState');
+  }, [nextKey, stay]);
+  return (
+    <>
+      {earlier !== undefined && (
+        <p>
+          {t('It has replaced the earlier run')} <a href={link(`/runs/${encodeURIComponent(earlier)}`, { stay: 'true' })}>{earlier}</a>
+        </p>
+      )}
+      {nextKey !== null && (
+        <p>
+          {t('It was started again as')} <a href={`/runs/${nextKey}`}>{nextKey}</a>
+        </p>
+      )}
+    </>
+  );
+}
+
 export function OneRun({ run, details, onReadMore }: Props & { readonly onReadMore: (() => void) | undefined }): JSX.Element {
   const [showsRecords, setShowsRecords] = useState(false);
   const live = useLiveRun(run);
@@ -83,7 +107,7 @@ export function OneRun({ run, details, onReadMore }: Props & { readonly onReadMo
       <div>
         <div class="lead">
           <h1>{nameOfRun(run)}</h1>
-          <StateWord state={instance.movedToKey ? 'moved' : STATE_WORDS[live.state ?? run.state]} />
+          <StateWord state={instance.movedToKey ? 'moved' : STATE_WORDS[(nextKey === null ? live.state : undefined) ?? run.state]} />
           <TraceLink variables={details.variables} />
           <span class="right">
             <ActionsOnOne run={run} />
@@ -99,11 +123,7 @@ export function OneRun({ run, details, onReadMore }: Props & { readonly onReadMo
         <Facts run={run} details={details} live={live} />
       </div>
       <MoveLinks instance={instance} />
-      {nextKey !== null && !instance.movedToKey && (
-        <p>
-          {t('It was started again as')} <a href={`/runs/${nextKey}`}>{nextKey}</a>
-        </p>
-      )}
+      <Restarts nextKey={instance.movedToKey ? null : nextKey} />
       <Reason run={run} details={details} />
       <RunOutput live={live} />
       <Timeline details={details} isJob onReadMore={onReadMore} />

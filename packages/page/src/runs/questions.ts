@@ -4,6 +4,7 @@ import { isJobDefinition, jobProcessId } from '../../../../broker/src/core/proto
 import { countRunTypes } from '../../../../broker/src/summaries/state-counts.ts';
 import type { RunType } from '../api.ts';
 import { type Filter, type Item, type Page, type Statistics, search, statistics } from '../api.ts';
+import { withExactFirst } from '../exact-first.ts';
 import { type Run, type RunState, type Selection, searchFilters } from './selection.ts';
 
 export type RunError = Statistics['runErrors']['item'];
@@ -16,11 +17,19 @@ export interface TypeCounts {
   readonly capped: readonly RunState[];
 }
 
-export async function listRuns({ type, find, ...others }: Selection, limit: number, only: Filter<'runs'> = {}): Promise<Page<'runs'>> {
+/** The newest come first, behind those whose id is exactly the text of the search. */
+export async function listRuns(selection: Selection, limit: number, only: Filter<'runs'> = {}): Promise<Page<'runs'>> {
+  const { type, find, exceptErrors, ...others } = selection;
   // With the process, SQLite would choose its index and not those of the search.
   const which = find === undefined ? { processDefinitionId: type && jobProcessId(type) } : { type, $or: searchFilters(find) };
-  const filter = { ...others, ...which, nextKey: { $exists: false }, isEndUnknown: false, ...only };
-  return await search('runs', { filter, sort: [{ field: 'startDate', order: 'DESC' }], page: { limit } });
+  const errors = exceptErrors && { errorHashCode: { $notIn: exceptErrors } };
+  const filter = { ...others, ...which, ...errors, nextKey: { $exists: false }, isEndUnknown: false, ...only };
+  const about = { sort: [{ field: 'startDate', order: 'DESC' }], page: { limit } } as const;
+  const [found, exact] = await Promise.all([
+    search('runs', { filter, ...about }),
+    find === undefined ? undefined : search('runs', { filter: { ...filter, $or: [{ businessId: find }] }, ...about }),
+  ]);
+  return withExactFirst(found, exact);
 }
 
 /** The runs that these instances are. */

@@ -33,7 +33,14 @@ export function RunList({ selection }: { readonly selection: Selection }): JSX.E
   if (page === undefined) return <Pending problem={problem} />;
   const rows = ticked?.rows ?? live;
   const [latest] = rows;
-  if (latest === undefined) return <p class="empty">{t('No run matches.')}</p>;
+  if (latest === undefined)
+    return (
+      <p class="empty">
+        {t('No run matches.')}{' '}
+        {selection.find !== undefined &&
+          t('A search finds keys, tags, the beginning of an id, and name=value of a whole variable. It finds no field inside a variable.')}
+      </p>
+    );
   const set = (keys: ReadonlySet<string>): void => setTicked(keys.size === 0 ? undefined : { keys, rows });
   const showsCause = selection.errorHashCode !== undefined || (selection.state === 'RETRYING' && selection.type !== undefined);
   return (

@@ -31,6 +31,8 @@ export interface Selection {
   readonly state?: RunState | undefined;
   readonly tags?: readonly string[] | undefined;
   readonly errorHashCode?: number | undefined;
+  /** Failed runs with none of these errors. */
+  readonly exceptErrors?: readonly number[] | undefined;
   /** A key, the beginning of an id, a sequence, or `field=value` of the input. */
   readonly find?: string | undefined;
 }
@@ -43,20 +45,22 @@ export function tagsIn(text = ''): readonly string[] {
   return readCommaList(text).filter(Boolean);
 }
 
-export function selectionOf({ tenant, type, queue, state, tags, error, find }: Query): Selection {
+export function selectionOf({ tenant, type, queue, state, tags, error, except, find }: Query): Selection {
   const errorHashCode = /^-?\d{1,10}$/.test(error ?? '') ? Number(error) : undefined;
+  const exceptErrors = /^-?\d{1,10}(,-?\d{1,10})*$/.test(except ?? '') ? except?.split(',').map(Number) : undefined;
   return {
     tenantId: tenant || ownTenant(),
     type: type || undefined,
     queue: queue || undefined,
-    state: errorHashCode === undefined ? RUN_STATES.find((one) => one.toLowerCase() === state) : 'FAILED',
+    state: (errorHashCode ?? exceptErrors) === undefined ? RUN_STATES.find((one) => one.toLowerCase() === state) : 'FAILED',
     tags: tagsIn(tags),
     errorHashCode,
+    exceptErrors,
     find: find?.trim() || undefined,
   };
 }
 
-export function runsAddress({ tenantId, type, queue, state, tags, errorHashCode, find }: Selection): string {
+export function runsAddress({ tenantId, type, queue, state, tags, errorHashCode, exceptErrors, find }: Selection): string {
   const tenant = tenantId === DEFAULT_TENANT && ownTenant() === DEFAULT_TENANT ? undefined : tenantId;
   return link('/runs', {
     tenant,
@@ -65,6 +69,7 @@ export function runsAddress({ tenantId, type, queue, state, tags, errorHashCode,
     state: state?.toLowerCase(),
     tags: tags && commaList(tags),
     error: errorHashCode?.toString(),
+    except: exceptErrors?.join(),
     find,
   });
 }

@@ -4,21 +4,25 @@ import { useState } from 'preact/hooks';
 import { NEW_TRIES } from '../actions.ts';
 import type { Query } from '../address.ts';
 import { type Filter, search } from '../api.ts';
-import { begin, beginToSet, countOf, type Wanted } from '../batches.ts';
-import { useElements } from '../elements.ts';
+import { begin, beginToSet, counted } from '../batches.ts';
+import { useElementsOfFilter } from '../elements.ts';
 import { instanceFilter } from '../instances.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { may } from '../permissions.ts';
-import { useAnswer } from '../use-answer.ts';
 import { t } from '../words.ts';
 import { isTarget } from './instance-actions.tsx';
 
 type Instances = Filter<'processInstances'>;
 
+const ENDED: ReadonlySet<string | undefined> = new Set(['completed', 'cancelled', 'moved']);
+
 async function askToRetry(instances: Instances): Promise<void> {
-  const wanted: Wanted = { type: 'RESOLVE_INCIDENT', instances, plan: { retries: NEW_TRIES, label: t('selected instances') } };
-  const n = await countOf(wanted);
+  const { n, wanted } = await counted({
+    type: 'RESOLVE_INCIDENT',
+    instances,
+    plan: { retries: NEW_TRIES, label: t('selected instances') },
+  });
   ask({
     title: t('Retry {n} incidents', { n }),
     preview:
@@ -31,7 +35,7 @@ async function askToRetry(instances: Instances): Promise<void> {
 }
 
 async function askToSetVariable(instances: Instances): Promise<void> {
-  const n = await countOf({ type: 'ADD_VARIABLE', instances });
+  const { n, wanted } = await counted({ type: 'ADD_VARIABLE', instances });
   ask({
     title: t('Set a variable of {n} instances', { n }),
     preview: t('A variable with this name is replaced; otherwise it is added.'),
@@ -40,13 +44,16 @@ async function askToSetVariable(instances: Instances): Promise<void> {
       { name: 'value', label: t('Value as JSON'), value: '""', isJson: true },
     ],
     button: t('Set it in all {n}', { n }),
-    run: ({ name = '', value = '' }) => beginToSet(instances, name, value),
+    run: ({ name = '', value = '' }) => beginToSet(wanted, name, value),
   });
 }
 
 async function askToCancel(instances: Instances): Promise<void> {
-  const wanted: Wanted = { type: 'CANCEL_PROCESS_INSTANCE', instances };
-  const n = await countOf(wanted);
+  const { n, wanted } = await counted({
+    type: 'CANCEL_PROCESS_INSTANCE',
+    instances: { ...instances, parentProcessInstanceKey: { $exists: false } },
+  });
+  if (n === 0) return ask({ title: t('Cancel {n} instances', { n }), preview: t('Other instances have called them. Cancel those.') });
   ask({
     title: t('Cancel {n} instances', { n }),
     preview: t('They end where they are, with everything that they called. This cannot be undone.'),
@@ -56,16 +63,11 @@ async function askToCancel(instances: Instances): Promise<void> {
 }
 
 /** The elements to which instances can be moved that are at the element of the filter. */
-function useTargets({ process, tenant, version, at }: Query): readonly { readonly value: string; readonly label: string }[] {
-  const { value: key } = useAnswer(JSON.stringify([process, tenant, version, at]), async () => {
-    if (process === undefined || at === undefined) return undefined;
-    const ofVersion = version === undefined ? { isLatestVersion: true } : { version: Number(version) };
-    const { items } = await search('processDefinitions', { filter: { processDefinitionId: process, tenantId: tenant, ...ofVersion } });
-    return items[0]?.processDefinitionKey;
-  });
-  const elements = useElements(key === undefined ? [] : [key]).get(key ?? '');
+function useTargets(query: Query): readonly { readonly value: string; readonly label: string }[] {
+  const { at } = query;
+  const elements = useElementsOfFilter(query);
   return [...(elements?.values() ?? [])]
-    .filter((element) => isTarget(element) && element.id !== at)
+    .filter((element) => at !== undefined && isTarget(element) && element.id !== at)
     .map(({ id, name }) => ({ value: id, label: name }));
 }
 
@@ -76,7 +78,7 @@ export function ActionsOnAll({ query }: { readonly query: Query }): JSX.Element 
   const targets = useTargets(query);
   const { at = '' } = query;
   const askToMove = async (instances: Instances): Promise<void> => {
-    const n = await countOf({ type: 'MODIFY_PROCESS_INSTANCE', instances });
+    const { n, wanted } = await counted({ type: 'MODIFY_PROCESS_INSTANCE', instances });
     ask({
       title: t('Move {n} instances to another element', { n }),
       preview: t('The element ends as if it were cancelled. Its outgoing flows are not taken; the other element begins at once.'),
@@ -84,8 +86,7 @@ export function ActionsOnAll({ query }: { readonly query: Query }): JSX.Element 
       button: t('Move all {n}', { n }),
       run: ({ to = '' }) =>
         begin({
-          type: 'MODIFY_PROCESS_INSTANCE',
-          instances,
+          ...wanted,
           plan: { moveInstructions: [{ sourceElementId: at, targetElementId: to }] },
         }),
     });
@@ -95,12 +96,12 @@ export function ActionsOnAll({ query }: { readonly query: Query }): JSX.Element 
     setProblem(undefined);
     // The broker refuses an empty filter.
     const instances: Instances = { state: 'ACTIVE', ...instanceFilter(query) };
-    search('processInstances', { filter: { ...instances, state: 'ACTIVE' }, page: { limit: 0 } })
+    search('processInstances', { filter: instances, page: { limit: 0 } })
       .then(({ totalItems }) => (totalItems === 0 ? setProblem(t('None of them is running.')) : act(instances)))
       .catch((error: unknown) => setProblem(String((error as Error).message)))
       .finally(() => setCounting(false));
   };
-  if (!may('operate', { processDefinitionId: query['process'], tenantId: query['tenant'] })) return null;
+  if (ENDED.has(query['state']) || !may('operate', { processDefinitionId: query['process'], tenantId: query['tenant'] })) return null;
   const buttons = [
     ['Retry…', askToRetry],
     ['Set a variable…', askToSetVariable],

@@ -1,6 +1,6 @@
 /** Moves instances out of a cluster: asks which ones and where to, says how many they are, and begins. */
 import type { Fleet, FleetCluster } from '../api.ts';
-import { begin, countOf, type Wanted } from '../batches.ts';
+import { begin, counted, type Wanted } from '../batches.ts';
 import { ask, type Values } from '../parts/dialog.tsx';
 import { t } from '../words.ts';
 
@@ -48,7 +48,7 @@ async function confirmMove({ clusterId: id, state }: FleetCluster, { target = ''
       withMessages,
     },
   };
-  const n = await countOf(wanted);
+  const { n } = await counted(wanted);
   if (n === 0 && !withMessages) throw new Error(t('No running root instance of this cluster matches.'));
   ask({
     title: t('Move {n} instances out of cluster {id}', { n, id }),

@@ -1,11 +1,21 @@
 /** Open incidents, grouped by their cause, with the repair of a whole group. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { NEW_TRIES } from '../actions.ts';
 import { go, link, type Query } from '../address.ts';
-import { search, statistics } from '../api.ts';
+import { search } from '../api.ts';
 import { begin, ITEMS_PER_S } from '../batches.ts';
-import { type Cause, causeAddress, causesOf, errorText, type Grouping, incidentFilter, incidentsOf, wantedCause } from '../causes.ts';
+import {
+  type Cause,
+  causeAddress,
+  causesOf,
+  errorGroups,
+  errorText,
+  type Grouping,
+  incidentFilter,
+  incidentsOf,
+  wantedCause,
+} from '../causes.ts';
 import { type Elements, nameOf, useElements } from '../elements.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { SameCommand } from '../parts/command.tsx';
@@ -16,7 +26,7 @@ import { Mark } from '../parts/state.tsx';
 import { Row } from '../parts/table.tsx';
 import { TimeFilter } from '../parts/time-filter.tsx';
 import { may } from '../permissions.ts';
-import { withTenants } from '../tenants.ts';
+import { ofProcess, withTenants } from '../tenants.ts';
 import { terminalCommand } from '../terminal.ts';
 import { hasWindow } from '../time-window.ts';
 import { headOf } from '../trace-in-message.ts';
@@ -47,13 +57,16 @@ export function WorksNow({ lastCompletionTime, lastCreationTime }: Pick<Cause, '
 
 function Offer({ cause, query, element }: CauseProps & { readonly element: string }): JSX.Element {
   const [problem, setProblem] = useState<string>();
-  const { incidentCount: n, processDefinitionId } = cause;
-  const isAllowed = may('operate', { processDefinitionId, tenantId: query['tenant'] });
+  const isSending = useRef(false);
+  const { incidentCount: n } = cause;
+  const isAllowed = may('operate', cause);
   const run = (limit: number): void => {
+    if (isSending.current) return;
+    isSending.current = true;
     setProblem(undefined);
-    begin({ type: 'RESOLVE_INCIDENT', incidents: incidentsOf(cause, query), limit, plan: { retries: NEW_TRIES, label: element } }).catch(
-      (error: unknown) => setProblem(String((error as Error).message)),
-    );
+    begin({ type: 'RESOLVE_INCIDENT', incidents: incidentsOf(cause, query), limit, plan: { retries: NEW_TRIES, label: element } })
+      .catch((error: unknown) => setProblem(String((error as Error).message)))
+      .finally(() => (isSending.current = false));
   };
   return (
     <>
@@ -99,7 +112,7 @@ function CausePanel({ cause, query, elements }: CauseProps & { readonly elements
   return (
     <aside class="panel" aria-label={element}>
       <h2>
-        {element}, {process}
+        {element}, {withTenants(process, cause.tenantId)}
       </h2>
       <pre class="message">{errors.map(errorText).join('\n')}</pre>
       {only !== undefined && only.errorMessage !== only.lastErrorMessage && (
@@ -116,7 +129,7 @@ function CausePanel({ cause, query, elements }: CauseProps & { readonly elements
         </dd>
         <dt>{t('Instances')}</dt>
         <dd>
-          <a href={link('/instances', { process, tenant: query['tenant'], at, ...chosen })}>
+          <a href={link('/instances', { ...ofProcess(process, cause.tenantId), at, ...chosen })}>
             {hasWindow(query) ? t('at any time') : t('all {n}', { n })}
           </a>
         </dd>
@@ -138,7 +151,7 @@ function CausePanel({ cause, query, elements }: CauseProps & { readonly elements
         <Offer cause={cause} query={query} element={element} />
       </section>
       <Latest cause={cause} query={query} />
-      {!hasWindow(query) && query['tenant'] === undefined && (
+      {!hasWindow(query) && ofProcess(process, cause.tenantId).tenant === undefined && (
         <SameCommand text={terminalCommand(['retry'], { process, at, 'error-hash': only && String(only.errorHashCode) })} />
       )}
     </aside>
@@ -159,7 +172,7 @@ function NothingLeft({
       {cause !== undefined && (
         <>
           <h2>
-            {element}, {cause.processDefinitionId}
+            {element}, {withTenants(cause.processDefinitionId, cause.tenantId)}
           </h2>
           <pre class="message">{cause.errors.map(errorText).join('\n')}</pre>
         </>
@@ -240,7 +253,7 @@ function CauseTable({ causes, chosen, elements, query }: CauseTableProps): JSX.E
             </td>
             <td>
               {nameOf(elements, cause.processDefinitionKey, cause.elementId)}
-              <div class="dim">{cause.processDefinitionId}</div>
+              <div class="dim">{withTenants(cause.processDefinitionId, cause.tenantId)}</div>
             </td>
             <td class="number">{count(cause.processInstanceCount)}</td>
             <td class="wide">{clock(cause.firstCreationTime)}</td>
@@ -296,7 +309,7 @@ export function Incidents({ query }: { readonly query: Query }): JSX.Element {
   const { value, problem } = useAnswer(list, async () => ({
     list,
     query,
-    groups: await statistics('errors', { filter: incidentFilter(query) }),
+    groups: await errorGroups(incidentFilter(query)),
   }));
   const by: Grouping = query['by'] === 'element' ? 'element' : 'error';
   const groups = value?.groups ?? [];

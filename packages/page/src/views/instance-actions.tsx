@@ -53,6 +53,11 @@ export function Actions({ details: { instance, elements }, isJob }: ActionsProps
   const { processDefinitionKey, processDefinitionId, processInstanceKey } = instance;
   const known = useElements([processDefinitionKey]).get(processDefinitionKey);
   const active = elements.filter(({ state, type }) => state === 'ACTIVE' && type !== 'PROCESS');
+  // If only one item of a multi-instance activity ended, the others would take its outgoing flows as well.
+  const bodies = new Set(active.filter(({ type }) => type === 'MULTI_INSTANCE_BODY').map((body) => body.elementInstanceKey));
+  const movable = active.filter(
+    (one) => bodies.has(one.elementInstanceKey) || !(AROUND_OTHERS.has(one.type) || bodies.has(one.elementInstanceScopeKey)),
+  );
   const askToMove = (): void =>
     ask({
       title: t('Move {instance} to another element', { instance: titleOf(instance) }),
@@ -61,12 +66,10 @@ export function Actions({ details: { instance, elements }, isJob }: ActionsProps
         {
           name: 'from',
           label: t('From'),
-          options: active
-            .filter(({ type }) => !AROUND_OTHERS.has(type))
-            .map(({ elementInstanceKey, elementName, startDate }) => ({
-              value: elementInstanceKey,
-              label: t('{element}, since {time}', { element: elementName, time: clock(startDate) }),
-            })),
+          options: movable.map(({ elementInstanceKey, elementName, startDate }) => ({
+            value: elementInstanceKey,
+            label: t('{element}, since {time}', { element: elementName, time: clock(startDate) }),
+          })),
         },
         {
           name: 'to',
@@ -108,7 +111,7 @@ export function Actions({ details: { instance, elements }, isJob }: ActionsProps
           {t('Migrate…')}
         </ActionButton>
       )}
-      <ActionButton allowed={may('operate', instance)} onClick={() => askToCancel(instance)}>
+      <ActionButton allowed={may('operate', instance) && instance.parentProcessInstanceKey === null} onClick={() => askToCancel(instance)}>
         {t('Cancel…')}
       </ActionButton>
     </span>

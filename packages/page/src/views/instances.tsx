@@ -4,12 +4,14 @@ import { useState } from 'preact/hooks';
 import { go, link, type Query } from '../address.ts';
 import { type Item, search, statistics } from '../api.ts';
 import { errorText } from '../causes.ts';
-import { useElements } from '../elements.ts';
+import { useElementsOfFilter } from '../elements.ts';
+import { listInstances } from '../exact-first.ts';
 import { FILTERS, instanceFilter } from '../instances.ts';
 import { Command, SameCommand } from '../parts/command.tsx';
 import { InstanceTable, withPlaces } from '../parts/instance-table.tsx';
 import { STATES, StateWord } from '../parts/state.tsx';
 import { TimeFilter } from '../parts/time-filter.tsx';
+import { person } from '../person.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { instancesCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -20,8 +22,8 @@ import { ActionsOnAll } from './actions-on-all.tsx';
 const ROWS = 50;
 /** Most process definitions that can be chosen. */
 const DEFINITIONS_MAX = 1_000;
-/** The choice of an address that names a process of several tenants. */
-const EACH_TENANT = 'each tenant';
+/** The choice of an address that names a process of several tenants, or one that the list lacks. */
+const AS_NAMED = 'as named';
 
 /** The heading: how many match. */
 function headline(page: { readonly totalItems: number; readonly hasMoreTotalItems: boolean }): string {
@@ -65,31 +67,59 @@ interface FiltersProps {
   readonly errors: ReadonlyMap<string, string>;
 }
 
+interface ChoiceProps {
+  readonly name: 'tenant' | 'version' | 'at' | 'error';
+  readonly query: Query;
+  /** The labels by their values. */
+  readonly options: ReadonlyMap<string, string>;
+}
+
+/** Actions on all use every filter of the address, so its value is shown even if no option has it. */
+function Choice({ name, query, options }: ChoiceProps): JSX.Element {
+  const value = query[name] ?? '';
+  const all = value === '' || options.has(value) ? options : new Map([...options, [value, value]]);
+  return (
+    <label>
+      {t(NAMES[name])}
+      <select
+        disabled={name === 'at' && all.size === 0}
+        value={value}
+        onChange={({ currentTarget }) => go(link('/instances', { ...query, [name]: currentTarget.value }))}
+      >
+        <option value="">{t('any')}</option>
+        {[...all].map(([option, label]) => (
+          <option key={option} value={option}>
+            {label}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
 function Filters({ query, definitions, errors }: FiltersProps): JSX.Element {
-  const { process, tenant } = query;
+  const { process, tenant, version } = query;
   const matching = definitions.filter((one) => one.processDefinitionId === process && one.tenantId === (tenant ?? one.tenantId));
   const [chosen] = matching;
-  const elements = useElements(chosen === undefined ? [] : [chosen.processDefinitionKey]).get(chosen?.processDefinitionKey ?? '');
+  const elements = [...(useElementsOfFilter(query)?.values() ?? [])];
   const set = (changed: Query): void => go(link('/instances', { ...query, ...changed }));
   const choose = (key: string): void => {
     const one = definitions.find(({ processDefinitionKey }) => processDefinitionKey === key);
     const of = one === undefined ? { process: undefined, tenant: undefined } : ofProcess(one.processDefinitionId, one.tenantId);
     set({ ...of, version: undefined, at: undefined });
   };
-  const { error } = query;
-  const texts = error === undefined || errors.has(error) ? errors : new Map([...errors, [error, error]]);
+  const tenants = new Map([...person.value.tenantIds, ...definitions.map(({ tenantId }) => tenantId)].map((id) => [id, id]));
+  const isUnlisted = process !== undefined && matching.length !== 1;
   return (
     <div class="filters">
       <label>
         {t('Process')}
         <select
-          value={matching.length > 1 ? EACH_TENANT : (chosen?.processDefinitionKey ?? '')}
+          value={isUnlisted ? AS_NAMED : (chosen?.processDefinitionKey ?? '')}
           onChange={({ currentTarget }) => choose(currentTarget.value)}
         >
           <option value="">{t('any')}</option>
-          {matching.length > 1 && (
-            <option value={EACH_TENANT}>{withTenants(chosen?.name ?? process ?? '', ...matching.map((one) => one.tenantId))}</option>
-          )}
+          {isUnlisted && <option value={AS_NAMED}>{withTenants(chosen?.name ?? process, ...matching.map((one) => one.tenantId))}</option>}
           {definitions.map(({ processDefinitionKey, processDefinitionId, name, tenantId }) => (
             <option key={processDefinitionKey} value={processDefinitionKey}>
               {withTenants(name ?? processDefinitionId, tenantId)}
@@ -97,32 +127,10 @@ function Filters({ query, definitions, errors }: FiltersProps): JSX.Element {
           ))}
         </select>
       </label>
-      <label>
-        {t('At element')}
-        <select
-          disabled={elements === undefined}
-          value={query['at'] ?? ''}
-          onChange={({ currentTarget }) => set({ at: currentTarget.value })}
-        >
-          <option value="">{t('any')}</option>
-          {[...(elements?.values() ?? [])].map(({ id, name }) => (
-            <option key={id} value={id}>
-              {name}
-            </option>
-          ))}
-        </select>
-      </label>
-      <label>
-        {t('Error')}
-        <select value={query['error'] ?? ''} onChange={({ currentTarget }) => set({ error: currentTarget.value })}>
-          <option value="">{t('any')}</option>
-          {[...texts].map(([code, text]) => (
-            <option key={code} value={code}>
-              {text}
-            </option>
-          ))}
-        </select>
-      </label>
+      {(tenants.size > 1 || tenant !== undefined) && <Choice name="tenant" query={query} options={tenants} />}
+      {version !== undefined && <Choice name="version" query={query} options={new Map()} />}
+      <Choice name="at" query={query} options={new Map(elements.map(({ id, name }) => [id, name]))} />
+      <Choice name="error" query={query} options={errors} />
       <label>
         {t('Business id, key or variable=value')}
         <input type="search" value={query['find'] ?? ''} onChange={({ currentTarget }) => set({ find: currentTarget.value.trim() })} />
@@ -170,7 +178,9 @@ function NothingMatches({ query }: { readonly query: Query }): JSX.Element {
   return (
     <section class="empty">
       <p>
-        <b>{t('No instance matches these filters.')}</b>
+        <b>{t('No instance matches these filters.')}</b>{' '}
+        {query['find'] !== undefined &&
+          t('A search finds keys, tags, the beginning of an id, and name=value of a whole variable. It finds no field inside a variable.')}
       </p>
       {given.map((name, index) => (
         <p key={name}>
@@ -185,9 +195,8 @@ function NothingMatches({ query }: { readonly query: Query }): JSX.Element {
 
 export function Instances({ query }: { readonly query: Query }): JSX.Element {
   const [limit, setLimit] = useState(ROWS);
-  const filter = instanceFilter(query);
   const { value: page, problem } = useAnswer(JSON.stringify([query, limit]), async () => {
-    const found = await search('processInstances', { filter, sort: [{ field: 'startDate', order: 'DESC' }], page: { limit } });
+    const found = await listInstances(query, limit);
     return { ...found, items: await withPlaces(found.items) };
   });
   const definitions = useAnswer('definitions', () =>

@@ -17,6 +17,7 @@ import { Pending } from '../parts/pending.tsx';
 import { StateWord } from '../parts/state.tsx';
 import { SuspendJobType } from '../parts/suspension.tsx';
 import { mayOperateRuns } from '../permissions.ts';
+import { nameOfType, queueOf } from '../queues.ts';
 import { STATE_WORDS } from '../runs/selection.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { terminalCommand } from '../terminal.ts';
@@ -146,6 +147,20 @@ export function OneJobType({ type, query }: { readonly type: string; readonly qu
   const { value, problem } = useAnswer(`type ${limitChanges.value}`, () => jobTypesOf(type));
   const jobs = value?.types[0];
   if (value === undefined || jobs === undefined) return <Pending problem={problem} />;
+  const queue = queueOf(type);
+  if (queue !== undefined)
+    return (
+      <>
+        <div class="lead">
+          <h1>{nameOfType(type)}</h1>
+          <a href={link('/runs', { queue })}>{t('Its runs')}</a>
+          <span class="right">
+            <SuspendJobType name={type} tenantIds={jobs.tenantIds} />
+          </span>
+        </div>
+        <LimitCard type={type} limit={jobs.limit} refusal={value.limitsRefusal} />
+      </>
+    );
   return (
     <>
       <div class="lead">

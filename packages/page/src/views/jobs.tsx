@@ -10,6 +10,7 @@ import { Pending } from '../parts/pending.tsx';
 import { StateWord } from '../parts/state.tsx';
 import { Row } from '../parts/table.tsx';
 import { may } from '../permissions.ts';
+import { queueOf } from '../queues.ts';
 import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
 import { age, count, t } from '../words.ts';
@@ -85,9 +86,10 @@ function TypeTable({ types, knowsLimits }: Pick<JobTypes, 'types'> & { readonly 
 function AllJobTypes({ tab }: { readonly tab: Tab }): JSX.Element {
   const { value, problem } = useAnswer(`types ${limitChanges.value}`, () => jobTypesOf());
   if (value === undefined) return <Pending problem={problem} />;
-  const { types, workers, limitsRefusal } = value;
+  const { workers, limitsRefusal } = value;
+  const types = value.types.filter(({ type }) => queueOf(type) === undefined);
   const knowsLimits = limitsRefusal === undefined;
-  const limits = types.flatMap(({ limit }) => limit ?? []);
+  const limits = value.types.flatMap(({ limit }) => limit ?? []);
   const sizes = { jobs: types.length, workers: workers.length, limits: limits.length };
   const open = types
     .flatMap(({ groups }) => groups.flatMap((group) => Object.values(jobsByPhase(group))))

@@ -6,6 +6,7 @@ import { ActionButton } from '../parts/action-button.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { Row } from '../parts/table.tsx';
 import { may } from '../permissions.ts';
+import { nameOfType } from '../queues.ts';
 import { count, t } from '../words.ts';
 
 const UNITS = [
@@ -43,7 +44,7 @@ export function askToSetLimit(given?: string, limit?: JobLimit): void {
   const periodMs = String(limit?.ratePeriodMs || 1000);
   const periods = [...new Set([...UNITS.map(([ms]) => String(ms)).toReversed(), periodMs])];
   ask({
-    title: limit === undefined ? t('Set a limit') : t('Change the limit of {type}', { type: limit.type }),
+    title: limit === undefined ? t('Set a limit') : t('Change the limit of {type}', { type: nameOfType(limit.type) }),
     preview: t('It holds for all workers together, also for jobs that wait already. Empty fields limit nothing.'),
     fields: [
       ...(given === undefined ? [{ name: 'type', label: t('Job type'), isRequired: true }] : []),
@@ -71,7 +72,7 @@ export function askToSetLimit(given?: string, limit?: JobLimit): void {
 
 function askToRemove({ type }: JobLimit): void {
   ask({
-    title: t('Remove the limit of {type}', { type }),
+    title: t('Remove the limit of {type}', { type: nameOfType(type) }),
     preview: t('Workers then get waiting jobs as fast as they ask for them.'),
     button: t('Remove'),
     run: () => removeLimit(type),
@@ -177,7 +178,7 @@ export function LimitTable({ limits }: { readonly limits: readonly JobLimitUse[]
           <Row key={limit.type} to={link('/jobs', { type: limit.type })}>
             <td>
               <a href={link('/jobs', { type: limit.type })} tabIndex={-1}>
-                {limit.type}
+                {nameOfType(limit.type)}
               </a>
             </td>
             <td>{limitText(limit)}</td>

@@ -9,7 +9,7 @@ import { link, type Query } from '../address.ts';
 import type { JobGroup } from '../api.ts';
 import { search, statistics } from '../api.ts';
 import { brokerNowMs } from '../broker-clock.ts';
-import { causeAddress, type ErrorGroup, errorText } from '../causes.ts';
+import { causeAddress, type ErrorGroup, errorGroups, errorText } from '../causes.ts';
 import { type Elements, nameOf, useElements } from '../elements.ts';
 import { missingClusters } from '../fleet.ts';
 import { titleOf } from '../instances.ts';
@@ -20,6 +20,7 @@ import { Diagram } from '../parts/diagram.tsx';
 import { InTime } from '../parts/in-time.tsx';
 import { InstanceTable, type ListedInstance, withPlaces } from '../parts/instance-table.tsx';
 import { LatestActions } from '../parts/latest-actions.tsx';
+import { PausedSchedules, usePausedSchedules } from '../parts/paused-schedules.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { Mark } from '../parts/state.tsx';
 import { SuspendedList } from '../parts/suspension.tsx';
@@ -30,6 +31,7 @@ import { CountsOfType } from '../runs/counts.tsx';
 import { ErrorTable } from '../runs/errors.tsx';
 import { type RunError, urgentRunErrors } from '../runs/questions.ts';
 import { runsAddress } from '../runs/selection.ts';
+import type { Schedule } from '../schedules.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { headOf } from '../trace-in-message.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -74,7 +76,7 @@ async function firstTask(): Promise<Situation['firstTask']> {
 async function situation(): Promise<Situation> {
   const [definitions, incidents, jobs, task, failedRuns] = await Promise.all([
     statistics('processInstances', {}),
-    statistics('errors', {}),
+    errorGroups(),
     statistics('jobs', { withLeases: true }),
     firstTask(),
     urgentRunErrors(),
@@ -138,7 +140,9 @@ function LargestCause({ group, elements }: { readonly group: ErrorGroup; readonl
 }
 
 /** The answer to "what needs a person?". */
-function AnswerLine({ incidents, failedRuns, jobs, failing, firstTask: task, elements }: SituationProps): JSX.Element {
+function AnswerLine(props: SituationProps & { readonly paused: readonly Schedule[] }): JSX.Element {
+  const { incidents, failedRuns, jobs, failing, firstTask: task, elements, paused } = props;
+  const [oldest] = jobs.flatMap(({ oldestCreationTime }) => oldestCreationTime ?? []).sort();
   const open = incidents.reduce((sum, { incidentCount }) => sum + incidentCount, 0);
   const waiting = jobs.reduce((sum, { waiting: jobsWaiting }) => sum + jobsWaiting, 0);
   const retrying = failing.reduce((sum, group) => sum + (group.failing ?? 0), 0);
@@ -147,7 +151,8 @@ function AnswerLine({ incidents, failedRuns, jobs, failing, firstTask: task, ele
     ...(failed > 0 ? [t('{n} runs failed', { n: failed })] : []),
     ...(open > 0 ? [t('{n} incidents', { n: open })] : []),
     ...(retrying > 0 ? [t('{n} jobs are failing repeatedly', { n: retrying })] : []),
-    ...(waiting > 0 ? [t('{n} jobs are waiting too long for a worker', { n: waiting })] : []),
+    ...(waiting > 0 && oldest ? [t('{n} jobs are waiting for a worker, the oldest for {age}', { n: waiting, age: age(oldest) })] : []),
+    ...(paused.length > 0 ? [t('{n} schedules are paused by a failure', { n: paused.length })] : []),
   ];
   if (parts.length > 0)
     return (
@@ -237,7 +242,7 @@ function Causes({ incidents, jobs, failing, processes, elements }: SituationProp
             <td class="wide">
               <Where
                 element={nameOf(elements, group.processDefinitionKey, group.elementId)}
-                process={processName(group.processDefinitionId)}
+                process={withTenants(processName(group.processDefinitionId), group.tenantId)}
               />
             </td>
             <td class="number">{count(group.processInstanceCount)}</td>
@@ -355,6 +360,7 @@ export function Overview({ query }: { readonly query: Query }): JSX.Element {
   const latest = useAnswer('latest', latestInstances).value;
   const elements = useElements((value?.incidents ?? []).map(({ processDefinitionKey }) => processDefinitionKey));
   const chosen = useChosen(value?.processes ?? [], ({ processDefinitionKey }) => processDefinitionKey, chosenKey);
+  const paused = usePausedSchedules((value?.failedRuns.length ?? 0) + (value?.incidents.length ?? 0));
   // The charts ask and load while the rest does. Their key keeps them when it comes.
   const charts = (
     <div key="charts" hidden={value === undefined}>
@@ -372,7 +378,8 @@ export function Overview({ query }: { readonly query: Query }): JSX.Element {
   if (chosen === undefined) return <NothingDeployed />;
   return (
     <>
-      <AnswerLine {...value} elements={elements} />
+      <AnswerLine {...value} elements={elements} paused={paused} />
+      <PausedSchedules paused={paused} />
       <ErrorTable errors={value.failedRuns} rowsMax={CAUSES_MAX} />
       <Causes {...value} elements={elements} />
       <SuspendedList />

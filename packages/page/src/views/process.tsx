@@ -5,7 +5,7 @@ import { useMemo } from 'preact/hooks';
 import { publish, start } from '../actions.ts';
 import { go, link, type Query } from '../address.ts';
 import { type Item, type Statistics, search, statistics } from '../api.ts';
-import { begin, countOf, type Wanted } from '../batches.ts';
+import { begin, counted } from '../batches.ts';
 import type { Text } from '../chinese.ts';
 import { nameOf, useElements } from '../elements.ts';
 import { ActionButton } from '../parts/action-button.tsx';
@@ -63,8 +63,11 @@ function askToPublish({ tenantId }: Definition): void {
 
 /** Asks for the plan of a migration of all running instances of this version. */
 async function askToMigrate({ processDefinitionKey, processDefinitionId, name, version }: Definition): Promise<void> {
-  const wanted: Wanted = { type: 'MIGRATE_PROCESS_INSTANCE', instances: { processDefinitionKey } };
-  const [n, elements] = await Promise.all([countOf(wanted), statistics('elements', { processDefinitionKey })]);
+  const [{ n, wanted }, elements] = await Promise.all([
+    counted({ type: 'MIGRATE_PROCESS_INSTANCE', instances: { processDefinitionKey } }),
+    statistics('elements', { processDefinitionKey }),
+  ]);
+  if (n === 0) return ask({ title: t('No instance of this version is running.') });
   const active = elements.filter((element) => element.active > 0 && element.elementId !== processDefinitionId);
   ask({
     title: t('Migrate {n} instances of {process} v{version}', { n, process: name ?? processDefinitionId, version }),

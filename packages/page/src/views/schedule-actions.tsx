@@ -8,6 +8,7 @@ import { may, mayOperateRuns } from '../permissions.ts';
 import { newRequestId } from '../request-id.ts';
 import { changeSchedule, type Schedule } from '../schedules.ts';
 import { t } from '../words.ts';
+import { BackfillCount } from './backfill-count.tsx';
 import { RunLink } from './enqueue.tsx';
 
 const DAY_MS = 86_400_000;
@@ -90,6 +91,7 @@ function askToBackfill(schedule: Schedule): void {
         <p class="dim">
           {t('Both are included, and in your time zone, {zone}.', { zone: Intl.DateTimeFormat().resolvedOptions().timeZone })}
         </p>
+        <BackfillCount schedule={schedule} />
       </>
     ),
     button: t('Backfill'),

@@ -12,10 +12,12 @@ import { ActionButton } from '../parts/action-button.tsx';
 import { SameCommand } from '../parts/command.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { Pending } from '../parts/pending.tsx';
+import { StateWord } from '../parts/state.tsx';
 import { Row } from '../parts/table.tsx';
 import { TaskForm } from '../parts/task-form.tsx';
 import { TimeFilter } from '../parts/time-filter.tsx';
 import { may, mayWorkOn } from '../permissions.ts';
+import { withTenants } from '../tenants.ts';
 import { terminalCommand } from '../terminal.ts';
 import { timeCondition } from '../time-window.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -24,7 +26,7 @@ import { clock, t } from '../words.ts';
 import './tasks.css';
 
 /** A task with the name of its instance. */
-type Task = Item<'userTasks'> & { readonly instance: string };
+type Task = Item<'userTasks'> & { readonly instance: string; readonly isSuspended: boolean };
 
 /** Tasks that are listed, the most urgent first. */
 const TASKS_MAX = 200;
@@ -67,7 +69,8 @@ function TaskPanel({ task, onCompleted }: { readonly task: Task; readonly onComp
       <dl>
         <dt>{t('Process')}</dt>
         <dd>
-          {processName ?? processDefinitionId}, <a href={link(`/instances/${processInstanceKey}`)}>{instance}</a>
+          {withTenants(processName ?? processDefinitionId, task.tenantId)},{' '}
+          <a href={link(`/instances/${processInstanceKey}`)}>{instance}</a>
         </dd>
         <dt>{t('For')}</dt>
         <dd>
@@ -79,7 +82,8 @@ function TaskPanel({ task, onCompleted }: { readonly task: Task; readonly onComp
         {dueDate !== null && <dt>{t('Due')}</dt>}
         {dueDate !== null && <dd class={Date.parse(dueDate) < brokerNowMs() ? 'warning' : ''}>{clock(dueDate)}</dd>}
       </dl>
-      {mayWorkOn(task) && <TaskForm task={task} onCompleted={onCompleted} />}
+      {task.isSuspended && <p class="warning">{t('Its instance is suspended. The task can be completed when that is resumed.')}</p>}
+      {mayWorkOn(task) && <TaskForm task={task} isSuspended={task.isSuspended} onCompleted={onCompleted} />}
     </aside>
   );
 }
@@ -123,8 +127,10 @@ function TaskRows({
         {tasks.map((task) => (
           <Row key={task.userTaskKey} to={link('/tasks', { ...query, task: task.userTaskKey })} isSelected={task === chosen}>
             <td>{task.name ?? task.elementId}</td>
-            <td>{task.instance}</td>
-            <td class="wide">{task.processName ?? task.processDefinitionId}</td>
+            <td>
+              {task.instance} {task.isSuspended && <StateWord state="suspended" />}
+            </td>
+            <td class="wide">{withTenants(task.processName ?? task.processDefinitionId, task.tenantId)}</td>
             <td class="wide">{peopleOf(task)}</td>
             <td>{clock(task.creationDate)}</td>
             <td class="wide">{task.dueDate === null ? '' : clock(task.dueDate)}</td>
@@ -147,9 +153,14 @@ async function tasksOf(query: Query): Promise<Omit<Page<'userTasks'>, 'items'> &
       ? { items: [] }
       : await search('processInstances', { filter: { processInstanceKey: { $in: keys } }, page: { limit: TASKS_MAX } });
   const titles = new Map(instances.items.map((instance) => [instance.processInstanceKey, titleOf(instance)]));
+  const suspended = new Set(instances.items.filter(({ state }) => state === 'SUSPENDED').map((one) => one.processInstanceKey));
   return {
     ...found,
-    items: found.items.map((task) => ({ ...task, instance: titles.get(task.processInstanceKey) ?? task.processInstanceKey })),
+    items: found.items.map((task) => ({
+      ...task,
+      instance: titles.get(task.processInstanceKey) ?? task.processInstanceKey,
+      isSuspended: suspended.has(task.processInstanceKey),
+    })),
   };
 }
 

@@ -7,6 +7,7 @@ import { NEW_TRIES, publish, retry } from '../actions.ts';
 import { link } from '../address.ts';
 import { type Item, search } from '../api.ts';
 import { brokerNowMs } from '../broker-clock.ts';
+import { useElements } from '../elements.ts';
 import { cappedTypes } from '../limits.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask } from '../parts/dialog.tsx';
@@ -158,28 +159,71 @@ function MessageReason({
   readonly element: ElementInstance;
   readonly wait: Item<'journalEntries'> | undefined;
 }): JSX.Element {
-  const { messageName: name, tenantId } = subscription;
-  const correlationKey = subscription.correlationKey ?? '';
-  const send = (): void =>
-    ask({
-      title: t('Publish {name}', { name }),
-      preview: t('Whatever waits for this message with the correlation key {key} gets it.', { key: correlationKey }),
-      fields: [{ name: 'variables', label: t('Variables as JSON'), value: '{}', isJson: true }],
-      button: t('Publish'),
-      run: ({ variables = '{}' }) => publish({ name, correlationKey, tenantId }, variables),
-    });
   return (
     <Reason>
       <p class="row">
         <span>
           <WaitsAt {...element} {...(wait && { elementName: wait.name, startDate: wait.startTime })} />{' '}
-          {t('It needs the message {name} with the correlation key {key}.', { name, key: correlationKey })}{' '}
+          {t('It needs the message {name} with the correlation key {key}.', wordsOf(subscription))}{' '}
           {wait?.dueDate && t('It goes on without it at {time}.', { time: clock(wait.dueDate) })}
         </span>
-        <ActionButton allowed={mayOperateTenant(subscription)} onClick={send}>
-          {t('Publish it…')}
-        </ActionButton>
+        <PublishButton subscription={subscription} />
       </p>
+    </Reason>
+  );
+}
+
+function wordsOf({ messageName, correlationKey }: Item<'messageSubscriptions'>): { readonly name: string; readonly key: string } {
+  return { name: messageName, key: correlationKey ?? '' };
+}
+
+function PublishButton({ subscription }: { readonly subscription: Item<'messageSubscriptions'> }): JSX.Element {
+  const { name, key } = wordsOf(subscription);
+  const send = (): void =>
+    ask({
+      title: t('Publish {name}', { name }),
+      preview: t('Whatever waits for this message with the correlation key {key} gets it.', { key }),
+      fields: [{ name: 'variables', label: t('Variables as JSON'), value: '{}', isJson: true }],
+      button: t('Publish'),
+      run: ({ variables = '{}' }) => publish({ name, correlationKey: key, tenantId: subscription.tenantId }, variables),
+    });
+  return (
+    <ActionButton allowed={mayOperateTenant(subscription)} onClick={send}>
+      {t('Publish it…')}
+    </ActionButton>
+  );
+}
+
+interface ElementProps {
+  readonly element: ElementInstance;
+  readonly details: Details;
+  readonly waits: Waits;
+}
+
+/** Names each event behind an event-based gateway. */
+function GatewayReason({ element, details: { instance, timers }, waits }: ElementProps): JSX.Element {
+  const known = useElements([instance.processDefinitionKey]).get(instance.processDefinitionKey);
+  const events = known?.get(element.elementId)?.nextIds.flatMap((id) => known.get(id) ?? []) ?? [];
+  return (
+    <Reason>
+      <p>
+        <WaitsAt {...element} /> {t('The first of these events continues it:')}
+      </p>
+      {events.map(({ id, name, awaited }) => {
+        const isOfEvent = (one: { readonly elementInstanceKey: string | null; readonly elementId: string }): boolean =>
+          one.elementInstanceKey === element.elementInstanceKey && one.elementId === id;
+        const [message, timer] = [waits.messages.find(isOfEvent), timers.find(isOfEvent)];
+        return (
+          <p key={id} class="row">
+            <span>
+              {name} {message && t('(the message {name} with the correlation key {key})', wordsOf(message))}
+              {timer && `(${clock(timer.dueDate)})`}
+              {awaited?.kind === 'signal' && t('(the signal {name})', { name: awaited.name })}
+            </span>
+            {message && <PublishButton subscription={message} />}
+          </p>
+        );
+      })}
     </Reason>
   );
 }
@@ -222,15 +266,7 @@ function TypeControl({ type, tenantId, queue }: Item<'jobs'> & { readonly queue:
 }
 
 /** The reason for one active element. Undefined: another element says it. */
-function ElementReason({
-  element,
-  details,
-  waits,
-}: {
-  readonly element: ElementInstance;
-  readonly details: Details;
-  readonly waits: Waits;
-}): JSX.Element | null {
+function ElementReason({ element, details, waits }: ElementProps): JSX.Element | null {
   const isHere = ({ elementInstanceKey }: { readonly elementInstanceKey: string | null }): boolean =>
     elementInstanceKey === element.elementInstanceKey;
   const task = waits.tasks.find(isHere);
@@ -239,9 +275,14 @@ function ElementReason({
   const isOf = (entry: Item<'journalEntries'>, { messageName, correlationKey }: Item<'messageSubscriptions'>): boolean =>
     isHere(entry) && entry.state === 'OPEN' && entry.target === messageName && entry.correlationKey === correlationKey;
   const waitOf = (one: Item<'messageSubscriptions'>) => (job?.isParked ? details.entries.find((entry) => isOf(entry, one)) : undefined);
-  const message = waits.messages.find((one) => isHere(one) && (job === undefined || waitOf(one) !== undefined));
+  if (element.type === 'EVENT_BASED_GATEWAY' && job === undefined)
+    return <GatewayReason element={element} details={details} waits={waits} />;
+  // An element also has the subscriptions and timers of its boundary events, which it does not wait for.
+  const isOwn = (one: { readonly elementInstanceKey: string | null; readonly elementId: string }): boolean =>
+    isHere(one) && one.elementId === element.elementId;
+  const message = waits.messages.find((one) => (job === undefined ? isOwn(one) : isHere(one) && waitOf(one) !== undefined));
   if (message !== undefined) return <MessageReason subscription={message} element={element} wait={waitOf(message)} />;
-  const timer = details.timers.find(isHere);
+  const timer = details.timers.find(isOwn);
   const child = details.called.find(
     ({ parentElementInstanceKey, state }) => parentElementInstanceKey === element.elementInstanceKey && state === 'ACTIVE',
   );

@@ -23,6 +23,7 @@ import { urlOf } from '../http/request-url.ts';
 import { ByteBudget } from '../wire/byte-budget.ts';
 import { certificateNameOf, secureServer, type TlsFiles } from '../wire/listener.ts';
 import { forgetWrites, noteWrite, positionsFrom, writesOf } from './connection-writes.ts';
+import { sendForbidden } from './notice-page.ts';
 import { type RestContext, type RestReply, type RestRequest, servedBy } from './operation.ts';
 import { sendInbox, sendPageFile } from './page-files.ts';
 import { asUtf8, bodyOf, INCOMPLETE_BODIES_BYTES_MAX } from './request-body.ts';
@@ -180,8 +181,12 @@ async function answerPage(
   const refusal = isProblem(found) ? found : found?.grant(operations.webPage).refusal;
   if (refusal === undefined) return await sendPageFile(request, response, url);
   if (found !== undefined && !isProblem(found) && access?.taskRulesOf(found).length) return await sendInbox(request, response, url);
-  const isPerson = request.method === 'GET' && request.headers.authorization === undefined && request.headers.accept?.includes('text/html');
-  if (signIn === undefined || isPerson !== true) throw refusedRequest(refusal);
+  if (request.method !== 'GET' || !request.headers.accept?.includes('text/html')) throw refusedRequest(refusal);
+  if (signIn === undefined || request.headers.authorization !== undefined) {
+    // Only status 401 makes a browser ask for a password.
+    if (isProblem(found)) throw refusedRequest(refusal);
+    return sendForbidden(response, refusal.problem);
+  }
   if (isProblem(found)) signIn.leadToSignIn(response, url);
   else signIn.sendForbidden(response, refusal.problem);
 }

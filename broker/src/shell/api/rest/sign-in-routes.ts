@@ -10,7 +10,7 @@ import { SignInError } from '../access/openid-provider.ts';
 import { type Redirect, Sessions } from '../access/sessions.ts';
 import { crossSiteProblem } from '../http/foreign-page.ts';
 import { RequestError } from '../http/problem-document.ts';
-import { sendNotice } from './notice-page.ts';
+import { sendForbidden, sendNotice } from './notice-page.ts';
 
 const SIGN_IN = '/auth/sign-in';
 const CALLBACK = '/auth/callback';
@@ -63,7 +63,7 @@ export class SignInRoutes {
 
   /** Tells a person that no rule lets them in. They may want to use another account. */
   sendForbidden(response: ServerResponse, reason: string): void {
-    sendNotice(response, 403, { title: 'You have no access to this page', text: reason, action: { text: 'Sign out', post: SIGN_OUT } });
+    sendForbidden(response, reason, { text: 'Sign out', post: SIGN_OUT });
   }
 
   /** Answers a request below /auth. Throws a RequestError for an unknown one. */
