@@ -17,6 +17,7 @@ from hyperframe import frame
 
 from millrace._sync import http2
 from millrace._sync.header_blocks import decode, encode
+from millrace._sync.sockets import connect
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -33,8 +34,10 @@ def linked(serve: Callable[[socket.socket], None]) -> Iterator[http2.Link]:
             serve(peer)
 
     with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor(1) as thread:
-        served, target = thread.submit(accept), f"127.0.0.1:{listener.getsockname()[1]}"
-        with contextlib.closing(http2.Link(target, None, time.monotonic() + 60)) as link:
+        served, target = thread.submit(accept), listener.getsockname()
+        until = time.monotonic() + 60
+        connected = connect(f"127.0.0.1:{target[1]}", target, None, until)
+        with contextlib.closing(http2.Link(connected, until)) as link:
             yield link
         served.result()
 

@@ -5,15 +5,15 @@ import contextlib
 import functools
 import random
 import time
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import grpc
 
+from millrace._channel import OWN_CONNECTION, GatewayChannel
 from millrace._loops import in_loop, process
 from millrace._oauth import OAuth
-from millrace._version import VERSION
-from millrace.errors import MillraceError, from_rpc, invalid_argument
-from millrace.settings import TLS
+from millrace._silence import HEALTH_CHECK, GatewayWatch, first_that, is_cancelled
+from millrace.errors import MillraceError, from_rpc
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
@@ -21,15 +21,12 @@ if TYPE_CHECKING:
 
     from google.protobuf.message import Message
 
-    from millrace.settings import Gateway, Settings
+    from millrace.settings import Settings
 
 Metadata = tuple[tuple[str, str], ...]
 
-USER_AGENT = f"millrace-python/{VERSION}"
-CONNECT_TIMEOUT = 3.0
-"""How long a connection may take, in seconds. Then the next gateway is tried."""
-_RECONNECT_TIMEOUT = 1.0
-"""The same for a gateway that could not be reached a moment ago."""
+_HEAD_START = 0.5
+"""Seconds after which the next gateway is tried beside one that has not connected yet."""
 _ATTEMPTS_MAX = 7
 """Attempts of a command that reached a gateway."""
 _RETRY_BUDGET = 60.0
@@ -42,7 +39,6 @@ _LONG_CALLS_MAX = 100
 """Calls that stay open on one connection. Proxies allow 100 or 128."""
 _CLOSE_MAX = 1.0
 """Longest wait for another event loop to close its channels, beyond the grace, in seconds."""
-MESSAGE_BYTES_MAX = 16 * 1024 * 1024
 
 
 class Method[Q: Message, A: Message]:
@@ -56,60 +52,65 @@ class Method[Q: Message, A: Message]:
         self.answer = answer
 
 
+class _Route(NamedTuple):
+    """The way to one gateway."""
+
+    channel: GatewayChannel
+    watch: GatewayWatch
+
+
 class _Channels:
     """One channel for each gateway."""
 
-    def __init__(
-        self, settings: Settings, interceptors: Sequence[grpc.aio.ClientInterceptor], *, own: bool
-    ) -> None:
-        self._channels = [
-            _open(gateway, settings, interceptors, own) for gateway in settings.gateways
-        ]
-        self._targets = [gateway.target for gateway in settings.gateways]
+    def __init__(self, routes: Sequence[_Route]) -> None:
+        self._routes = routes
         # Clients spread over the gateways.
-        self._next = random.randrange(len(self._channels))
+        self._next = random.randrange(len(routes))
         self.long_calls = 0
 
-    async def ready(self, limit: float) -> grpc.aio.Channel:
-        """Return a connected channel, in turn. Raise UNAVAILABLE when no gateway is reached."""
-        count = len(self._channels)
-        self._next = (self._next + 1) % count
-        in_turn = [self._channels[(self._next + step) % count] for step in range(count)]
-        for channel in in_turn:
-            if channel.get_state() is grpc.ChannelConnectivity.READY:
-                return channel
+    async def ready(self, limit: float) -> _Route:
+        """Return a connected route, in turn. Raise UNAVAILABLE when no gateway is reached."""
+        first = self._next = (self._next + 1) % len(self._routes)
+        in_turn = [*self._routes[first:], *self._routes[:first]]
+        for route in in_turn:
+            if route.watch.is_silent:
+                route.watch.look_later()
+            elif route.channel.is_ready:
+                return route
         until = time.monotonic() + limit
-        for channel in in_turn:
-            if await _is_connected(channel, until):
-                return channel
-        raise await self._unreachable(in_turn[-1])
+        for is_silent in (False, True):
+            routes = (route for route in in_turn if route.watch.is_silent == is_silent)
+            found = await first_that(lambda one: one.channel.connect(until), routes, _HEAD_START)
+            if found is not None:
+                return found
+        raise await self._unreachable(in_turn[-1].channel.grpc)
 
     async def close(self, grace: float) -> None:
-        await asyncio.gather(*(channel.close(grace) for channel in self._channels))
+        await asyncio.gather(*(route.channel.close(grace) for route in self._routes))
 
     async def _unreachable(self, channel: grpc.aio.Channel) -> MillraceError:
         """Make the error. A failed channel answers a call with the cause, without the network."""
         cause = "there was no connection in time"
         try:
-            await channel.unary_unary("/grpc.health.v1.Health/Check", bytes, bytes)(
-                b"", timeout=0.1
-            )
+            await channel.unary_unary(HEALTH_CHECK, bytes, bytes)(b"", timeout=0.1)
         except grpc.aio.AioRpcError as error:
             if error.code() is grpc.StatusCode.UNAVAILABLE:
                 cause = error.details() or cause
-        return unreachable(self._targets, cause)
+        return unreachable([route.watch.gateway.target for route in self._routes], cause)
 
 
 class PinnedGateway:
     """Streams that are opened with the same object use one channel. The first chooses it."""
 
-    channel: grpc.aio.Channel | None = None
+    route: _Route | None = None
 
 
 class _LoopChannels:
     """The channels of one event loop."""
 
-    def __init__(self) -> None:
+    def __init__(self, settings: Settings) -> None:
+        self.watches: list[GatewayWatch] = []
+        self.watches += [GatewayWatch(one, settings, self.watches) for one in settings.gateways]
         self.commands: _Channels | None = None
         self.long: list[_Channels] = []
         self.calls = 0
@@ -118,7 +119,10 @@ class _LoopChannels:
     async def close(self, grace: float) -> None:
         groups = [*self.long, *([] if self.commands is None else [self.commands])]
         self.commands, self.long = None, []
-        await asyncio.gather(*(channels.close(grace) for channels in groups))
+        await asyncio.gather(
+            *(channels.close(grace) for channels in groups),
+            *(watch.close() for watch in self.watches),
+        )
 
 
 class Connection:
@@ -183,7 +187,7 @@ class Connection:
             try:
                 return await self._attempt(method, request, limit, is_long=wait > 0)
             except (asyncio.CancelledError, grpc.aio.UsageError) as error:
-                if not self._is_closed or _is_cancelled():
+                if not self._is_closed or is_cancelled():
                     raise
                 # Closing a channel cancels its calls, but not the task that waits for them.
                 raise _closed() from error
@@ -224,7 +228,7 @@ class Connection:
             await self._close_where(lambda loop, _: loop.is_closed())
             metadata = await self._metadata(limit) + headers
             pinned = pinned or PinnedGateway()
-            channel = pinned.channel = pinned.channel or await channels.ready(limit)
+            route = pinned.route = pinned.route or await channels.ready(limit)
             self._check_open()
         except BaseException:
             own.calls -= 1
@@ -236,10 +240,10 @@ class Connection:
         }
         call: Any
         if request is None:
-            stream = channel.stream_stream(method.path, **serializers)
+            stream = route.channel.grpc.stream_stream(method.path, **serializers)
             call = stream(metadata=metadata, timeout=deadline)
         else:
-            reading = channel.unary_stream(method.path, **serializers)
+            reading = route.channel.grpc.unary_stream(method.path, **serializers)
             call = reading(request, metadata=metadata, timeout=deadline)
 
         def release(_: object) -> None:
@@ -247,7 +251,7 @@ class Connection:
             own.calls -= 1
 
         call.add_done_callback(release)
-        return call
+        return route.watch.add(call)
 
     async def responses[Q: Message, A: Message](
         self, method: Method[Q, A], request: Q
@@ -260,7 +264,7 @@ class Connection:
         except grpc.aio.AioRpcError as error:
             raise from_rpc(error) from error
         except asyncio.CancelledError:
-            if not _is_cancelled():  # gRPC ends the calls of a closed channel in this way.
+            if not is_cancelled():  # gRPC ends the calls of a closed channel in this way.
                 self._check_open()
             raise
         finally:
@@ -312,7 +316,7 @@ class Connection:
         with process.lock:
             self._check_open()
             if (own := self._by_loop.get(loop)) is None:
-                own = self._by_loop[loop] = _LoopChannels()
+                own = self._by_loop[loop] = _LoopChannels(self.settings)
                 process.add(self)
             own.calls += 1
         return own
@@ -325,7 +329,7 @@ class Connection:
             if is_long:
                 channels = self._with_room(own)
             else:
-                channels = own.commands = own.commands or self._open_channels(own=False)
+                channels = own.commands = own.commands or self._open_channels(own)
             return await self._attempt_over(channels, method, request, limit, is_long=is_long)
         finally:
             own.calls -= 1
@@ -337,8 +341,8 @@ class Connection:
         channels.long_calls += is_long
         try:
             metadata = await self._metadata(limit)
-            channel = await channels.ready(until - time.monotonic())
-            send = functools.partial(_send, channel, method, request, until)
+            route = await channels.ready(until - time.monotonic())
+            send = functools.partial(_send, route, method, request, until)
             return await self._authorized(send, metadata, until)
         finally:
             channels.long_calls -= is_long
@@ -371,11 +375,15 @@ class Connection:
         for channels in own.long:
             if channels.long_calls < _LONG_CALLS_MAX:
                 return channels
-        own.long.append(self._open_channels(own=True))
+        own.long.append(self._open_channels(own, OWN_CONNECTION))
         return own.long[-1]
 
-    def _open_channels(self, *, own: bool) -> _Channels:
-        return _Channels(self.settings, self._interceptors, own=own)
+    def _open_channels(self, own: _LoopChannels, *options: tuple[str, int]) -> _Channels:
+        def route_of(watch: GatewayWatch) -> _Route:
+            channel = GatewayChannel(watch.gateway, self.settings, options, self._interceptors)
+            return _Route(channel, watch)
+
+        return _Channels([route_of(watch) for watch in own.watches])
 
     def _check_open(self) -> None:
         if self._is_closed:
@@ -398,25 +406,21 @@ def _closed() -> MillraceError:
     return MillraceError("CLOSED", "Expected an open client, but it was closed")
 
 
-def _is_cancelled() -> bool:
-    """Return whether the present task was cancelled."""
-    return (task := asyncio.current_task()) is not None and task.cancelling() > 0
-
-
 async def _send[Q: Message, A: Message](
-    channel: grpc.aio.Channel,
+    route: _Route,
     method: Method[Q, A],
     request: Q,
     until: float,
     metadata: Metadata,
 ) -> A:
-    call = channel.unary_unary(
+    call = route.channel.grpc.unary_unary(
         method.path,
         request_serializer=method.request.SerializeToString,
         response_deserializer=method.answer.FromString,
     )
     try:
-        answer: A = await call(request, metadata=metadata, timeout=max(0, until - time.monotonic()))
+        left = max(0, until - time.monotonic())
+        answer: A = await route.watch.add(call(request, metadata=metadata, timeout=left))
     except grpc.aio.AioRpcError as error:
         raise from_rpc(error) from error
     return answer
@@ -428,61 +432,3 @@ def _may_repeat(error: MillraceError, *, is_idempotent: bool) -> bool:
     if error.code in {"UNAVAILABLE", "DEADLINE_EXCEEDED"}:
         return is_idempotent or error.not_written
     return False
-
-
-async def _is_connected(channel: grpc.aio.Channel, until: float) -> bool:
-    """Connect. Return False when that fails or takes too long."""
-    state = channel.get_state(try_to_connect=True)
-    has_failed = state is grpc.ChannelConnectivity.TRANSIENT_FAILURE
-    until = min(until, time.monotonic() + (_RECONNECT_TIMEOUT if has_failed else CONNECT_TIMEOUT))
-    while state is not grpc.ChannelConnectivity.READY:
-        if state is grpc.ChannelConnectivity.SHUTDOWN:
-            return False
-        # A failure of before says nothing: the channel tries again by itself.
-        if state is grpc.ChannelConnectivity.TRANSIENT_FAILURE and not has_failed:
-            return False
-        try:
-            await asyncio.wait_for(
-                channel.wait_for_state_change(state), max(0, until - time.monotonic())
-            )
-        except TimeoutError:
-            return False
-        state = channel.get_state(try_to_connect=True)
-    return True
-
-
-def _open(
-    gateway: Gateway,
-    settings: Settings,
-    interceptors: Sequence[grpc.aio.ClientInterceptor],
-    own: bool,
-) -> grpc.aio.Channel:
-    options: list[tuple[str, Any]] = [
-        ("grpc.keepalive_time_ms", round(settings.keepalive * 1_000)),
-        ("grpc.keepalive_timeout_ms", 20_000),
-        # Pings go on while a stream is idle.
-        ("grpc.http2.max_pings_without_data", 0),
-        ("grpc.initial_reconnect_backoff_ms", 100),
-        ("grpc.min_reconnect_backoff_ms", round(CONNECT_TIMEOUT * 1_000)),
-        ("grpc.max_reconnect_backoff_ms", 1_000),
-        ("grpc.dns_min_time_between_resolutions_ms", 1_000),
-        ("grpc.max_receive_message_length", MESSAGE_BYTES_MAX),
-        ("grpc.primary_user_agent", USER_AGENT),
-        ("grpc.use_local_subchannel_pool", int(own)),
-    ]
-    if isinstance(gateway.tls, TLS) and gateway.tls.server_name is not None:
-        options += [
-            ("grpc.ssl_target_name_override", gateway.tls.server_name),
-            ("grpc.default_authority", gateway.tls.server_name),
-        ]
-    credentials = gateway.credentials()
-    try:
-        if credentials is None:
-            return grpc.aio.insecure_channel(gateway.target, options, interceptors=interceptors)
-        return grpc.aio.secure_channel(
-            gateway.target, credentials, options, interceptors=interceptors
-        )
-    except ValueError as error:
-        raise invalid_argument(
-            f"Expected usable interceptors and certificates, but {error}"
-        ) from error

@@ -5,6 +5,7 @@ import urllib.error
 import urllib.request
 from typing import TYPE_CHECKING, Any
 
+from millrace._oauth import accept_plain_authorities
 from millrace.settings import TLS
 
 if TYPE_CHECKING:
@@ -39,6 +40,8 @@ def _open(
 def context_of(tls: TLS, server_name: str | None) -> ssl.SSLContext:
     """Return a context that expects a certificate for `server_name`, or else for the host."""
     context = ssl.create_default_context(cafile=tls.ca)
+    if tls.ca is not None:
+        accept_plain_authorities(context)
     if tls.cert is not None:
         context.load_cert_chain(tls.cert, tls.key)
     if server_name is not None:

@@ -204,8 +204,14 @@ class OAuth:
         return answer
 
 
+def accept_plain_authorities(context: ssl.SSLContext) -> None:
+    """Accept what gRPC does. Python demands `keyUsage`, which `openssl req -x509` leaves out."""
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+
+
 def _trusting(ca: str | Path) -> ssl.SSLContext:
     context = ssl.create_default_context()
+    accept_plain_authorities(context)
     try:
         context.load_verify_locations(ca)
     except OSError as error:

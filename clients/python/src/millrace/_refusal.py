@@ -12,6 +12,7 @@ STATUS_DETAILS = "grpc-status-details-bin"
 # The texts of Zeebe and of gRPC, which have no typed reason.
 _TOO_LARGE = re.compile(r"larger than max|exceeds maximum|refused for its size", re.IGNORECASE)
 _RETRY_AFTER = re.compile(r"retry after (\d{1,9}) ms")
+_HTTP_TOO_LARGE = re.compile(r"(http2 header with status:|the HTTP status) 413\b")
 _NOT_SENT = re.compile(
     r"^(failed to connect to all addresses|connections to all backends failing"
     r"|(DNS|Domain name) resolution failed)",
@@ -35,6 +36,11 @@ def refusal_of(code: str, text: str, details: bytes) -> Refusal:
     if found := _RETRY_AFTER.search(text):
         return Refusal("RATE_LIMITED", int(found[1]))
     return Refusal("MESSAGE_TOO_LARGE" if _TOO_LARGE.search(text) else "")
+
+
+def is_http_too_large(code: str, text: str) -> bool:
+    """Whether a proxy has answered with the HTTP status 413, for which gRPC has no code."""
+    return code == "UNKNOWN" and _HTTP_TOO_LARGE.search(text) is not None
 
 
 def is_not_sent(text: str) -> bool:

@@ -6,7 +6,7 @@ lazy from collections.abc import Mapping
 
 import grpc
 
-from millrace._refusal import STATUS_DETAILS, is_not_sent, refusal_of
+from millrace._refusal import STATUS_DETAILS, is_http_too_large, is_not_sent, refusal_of
 lazy from millrace._time import Duration
 
 _RETRYABLE_CODES = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXCEEDED"})
@@ -108,6 +108,12 @@ def invalid_argument(reason: str) -> MillraceError:
 
 def from_status(code: str, reason: str, details: bytes = b"") -> MillraceError:
     """Make the error of a status that came from a gateway."""
+    if is_http_too_large(code, reason):
+        code = "RESOURCE_EXHAUSTED"
+        reason = (
+            "Expected an answer of a gateway, but got the HTTP status 413: the request was "
+            "refused for its size. Raise the limit of the proxy (nginx: client_max_body_size)"
+        )
     error = MillraceError(code, reason)
     error._details = details
     error.retryable = code in _RETRYABLE_CODES and not error.is_too_large
@@ -156,6 +162,11 @@ class RetryableError(Exception):
         raise RetryableError("the carrier does not answer", backoff=10)
     """
 
+    backoff: Duration | None = None
+    retries: int | None = None
+    variables: Mapping[str, Any] | None = None
+    _lacks_code = False
+    """This worker has not begun the job, because only another one has the code for it."""
     _is_of_step = False
     """It stands for an ordinary error of a step, which only the journal makes permanent."""
     _is_unfit = False

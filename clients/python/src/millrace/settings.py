@@ -2,7 +2,7 @@
 
 import base64
 import re
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Hashable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import cast
@@ -50,6 +50,15 @@ class Gateway:
         if (tls.cert is None) != (tls.key is None):
             raise invalid_argument("Expected cert and key together, but got only one of them")
         return tls
+
+    def certificates_version(self) -> Hashable | None:
+        """Return a value that changes with the files of the certificates; None: one is missing."""
+        tls = self.certificates() or TLS()
+        try:
+            files = [Path(path).stat() for path in (tls.ca, tls.key, tls.cert) if path is not None]
+        except OSError:
+            return None
+        return tuple((file.st_ino, file.st_mtime_ns, file.st_size) for file in files)
 
     def credentials(self) -> grpc.ChannelCredentials | None:
         """Return the credentials of a channel; None: without TLS."""

@@ -6,44 +6,32 @@ import contextlib
 import functools
 import math
 import os
-import random
 import time
 import urllib.parse
-from collections import deque
 from typing import TYPE_CHECKING, Any
 
 from google.protobuf.message import DecodeError
 
-from millrace._connection import (
-    CONNECT_TIMEOUT,
-    MESSAGE_BYTES_MAX,
-    USER_AGENT,
-    Connection,
-    Metadata,
-    Method,
-    no_authorization,
-    unreachable,
-)
-from millrace._https import context_of
+from millrace._channel import MESSAGE_BYTES_MAX, USER_AGENT
+from millrace._connection import Connection, Metadata, Method, no_authorization
 from millrace._oauth import OAuth
 from millrace._refusal import STATUS_DETAILS
+from millrace._silence import HEALTH_CHECK, MISSES_MAX, NO_ANSWER, SILENCE_MAX
 from millrace._sync.http2 import Link, RefusedError, Response, TooLargeError
+from millrace._sync.pool import Pool, Route
 from millrace.errors import MillraceError, code_name, from_status, invalid_argument
 
 if TYPE_CHECKING:
-    import ssl
-    from collections.abc import AsyncGenerator, Iterator
+    from collections.abc import AsyncGenerator, Callable, Iterator
 
     from google.protobuf.message import Message
 
     from millrace.settings import Gateway, Settings
 
-_IDLE_LINKS_MAX = 32
-"""Connections that are kept between calls. Each call that is under way has one of its own."""
 _PREFIX_BYTES = 5
 """Before a message: whether it is compressed, and its length."""
 _BODY_BYTES_MAX = _PREFIX_BYTES + MESSAGE_BYTES_MAX
-_SILENCE_MAX = 60.0
+_STREAM_SILENCE_MAX = 60.0
 """Seconds after which a stream counts as broken. A gateway sends something in less than half."""
 _TIMEOUT_MAX = 99_999_999
 """`grpc-timeout` has at most eight digits."""
@@ -57,60 +45,12 @@ _CODES_OF_HTTP = {
 """For the answer of a proxy, as in gRPC's "HTTP to gRPC Status Code Mapping"."""
 
 
-class _Pool:
-    """The idle connections of one process. It has no lock, which a fork could leave taken."""
-
-    def __init__(self, settings: Settings) -> None:
-        self.pid = os.getpid()
-        self._settings = settings
-        self._idle: deque[tuple[Gateway, Link]] = deque()
-        self._contexts: dict[Gateway, ssl.SSLContext | None] = {}
-        # Clients spread over the gateways.
-        self._next = random.randrange(len(settings.gateways))
-
-    def __del__(self) -> None:
-        self.close()
-
-    def take(self, until: float) -> tuple[Gateway, Link]:
-        """Return a connection for one call. Raise UNAVAILABLE when no gateway is reached."""
-        with contextlib.suppress(IndexError):
-            while True:
-                gateway, link = self._idle.pop()
-                # No ping keeps it alive, so a router may have forgotten it.
-                is_fresh = time.monotonic() < link.used_at + self._settings.keepalive
-                if is_fresh and link.is_usable(until):
-                    return gateway, link
-                link.close()
-        gateways, cause = self._settings.gateways, ""
-        first = self._next = (self._next + 1) % len(gateways)
-        for gateway in gateways[first:] + gateways[:first]:
-            if gateway not in self._contexts:
-                self._contexts[gateway] = _context_for(gateway)
-            try:
-                limit = min(until, time.monotonic() + CONNECT_TIMEOUT)
-                return gateway, Link(gateway.target, self._contexts[gateway], limit)
-            except (OSError, ValueError, OverflowError) as error:
-                cause = f"the connection failed: {error}"
-        raise unreachable([gateway.target for gateway in gateways], cause)
-
-    def give_back(self, gateway: Gateway, link: Link) -> None:
-        if len(self._idle) < _IDLE_LINKS_MAX:
-            self._idle.append((gateway, link))
-        else:
-            link.close()
-
-    def close(self) -> None:
-        with contextlib.suppress(IndexError):
-            while True:
-                self._idle.pop()[1].close()
-
-
 class BlockingConnection(Connection):
     """A connection whose coroutines block, and so never suspend. It opens no job streams."""
 
     def __init__(self, settings: Settings) -> None:
         super().__init__(settings)
-        self._pool = _Pool(settings)
+        self._pool = Pool(settings)
 
     async def call[Q: Message, A: Message](
         self, method: Method[Q, A], request: Q, **options: Any
@@ -124,9 +64,12 @@ class BlockingConnection(Connection):
         """Give the responses of a stream, which has a connection of its own."""
         self._check_open()
         metadata, body = await self._metadata(self.settings.deadline), _framed(request)
-        gateway, link = self._own_pool().take(time.monotonic() + self.settings.deadline)
-        fields = (*_head(gateway, method.path, None), *metadata)
-        parts = link.parts(fields, body, _BODY_BYTES_MAX, lambda: time.monotonic() + _SILENCE_MAX)
+        pool = self._own_pool()
+        route, link = _watched_link(pool, time.monotonic() + self.settings.deadline)
+        fields = (*_head(route.gateway, method.path, None), *metadata)
+        parts = link.parts(
+            fields, body, _BODY_BYTES_MAX, lambda: time.monotonic() + _STREAM_SILENCE_MAX
+        )
         with contextlib.closing(link), _translated():
             for response in parts:
                 while (whole := _take_message(response)) is not None:
@@ -134,6 +77,10 @@ class BlockingConnection(Connection):
                 self._check_open()
                 if response.is_complete and (error := _error_of(response)) is not None:
                     raise error
+
+    def reopen(self) -> None:
+        """Take calls again after `close`."""
+        self._is_closed = self._pool.is_closed = False
 
     async def close(self, grace: float) -> None:
         """Close the idle connections. A call that is under way closes its own at its end."""
@@ -166,44 +113,79 @@ class BlockingConnection(Connection):
         send = functools.partial(self._send, method, request, until)
         return await self._authorized(send, await self._metadata(limit), until)
 
-    def _own_pool(self) -> _Pool:
+    def _own_pool(self) -> Pool:
         # uWSGI forks without Python's hooks, so only the process id tells.
         if (pool := self._pool).pid != os.getpid():
-            pool = self._pool = _Pool(self.settings)
+            pool = self._pool = Pool(self.settings)
         return pool
 
     async def _send[Q: Message, A: Message](
         self, method: Method[Q, A], request: Q, until: float, metadata: Metadata
     ) -> A:
         pool, body = self._own_pool(), _framed(request)
-        gateway, link = pool.take(until)
-        is_kept = False
-        try:
-            fields = (*_head(gateway, method.path, until), *metadata)
-            with _translated():
-                response = link.request(fields, body, _BODY_BYTES_MAX, until)
-            error = _error_of(response)
-            # After UNAVAILABLE, the next attempt may find a better gateway.
-            is_kept = error is None or error.code != "UNAVAILABLE"
-        finally:
-            if is_kept and not self._is_closed:
-                pool.give_back(gateway, link)
-            else:
-                link.close()
-        if error is not None:
-            raise error
-        return _message_of(method, response.body)
+        route, link = _watched_link(pool, until)
+        fields = (*_head(route.gateway, method.path, until), *metadata)
+        return _message_of(method, _request(pool, route, link, fields, body, until=until))
 
 
-def _context_for(gateway: Gateway) -> ssl.SSLContext | None:
-    if (tls := gateway.certificates()) is None:
-        return None
+def _request(
+    pool: Pool, route: Route, link: Link, fields: Metadata, body: bytes, *, until: float
+) -> bytearray:
+    """Return the body of the answer, and give the link back. Raise MillraceError."""
+    is_kept = False
     try:
-        context = context_of(tls, tls.server_name)
-    except OSError as error:
-        raise invalid_argument(f"Expected readable certificates, but {error}") from error
-    context.set_alpn_protocols(["h2"])
-    return context
+        with _translated():
+            response = link.request(fields, body, _BODY_BYTES_MAX, until)
+        error = _error_of(response)
+        # After UNAVAILABLE, the next attempt may find a better gateway.
+        is_kept = error is None or error.code != "UNAVAILABLE"
+    finally:
+        if is_kept:
+            pool.give_back(route, link)
+        else:
+            link.close()
+    if error is None or error.code not in NO_ANSWER:
+        route.heard_at = time.monotonic()
+    if error is not None:
+        raise error
+    return response.body
+
+
+def _watched_link(pool: Pool, until: float) -> tuple[Route, Link]:
+    """Take a link whose waits end when its gateway falls silent: see `_silence.py`."""
+    route, link = pool.take(until)
+    if len(pool.gateways) > 1:
+        link.on_silence = functools.partial(_check_silence, pool, route)
+    return route, link
+
+
+def _check_silence(pool: Pool, route: Route, until: float) -> None:
+    """Raise ConnectionError if the gateway answers no probe, and another one does."""
+    heard_at, now = route.heard_at, time.monotonic()
+    # The probes must not hold a call beyond its deadline.
+    if now < heard_at + SILENCE_MAX or until < now + MISSES_MAX * SILENCE_MAX:
+        return
+    for _ in range(MISSES_MAX):
+        if _probe(pool, functools.partial(pool.take_of, route)) != "DEADLINE_EXCEEDED":
+            return
+    others = (one for one in pool.in_turn() if one != route.gateway)
+    statuses = (_probe(pool, functools.partial(pool.take, only=one)) for one in others)
+    if any(status not in NO_ANSWER for status in statuses) and route.heard_at == heard_at:
+        pool.avoid(route)
+        raise ConnectionError(f"the one at {route.gateway.target} has fallen silent")
+
+
+def _probe(pool: Pool, take: Callable[[float], tuple[Route, Link]]) -> str:
+    """Return the status of a health check."""
+    until = time.monotonic() + SILENCE_MAX
+    try:
+        with _translated():
+            route, link = take(until)
+        fields = _head(route.gateway, HEALTH_CHECK, until)
+        _request(pool, route, link, fields, bytes(_PREFIX_BYTES), until=until)
+    except MillraceError as error:
+        return error.code
+    return "OK"
 
 
 def _framed(request: Any) -> bytes:

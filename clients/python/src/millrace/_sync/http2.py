@@ -4,16 +4,18 @@ gRPC's own library has native threads, which block gevent and do not survive a f
 the standard library cooperates with every server.
 """
 
-import socket
 import ssl
 import struct
 import time
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
+from millrace._silence import SILENCE_MAX
 from millrace._sync.header_blocks import Fields, decode, encode
+from millrace._sync.sockets import time_left
 
 if TYPE_CHECKING:
+    import socket
     from collections.abc import Callable, Iterator
 
 _DATA, _HEADERS, _, _RESET, _SETTINGS, _PUSH, _PING, _GOAWAY, _WINDOW, _CONTINUATION = range(10)
@@ -36,6 +38,8 @@ _WINDOW_BYTES = 2**30
 _HEADER_BYTES_MAX = 1024 * 1024
 """Of all header blocks of an answer."""
 _READ_BYTES_MAX = 65_536
+_LAST_LOOK = 0.001
+"""Seconds to wait for what has arrived already."""
 _NOT_HTTP2 = "the server does not speak HTTP/2. Check the port, and whether it needs TLS"
 
 
@@ -65,10 +69,11 @@ class Link:
     broken connection or a malformed answer.
     """
 
-    def __init__(self, target: str, tls: ssl.SSLContext | None, until: float) -> None:
-        """Connect to `host:port`, and wait for the settings of the server."""
-        host, _, port = target.rpartition(":")
-        host = host.strip("[]")
+    def __init__(self, connected: socket.socket, until: float) -> None:
+        """Take a socket over, and wait for the settings of the server."""
+        self._socket = connected
+        self.on_silence: Callable[[float], None] | None = None
+        """Gets `until` after each `SILENCE_MAX` seconds of a wait, which its OSError ends."""
         self._unsent, self._unread = bytearray(_PREFACE), b""
         self._stream = -1
         self._response: Response | None = None
@@ -83,11 +88,7 @@ class Link:
         own = {_TABLE_SIZE: 0, _ENABLE_PUSH: 0, _INITIAL_WINDOW: _WINDOW_BYTES}
         self._queue(_SETTINGS, 0, 0, b"".join(_SETTING.pack(*one) for one in own.items()))
         self._queue(_WINDOW, 0, 0, _NUMBER.pack(_WINDOW_BYTES))
-        self._socket = socket.create_connection((host, int(port)), _time_left(until))
         try:
-            self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            if tls is not None:
-                self._socket = tls.wrap_socket(self._socket, server_hostname=host)
             while not self._has_settings:
                 self._exchange(until)
         except BaseException:
@@ -152,12 +153,29 @@ class Link:
 
     def _exchange(self, until: float) -> None:
         """Send what is queued, and wait for the next bytes."""
-        if self._unsent:
-            self._socket.settimeout(_time_left(until))
-            self._socket.sendall(self._unsent)
-            self._unsent = bytearray()
-        self._socket.settimeout(_time_left(until))
-        self._take(self._socket.recv(_READ_BYTES_MAX))
+        while self._unsent:
+            del self._unsent[: self._wait(self._socket.send, self._unsent, until)]
+        self._take(self._wait(self._socket.recv, _READ_BYTES_MAX, until))
+
+    def _wait[A, R](self, operation: Callable[[A], R], argument: A, until: float) -> R:
+        while self.on_silence is not None and time_left(until) > SILENCE_MAX:
+            self._socket.settimeout(SILENCE_MAX)
+            try:
+                return operation(argument)
+            except TimeoutError as error:
+                if error.errno is not None:  # The system has given the connection up.
+                    raise
+            try:
+                self.on_silence(until)
+            except OSError as verdict:
+                # The answer may have come meanwhile.
+                self._socket.settimeout(_LAST_LOOK)
+                try:
+                    return operation(argument)
+                except TimeoutError:
+                    raise verdict from None
+        self._socket.settimeout(time_left(until))
+        return operation(argument)
 
     def _take(self, received: bytes) -> None:
         if not received:
@@ -247,9 +265,3 @@ def _without_padding(flags: int, payload: bytes) -> bytes:
     if not payload or payload[0] >= len(payload):
         raise ValueError("a frame is shorter than its padding")
     return payload[1 : len(payload) - payload[0]]
-
-
-def _time_left(until: float) -> float:
-    if (left := until - time.monotonic()) <= 0:
-        raise TimeoutError("timed out")
-    return left
