@@ -6,10 +6,12 @@ import (
 	"errors"
 	"io"
 	"path"
+	"slices"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/attributes"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
@@ -48,6 +50,7 @@ type connection struct {
 	options Options
 	dial    func(balancing string) (*grpc.ClientConn, error)
 	unary   *grpc.ClientConn
+	silence silenceWatch
 
 	mu      sync.Mutex
 	streams []*streamConnection
@@ -87,7 +90,26 @@ func connect(options Options) (*connection, error) {
 		return nil, err
 	}
 	c := &connection{options: options}
-	c.dial = func(balancing string) (*grpc.ClientConn, error) { return dial(&c.options, gateways, config, balancing) }
+	// The dialer looks a name up for each connection. So a gateway that has a new address behind the
+	// same name, as a restarted container does, is found at once.
+	addresses := make([]resolver.Address, len(gateways))
+	for index, one := range gateways {
+		addresses[index] = resolver.Address{Addr: one.address, ServerName: one.host}
+		if len(gateways) == 1 {
+			break
+		}
+		probes, err := dial(&c.options, []resolver.Address{addresses[index]}, config, toOne, grpc.WithIdleTimeout(probeIdleMax))
+		if err != nil {
+			c.silence.close()
+			return nil, err
+		}
+		watched := &watchedGateway{address: one.address, probes: probes, sockets: map[*watchedSocket]struct{}{}}
+		c.silence.gateways = append(c.silence.gateways, watched)
+		addresses[index].Attributes = attributes.New(watchedKey{}, watched)
+	}
+	c.dial = func(balancing string) (*grpc.ClientConn, error) {
+		return dial(&c.options, slices.Clone(addresses), config, balancing)
+	}
 	c.unary, err = c.dial(inTurn)
 	return c, err
 }
@@ -115,22 +137,16 @@ func transportSecurity(options *Options, gateways []gateway) (*tls.Config, error
 	return config, err
 }
 
-func dial(options *Options, gateways []gateway, config *tls.Config, balancing string) (*grpc.ClientConn, error) {
+func dial(options *Options, addresses []resolver.Address, config *tls.Config, balancing string, more ...grpc.DialOption) (*grpc.ClientConn, error) {
 	security := insecure.NewCredentials()
 	if config != nil {
 		security = credentials.NewTLS(config)
 	}
-	// The dialer looks a name up for each connection. So a gateway that has a new address behind the
-	// same name, as a restarted container does, is found at once.
-	addresses := manual.NewBuilderWithScheme("millrace")
-	state := resolver.State{}
-	for _, one := range gateways {
-		state.Addresses = append(state.Addresses, resolver.Address{Addr: one.address, ServerName: one.host})
-	}
-	addresses.InitialState(state)
-	return grpc.NewClient("millrace:///"+gateways[0].address, append([]grpc.DialOption{
-		grpc.WithResolvers(addresses),
-		grpc.WithTransportCredentials(security),
+	fixed := manual.NewBuilderWithScheme("millrace")
+	fixed.InitialState(resolver.State{Addresses: addresses})
+	return grpc.NewClient("millrace:///"+addresses[0].Addr, slices.Concat([]grpc.DialOption{
+		grpc.WithResolvers(fixed),
+		grpc.WithTransportCredentials(watchedCredentials{security}),
 		grpc.WithDefaultServiceConfig(balancing),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 2, Jitter: 0.3, MaxDelay: connectBackoffMax},
@@ -139,7 +155,7 @@ func dial(options *Options, gateways []gateway, config *tls.Config, balancing st
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: options.KeepAlive, Timeout: keepAliveTimeout}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(answerBytesMax)),
 		grpc.WithUserAgent("millrace-go/" + version),
-	}, options.DialOptions...)...)
+	}, options.DialOptions, more)...)
 }
 
 // callSettings are the options of one call that are ours, and not those of gRPC.
@@ -192,6 +208,8 @@ func (c *connection) Invoke(ctx context.Context, method string, request, answer 
 
 func (c *connection) attempt(ctx context.Context, method string, request, answer any, options []grpc.CallOption) *Error {
 	name := path.Base(method)
+	c.silence.begin()
+	defer c.silence.end()
 	for renewed := false; ; renewed = true {
 		outgoing, header, err := c.authorize(ctx)
 		if err != nil {
@@ -258,6 +276,7 @@ func (c *connection) NewStream(ctx context.Context, desc *grpc.StreamDesc, metho
 		return nil, c.failure(ctx, err, name, gateway)
 	}
 	carrier.connectAgain(ctx)
+	c.silence.begin()
 	release := sync.OnceFunc(func() { c.release(carrier) })
 	opened, err := carrier.NewStream(outgoing, desc, method, append(options, grpc.Peer(gateway), grpc.OnFinish(func(error) { release() }))...)
 	if err != nil {
@@ -327,6 +346,7 @@ func (c *connection) release(one *streamConnection) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	one.calls--
+	c.silence.end()
 }
 
 func (c *connection) close() error {
@@ -334,6 +354,7 @@ func (c *connection) close() error {
 	c.closed = true
 	streams := c.streams
 	c.mu.Unlock()
+	c.silence.close()
 	err := c.unary.Close()
 	for _, one := range streams {
 		err = errors.Join(err, one.Close())

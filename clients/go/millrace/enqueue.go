@@ -18,8 +18,12 @@ import (
 	"millrace.dev/clients/go/millracepb"
 )
 
-// jobsPerCall is the number of jobs that can share a request id.
-const jobsPerCall = 100
+const (
+	// jobsPerCall is the number of jobs that can share a request id.
+	jobsPerCall = 100
+	// variableBytesPerCall is the size of the variables in one call, unless a single job has more. A gateway takes 4 MB.
+	variableBytesPerCall = 256 << 10
+)
 
 // A Backoff is the wait after a failure. It doubles with each further one, from From to To.
 type Backoff struct{ From, To time.Duration }
@@ -137,7 +141,7 @@ func (c *Client) Enqueue(ctx context.Context, request EnqueueRequest) (Run, erro
 	return c.enqueueOne(ctx, *job, true)
 }
 
-// EnqueueAll starts many jobs, up to 100 with each call. Each succeeds or fails by itself, and has its
+// EnqueueAll starts any number of jobs, in as many calls as their number and size need. Each succeeds or fails by itself, and has its
 // result at its index. The error is that of the first job that has failed. If the variables of any job
 // cannot be written, none is sent, and there are no results.
 func (c *Client) EnqueueAll(ctx context.Context, requests []EnqueueRequest) ([]EnqueueResult, error) {
@@ -163,8 +167,12 @@ func (c *Client) EnqueueAll(ctx context.Context, requests []EnqueueRequest) ([]E
 // firstGroup returns the items of the next call. They are retried in any order, but the last input of
 // a debounce must win. So the group ends before an item that replaces or follows another.
 func firstGroup(items []api.EnqueueJobRequest) []api.EnqueueJobRequest {
-	group := items[:min(len(items), jobsPerCall)]
+	group, bytes := items[:min(len(items), jobsPerCall)], 0
 	for index, item := range group {
+		text, _ := item.Variables.(hooks.Encoded)
+		if bytes += len(text); index > 0 && bytes > variableBytesPerCall {
+			return group[:index]
+		}
 		isSame := func(other api.EnqueueJobRequest) bool { return other.ID == item.ID && other.Type == item.Type }
 		isBefore := func(other api.EnqueueJobRequest) bool { return valueOf(other.Sequence) == *item.Sequence }
 		if ((item.Debounce > 0 || item.IfExists != "") && slices.ContainsFunc(group[:index], isSame)) ||

@@ -143,6 +143,10 @@ func errorFrom(err error, method string) *Error {
 		state = status.FromContextError(err)
 	}
 	failure := &Error{Code: CodeOf(state.Code()), Method: method, Reason: state.Message(), Attempts: 1, cause: err}
+	if failure.Code == Unknown && httpTooLarge.MatchString(failure.Reason) {
+		failure.Code = ResourceExhausted
+		failure.Reason = "the request was refused for its size, with the HTTP status 413: raise the limit of the proxy (nginx: client_max_body_size)"
+	}
 	switch failure.Code {
 	case ResourceExhausted:
 		failure.Retryable = !failure.IsTooLarge()

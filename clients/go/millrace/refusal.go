@@ -19,6 +19,8 @@ type refusal struct {
 var (
 	tooLarge   = regexp.MustCompile(`(?i)larger than max|exceeds maximum|message (size|length)|refused for its size`)
 	retryAfter = regexp.MustCompile(`retry after (\d{1,9}) ms`)
+	// gRPC has no code for this answer of a proxy.
+	httpTooLarge = regexp.MustCompile(`HTTP status code received from server: 413\b`)
 )
 
 // refusal reads the details of the status behind the error, or else its text.
