@@ -23,5 +23,6 @@ if [ "$1" = full ]; then
   conformance "$BUILT/worker poll"
 else
   run_tests -short
-  quick_conformance "$BUILT/worker" --scenario attempt-checkpoint
+  quick_conformance "$BUILT/worker" --scenario attempt-checkpoint --scenario 'result-*' --scenario error-bad-backoff \
+    --scenario drain-warning --scenario gateway-frozen
 fi

@@ -49,6 +49,10 @@ export function boundCopies() {
       ']',
     ],
     'clients/go/outbox/bounds.gen.go': go('outbox', ofRows),
+    'clients/go/internal/memory/bounds.gen.go': go(
+      'memory',
+      all.filter(({ name }) => name === 'inputBytesMax'),
+    ),
     'clients/go/worker/bounds.gen.go': go('worker', ofWorkers),
     'clients/rust/src/worker/bounds.rs': [
       `// ${MARK}`,

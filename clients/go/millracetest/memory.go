@@ -13,7 +13,7 @@ import (
 //
 // It has enqueued jobs with attempts and checkpoints, all kinds of steps, and the client's Enqueue, Result, PublishMessage,
 // SendToRun, CancelRun and GetRun. Other calls fail with Unimplemented. A called process is a job whose type is its id, so give that a
-// handler. It ignores priorities, tenants and the limits of a broker, and no lease ends.
+// handler. It refuses the inputs and results that a broker does, but ignores its other limits, priorities and tenants. No lease ends.
 func InMemory(t testing.TB) *Broker {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -98,7 +98,7 @@ func (t *task) attempting(handler Handler) Handler {
 	return func(ctx context.Context, job *Job) (any, error) {
 		a := &attempt{Context: ctx}
 		if t.timeout > 0 {
-			a.deadline = time.Now().Add(t.timeout)
+			a.deadline = time.Now().Add(t.timeout - job.takeTimeSpent())
 			limited, cancel := context.WithDeadline(ctx, a.deadline)
 			defer cancel()
 			a.Context = limited
@@ -116,8 +116,16 @@ func (t *task) attempting(handler Handler) Handler {
 			return held.runTimed(a, handler, job)
 		}
 		result, err := a.runHandler(handler, job)
-		return held.endAttempt(a, result, explainNil(err))
+		return held.endAttempt(a, result, readable(err))
 	}
+}
+
+// takeTimeSpent returns how much of the first attempt's timeout the codec has used.
+func (j *Job) takeTimeSpent() time.Duration {
+	if j.held == nil {
+		return 0
+	}
+	return time.Duration(j.held.timeSpent.Swap(0))
 }
 
 // beginAttempt returns why no attempt may begin, or nil.
@@ -203,7 +211,7 @@ func (h *heldJob) runTimed(a *attempt, handler Handler, job *Job) (any, error) {
 	}
 	switch {
 	case end.isLate:
-		return nil, h.timeOut(a, explainNil(end.err))
+		return nil, h.timeOut(a, readable(end.err))
 	case end.panicked != nil:
 		// Interceptors can recover it, as they can without a time-out.
 		h.panicStack.Store(&end.stack)
@@ -211,7 +219,7 @@ func (h *heldJob) runTimed(a *attempt, handler Handler, job *Job) (any, error) {
 	case !end.hasReturned:
 		runtime.Goexit()
 	}
-	return h.endAttempt(a, end.result, explainNil(end.err))
+	return h.endAttempt(a, end.result, readable(end.err))
 }
 
 // timeOut returns the error of an attempt whose time is over. said is the error of its handler.

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	"millrace.dev/clients/go/internal/cluster"
 	"millrace.dev/clients/go/internal/hooks"
@@ -35,7 +36,12 @@ func withCodec(client *millrace.Client, declared []string, next Handler) Handler
 		h := job.held
 		h.codec = &jobCodec{JobSession: codec.Open().(variables.JobSession), ctx: ctx}
 		h.codec.WriteFor(variables.Owner{Cluster: own, TenantID: job.TenantID, JobLog: h.session.log})
-		if job.Variables, err = h.codec.DecodeJob(ctx, job.Variables, declared); err != nil {
+		beganAt, sealed := time.Now(), job.Variables
+		job.Variables, err = h.task.inTime(ctx, func(ctx context.Context) (string, error) { return h.codec.DecodeJob(ctx, sealed, declared) })
+		h.timeSpent.Store(int64(time.Since(beganAt)))
+		if err == errStoresLate || Interrupted(err) || errors.As(err, new(*PanicError)) {
+			return nil, err
+		} else if err != nil {
 			if err = job.unreadable(err, true); errors.As(err, new(checkError)) {
 				j := h.openJournal()
 				j.mu.Lock()
@@ -45,13 +51,16 @@ func withCodec(client *millrace.Client, declared []string, next Handler) Handler
 			return nil, err
 		}
 		result, err = next(ctx, job)
-		return h.encodeOutcome(result, explainNil(err))
+		return h.encodeOutcome(result, readable(err))
 	}
 }
 
 func (h *heldJob) encodeOutcome(result any, err error) (any, error) {
 	// A result may still count when the context of its handler has ended.
-	encode := func(values any) (string, error) { return h.encode(h.session.commands, values) }
+	ctx := h.session.commands
+	encode := func(values any) (string, error) {
+		return storeResult(ctx, h, "handler", func(ctx context.Context) (string, error) { return h.encode(ctx, values) })
+	}
 	encoded := func(text string, err error) (any, error) {
 		if err != nil {
 			return nil, valueFailure(err)
@@ -62,12 +71,12 @@ func (h *heldJob) encodeOutcome(result any, err error) (any, error) {
 		return json.RawMessage(text), nil
 	}
 	bpmn, isBPMN := errors.AsType[*BPMNError](err)
-	failure, isFailure := errors.AsType[*Failure](err)
+	failure := failureIn(err)
 	switch {
 	case err == nil && result == hooks.Later{}:
 		return result, nil
 	case err == nil:
-		return encoded(encodeResultOf(h.wire, result, encode))
+		return encoded(writeGuarded(func() (string, error) { return encodeResultOf(h.wire, result, encode) }))
 	case isBPMN:
 		if refusal := h.codec.CheckKeys(bpmn.Variables, bpmn.Code); refusal != nil {
 			return nil, valueFailure(refusal)
@@ -77,8 +86,8 @@ func (h *heldJob) encodeOutcome(result any, err error) (any, error) {
 			return nil, refusal
 		}
 		return nil, &BPMNError{Code: bpmn.Code, Message: bpmn.Message, Variables: values}
-	case isFailure && failure.Variables != nil:
-		values, refusal := encoded(encode(failure.Variables))
+	case failure != nil && failure.Variables != nil:
+		values, refusal := encoded(h.task.inTime(ctx, func(ctx context.Context) (string, error) { return h.encode(ctx, failure.Variables) }))
 		if refusal != nil {
 			err = fmt.Errorf("%s. This failure has none of its variables: %w", refusal.Error(), err)
 		}
@@ -139,8 +148,8 @@ func (j *journal) inItsForm(value any) any {
 // encodeResult writes the value of a step, or the variables of its BPMN error.
 func (e *execution) encodeResult(value any) (string, error) {
 	value = e.journal.inItsForm(value)
-	if codec := e.journal.held.codec; codec != nil {
-		return codec.EncodeResult(e.ctx, value)
+	if h := e.journal.held; h.codec != nil {
+		return storeResult(e.ctx, h, "step", func(ctx context.Context) (string, error) { return h.codec.EncodeResult(ctx, value) })
 	}
 	return variables.EncodeValue(value)
 }

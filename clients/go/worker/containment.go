@@ -3,7 +3,6 @@ package worker
 import (
 	"errors"
 	"fmt"
-	"reflect"
 	"runtime/debug"
 
 	"millrace.dev/clients/go/millracepb"
@@ -22,7 +21,7 @@ type PanicError struct {
 func (e *PanicError) Error() string { return fmt.Sprintf("panic: %v\n%s", e.Value, e.Stack) }
 
 // run works on a job and reports its outcome, whatever the code of the user does. Beside the handler
-// that is Error, MarshalJSON and the backoff function.
+// that is the backoff function.
 func (s *session) run(held *heldJob) {
 	var end *outcome
 	var cause error
@@ -46,12 +45,14 @@ func (s *session) run(held *heldJob) {
 	hasReturned = true
 }
 
-// explainNil replaces a nil pointer inside an error, whose methods would panic.
-func explainNil(err error) error {
-	if value := reflect.ValueOf(err); value.Kind() == reflect.Pointer && value.IsNil() {
-		return fmt.Errorf("the handler returned a nil %T as its error, which is not nil: return a plain nil for success", err)
-	}
-	return err
+// writeGuarded turns a panic of a value's own code, such as MarshalJSON, into the error of a value that cannot be written.
+func writeGuarded[T any](write func() (T, error)) (value T, err error) {
+	defer func() {
+		if reason := recover(); reason != nil {
+			err = fmt.Errorf("expected a result that can be written as JSON, but: %w", &PanicError{reason, debug.Stack()})
+		}
+	}()
+	return write()
 }
 
 // logPanic is deferred around a callback of the user, so that its panic does not end the process.

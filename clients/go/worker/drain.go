@@ -1,7 +1,9 @@
 package worker
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -12,6 +14,8 @@ const (
 	idleCheck = 5 * time.Millisecond
 	// closeTimeout is how long the streams may take to close.
 	closeTimeout = 300 * time.Millisecond
+	// namedJobsMax is the number of jobs that one warning names.
+	namedJobsMax = 20
 )
 
 // drain stops the session. Each step has a limit, so it takes the drain timeout and 1.4 s at most.
@@ -21,6 +25,7 @@ func (s *session) drain(endDemand, endCommands func(), sources <-chan struct{}) 
 	endDemand()
 	isSettled := func() bool { return len(s.held)+s.givingBack+s.arriving+len(s.calls) == 0 }
 	s.await(deadline, func() bool { return isSettled() && s.hooks == 0 })
+	s.warnOfCutOff()
 	s.mu.Lock()
 	for _, held := range s.held {
 		held.abort(ErrClosing)
@@ -52,6 +57,24 @@ func (s *session) drain(endDemand, endCommands func(), sources <-chan struct{}) 
 		return &DrainError{Left: left}
 	}
 	return nil
+}
+
+// warnOfCutOff names the jobs whose handlers still run at the deadline.
+func (s *session) warnOfCutOff() {
+	var running []string
+	s.mu.Lock()
+	for _, held := range s.held {
+		if held.cancel != nil && held.lost == nil && !held.isConcluded {
+			running = append(running, fmt.Sprint(held.task.jobType, " ", held.wire.Key))
+		}
+	}
+	s.mu.Unlock()
+	if len(running) > 0 {
+		slices.Sort(running)
+		s.log.Warn("drain deadline passed: running jobs are aborted, and will run again. Raise the drain deadline if they need longer",
+			"code", "worker-drain-cut-off", "deadlineMs", s.worker.options.DrainTimeout.Milliseconds(), "count", len(running),
+			"jobs", strings.Join(running[:min(len(running), namedJobsMax)], ", "))
+	}
 }
 
 // await waits until the condition holds or the time is over. The session is locked for the condition.

@@ -41,6 +41,10 @@ func Typed[In, Out any](handle func(ctx context.Context, job *Job, input In) (Ou
 		if err := job.Decode(&input); err != nil {
 			return nil, err
 		}
+		if job.attempt != nil && job.attempt.isTimedOut() {
+			// The stores of the codec have used up its time.
+			return nil, context.DeadlineExceeded
+		}
 		return handle(ctx, job, input)
 	}
 }
@@ -82,21 +86,33 @@ type Failure struct {
 	Variables any
 }
 
-func (f *Failure) Error() string { return f.Err.Error() }
+func (f *Failure) Error() string {
+	if f.Err == nil {
+		return "the handler has failed the job without a cause"
+	}
+	return f.Err.Error()
+}
 
 // Unwrap returns the error behind the failure.
 func (f *Failure) Unwrap() error { return f.Err }
 
-// Permanent marks an error that another attempt would not cure. The job fails for good.
+// Permanent marks an error that another attempt would not cure. The job fails for good, also if other errors are
+// joined with it. Permanent(nil) is nil.
 func Permanent(err error) error {
-	return &Failure{Err: err, Retries: new(int32)}
+	if err == nil {
+		return nil
+	}
+	return &Failure{Err: readable(err), Retries: new(int32)}
 }
 
 // RetryAfter fails a job, with one retry less, and names the wait before the next attempt. With
-// 0 or less there is none.
+// 0 or less there is none. Of joined errors, the longest wait counts. For a nil error it returns nil.
 func RetryAfter(err error, wait time.Duration) error {
+	if err == nil {
+		return nil
+	}
 	// A Backoff of 0 would mean the default.
-	return &Failure{Err: err, Backoff: max(wait, time.Nanosecond)}
+	return &Failure{Err: readable(err), Backoff: max(wait, time.Nanosecond)}
 }
 
 // guarded turns a panic of the handler into an error, so that it costs one job and not the process.
@@ -112,6 +128,6 @@ func guarded(handler Handler) Handler {
 			}
 		}()
 		result, err = handler(ctx, job)
-		return result, explainNil(err)
+		return result, readable(err)
 	}
 }

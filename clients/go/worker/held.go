@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"errors"
+	"math"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -22,6 +23,10 @@ const (
 	leaseCheckMax = time.Second
 	// checksPerLease is how often the shortest lease of the worker is checked.
 	checksPerLease = 30
+	// longRunning is the time after which a job that nothing would end is reported.
+	longRunning = time.Hour
+	// unlimited is the lifetime of a task that sets none.
+	unlimited time.Duration = math.MaxInt64
 )
 
 // heldJob is a job that this worker has, with its lease. Its fields belong to the mutex of the session.
@@ -72,6 +77,10 @@ type heldJob struct {
 	hasStepCheckpoint atomic.Bool
 	// codec is nil without one. It is set before the handler runs, and needs no lock.
 	codec *jobCodec
+	// timeSpent is the time.Duration that the codec has taken before the handler.
+	timeSpent atomic.Int64
+	// isLong: a warning has said that it runs long.
+	isLong bool
 	// panicStack is that of a handler in a goroutine of its own. It needs no lock.
 	panicStack atomic.Pointer[[]byte]
 	// failure is the one that is being reported. It needs no lock.
@@ -187,7 +196,17 @@ func (s *session) checkLeases(now time.Time) {
 	}
 }
 
+// warnIfLongRunning keeps a handler that hangs from being silent. One renewal at a time calls it.
+func (h *heldJob) warnIfLongRunning() {
+	if t := h.task; !h.isLong && t.timeout <= 0 && t.maxLifetime == unlimited && time.Since(h.arrivedAt) >= longRunning {
+		h.isLong = true
+		h.session.log.Warn("job has been running for an hour, and its lease is still renewed. If its handler can hang, set a timeout",
+			"code", "worker-job-long-running", "type", t.jobType, "jobKey", h.wire.Key)
+	}
+}
+
 func (h *heldJob) renew() {
+	h.warnIfLongRunning()
 	err := h.extend(h.session.commands, h.task.lease)
 	s := h.session
 	s.mu.Lock()

@@ -71,6 +71,12 @@ func brokerHeader(wire *gatewaypb.ActivatedJob, name string) string {
 	return headers[name]
 }
 
+// isOtherJob tells two deliveries with one key apart: a new broker uses keys again.
+func isOtherJob(a, b *gatewaypb.ActivatedJob) bool {
+	first, second := brokerHeader(a, idHeader), brokerHeader(b, idHeader)
+	return first != "" && second != "" && first != second
+}
+
 func hasStoredBackoff(wire *gatewaypb.ActivatedJob) bool {
 	return brokerHeader(wire, backoffHeader) != ""
 }

@@ -99,7 +99,7 @@ func (c anyType) oddHandlers(t *testing.T) {
 		"cut-raw-result":  {func() (any, error) { return json.RawMessage(`{"name":"` + cut + `"}`), nil }, "failed"},
 		"long-code":       {func() (any, error) { return nil, &worker.BPMNError{Code: strings.Repeat("x", 5_000_000)} }, "failed"},
 		"nil-pointer":     {func() (any, error) { return nil, (*worker.BPMNError)(nil) }, "failed"},
-		"nil-cause":       {func() (any, error) { return nil, worker.Permanent(nil) }, "failed"},
+		"nil-cause":       {func() (any, error) { return nil, worker.Permanent(nil) }, "completed"},
 		"panic-in-result": {func() (any, error) { return panicking{}, nil }, "failed"},
 		"goexit":          {func() (any, error) { runtime.Goexit(); return nil, nil }, "failed"},
 		"channel":         {func() (any, error) { return make(chan values), nil }, "failed"},

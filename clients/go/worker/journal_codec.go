@@ -22,7 +22,7 @@ func (h *heldJob) hidden(ctx context.Context, entries []*millracepb.NewEntry) ([
 	}
 	var copies []*millracepb.NewEntry
 	for _, entry := range entries {
-		written, err := h.codec.hide(ctx, proto.Clone(entry).(*millracepb.NewEntry))
+		written, err := h.hiddenEntry(ctx, entry)
 		if err != nil {
 			return nil, err
 		}
@@ -31,10 +31,23 @@ func (h *heldJob) hidden(ctx context.Context, entries []*millracepb.NewEntry) ([
 	return copies, nil
 }
 
+func (h *heldJob) hiddenEntry(ctx context.Context, entry *millracepb.NewEntry) ([]*millracepb.NewEntry, error) {
+	hide := func(ctx context.Context) ([]*millracepb.NewEntry, error) {
+		return h.codec.hide(ctx, proto.Clone(entry).(*millracepb.NewEntry))
+	}
+	if step := entry.GetStep(); step != nil && step.Failure == nil {
+		return storeResult(ctx, h, "step", hide)
+	}
+	return hide(ctx)
+}
+
 // hideMarks gives marks the names that the entries of their steps will have.
 func (h *heldJob) hideMarks(ctx context.Context, marks *millracepb.StepMarks) error {
+	if h.codec == nil {
+		return nil
+	}
 	for _, mark := range slices.Concat(marks.GetStarted(), marks.GetFailed()) {
-		entries, err := h.hidden(ctx, []*millracepb.NewEntry{stepEntry(entryKey{stepKind, mark.Name, mark.Occurrence}, &millracepb.StepEntry{})})
+		entries, err := h.codec.hide(ctx, stepEntry(entryKey{stepKind, mark.Name, mark.Occurrence}, &millracepb.StepEntry{}))
 		if err != nil {
 			return err
 		}

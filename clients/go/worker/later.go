@@ -18,7 +18,7 @@ var ErrCompleteLater = errors.New("another program completes this job")
 
 // withLater turns ErrCompleteLater into a result. In the code of a step it is a failure like any other.
 func withLater(result any, err error) (any, error) {
-	if err != nil && errors.Is(explainNil(err), ErrCompleteLater) && !errors.As(err, new(*StepError)) {
+	if err = readable(err); errors.Is(err, ErrCompleteLater) && !errors.As(err, new(*StepError)) {
 		return hooks.Later{}, nil
 	}
 	return result, err

@@ -253,7 +253,7 @@ func (o *oldJournal) endByFailure(err error) (hasEnded bool) {
 	case !isWrapped && !strings.Contains(o.journal.held.redact(err.Error()), failure.Message):
 		return false
 	case position < 0:
-		if own, hasOwn := errors.AsType[*Failure](q.thrown); hasOwn && isWrapped && !errors.As(err, new(*Failure)) {
+		if own := failureIn(q.thrown); own != nil && isWrapped && !errors.As(err, new(*Failure)) {
 			err = &Failure{Err: err, Retries: own.Retries, Backoff: own.Backoff, Variables: own.Variables}
 		}
 	case q.step.attempts > 1 || !mayTryAgain(failure):

@@ -31,11 +31,16 @@ func encodeResultOf(job *gatewaypb.ActivatedJob, result any, encode func(any) (s
 	return variables.EncodeRunResult(result, encode)
 }
 
+// encodeVariables writes those of an error.
+func encodeVariables(values any) (string, error) {
+	return writeGuarded(func() (string, error) { return variables.Encode(variables.InStandardForm(values)) })
+}
+
 func completed(job *gatewaypb.ActivatedJob, result any) (*outcome, error) {
 	if result == (hooks.Later{}) {
 		return leftForLater(job.Key), nil
 	}
-	text, err := encodeResultOf(job, result, variables.Encode)
+	text, err := writeGuarded(func() (string, error) { return encodeResultOf(job, result, variables.Encode) })
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +117,7 @@ func (t *task) outcomeOf(job *gatewaypb.ActivatedJob, result any, err error) *ou
 		return t.failureOf(job, Permanent(err))
 	}
 	if bpmn, ok := errors.AsType[*BPMNError](err); ok {
-		text, err := variables.Encode(variables.InStandardForm(bpmn.Variables))
+		text, err := encodeVariables(bpmn.Variables)
 		if err != nil {
 			return t.failureOf(job, Permanent(err))
 		}
@@ -129,18 +134,18 @@ func (t *task) failureOf(job *gatewaypb.ActivatedJob, err error) *outcome {
 		fail.StackTrace = &trace
 	}
 	wait := time.Duration(0)
-	if failure, ok := errors.AsType[*Failure](err); ok {
+	if failure := failureIn(err); failure != nil {
 		if failure.Retries != nil {
 			fail.Retries = max(0, *failure.Retries)
 		}
 		wait = failure.Backoff
 		// Variables that cannot be written must not cost the job its outcome.
 		var refusal error
-		if fail.Variables, refusal = variables.Encode(variables.InStandardForm(failure.Variables)); refusal != nil {
+		if fail.Variables, refusal = encodeVariables(failure.Variables); refusal != nil {
 			fail.Message = shortened(refusal.Error() + ". This failure has none of its variables: " + fail.Message)
 		}
 	}
-	if wait == 0 && (t.hasOwnBackoff || fail.Retries >= job.Retries || !hasStoredBackoff(job)) {
+	if wait <= 0 && (t.hasOwnBackoff || fail.Retries >= job.Retries || !hasStoredBackoff(job)) {
 		wait = t.backoff(int(fail.Retries))
 	}
 	if fail.Retries == 0 && errors.As(err, new(checkError)) {

@@ -62,7 +62,7 @@ func (j *Job) saveProgress(values any) error {
 	ctx, cancel := context.WithTimeout(s.commands, progressTimeout)
 	defer cancel()
 	if h.codec != nil {
-		if text, err = h.codec.Encode(ctx, values); err != nil {
+		if text, err = apart(ctx, func(ctx context.Context) (string, error) { return h.codec.Encode(ctx, values) }); err != nil {
 			return err
 		}
 	}

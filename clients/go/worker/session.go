@@ -147,6 +147,9 @@ func (s *session) beginLocked(wire *gatewaypb.ActivatedJob, t *task, arrivedAt t
 // takeOver gives the lease and the token of a job to its attempt, if one runs. The session is locked.
 func (s *session) takeOver(wire *gatewaypb.ActivatedJob, arrivedAt time.Time) bool {
 	earlier := s.held[wire.Key]
+	if earlier != nil && isOtherJob(earlier.wire, wire) {
+		earlier.abort(ErrGone)
+	}
 	if earlier == nil || earlier.isReporting || earlier.lost != nil {
 		return false
 	}

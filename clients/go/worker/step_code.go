@@ -48,7 +48,7 @@ func (s *stepSettings) pauseAfter(failures int, thrown error) time.Duration {
 	for ; failures > 1 && pause < s.backoff.To; failures-- {
 		pause += min(pause, s.backoff.To-pause)
 	}
-	if failure, ok := errors.AsType[*Failure](thrown); ok {
+	if failure := failureIn(thrown); failure != nil {
 		return max(pause, failure.Backoff)
 	}
 	return pause
@@ -73,7 +73,7 @@ func (e *execution) callCode(ctx context.Context, timeout time.Duration, code fu
 	})()
 	if timeout == 0 {
 		result, err := code(ctx)
-		return result, explainNil(err)
+		return result, readable(err)
 	}
 	endsAt, ends := time.Now().Add(timeout), make(chan handlerEnd, 1)
 	ctx, cancelLimit := context.WithDeadline(ctx, endsAt)
@@ -96,7 +96,7 @@ func (e *execution) callCode(ctx context.Context, timeout time.Duration, code fu
 			panic(end.panicked)
 		}
 		if !end.isLate {
-			return end.result, explainNil(end.err)
+			return end.result, readable(end.err)
 		}
 	case <-time.After(timeout):
 	}

@@ -60,7 +60,7 @@ func (e *execution) stepEntryOf(result any, err error) (*millracepb.StepEntry, e
 }
 
 func typeOf(err error) string {
-	if failure, ok := errors.AsType[*Failure](err); ok && failure.Retries != nil && *failure.Retries <= 0 {
+	if failure := failureIn(err); failure != nil && failure.Retries != nil && *failure.Retries <= 0 {
 		return permanentType
 	}
 	if errors.As(err, new(timeoutError)) {

@@ -54,7 +54,7 @@ func (a *attempt) runHandler(handler Handler, job *Job) (result any, err error) 
 		if reason != nil {
 			err = fmt.Errorf("panic: %v", reason)
 		}
-		if err = a.run().finish(hasReturned && err == nil, explainNil(err)); err != nil {
+		if err = a.run().finish(hasReturned && err == nil, readable(err)); err != nil {
 			result = nil
 		}
 		if reason != nil && !errors.As(err, new(checkError)) {

@@ -204,7 +204,7 @@ func (r *execution) runTry(ctx context.Context, q *request) {
 			// The timer of the step's context may be the first. The task's timeout is no failure of the step.
 			<-r.ctx.Done()
 		}
-		entry, problem := r.entryOfTry(q, result, thrown)
+		entry, problem := writeGuarded(func() (*millracepb.StepEntry, error) { return r.entryOfTry(q, result, thrown) })
 		r.journal.mu.Lock()
 		defer r.journal.mu.Unlock()
 		defer r.advance()

@@ -88,18 +88,17 @@ func WithMaxLostLeases(leases int) TaskOption {
 	return func(t *task) { t.lostLeasesMax = uint32(min(max(leases, 0), math.MaxInt32)) }
 }
 
-// WithMaxLifetime ends the renewals of a lease after this time. Default: 1 hour plus the time of
-// [WithTimeout].
+// WithMaxLifetime ends the renewals of a lease after this time. Default: they go on for as long as the handler runs.
 func WithMaxLifetime(lifetime time.Duration) TaskOption {
-	return func(t *task) { t.maxLifetime, t.hasOwnLifetime = lifetime, true }
+	return func(t *task) { t.maxLifetime = lifetime }
 }
 
 // WithoutRenewal leaves the lease as it is. When it ends, the handler is aborted.
 func WithoutRenewal() TaskOption { return func(t *task) { t.renew = false } }
 
 // WithTimeout ends the context of a handler after this time, and fails its attempt, unless the handler
-// returns a [BPMNError] within 0.8 s. It counts from the call of the handler, inside the interceptors.
-// Default: none.
+// returns a [BPMNError] within 0.8 s. It counts from the call of the handler, inside the interceptors,
+// and includes the codec's reading of the input. Storing the result gets as much time again. Default: none.
 func WithTimeout(timeout time.Duration) TaskOption { return func(t *task) { t.timeout = timeout } }
 
 // WithVariables names the variables to send. Default: all that the element sees.
@@ -136,8 +135,6 @@ type task struct {
 	definition   *definitionCheck
 	// hasOwnBackoff: it counts for jobs with a stored backoff, too.
 	hasOwnBackoff bool
-	// hasOwnLifetime: the timeout does not add to it.
-	hasOwnLifetime bool
 	// keepsLogs: the broker gets no log lines.
 	keepsLogs bool
 	// lostLeasesMax is 0 for no limit.
@@ -199,15 +196,12 @@ func (w *Worker) Handle(jobType string, handler Handler, options ...TaskOption) 
 		panic("worker: expected one handler for each job type, but " + jobType + " has two")
 	}
 	t := &task{
-		jobType: jobType, max: w.options.Max, lease: w.options.Lease, maxLifetime: time.Hour, renew: true,
+		jobType: jobType, max: w.options.Max, lease: w.options.Lease, maxLifetime: unlimited, renew: true,
 		backoff: defaultBackoff, metrics: new(taskMetrics),
 	}
 	WithMaxLostLeases(w.options.MaxLostLeases)(t)
 	for _, option := range options {
 		option(t)
-	}
-	if !t.hasOwnLifetime {
-		t.maxLifetime += min(max(t.timeout, 0), math.MaxInt64-t.maxLifetime)
 	}
 	t.handler = t.attempting(handler)
 	for _, interceptor := range slices.Backward(slices.Concat(w.options.Interceptors, t.interceptors)) {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"math"
 	"os"
 	"os/signal"
 	"strconv"
@@ -31,6 +32,16 @@ type wish struct {
 	Call     string   `json:"call"`
 	Address  string   `json:"address"`
 	Key      int64    `json:"key"`
+	Bytes    int      `json:"bytes"`
+	Step     bool     `json:"step"`
+}
+
+type unwritable struct{}
+
+func (unwritable) MarshalJSON() ([]byte, error) { panic("asked to") }
+
+func badBackoff(context.Context, string) (any, error) {
+	return nil, worker.RetryAfter(errors.New("asked to"), math.MaxInt64)
 }
 
 // badText ends inside a letter.
@@ -51,6 +62,17 @@ func handle(ctx context.Context, job *worker.Job, wish wish) (any, error) {
 		return map[string]any{"value": badText}, nil
 	case "bad-error":
 		return nil, errors.New(badText)
+	case "not-finite":
+		return map[string]any{"value": math.NaN()}, nil
+	case "large":
+		return map[string]any{"value": strings.Repeat("x", wish.Bytes)}, nil
+	case "unwritable":
+		return map[string]any{"value": unwritable{}}, nil
+	case "bad-backoff":
+		if wish.Step {
+			return worker.Step(ctx, "ask", badBackoff)
+		}
+		return badBackoff(ctx, "")
 	case "crash":
 		panic("asked to")
 	// Go has no futures: a handler waits.
@@ -107,7 +129,7 @@ func number(name string) int {
 }
 
 func main() {
-	connection := millrace.Options{Addresses: []string{os.Getenv("MILLRACE_CONFORMANCE_ADDRESS")}}
+	connection := millrace.Options{Addresses: strings.Split(os.Getenv("MILLRACE_CONFORMANCE_ADDRESS"), ",")}
 	if folder := os.Getenv("MILLRACE_CONFORMANCE_KEYS"); folder != "" {
 		values, err := codec.New(codec.Options{
 			Encrypt: &codec.Encrypt{Keys: codec.FolderKeys{Path: folder}, Variables: []string{"secret"}, Subject: "customer"},

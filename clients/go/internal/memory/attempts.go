@@ -110,6 +110,9 @@ func (r *run) exhaust(message string) {
 }
 
 func (b *broker) completeJob(_ context.Context, request *gatewaypb.CompleteJobRequest) (*gatewaypb.CompleteJobResponse, error) {
+	if err := checkVariables("a result", request.Variables); err != nil {
+		return nil, err
+	}
 	return &gatewaypb.CompleteJobResponse{}, b.withOutcome(request.JobKey, request.GetJobLeaseToken(), func(r *run) {
 		r.finish(&millracepb.JournalEntry{Value: cmp.Or(request.Variables, "{}")})
 	})

@@ -156,6 +156,9 @@ func (b *broker) enqueueJob(_ context.Context, request *millracepb.EnqueueJobReq
 	if request.IfExists != nil || request.Sequence != nil || request.DebounceMs != 0 {
 		return nil, unsupported("IfExists, Sequence and Debounce")
 	}
+	if err := checkVariables("an input", request.Variables); err != nil {
+		return nil, err
+	}
 	ref := &millracepb.RunRef{Type: request.Type, Id: request.Id}
 	if r := b.find(func(r *run) bool { return r.isNamedBy(ref) && (r.outcome == nil || r.idKeptUntil > b.now) }); r != nil {
 		return &millracepb.EnqueueJobResponse{ProcessInstanceKey: r.key, Repeated: true}, nil
